@@ -79,6 +79,6 @@ export function describeConnections({
     const hosts = refusals?.hosts.length ? ` Hosts that retry: ${refusals.hosts.join(", ")}.` : "";
     lines.push(`Waiting: ${countOf(waiting.count, "client")}.${hosts}`);
   }
-  if (refusals?.count) lines.push(`Clients were refused ${countOf(refusals.count, "time")} during this hold.`);
+  if (refusals?.count) lines.push(`Clients were refused at least ${countOf(refusals.count, "time")} during this hold.`);
   return lines.map(plain);
 }

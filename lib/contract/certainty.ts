@@ -29,7 +29,8 @@ export const CONFIRMATION_TEXTS: Readonly<Record<Confirmation, string>> = {
   name_and_token: "a lock word in its name and a token as its value",
   behavior: "observed lock behavior",
   trace: "a trace, in which clients used it or its family as a lock",
-  cycles: "its behavior: this name, or one of its family, was taken and deleted ten times, each time with a new token",
+  cycles:
+    "its behavior: this name, or its family, was taken and deleted repeatedly, with new tokens or while other clients were refused",
 };
 
 /** Numbers of listed locks, regardless of any filter. */

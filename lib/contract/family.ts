@@ -190,13 +190,21 @@ export const learnedSchema = z.object({
         keepsConnections: z.boolean(),
         isConfirmed: z.boolean(),
         comparesToken: z.boolean(),
+        /** Only version 0.5 and earlier use these two, and need them. */
         survivedIdleMs: z.number(),
         outlastedAt: z.number().nullable(),
+        /** Releases in all, and since the last one from the host that had acquired. */
+        releases: z.object({ count: z.number(), sinceOwnHost: z.number() }).optional(),
+        /** For each of the latest holds that outlasted its connection: how many holds have ended since. */
+        outlasted: z.array(z.number()).optional(),
+        isContended: z.boolean().optional(),
       }),
     )
     .optional(),
   /** The names that their cycles have confirmed. With the layout of a lock library, that extends to the family. */
-  cycled: z.array(z.object({ name: z.string(), libraryId: z.string().nullable() })).optional(),
+  cycled: z
+    .array(z.object({ name: z.string(), libraryId: z.string().nullable(), isContended: z.boolean().optional() }))
+    .optional(),
   expectations: z.array(
     z.object({
       name: z.string(),

@@ -35,6 +35,8 @@ export interface Refusals {
   /** The clients that keep retrying, and some of their hosts. */
   readonly waiting: Waiting | null;
   readonly hosts: readonly string[];
+  /** They extend the key's TTL although they are refused, so it does not expire while they try. */
+  readonly extendsTtl?: true | undefined;
 }
 
 /**

@@ -53,6 +53,7 @@ export const unknownHolderSchema = z.strictObject({
 
 /** The attempts on the current hold that a trace saw fail. */
 export const refusalsSchema = z.strictObject({
+  /** A lower bound, since a trace can pause or start late. */
   count,
   /** Of the clients that keep retrying. Empty for viewers. */
   hosts: z.array(z.string()),
@@ -70,7 +71,7 @@ export type CloseCause =
   | "unlearned"
   | "usual";
 
-/** A hold's connection to one node. Its times are those of its `HoldRecord`. This is a stored format. */
+/** A connection of a hold's owner to one node: an open one, or else the last. Its times are those of its `HoldRecord`. This is a stored format. */
 export interface RecordedConnection extends Pick<HolderConnection, "name" | "library" | "status" | "closedAt"> {
   readonly node: string;
   /** The server's address and run ID. Client IDs are valid only within one run. */
@@ -78,12 +79,14 @@ export interface RecordedConnection extends Pick<HolderConnection, "name" | "lib
   readonly address: string;
   /** Null until CLIENT LIST has shown it. */
   readonly id: string | null;
-  /** When it acquired the lock, or else first renewed it. */
+  /** When its owner acquired the lock, or else first renewed it over this connection. */
   readonly usedAt: number;
   readonly cause?: CloseCause;
   /** At its close: for how long it had been idle at most, and how many connections from its host that are older than the close remained. */
   readonly idleMs?: number;
   readonly othersFromHost?: number;
+  /** The time from its close until a new connection from its host was found. */
+  readonly reconnectedAfterMs?: number;
 }
 
 export function hostOf(address: string): string {
@@ -138,8 +141,16 @@ const CLOSE_NOTES: Readonly<Record<CloseCause, (connection: RecordedConnection) 
   usual: () => "such locks can outlast the connection that took them",
 };
 
+/** A host can have many processes, so this does not show that the holder is back. */
+export function describeReconnect({ reconnectedAfterMs }: RecordedConnection): string | null {
+  if (reconnectedAfterMs === undefined) return null;
+  const seconds = Math.round(reconnectedAfterMs / 1000);
+  return `its host reconnected ${seconds === 0 ? "at once" : `${formatDuration(1000 * seconds)} later`}`;
+}
+
 function explainStatus(connection: RecordedConnection): string | undefined {
   const { status, cause, closedAt } = connection;
-  if (cause === "replaced" || (status === "closed" && cause !== undefined)) return CLOSE_NOTES[cause](connection);
+  if (cause === "replaced" || (status === "closed" && cause !== undefined))
+    return [CLOSE_NOTES[cause](connection), describeReconnect(connection) ?? []].flat().join("; ");
   return status === "unknown" && closedAt !== null ? "it closed, but the lock was renewed afterwards" : undefined;
 }

@@ -23,7 +23,7 @@ export { MasterNode } from "./master-node";
 export { type ProbeFailure, probeServer, type ServerFacts, type ServerProbe } from "./probe-server";
 export { asSighting } from "./reading/reader";
 export { EXPIRY_TOLERANCE_MS } from "./scripts";
-export { type Call, unescapeBytes } from "./trace/calls";
+export { type Call, copy as copyText, unescapeBytes } from "./trace/calls";
 export type { ClientList, ListedClient } from "./trace/client-list";
 export { affectsAllKeys } from "./trace/commands";
 export { KeyModel, type Step as KeyStep, type Tenure } from "./trace/key-model";

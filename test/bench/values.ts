@@ -55,7 +55,15 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
 async function measure(master: MasterNode, client: Redis, value: Buffer): Promise<number> {
   const yes = (): boolean => true;
   const keys = new ServerKeys(
-    { findExpiry: () => null, isListed: yes, isConfirmed: yes, mayAcquire: yes, hasHolds: yes, onEvent() {} },
+    {
+      findExpiry: () => null,
+      isListed: yes,
+      isConfirmed: yes,
+      releasesByTtl: () => false,
+      mayAcquire: yes,
+      hasHolds: yes,
+      onEvent() {},
+    },
     0,
   );
   const end = new AbortController();

@@ -27,7 +27,9 @@ export function LockWaiters({ waiters, refusals, takenAt = null }: Props) {
       </div>
     );
   }
-  const refused = refusals?.count ? `refused ${refusals.count === 1 ? "once" : countOf(refusals.count, "time")}` : null;
+  const refused = refusals?.count
+    ? `refused at least ${refusals.count === 1 ? "once" : countOf(refusals.count, "time")}`
+    : null;
   if (refused !== null && !count)
     return (
       <p>

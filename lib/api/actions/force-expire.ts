@@ -7,6 +7,7 @@ import { holdIdSchema } from "./hold-id";
 import { auditClient, notifyHolder } from "./holder";
 import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
 import { type Done, recorded } from "./record";
+import { releaseAtRest } from "./release-at-rest";
 import type { ChosenLock } from "./seen-hold";
 import {
   auditToken,
@@ -83,8 +84,13 @@ export async function expireSeenLock(
   const asleep: string[] = [];
   const results = await changeNodes(context, lock, chosen, {
     done: "deleted",
-    async apply({ master, recipe }, expiresAt) {
-      const released = await master.releaseLock({ ...recipe, expiresAt });
+    async apply(node, expiresAt) {
+      const { master, recipe } = node;
+      const isCycling =
+        request.expiry !== "any" && context.cluster.inventory.keys.findCyclingCount(master.id, resource);
+      const released = isCycling
+        ? await releaseAtRest(context, lock, node)
+        : await master.releaseLock({ ...recipe, expiresAt });
       if (released.kind === "done" && released.wakeFailure) asleep.push(`${master.id} (${released.wakeFailure})`);
       return released;
     },

@@ -371,7 +371,11 @@ export function readNodes(context: ActionContext, resource: string): Promise<Nod
   return Promise.all(context.cluster.masters.map((master) => readNode(context, master, resource)));
 }
 
-async function readNode({ cluster: { layouts } }: ActionContext, master: Master, resource: string): Promise<NodeRead> {
+export async function readNode(
+  { cluster: { layouts } }: ActionContext,
+  master: Master,
+  resource: string,
+): Promise<NodeRead> {
   const answer = await master.read([resource]);
   const nothing = { master, key: null, identity: null, fault: null };
   if (answer.kind !== "readings") {

@@ -6,7 +6,6 @@ import {
   PURPOSES,
   type Reader,
   type Reading,
-  type RecordedConnection,
   selectConnection,
   shiftHold,
   type Waiting,
@@ -80,6 +79,8 @@ export interface LockStoreOptions extends Declarations {
 /** What a reading changed. */
 export type Judgement =
   | { readonly kind: "same" | "changed" | "removed" }
+  /** The trace has not reached the reading yet, and will tell a renewal from a new hold. */
+  | { readonly kind: "postponed" }
   /** The nodes disagree, perhaps only because an acquire or a release is under way. Nothing changes until a second reading has this finding too. */
   | { readonly kind: "unconfirmed"; readonly finding: string };
 
@@ -168,8 +169,11 @@ export class LockStore {
       if (finding !== confirmed) return { kind: "unconfirmed", finding };
     }
 
+    const traced = context.holders?.compare(resource, states) ?? null;
+    if (traced === "behind") return { kind: "postponed" };
+
     const isExpiryMoved = before !== undefined && hasExpiryMoved(before.states, states);
-    this.holds.observe(resource, toReading(counted, context, isExpiryMoved, changes, this.holds.values));
+    this.holds.observe(resource, toReading(counted, context, isExpiryMoved, changes, this.holds.values, traced));
     context.holders?.attribute(resource);
     // Each extension gets time to reach all nodes, so an uneven period that is not yet a condition begins again with it.
     const isNewPeriod = isExpiryMoved && !has(before.assessment.conditions, "uneven_expiry");
@@ -399,7 +403,7 @@ export class LockStore {
       verdict.kind === "free" || isRevoked
         ? holds.findLast(({ record }) => record.kind === "hold")?.record.layoutPurpose
         : recognition?.usage?.purpose;
-    const purpose = holder?.holding.intent ?? rule?.intent ?? byLayout ?? "mutex";
+    const purpose = holder?.holding.intent ?? this.holds.findPurpose(resource, byLayout);
     const hold = this.#findHoldFacts(resource, purpose, recognition);
     const { firstSeenAt } = hold;
     const spreadMs = spreadOf(states, fingerprint, now);
@@ -437,7 +441,8 @@ export class LockStore {
       holds,
       mayLackHolder: this.holds.table.mayLackHolder(resource, now),
       lost: lost && { client: context.clients?.findById(lost.record.client?.id ?? "") ?? null, ...lost },
-      heldMs: mayBeHeld(verdict) && !isRevoked && firstSeenAt !== null ? now - firstSeenAt : null,
+      heldMs:
+        mayBeHeld(verdict) && !isRevoked && firstSeenAt !== null ? now - (hold.certainSince ?? firstSeenAt) : null,
       readAt: context.readAt,
       unreadMs: unreadFor(resource, states, context),
       spreadMs,
@@ -458,14 +463,15 @@ export class LockStore {
       waiting: combineWaiting(waiting, traced && findTracedWaiting(traced)),
       isWaitingTraced: !waiting?.count,
       connection:
-        traced && holder === null && proof.observedBy !== "console" ? this.#findConnection(traced, now) : undefined,
+        traced && holder === null && proof.observedBy !== "console" ? selectConnection(traced.connections) : undefined,
+      isCycling: recognition?.releasesByTtl === false && context.holders?.isCycling(resource),
       refusals: traced?.refusals,
       neighbor: this.neighbors.find(resource, fingerprint, firstSeenAt),
       deadlock: this.waits.findDeadlock(resource, fingerprint),
       trace: this.traces.find(resource, fingerprint, firstSeenAt),
       isData: this.conclusions.hasFoundData(resource) && states.some(({ key }) => key?.valueKind === "other"),
       isAccessed: this.accesses.isAccessed(resource, { fingerprint, firstSeenAt }),
-      hasReturned: hasReturned(forced, fingerprint, states),
+      hasReturned: hasReturned(holds, fingerprint, states),
       isForceExpireUnfinished: isForceExpireUnfinished(forced, { verdict, nodes, now, hold }),
       rule,
       areRulesLoaded: rules?.isLoaded !== false,
@@ -488,14 +494,6 @@ export class LockStore {
 
   #measureWaiting(resource: string, hold: Pick<LockRow, "fingerprint" | "firstSeenAt">): Waiting | null {
     return combineWaiting(this.queues.measure(resource, hold), this.waits.measure(resource, hold.fingerprint));
-  }
-
-  /** A close stops being unexpected when another hold of the family outlasts its connection. */
-  #findConnection(hold: HoldRecord, now: number): RecordedConnection | undefined {
-    const connection = selectConnection(hold.connections);
-    if (connection?.cause !== "unexpected") return connection;
-    const isUsual = this.holds.familyRecords.findHabits(hold)?.keepsConnections(now) === "no";
-    return isUsual ? { ...connection, cause: "usual" } : connection;
   }
 
   #remove(

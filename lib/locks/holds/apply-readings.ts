@@ -1,11 +1,11 @@
 // The part of `step` that follows a hold's keys. Times are monotonic milliseconds.
 
-import { createHold } from "@/lib/contract";
+import { createHold, TIMING_ERROR_MS } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { isRenewed } from "../observe/mirror/key-state";
 import type { Upset } from "../observe/servers/upset";
 import { endCondition } from "./apply-reports";
-import { applyRenewal } from "./apply-traces";
+import { applyRenewal, applyTracedEnd } from "./apply-traces";
 import { isTtlJump } from "./baselines/usual-ttls";
 import { hasToken, trackDepartures } from "./departures";
 import { decideEnd } from "./ending";
@@ -41,7 +41,16 @@ export function begin(resource: string, seen: Reading, before: HoldState | undef
   const hold = createState(record);
   hold.fullMs = remainingMs;
   hold.startedAfter = seen.writtenAfter;
+  if (before !== undefined && mayContinue(before, seen))
+    hold.valueSince = before.valueSince ?? before.record.firstSeenAt;
   return hold;
+}
+
+/** Whether a reading that does not continue a hold may still be of it. Renewals in quick succession look like a release and an acquire. */
+function mayContinue(hold: HoldState, { fingerprint, fate, writtenAt }: Reading): boolean {
+  const { record } = hold;
+  const isSameKey = fingerprint === record.fingerprint && writtenAt < (record.expiresAt ?? Number.POSITIVE_INFINITY);
+  return isLasting(hold) && isSameKey && fate === "rewritten";
 }
 
 /** Whether a reading is about this hold. A value that repeats was taken again if its keys had expired or were lost before it was written. */
@@ -65,6 +74,7 @@ export function continues(hold: HoldState, seen: Reading, upsets: readonly Upset
   }
   if (seen.fingerprint !== null && record.fingerprint !== null && seen.fingerprint !== record.fingerprint) return false;
   if (!isHeld(seen.verdict)) return true;
+  if (record.end === null && (seen.fate === "kept" || seen.fate === "ended")) return seen.fate === "kept";
   if (record.end !== null || (seen.isRenewed && !isProbablySameHold(seen.fate, seen.scope))) return false;
   // The keys may have expired or been lost before the write, which tracking does not report in time.
   if (!seen.isRenewed || isProbablySameHold("gap", seen.scope)) return true;
@@ -83,7 +93,6 @@ export function applyReading(hold: Draft, seen: Reading, upsets: readonly Upset[
   const hasQuorum = isHeld(verdict);
   if (!hold.isObserved) resume(hold, seen);
   record.fingerprint = seen.fingerprint ?? record.fingerprint;
-  if (seen.fingerprint !== null) hold.namesHolder = seen.namesHolder;
   if (record.end === null) hold.findHolder ??= seen.findHolder;
   if (hasQuorum && record.kind === "keys") record.kind = "hold";
   hold.releasesByTtl ||= seen.releasesByTtl === true;
@@ -91,6 +100,10 @@ export function applyReading(hold: Draft, seen: Reading, upsets: readonly Upset[
   if (record.end === null && hasQuorum && seen.sharers)
     record.sharers = dateSharers(seen.sharers, record.sharers, at).map(({ fingerprint, at }) => ({ fingerprint, at }));
   if (record.end === null) followExpiry(hold, seen);
+  // A process may take a lock again and again with its ID, and only one that renews writes a removed key back.
+  if (seen.fingerprint !== null)
+    hold.namesHolder =
+      seen.namesHolder && seen.scope !== "reusable" && (seen.scope !== "random" || record.renewals > 0);
   if (record.end === null && hasQuorum) proveByReading(hold, seen);
   followKeys(hold, sight, upsets);
 
@@ -119,6 +132,7 @@ export function applyAbsence(
   const { record } = hold;
   const { at, states } = sight;
   const wasLasting = record.end === null;
+  if (next !== undefined && mayContinue(hold, next)) hold.valueSince ??= record.firstSeenAt;
   // A release reaches one node after another, so a verdict of that moment was never true.
   if (next === undefined && at - (record.verdicts.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < MERGE_EVENTS_MS)
     record.verdicts = record.verdicts.slice(0, -1);
@@ -139,7 +153,7 @@ export function applyAbsence(
 export function explainEnd(hold: Draft, upsets: readonly Upset[]): void {
   const { record, ending, departures } = hold;
   if (ending === null) return;
-  const decided = decideEnd(hold, ending, upsets);
+  const decided = applyTracedEnd(decideEnd(hold, ending, upsets), hold, ending);
   const isKnown = (record.loss?.event ?? (record.loss === null ? record.releasedAt : null)) !== null;
   if (!isKnown || decided.loss?.cause === "forced" || decided.loss?.event) {
     Object.assign(record, decided);
@@ -148,6 +162,15 @@ export function explainEnd(hold: Draft, upsets: readonly Upset[]): void {
       ...ending.departures.map((key) => findEarliestEnd(key, record, upsets)),
     );
     record.seenAt = decided.endedAt;
+    // The key outlasts a release that sets a last TTL.
+    const { shortenedAt = null, at } = hold.tracedEnd ?? {};
+    if (
+      shortenedAt !== null &&
+      at !== undefined &&
+      decided.end === "released" &&
+      at >= (record.expiresAt ?? at) - TIMING_ERROR_MS
+    )
+      record.endedAt = Math.max(record.startedAt, Math.min(decided.endedAt, Math.round(shortenedAt)));
   }
   if (record.end === "released" && record.mayBeLostBy === null) proveByRelease(hold, ending.noticedAt);
   if (record.client !== null || !isDispossessed(record) || ending.kept.length === 0) return;

@@ -9,6 +9,8 @@ export function copyState(hold: HoldState): Draft {
     keys: hold.keys,
     departures: hold.departures,
     ending: hold.ending,
+    tracedEnd: hold.tracedEnd,
+    valueSince: hold.valueSince,
     quorumAt: hold.quorumAt,
     claims: hold.claims,
     claimedAt: hold.claimedAt,

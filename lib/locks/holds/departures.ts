@@ -87,7 +87,7 @@ function describeKey(node: string, key: KeyState): Departure {
 /** A slow reply or a drifting clock also makes an expiry look earlier, and a first TTL shortens nothing. */
 function findShortening(node: string, old: KeyState, key: KeyState, known?: Departure): Departure | undefined {
   if (old === key) return known;
-  if (old.remainingMs === null || isRenewed(old, key)) return undefined;
+  if (old.remainingMs === null || isRenewed(old, key) || key.recognition?.releasesByTtl === false) return undefined;
   if (latestEnd(key) >= earliestEnd(old) - 2 * JUMP_MS - driftMs(Math.max(0, old.remainingMs))) return known;
   return { ...(known ?? describeKey(node, old)), readAt: key.sentAt, shortenedTo: earliestEnd(key) };
 }

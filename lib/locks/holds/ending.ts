@@ -19,7 +19,9 @@ const LOST_BY: Readonly<Record<IncidentCause, LossCause | null>> = {
   forced: null,
 };
 
-type End = Pick<HoldRecord, "end" | "lostBy" | "mayBeLostBy" | "loss" | "expiresAt"> & { readonly endedAt: number };
+export type End = Pick<HoldRecord, "end" | "lostBy" | "mayBeLostBy" | "loss" | "expiresAt"> & {
+  readonly endedAt: number;
+};
 
 export function decideEnd(
   { record, quorum, claims, releasesByTtl }: HoldState,

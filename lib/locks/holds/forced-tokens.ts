@@ -33,9 +33,17 @@ export function findMarkerProof(forced: Forced, fingerprint: string | null): Con
 }
 
 /** Whether the token was written again on a node from which it had been removed. A restored snapshot has the old expiry instead. */
-export function hasReturned(forced: Forced, fingerprint: string | null, states: readonly NodeKeyState[]): boolean {
-  const token = forced.find((each) => each.fingerprint === fingerprint);
+export function hasReturned(
+  holds: readonly HoldState[],
+  fingerprint: string | null,
+  states: readonly NodeKeyState[],
+): boolean {
+  const token = listForced(holds).find((each) => each.fingerprint === fingerprint);
   if (token === undefined) return false;
+  const own = holds.filter(({ record }) => record.fingerprint === fingerprint);
+  // A value that belongs to a process or a thread comes back with its next ordinary hold.
+  const isReused = own.some(({ record }) => record.end === "released" && record.seenAt < token.at);
+  if (isReused || !own.some(({ namesHolder }) => namesHolder)) return false;
   return states.some(({ node, key, silent }) => {
     if (silent !== null || key?.fingerprint !== fingerprint || key.sentAt <= token.at) return false;
     const movedMs = Math.abs(earliestEnd(key) - (token.tokenExpiresAt ?? Number.POSITIVE_INFINITY));

@@ -21,6 +21,7 @@ import { FamilyRecords } from "../recognize/family-records";
 import type { LockRules } from "../recognize/rules";
 import { ValueScopes } from "../recognize/value-scope";
 import { begin, continues } from "./apply-readings";
+import { findAlarmingClose, mayBeOutlasted } from "./apply-traces";
 import { Baselines, type ResourceFacts } from "./baselines/baselines";
 import { HoldTable, type Slot } from "./hold-table";
 import { HoldLedger } from "./ledger";
@@ -44,6 +45,8 @@ const SETTLING_MAX = 200_000;
 const SETTLED_AT_ONCE = 250;
 /** Waiters that are found within this time after a hold was resumed are taken to be those that were recorded. */
 const WAITERS_FOUND_MS = 15_000;
+
+type TracedObservation = Extract<Observation, { kind: "connections" | "refusals" | `traced_${string}` }>;
 
 /** What the rest of the console must act on. */
 export interface HoldNews {
@@ -92,6 +95,14 @@ export class Holds {
     return this.baselines.compare(resource, this.findCurrentState(resource), purpose, layout);
   }
 
+  /** What a lock is for, unless its holder declares that: by a rule, its layout, or the habits of its family. */
+  findPurpose(resource: string, byLayout: Purpose | null | undefined): Purpose {
+    const purpose = this.#rules?.match(resource)?.intent;
+    if (purpose !== undefined) return purpose;
+    if (byLayout && byLayout !== "mutex") return byLayout;
+    return this.familyRecords.isReleasedElsewhere(resource) ? "unique" : "mutex";
+  }
+
   findCurrent(resource: string): HoldRecord | undefined {
     return this.table.current.get(resource)?.hold.record;
   }
@@ -100,29 +111,23 @@ export class Holds {
     return this.table.current.get(resource)?.hold;
   }
 
-  noteTraced(
-    resource: string,
-    observation: Extract<Observation, { kind: "connections" | "refusals" }>,
-    now: number,
-  ): void {
-    const slot = this.table.current.get(resource);
-    if (slot !== undefined) this.#step(slot, observation, now);
+  noteTraced(slot: Slot, observation: TracedObservation, now: number): void {
+    this.#step(slot, observation, now);
   }
 
   /** A client whose connection had closed may have kept its release in a queue, so that proves nothing about its work. */
-  noteTracedRelease(resource: string, fingerprint: string | null, at: number, now: number): void {
-    const slot = this.table
-      .list(resource)
-      .findLast(({ hold: { record } }) => record.kind === "hold" && record.fingerprint === fingerprint);
-    if (slot === undefined) return;
-    const { end, purpose, client, releasedAt, connections, isExcused } = slot.hold.record;
-    const isLate = (end === "expired" || end === "unknown") && releasedAt === null && client === null && !isExcused;
-    if (
-      isLate &&
-      (purpose === "mutex" || purpose === "schedule") &&
-      connections.every(({ closedAt }) => closedAt === null)
-    )
-      this.#step(slot, { kind: "traced_release", at }, now);
+  mayBeReleasedLate({ hold: { record } }: Slot): boolean {
+    const { end, lostBy, releasedAt, connections } = record;
+    const isUnreleased = (end === "expired" || end === "unknown" || lostBy === "deletion") && releasedAt === null;
+    return isUnreleased && mayBeOutlasted(record) && connections.every(({ closedAt }) => closedAt === null);
+  }
+
+  /** Adds a hold that only a trace has shown, and that began before the holder of an earlier one had finished. It is counted with the short holds. */
+  noteUnreadSuccessor(first: Slot, fingerprint: string | null, startedAt: number, endedAt: number): void {
+    const { resource, pattern, purpose } = first.hold.record;
+    const hold = createEstimatedState({ resource, endedAt, heldMs: endedAt - startedAt }, pattern, purpose);
+    Object.assign(hold.record, { fingerprint, provenFrom: Math.ceil(startedAt), provenUntil: Math.floor(endedAt) });
+    this.table.close({ hold });
   }
 
   /** A holder's absence has lasted since it was recorded, if it is the same now. */
@@ -226,9 +231,8 @@ export class Holds {
   }
 
   /** Adds a hold of a confirmed family that no reading has shown. It never enters an overlap or the longest normal hold. */
-  noteInferred(hold: InferredHold, now: number): void {
-    const purpose =
-      this.#rules?.match(hold.resource)?.intent ?? this.familyRecords.findLayoutPurpose(hold.resource) ?? "mutex";
+  noteInferred(hold: InferredHold, now: number, byLayout?: Purpose): void {
+    const purpose = this.findPurpose(hold.resource, byLayout ?? this.familyRecords.findLayoutPurpose(hold.resource));
     const { age } = PURPOSES[purpose];
     if (!isCountable(purpose, hold.heldMs)) return;
     const pattern = this.families.assign(hold.resource, now);
@@ -240,7 +244,11 @@ export class Holds {
       this.table.close(slot);
       this.#noteRerun(first, slot, now);
     }
-    if (hold.heldMs !== null && age !== null) this.baselines.expectations.count(hold.resource, hold.heldMs, age);
+    // Renewals of the current hold can look like short holds.
+    const { valueSince = null, record } = this.findCurrentState(hold.resource) ?? {};
+    const mayBeRenewal = (valueSince ?? record?.firstSeenAt ?? now) < hold.endedAt - (hold.heldMs ?? 0);
+    if (hold.heldMs !== null && age !== null && !mayBeRenewal)
+      this.baselines.expectations.count(hold.resource, hold.heldMs, age);
     const freeMs =
       hold.endedAt - (hold.heldMs ?? 0) - (this.#inferredEnds.get(hold.resource) ?? Number.NEGATIVE_INFINITY);
     if (freeMs < RETRY_MS) this.retakenAt = now;
@@ -250,7 +258,7 @@ export class Holds {
   /** Corrects the times of a released hold, since a reading can overtake a message. The times that an overlap rests on stay as they were read. */
   noteTiming(hold: HoldState, startedAt: number, endedAt: number): void {
     const { resource, end, renewals, isStartExact } = hold.record;
-    if (end !== "released" || renewals > 0 || !isStartExact || hold.isCounted) return;
+    if (end !== "released" || renewals > 0 || !isStartExact || hold.isCounted || hold.tracedEnd !== null) return;
     const slots = this.table.list(resource);
     const slot = slots.find((each) => each.hold === hold);
     if (slot !== undefined && !slots.some((each) => mayOverlap(each.hold, startedAt)))
@@ -451,7 +459,7 @@ export class Holds {
         this.#revise(slot, now);
         break;
       case "outlasted_connection":
-        this.familyRecords.openHabits(record).noteOutlasted(now);
+        this.familyRecords.openHabits(record).noteOutlasted(record.firstSeenAt, findAlarmingClose(record) ?? now);
         break;
       case "crash":
         this.series.noteCrash(this.#assignPattern(slot, now), now);
@@ -459,7 +467,7 @@ export class Holds {
       case "counted":
         if (!isCountable(record.purpose, record.end === "released" ? record.seenAt - record.startedAt : null)) break;
         this.baselines.noteTtlAtEnd(record);
-        this.baselines.expectations.learn(record, isConfirmed);
+        if (slot.hold.valueSince === null) this.baselines.expectations.learn(record, isConfirmed);
         if (!isConfirmed) break;
         this.#addToSeries(slot, now);
         this.ledger.count(slot);

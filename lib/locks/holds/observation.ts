@@ -4,11 +4,12 @@ import { type ClientIdentity, type Hold, type HoldRecord, type Refusals, TIMING_
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
 import type { HolderFacts, HoldReport } from "../observe/clients/directory";
-import { selectDeciding, type ViewContext } from "../observe/context";
+import { selectDeciding, type TracedChange, type ViewContext } from "../observe/context";
 import type { KeyChange } from "../observe/mirror/column";
 import type { KeyFate } from "../observe/mirror/continuity";
 import { earliestEnd, type KeyState, type NodeKeyState } from "../observe/mirror/key-state";
 import { isGap } from "../observe/own-delay";
+import type { TracedEnd, TracedHold } from "../observe/traces/traced-hold";
 import type { ValueScope, ValueScopes } from "../recognize/value-scope";
 import type { Action, TakeAway } from "./operator-actions";
 import { type ExpiryRead, expiryOf } from "./renewal-times";
@@ -30,8 +31,11 @@ export type Observation =
   | { readonly kind: "connections"; readonly connections: HoldRecord["connections"] }
   /** `count` is that of the refusals since the last such observation. */
   | ({ readonly kind: "refusals" } & Omit<Refusals, "firstAfterCloseAt">)
-  /** A trace saw the first release of its token, after its keys had expired. */
-  | { readonly kind: "traced_release"; readonly at: number }
+  /** A trace saw its acquire, or how its key went. */
+  | { readonly kind: "traced_start"; readonly at: number }
+  | { readonly kind: "traced_end"; readonly end: EndInTrace }
+  /** A trace saw its first release after its keys had gone. A plain `DEL` is not proven to be its holder's. */
+  | { readonly kind: "traced_release"; readonly at: number; readonly isProven: boolean }
   /** When the messages of its acquire and its release arrived. */
   | { readonly kind: "timing"; readonly startedAt: number; readonly endedAt: number }
   /** More is known about what happened to the servers. */
@@ -43,6 +47,10 @@ export type Observation =
       readonly kind: "family";
       readonly fields: Partial<Pick<HoldRecord, "pattern" | "isInExpiringPattern" | "rerunAfterMs">>;
     };
+
+export interface EndInTrace extends TracedEnd, Pick<TracedHold, "shortenedAt"> {
+  readonly node: string;
+}
 
 /** The keys of a resource on the nodes that decide. */
 export interface Sight extends Pick<ViewContext, "readUntil" | "stall"> {
@@ -83,8 +91,8 @@ export interface Reading {
   /** No other holder can have this value. */
   readonly namesHolder: boolean;
   readonly scope: ValueScope;
-  /** What tracking reported since the reading before. */
-  readonly fate: Extract<KeyFate, "unchanged" | "renewed" | "rewritten">;
+  /** What an unbroken trace showed since the reading before, or else what tracking reported. */
+  readonly fate: Exclude<KeyFate, "gap" | "unwatched">;
   /** See `Recognition`. */
   readonly releasesByTtl?: boolean;
   readonly sharers?: Recognition["sharers"];
@@ -145,6 +153,7 @@ export function toReading(
   isExpiryMoved: boolean,
   changes: readonly KeyChange[],
   values: ValueScopes,
+  traced: TracedChange | null = null,
 ): Reading {
   const { now } = context;
   const { fingerprint } = verdict;
@@ -168,7 +177,7 @@ export function toReading(
     expiresAt: Number.isFinite(endAt) ? Math.round(endAt) : null,
     writtenAt: Math.min(now, readAt, ...changes.map(({ writtenAt }) => writtenAt)),
     writtenAfter: changes.length === 0 ? Number.NEGATIVE_INFINITY : Math.min(...changes.map(findEarliestWrite)),
-    isRenewed: isExpiryMoved && isExtended(before?.states ?? [], states, fingerprint),
+    isRenewed: isExpiryMoved && !traced?.isByOthers && isExtended(before?.states ?? [], states, fingerprint),
     expiry: expiryOf(states, fingerprint, sight.readUntil),
     hasSilentNodes: states.some(({ silent }) => silent !== null),
     hasSameKeys: before !== undefined && hasSameKeys(before, { states, at: now }),
@@ -178,7 +187,7 @@ export function toReading(
     isRevoked: recognition?.id === REVOKED_LAYOUT_ID,
     namesHolder: valueKind === "token",
     scope: values.find({ valueKind, clientTag, recognition, fingerprint }, hasKnownClient),
-    fate: isExpiryMoved ? (changes.some(isTwoWrites) ? "rewritten" : "renewed") : "unchanged",
+    fate: traced?.fate ?? (isExpiryMoved ? (changes.some(isTwoWrites) ? "rewritten" : "renewed") : "unchanged"),
     releasesByTtl: recognition?.releasesByTtl === true,
     sharers: recognition?.sharers,
     findHolder: states.some(({ key }) => key?.clientTag) ? bindHolder(context, fingerprint, states) : null,

@@ -2,7 +2,7 @@ import { closeAsUnknown, createHold, type HoldRecord, type InferredHold, type Pu
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import type { NodeKeyState } from "../observe/mirror/key-state";
 import type { Departure } from "./departures";
-import type { Reading } from "./observation";
+import type { EndInTrace, Reading } from "./observation";
 import type { TakeAway } from "./operator-actions";
 import type { RenewalTimes } from "./renewal-times";
 import type { Watched } from "./watched";
@@ -32,6 +32,10 @@ export interface Draft {
   departures: readonly Departure[];
   /** Null while it lasts, and if another process saw it end. */
   ending: Ending | null;
+  /** How an unbroken trace saw its only key go. A reading may show that later. */
+  tracedEnd: EndInTrace | null;
+  /** Set if it may be a part of a longer hold, which tracking cannot tell from several with one value: when that value was first seen. */
+  valueSince: number | null;
   /** When a reading first showed its quorum. */
   quorumAt: number | null;
   /** How many of its client's reports listed it after its end, and the time of the last. */
@@ -70,6 +74,8 @@ export function createState(record: HoldRecord): Draft {
     keys: NONE,
     departures: NONE,
     ending: null,
+    tracedEnd: null,
+    valueSince: null,
     quorumAt: null,
     claims: 0,
     claimedAt: null,

@@ -4,7 +4,7 @@ import type { Hold, HoldRecord } from "@/lib/contract";
 import type { Upset } from "../observe/servers/upset";
 import { applyAbsence, applyReading, applyUpsets, explainEnd } from "./apply-readings";
 import { applyAssessment, applyClaim, applyLateRelease, applySettling, applyWaiters } from "./apply-reports";
-import { applyConnections, applyRefusals, isOutlasted } from "./apply-traces";
+import { applyConnections, applyRefusals, applyTracedStart, findAlarmingClose } from "./apply-traces";
 import { copyState } from "./copy";
 import type { Observation } from "./observation";
 import { proveActivity, proveByReport } from "./proven-span";
@@ -70,8 +70,15 @@ function apply(hold: Draft, observation: Observation, upsets: readonly Upset[]):
     case "refusals":
       applyRefusals(hold, observation);
       break;
+    case "traced_start":
+      applyTracedStart(hold, observation.at);
+      break;
+    case "traced_end":
+      hold.tracedEnd = observation.end;
+      explainEnd(hold, upsets);
+      break;
     case "traced_release":
-      proveActivity(hold.record, observation.at);
+      if (observation.isProven) proveActivity(hold.record, observation.at);
       applyLateRelease(hold, { at: observation.at, latestAt: observation.at });
       break;
     case "timing":
@@ -111,7 +118,9 @@ const EVENTS = {
     record.isCrash !== before.isCrash || (record.isCrash && before.waits.length === 0 && record.waits.length > 0),
   /** It was renewed after its connection had closed. */
   outlasted_connection: ({ record: before }, { record }) =>
-    record.connections !== before.connections && record.renewals > before.renewals && isOutlasted(before),
+    record.connections !== before.connections &&
+    record.renewals > before.renewals &&
+    findAlarmingClose(before) !== null,
   counted: (before, after) => after.isCounted && !before.isCounted,
   /** It has changed in a way that is stored at once. */
   revised: ({ record: before }, { record, isNotable }) =>

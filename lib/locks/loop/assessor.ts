@@ -137,11 +137,10 @@ export class Assessor {
     }
   }
 
-  /** A trace has confirmed the family of this name. */
-  confirmFamily(resource: string): void {
+  /** A trace has confirmed this name or its family. */
+  reassessFamily(resource: string): void {
     const { holds, rows } = this.#parts.store;
     const family = holds.familyRecords.open(resource, true);
-    family.isConfirmed = true;
     const isAffected = (row: LockRow): boolean =>
       (row.confirmedBy ?? "cycles") === "cycles" && row.family === family.name;
     for (const row of rows.groups.select(isAffected)) this.reassess(row.resource);

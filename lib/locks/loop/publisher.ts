@@ -105,6 +105,10 @@ export class Publisher {
       mirror.admission.review(resource);
       const states = mirror.columns.map((column, index) => column.stateOf(resource, roundTripsMs[index] ?? null));
       const judgement = store.judge(resource, states, context, confirm(resource), this.#changes.get(resource));
+      if (judgement.kind === "postponed") {
+        this.#setup.postpone(resource);
+        return;
+      }
       mirror.admission.review(resource);
       const row = judgement.kind === "changed" ? store.rows.all.get(resource) : undefined;
       if (row !== undefined) this.#setup.onChanged(row);

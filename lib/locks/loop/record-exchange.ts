@@ -33,9 +33,10 @@ export class RecordExchange {
 
   /** The holds that have begun, changed or ended since the last call. @param isLast the console stops, so nothing waits for more readings */
   takeHolds(isLast: boolean = false): HoldChanges {
-    const { options, store, shortHolds, view, failures } = this.#parts;
+    const { options, store, shortHolds, holders, view, failures } = this.#parts;
     const now = options.clock.now();
     if (isLast) {
+      failures.attempt("estimates", () => holders.finish());
       failures.attempt("estimates", () => shortHolds.finish(view.stall));
       store.holds.settle(now, true);
     }
@@ -79,7 +80,7 @@ export class RecordExchange {
     const { epochOffsetMs } = view;
     const expectations = baselines.expectations.take(epochOffsetMs, familyRecords.takeChanged());
     const at = Math.round(options.wallClock());
-    return expectations && { at, ...familyRecords.toStored(epochOffsetMs), expectations };
+    return expectations && { at, ...familyRecords.toStored(), expectations };
   }
 
   /** Adds the families that another console has learned. */
@@ -92,7 +93,7 @@ export class RecordExchange {
     const { options, store, view, assessor } = this.#parts;
     const { familyRecords, baselines } = store.holds;
     const { epochOffsetMs } = view;
-    familyRecords.restore(learned ?? {}, epochOffsetMs);
+    familyRecords.restore(learned ?? {});
     baselines.expectations.restore(learned?.expectations ?? [], epochOffsetMs);
     for (const { resource } of holds) familyRecords.open(resource, true);
     const learnedAt = learned === null ? undefined : learned.at - epochOffsetMs;

@@ -12,7 +12,7 @@ import { IDLE_CHECK_MS, Pace } from "../observe/pace";
 import { ServerEvents } from "../observe/servers/server-events";
 import { PossibleLocks } from "../query/review/review";
 import { CycleWatch } from "../recognize/cycles/cycle-watch";
-import { isConfirmedByCycles } from "../recognize/proofs";
+import { findTokenProof } from "../recognize/proofs";
 import { applyPace } from "./adjust-pace";
 import { Assessor } from "./assessor";
 import { Backlog } from "./backlog";
@@ -89,6 +89,7 @@ export class Parts {
       holds,
       isClient,
       failures,
+      isTraced: (resource, at) => this.holders.isCounting(resource, at),
       readNewClients: () => this.poller.nameNewClients(),
     });
     this.cycles = new CycleWatch({
@@ -107,7 +108,12 @@ export class Parts {
       isClient,
       reassess,
       epochOffsetMs: () => view.epochOffsetMs,
-      onConfirmed: (resource) => assessor.confirmFamily(resource),
+      onConfirmed: (resource, proof) => {
+        if (proof === "releases") holds.familyRecords.open(resource, true).isConfirmed = true;
+        else this.shortHolds.noteCycled(resource);
+        assessor.reassessFamily(resource);
+      },
+      onUnread: (hold, purpose) => this.shortHolds.noteTraced(hold, purpose),
     });
     this.clients = new ClientRegistry({
       ...options,
@@ -151,7 +157,7 @@ export class Parts {
       isLockToken: (resource, fingerprint, content) =>
         this.clients.records.owners.has(fingerprint) ||
         traces.confirms(resource, fingerprint) ||
-        isConfirmedByCycles(holds.familyRecords, resource, content),
+        findTokenProof(holds.familyRecords, resource, content) !== null,
       isClient: (clientId) => this.clients.records.clients.has(clientId),
       listLockFamilies: () => this.failures.attempt("estimates", () => holds.familyRecords.listLocks()) ?? [],
       familyOf: (name) => holds.families.find(name),

@@ -1,9 +1,12 @@
 import { type MonotonicMs, quorumOf } from "@/lib/engine/core";
 import type { MasterStatus } from "@/lib/engine/redis";
 import type { Master } from "@/lib/masters";
+import type { Thread } from "@/lib/masters/layouts";
 import type { ClientDirectory } from "./clients/directory";
+import type { NodeKeyState } from "./mirror/key-state";
 import type { Stall } from "./own-delay";
 import { readTopology } from "./topology";
+import type { ThreadWait } from "./traces/thread-waits";
 
 /** What the states of all nodes add to the keys of one lock. */
 export interface ViewContext {
@@ -37,8 +40,33 @@ export interface ViewContext {
   /** Names the client of a token that this process issued itself. */
   readonly ownerOf?: (fingerprint: string) => string | null;
   readonly clients?: ClientDirectory;
-  /** Adds what traces show to the holds. */
-  readonly holders?: { attribute(resource: string): void; listRefusing(): Iterable<string> };
+  readonly holders?: TraceView;
+}
+
+/** What an unbroken trace shows between two readings that have the same value. */
+export interface TracedChange {
+  readonly fate: "kept" | "ended";
+  /** Only refused clients have changed its TTL. */
+  readonly isByOthers: boolean;
+}
+
+export interface ThreadsOfLock {
+  readonly holder: Thread;
+  readonly waits: readonly ThreadWait[];
+}
+
+/** What traces show about the current holds. */
+export interface TraceView {
+  /** Call it before a reading is added to its hold. @returns null if no trace tells; "behind" if one will in a moment */
+  compare(resource: string, states: readonly NodeKeyState[]): TracedChange | "behind" | null;
+  /** Adds the trace's findings to a hold. Call it after each reading, before its assessment. */
+  attribute(resource: string): void;
+  listRefusing(): Iterable<string>;
+  /** Whether the holder of a reentrant lock keeps locking and unlocking it, without ever releasing it. */
+  isCycling(resource: string): boolean;
+  listAwaitedByThreads(): Iterable<string>;
+  /** Null unless a thread holds the lock while others wait. */
+  findThreads(resource: string): ThreadsOfLock | null;
 }
 
 /** All times are monotonic until they leave lib/locks, so that a step of the wall clock changes no decision. */

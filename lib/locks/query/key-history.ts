@@ -44,6 +44,18 @@ export class KeyHistory {
     return fate === "gap" && since < this.watchesFrom ? "unwatched" : fate;
   }
 
+  /** @returns whether the trace of a key has shown every command until now */
+  catchUpOnTrace(node: string, resource: string): Promise<boolean> {
+    return this.#setup.holders.catchUp(node, resource);
+  }
+
+  /** The count of a reentrant lock that its holder keeps entering and leaving without a release; null for any other lock. */
+  findCyclingCount(node: string, resource: string): { readonly changedAt: number; readonly isAtRest: boolean } | null {
+    const { holders, clock } = this.#setup;
+    const count = holders.findCyclingCount(node, resource);
+    return count && { changedAt: count.changedAt, isAtRest: count.isAtRest(clock.now()) };
+  }
+
   /** When the last known key of a node expires, milliseconds from now; null if never, or unknown. */
   lastKnownRemaining(node: NodeId, resource: string): number | null {
     const key = this.#findWatch(node)?.column.stateOf(resource, null).key ?? null;

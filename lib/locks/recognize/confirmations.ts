@@ -75,6 +75,10 @@ export class Confirmations {
       revokedProof,
       storedProof,
     });
+    // The tokens of a known library always look random.
+    const unknown =
+      observedBy === null ? undefined : states.find(({ key }) => key?.recognition?.confidence !== "probable")?.key;
+    if (unknown) this.#records.noteTokenForm(resource, unknown);
     const rule = this.#declarations.rules?.match(resource) ?? null;
     if (rule !== null) return { observedBy, confirmedBy: rule.kind === "locks" ? "rule" : null };
     const isConfigured = this.#configured.some((matches) => matches(resource));

@@ -1,7 +1,16 @@
 import { CYCLED_MAX, type HoldRecord, type Learned, type Purpose, suggestPattern } from "@/lib/contract";
+import { isTokenForm } from "@/lib/masters/layouts";
 import { RecentMap } from "../common/recent-map";
+import type { KeyState } from "../observe/mirror/key-state";
 import { Families } from "./families";
 import { TraceHabits } from "./trace-habits";
+
+interface Cycles {
+  /** The lock library whose token format they all had. */
+  readonly libraryId: string | null;
+  /** A trace saw other clients refused in them, so its value need not be a token. */
+  readonly isContended?: boolean | undefined;
+}
 
 /** What is known about a family, or about one name where its family may differ. The normal hold times are in `holds/baselines`. */
 export interface FamilyRecord {
@@ -13,8 +22,10 @@ export interface FamilyRecord {
   clientId: string | null;
   /** What a layout said about its keys, for the holds whose keys are never read. */
   layoutPurpose: Purpose | null;
-  /** Set if its cycles have confirmed this name. `libraryId` is the lock library whose token format they all had. */
-  cycles: { readonly libraryId: string | null } | null;
+  /** Set if its cycles have confirmed this name. */
+  cycles: Cycles | null;
+  /** See `findValueForm`: that of the random tokens of its confirmed locks. */
+  tokenForm: number | null;
   habits: TraceHabits | null;
 }
 
@@ -39,6 +50,8 @@ export class FamilyRecords {
   #mergedVersion = 0;
   #onMerge: (from: FamilyRecord, into: FamilyRecord) => void = () => undefined;
   #hasChanged = false;
+  /** Saves finding the family of every key where no trace has run. */
+  #hasHabits = false;
 
   /** Calls back when a record takes over from that of a family that has become a part of it. */
   onMerge(listener: (from: FamilyRecord, into: FamilyRecord) => void): void {
@@ -87,6 +100,22 @@ export class FamilyRecords {
     return this.findHabits({ resource, purpose: "mutex" })?.isConfirmed === true;
   }
 
+  /** Whether traces have shown clients contending for a name, or for several of its family. */
+  isContended(resource: string): boolean {
+    if (this.#kept.cycled.get(resource)?.cycles?.isContended) return true;
+    return this.#hasHabits && this.findHabits({ resource, purpose: "mutex" })?.isContended === true;
+  }
+
+  /** See `TraceHabits`. */
+  isReleasedElsewhere(resource: string): boolean {
+    return this.#hasHabits && this.findHabits({ resource, purpose: "mutex" })?.isReleasedElsewhere === true;
+  }
+
+  /** A confirmed lock has this value. */
+  noteTokenForm(resource: string, { valueKind, valueForm }: Pick<KeyState, "valueKind" | "valueForm">): void {
+    if (valueKind === "token" && isTokenForm(valueForm)) this.open(resource, true).tokenForm = valueForm;
+  }
+
   /** Some scheduled tasks of one family run in the background and others do not, so each of them has its own habits. */
   #nameHabits({ resource, purpose }: Lock): string {
     return purpose === "schedule" ? resource : this.families.find(resource);
@@ -94,6 +123,7 @@ export class FamilyRecords {
 
   #openHabits(name: string): TraceHabits {
     const record = this.#keep("traced", name);
+    this.#hasHabits = true;
     record.habits ??= new TraceHabits(() => {
       this.#hasChanged = true;
     });
@@ -101,8 +131,8 @@ export class FamilyRecords {
   }
 
   /** Its cycles have confirmed a name. */
-  noteCycles(resource: string, libraryId: string | null): void {
-    this.#addCycles(resource, libraryId);
+  noteCycles(resource: string, libraryId: string | null, isContended: boolean = false): void {
+    this.#addCycles(resource, { libraryId, isContended });
     this.#hasChanged = true;
   }
 
@@ -117,8 +147,9 @@ export class FamilyRecords {
     return this.#libraries.get(this.#findPattern(resource));
   }
 
-  #addCycles(name: string, libraryId: string | null): void {
-    this.#keep("cycled", name).cycles = { libraryId };
+  #addCycles(name: string, { libraryId, isContended }: Cycles): void {
+    const record = this.#keep("cycled", name);
+    record.cycles = { libraryId, isContended: isContended || record.cycles?.isContended };
     this.#indexLibrary(name, libraryId);
   }
 
@@ -140,25 +171,26 @@ export class FamilyRecords {
   }
 
   /** Only the names of confirmed locks are stored. */
-  toStored(epochOffsetMs: number): StoredRecords {
+  toStored(): StoredRecords {
     return {
       families: this.families.listConfirmed(),
       cycled: Array.from(this.#kept.cycled.entries(), ([name, { cycles }]) => ({
         name,
         libraryId: cycles?.libraryId ?? null,
+        ...(cycles?.isContended && { isContended: true }),
       })),
       traced: [...this.#kept.traced.entries()].flatMap(([name, { habits }]) => {
-        const stored = habits?.toStored(epochOffsetMs);
+        const stored = habits?.toStored();
         return stored ? { name, ...stored } : [];
       }),
     };
   }
 
-  restore({ families = [], cycled = [], traced = [] }: Partial<StoredRecords>, epochOffsetMs: number): void {
+  restore({ families = [], cycled = [], traced = [] }: Partial<StoredRecords>): void {
     this.families.add(families);
-    for (const { name, ...stored } of traced) this.#openHabits(name).restore(stored, epochOffsetMs);
-    for (const { name, libraryId } of cycled) {
-      this.#addCycles(name, libraryId);
+    for (const { name, ...stored } of traced) this.#openHabits(name).restore(stored);
+    for (const { name, ...cycles } of cycled) {
+      this.#addCycles(name, cycles);
       this.open(name, true);
     }
   }
@@ -192,6 +224,7 @@ export class FamilyRecords {
       into.isConfirmed = from.isConfirmed;
       into.isOnOneServer = from.isOnOneServer;
       into.clientId = from.clientId;
+      into.tokenForm = from.tokenForm;
       this.#onMerge(from, into);
     }
     this.#libraries &&= new RecentMap(2 * CYCLED_MAX);
@@ -207,6 +240,7 @@ function createRecord(name: string): FamilyRecord {
     clientId: null,
     layoutPurpose: null,
     cycles: null,
+    tokenForm: null,
     habits: null,
   };
 }

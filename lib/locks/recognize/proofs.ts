@@ -6,6 +6,9 @@ import {
   hasDataWord,
   isConfirmedByAgreement,
   isNamedLikeData,
+  isSameForm,
+  isTokenForm,
+  NO_FORM,
   REVOKED_LAYOUT_ID,
 } from "@/lib/masters/layouts";
 import type { ViewContext } from "../observe/context";
@@ -16,6 +19,9 @@ import { findValueScope, isProbablyUnique, type LockValue } from "./value-scope"
 
 /** Such keys refuse a second writer on purpose, and may hold the ID of a request. */
 export const WRITTEN_ONCE = /idem|dedup|uniq|seen|processed|once|throttl|limit|cooldown|debounce/i;
+
+/** So many holds of one name, or names of one family, must be taken, refused to others and deleted in traces. */
+export const CONTENDED_HOLDS_MIN = 5;
 
 /** What the later parts have recorded about a key. */
 export interface RecordedFacts {
@@ -98,7 +104,15 @@ export const PROOFS = {
       hasRenewedHolds && states.some(({ key }) => mayProve("renewals", resource, key)) ? "behavior" : null,
     behavior: { timesMin: 2, excludesName: (resource) => hasDataWord(resource), ttlMsMax: 60_000 },
   },
-  /** The name got a new token and was deleted, again and again. A cache's version key does too, so this proof raises no alert. Observed in cycles/. */
+  /** Its value happens not to look random, but has the form of its family's tokens. */
+  tokenForm: {
+    find: ({ resource, states, records }): Confirmation | null =>
+      states.map(({ key }) => findFormProof(records, resource, key)).find((proof) => proof !== null) ?? null,
+  },
+  /**
+   * The name was taken and deleted again and again: with new tokens, which cycles/ observes, or while other clients were refused, which
+   * holds/holders/learning.ts does. A cache's version key can behave alike, so this proof raises no alert.
+   */
   cycles: {
     find: ({ resource, states, records, inherited, pastProof, storedProof }): Confirmation | null =>
       [inherited, pastProof, storedProof].includes("cycles") ||
@@ -132,15 +146,43 @@ export function mayProve(
   return !excludesName(resource, key.recognition?.id);
 }
 
+/** Refusals show a lock whatever its value, so only the exclusion of names applies. */
+export function mayProveByContention(resource: string, key: Pick<LockValue, "recognition"> | null): boolean {
+  return !PROOFS.cycles.behavior.excludesName(resource, key?.recognition?.id) && !WRITTEN_ONCE.test(resource);
+}
+
+type KeyForm = LockValue & Pick<KeyState, "valueForm">;
+
+/** What confirms a key because of what its family has shown, although its own name and value may not look like a lock's. */
+export function findTokenProof(records: FamilyRecords, resource: string, key: KeyForm): Confirmation | null {
+  return findFormProof(records, resource, key) ?? (isConfirmedByCycles(records, resource, key) ? "cycles" : null);
+}
+
+/** The proof that a key would have if its value looked as random as the others of its form. Every exclusion still applies. */
+function findFormProof(records: FamilyRecords, resource: string, key: KeyForm | null): Confirmation | null {
+  if (key === null || key.valueKind === "token" || !isTokenForm(key.valueForm)) return null;
+  const { tokenForm = null } = records.find(resource) ?? {};
+  if (tokenForm === null || !isSameForm(tokenForm, key.valueForm)) return null;
+  const token = { fingerprint: key.fingerprint, recognition: null, valueKind: "token" } as const;
+  const isReleased = records.isConfirmedByReleases(resource) && mayProve("releases", resource, token);
+  return (
+    confirmKey(resource, token) ??
+    (isReleased ? "trace" : isConfirmedByCycles(records, resource, token) ? "cycles" : null)
+  );
+}
+
 /** Whether cycles would confirm a key of this name that has the right token. */
 export function isCoveredByCycles(records: FamilyRecords, resource: string): boolean {
   if (records.hasCycles(resource)) return true;
+  if (records.isContended(resource) && mayProveByContention(resource, null)) return true;
   const libraryId = records.findCycledLibrary(resource);
   return libraryId !== undefined && !PROOFS.cycles.behavior.excludesName(resource, libraryId);
 }
 
 /** The cycles of one name also confirm its pattern, but only for the tokens of the same lock library. */
-export function isConfirmedByCycles(records: FamilyRecords, resource: string, key: LockValue | null): boolean {
+export function isConfirmedByCycles(records: FamilyRecords, resource: string, key: KeyForm | null): boolean {
+  const isShortValue = key !== null && (key.valueForm ?? NO_FORM) !== NO_FORM;
+  if (isShortValue && records.isContended(resource) && mayProveByContention(resource, key)) return true;
   if (key?.valueKind !== "token") return false;
   if (records.hasCycles(resource)) return true;
   const libraryId = key.recognition?.id;

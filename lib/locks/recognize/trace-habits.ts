@@ -2,26 +2,50 @@
 
 import type { Learned } from "@/lib/contract";
 
-/** So many releases show that holders keep their connections. */
+/** So many released holds show what is usual. */
 const RELEASES_MIN = 5;
-const OUTLASTED_FOR_MS = 7 * 24 * 3_600_000;
+/** Habits are those of this many latest holds. */
+const RECENT_HOLDS = 20;
+/** One reconnect changes nothing, so it takes this many holds that outlasted their connections. */
+const OUTLASTED_MIN = 2;
+/** Connections that are found closed within this time may have closed together. */
+const SAME_CLOSE_MS = 1500;
 
 type StoredHabits = Omit<NonNullable<Learned["traced"]>[number], "name">;
+
+export interface Release {
+  readonly node: string;
+  /** Null where the acquire or the release is not known. */
+  readonly isFromOwnHost: boolean | null;
+  /** It is known whether the holder's connection lasted until then. A short hold may end before anybody looks. */
+  readonly showsConnection: boolean;
+}
+
+interface Outlasted {
+  /** The start of the hold, and when its connection was found closed. */
+  readonly startedAt: number;
+  readonly closedAt: number;
+  /** How many holds had shown their connection by then. */
+  readonly position: number;
+}
 
 export class TraceHabits {
   /** Its releases have confirmed the family as locks. */
   isConfirmed = false;
+  /** Several of its names were taken, refused to others and deleted. */
+  isContended = false;
   /** The latest release over the acquiring connection compared the token. */
   comparesToken = false;
-  /** The longest idle time after which the connection of a confirmed lock was still open. */
-  survivedIdleMs = 0;
   /** It has a confirmed lock, so its name may be stored. */
-  #isLock = false;
-  #keepsConnections = false;
-  #outlastedAt: number | null = null;
+  isLock = false;
   /** By node, since a hold on five masters is released five times. */
-  readonly #ownReleases = new Map<string, number>();
+  readonly #releasesByNode = new Map<string, number>();
+  #releases = 0;
+  #sinceOwnHost = 0;
+  #position = 0;
+  #outlasted: readonly Outlasted[] = [];
   readonly #comparedTokens = new Set<string>();
+  readonly #contendedNames = new Set<string>();
   readonly #onChange: () => void;
 
   /** @param onChange called when something was learned that is worth storing */
@@ -29,42 +53,42 @@ export class TraceHabits {
     this.#onChange = onChange;
   }
 
-  /** Whether its holders keep their connection until they release. `no`: one has not, within the last week. */
-  keepsConnections(now: number): "yes" | "no" | "unknown" {
-    if (this.#outlastedAt !== null && now - this.#outlastedAt < OUTLASTED_FOR_MS) return "no";
-    return this.#keepsConnections ? "yes" : "unknown";
+  /** Whether its holders keep their connection until they release. */
+  get keepsConnections(): "yes" | "no" | "unknown" {
+    if (this.#listOutlasted().length >= OUTLASTED_MIN) return "no";
+    return this.#releases >= RELEASES_MIN ? "yes" : "unknown";
   }
 
-  /** Another ordinary release would show nothing new. */
-  get isSettled(): boolean {
-    return this.isConfirmed && this.#keepsConnections && this.comparesToken;
+  /** Its locks are released from other hosts than those that take them, as when a web process queues a job for a worker. */
+  get isReleasedElsewhere(): boolean {
+    return this.#sinceOwnHost >= Math.max(RELEASES_MIN, Math.min(RECENT_HOLDS, this.#releases));
   }
 
-  /** A hold was released over the connection that had acquired it. */
-  noteOwnRelease(node: string, comparesToken: boolean): void {
-    const count = (this.#ownReleases.get(node) ?? 0) + 1;
-    this.#ownReleases.set(node, count);
-    this.comparesToken = comparesToken;
-    this.#keepsConnections ||= count >= RELEASES_MIN;
-    if (count === RELEASES_MIN) this.#onChange();
+  noteRelease({ node, isFromOwnHost, showsConnection }: Release): void {
+    // A node that joins late starts level with the release that it repeats.
+    const count = (this.#releasesByNode.get(node) ?? this.#releases - Number(this.#releasesByNode.size > 0)) + 1;
+    this.#releasesByNode.set(node, count);
+    if (count <= this.#releases) return;
+    const { keepsConnections, isReleasedElsewhere } = this;
+    this.#releases = count;
+    if (isFromOwnHost !== null) this.#sinceOwnHost = isFromOwnHost ? 0 : this.#sinceOwnHost + 1;
+    if (showsConnection) this.#position += 1;
+    if (keepsConnections !== this.keepsConnections || isReleasedElsewhere !== this.isReleasedElsewhere)
+      this.#onChange();
   }
 
-  /** Its holders must show again that they keep their connections. */
-  forgetOwnReleases(): void {
-    this.#ownReleases.clear();
-    this.#keepsConnections = false;
-  }
-
-  /** A hold was renewed or released after its connection had closed. */
-  noteOutlasted(at: number): void {
-    this.#outlastedAt = at;
+  /** A hold was renewed or released after a close that looked like the end of its process. */
+  noteOutlasted(startedAt: number, closedAt: number): void {
+    const isSame = (each: Outlasted): boolean =>
+      each.startedAt === startedAt || Math.abs(each.closedAt - closedAt) < SAME_CLOSE_MS;
+    if (this.#listOutlasted().some(isSame)) return;
+    this.#outlasted = [...this.#outlasted.slice(1 - OUTLASTED_MIN), { startedAt, closedAt, position: this.#position }];
     this.#onChange();
   }
 
-  /** The connection of a confirmed lock was still open after this idle time. */
-  noteOpen(idleMs: number): void {
-    this.survivedIdleMs = Math.max(this.survivedIdleMs, idleMs);
-    this.#isLock = true;
+  #listOutlasted(): readonly Outlasted[] {
+    if (this.#outlasted.length === 0) return this.#outlasted;
+    return this.#outlasted.filter(({ position }) => this.#position - position <= RECENT_HOLDS);
   }
 
   /** A token was set only if absent, and deleted after a comparison. @returns whether that has just confirmed the family */
@@ -75,20 +99,43 @@ export class TraceHabits {
     return true;
   }
 
-  /** Null unless the family is a confirmed lock's, since other names can be secrets. */
-  toStored(epochOffsetMs: number): StoredHabits | null {
-    if (!this.#isLock && !this.isConfirmed) return null;
-    const { isConfirmed, comparesToken, survivedIdleMs } = this;
-    const outlastedAt = this.#outlastedAt === null ? null : Math.round(this.#outlastedAt + epochOffsetMs);
-    return { keepsConnections: this.#keepsConnections, isConfirmed, comparesToken, survivedIdleMs, outlastedAt };
+  /** A name was set only if absent, refused to others and deleted. @returns whether that has just confirmed the family */
+  noteContendedName(resource: string, namesMin: number): boolean {
+    if (this.isContended || this.#contendedNames.add(resource).size < namesMin) return false;
+    this.isContended = true;
+    this.#onChange();
+    return true;
   }
 
-  restore(stored: StoredHabits, epochOffsetMs: number): void {
+  /** Null unless the family is a confirmed lock's, since other names can be secrets. */
+  toStored(): StoredHabits | null {
+    const { isLock, isConfirmed, isContended, comparesToken } = this;
+    if (!isLock && !isConfirmed && !isContended) return null;
+    return {
+      keepsConnections: this.keepsConnections === "yes",
+      isConfirmed,
+      isContended,
+      comparesToken,
+      survivedIdleMs: 0,
+      outlastedAt: null,
+      releases: { count: Math.min(RECENT_HOLDS, this.#releases), sinceOwnHost: this.#sinceOwnHost },
+      outlasted: this.#listOutlasted().map(({ position }) => this.#position - position),
+    };
+  }
+
+  restore(stored: StoredHabits): void {
+    const { count = stored.keepsConnections ? RELEASES_MIN : 0, sinceOwnHost = 0 } = stored.releases ?? {};
     this.isConfirmed = stored.isConfirmed;
+    this.isContended = stored.isContended === true;
     this.comparesToken = stored.comparesToken;
-    this.survivedIdleMs = stored.survivedIdleMs;
-    this.#isLock = true;
-    this.#keepsConnections = stored.keepsConnections;
-    this.#outlastedAt = stored.outlastedAt === null ? null : Math.round(stored.outlastedAt - epochOffsetMs);
+    this.isLock = true;
+    this.#releasesByNode.clear();
+    this.#releases = count;
+    this.#sinceOwnHost = sinceOwnHost;
+    this.#outlasted = (stored.outlasted ?? []).map((since) => ({
+      startedAt: Number.NaN,
+      closedAt: Number.NaN,
+      position: this.#position - since,
+    }));
   }
 }

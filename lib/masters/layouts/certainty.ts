@@ -81,6 +81,30 @@ export function classifyValue(value: Bytes | null, layoutId: string | undefined)
   return FLAG_OR_COUNT.test(value) ? "other" : "identifier";
 }
 
+/** The forms of a document or a key that is no short string, and of any other value that has no token's length and alphabet. */
+export const NO_FORM = 0;
+const PLAIN_FORM = 1;
+const TOKEN_SHAPE = /^(?!\d+$)[\w+/=-]{8,64}$/;
+/** A random number in base 36 is a few digits shorter now and then. */
+const LENGTH_DIFFERENCE_MAX = 3;
+
+/** The length of a value and the case of its letters as one number, which reveals nothing else. */
+export function findValueForm(value: Bytes | null): number {
+  if (value === null) return NO_FORM;
+  if (TOKEN_SHAPE.test(value)) return 4 * value.length + Number(/[A-Z]/.test(value)) + 2 * Number(/[\W_]/.test(value));
+  return DOCUMENT.test(value) ? NO_FORM : PLAIN_FORM;
+}
+
+/** Whether a value of this form can be a token. */
+export function isTokenForm(form: number | undefined): form is number {
+  return form !== undefined && form > PLAIN_FORM;
+}
+
+/** Whether one generator can have made tokens of both forms. */
+export function isSameForm(one: number, other: number): boolean {
+  return one % 4 === other % 4 && Math.abs(one - other) <= 4 * LENGTH_DIFFERENCE_MAX;
+}
+
 /** Whether the values of a layout are tokens without readable parts. */
 export function isRandomTokenLayout(layoutId: string): boolean {
   return layoutId !== "own-token" && TOKEN_LAYOUTS.has(layoutId);

@@ -108,6 +108,15 @@ export const frameworkLocks: readonly Layout[] = [
     key: /^_lock./,
     usage: { ...MUTEX_WITHOUT_TTL, tip: "`lock_timeout` gives such locks a TTL." },
   }),
+  // The process that queues the task acquires it, and the worker deletes it.
+  frameworkLock({
+    id: "celery-once",
+    label: "celery-once",
+    key: /^qo_./,
+    value: /^[0-9a-f]{32}$/,
+    ignoresToken: true,
+    usage: { purpose: "unique" },
+  }),
   frameworkLock({ ...REDBEAT, ...REDIS_PY_TOKEN }),
   // A leader keeps its token for longer than the time in it is plausible.
   frameworkLock(REDBEAT),

@@ -11,6 +11,7 @@ export { adviseOnField, hasJobArguments } from "./job-queues";
 export type { FairQueueKeys, Identity, LocksOn, Recognition, Sighting, WaiterProbe, WaiterSource } from "./layout";
 export { hasLockWord } from "./lock-words";
 export { REVOKED_LAYOUT_ID, revokedValue } from "./operator";
+export { isUnlockKey, parseFairChannel, parseThread, type Thread } from "./redisson";
 export { compareAndDelete, type ReleaseRecipe } from "./release";
 export { KNOWN_LAYOUTS, type Layouts, layoutsWith, NUMBER_LAYOUT_ID, recogniseByAgreement } from "./table";
 export { isEpochMs } from "./times";

@@ -66,7 +66,7 @@ export interface Recognition {
   readonly statedStart?: number;
   /** Different clients may write the same value, such as `1`, so equal values on several masters do not prove that one client wrote them. */
   readonly mayRepeat?: boolean;
-  /** Its clients may release by setting a last TTL, so an expiry can follow a release. */
+  /** True: its clients may release by setting a last TTL, so an expiry can follow a release. False: not even a shortened TTL is a release. */
   readonly releasesByTtl?: boolean;
   /** By default, its clients release or extend a lock without comparing the token. */
   readonly ignoresToken?: boolean;

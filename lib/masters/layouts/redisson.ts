@@ -31,6 +31,7 @@ const lock: Layout = {
       holderLabel: Number(count) > 1 ? `${nameOf(match)}, hold count ${count}` : nameOf(match),
       holderProcess: describeClient(match),
       group: `lock ${match[2]}`,
+      releasesByTtl: false,
       owner: field,
       release: () =>
         recipe(
@@ -135,6 +136,8 @@ const writeLock: Layout = {
       holderLabel: nameOf(match),
       holderProcess: describeClient(match),
       group: `write ${match[2]}`,
+      // Re-entering doubles the TTL until the next unlock.
+      releasesByTtl: false,
       owner: field,
       release: () =>
         recipe(
@@ -181,6 +184,33 @@ export function nameOf(match: RegExpExecArray): string {
 /** @param match of `HOLDER` */
 export function describeClient(match: RegExpExecArray): string {
   return `client ${match[1]}`;
+}
+
+/** A holder or waiter whose token names its process and its thread. */
+export interface Thread {
+  /** `<client>:<thread>`. Secret, since it is the token. */
+  readonly id: string;
+  readonly clientId: string;
+  readonly label: string;
+}
+
+export function parseThread(token: Bytes): Thread | null {
+  const match = HOLDER.exec(token) ?? WRITER.exec(token);
+  if (match === null) return null;
+  const clientId = token.slice(0, token.indexOf(":"));
+  return { id: `${clientId}:${match[2]}`, clientId, label: nameOf(match) };
+}
+
+/** Only the unlock scripts get these keys. A late unlock changes nothing, and so looks like a failed renewal otherwise. */
+export function isUnlockKey(key: Bytes): boolean {
+  return key.startsWith("redisson_") && /^redisson_(?:unlock_latch|lock__channel|rwlock):/.test(key);
+}
+
+/** The waiter that listens on this channel, and the two names that its fair lock may have; null for any other channel. */
+export function parseFairChannel(channel: Bytes): { readonly names: readonly Bytes[]; readonly thread: Thread } | null {
+  const [, name = "", token = ""] = /^redisson_lock__channel:(.{1,1000}):([0-9a-f-]{36}:\d+)$/.exec(channel) ?? [];
+  const thread = parseThread(token);
+  return thread && { names: [name.slice(1, -1), name], thread };
 }
 
 function hasMode(sighting: Parameters<typeof pairsOf>[0], mode: "read" | "write"): boolean {

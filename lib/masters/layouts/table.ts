@@ -65,7 +65,7 @@ const RECOGNISED_BY_NAME =
 
 /** The names of built-in layouts that have no telling word. */
 const LIBRARY_NAME =
-  /^syncguard:|^arq:in-progress:|^uniquejobs:|:readers$|:permit:|:de:|framework.(?:schedule|command)-|laravel(?:_unique_job|-queue-overlap):/;
+  /^syncguard:|^arq:in-progress:|^uniquejobs:|^qo_|:readers$|:permit:|:de:|framework.(?:schedule|command)-|laravel(?:_unique_job|-queue-overlap):/;
 
 /** The layouts in use. */
 export interface Layouts {

@@ -8,6 +8,8 @@ export interface ListedClient {
   readonly library: string | null;
   readonly ageMs: number;
   readonly idleMs: number;
+  /** Its last command was PING, which pools send over idle connections. */
+  readonly wasPinged: boolean;
 }
 
 const NAME_LENGTH_MAX = 200;
@@ -66,6 +68,7 @@ function parseClient(line: string): ListedClient {
     library: `${readText("lib-name")} ${readText("lib-ver")}`.trim() || null,
     ageMs: readMs("age"),
     idleMs: readMs("idle"),
+    wasPinged: readField(line, "cmd") === "ping",
   };
 }
 

@@ -40,6 +40,8 @@ export interface Effect {
   readonly only?: string | true;
   /** The lock is this field of a hash. */
   readonly field?: string;
+  /** What it adds to the count of a reentrant lock. */
+  readonly entries?: number;
 }
 
 /** @param now the server's Unix time in milliseconds */
@@ -89,7 +91,12 @@ const TABLE: Readonly<Record<string, Parse>> = {
   hsetnx: ([key = "", field, value]) => ({ key, kind: "create", field, value }),
   "hset hmset sadd": onKey("join"),
   zadd: (args) => ({ key: args[0] ?? "", kind: "join", value: args.at(-1) }),
-  hincrby: ([key = "", value, step]) => ({ key, kind: Number(step) > 0 ? "join" : "compare", value }),
+  hincrby: ([key = "", value, step]) => ({
+    key,
+    kind: Number(step) > 0 ? "join" : "compare",
+    value,
+    entries: Number(step),
+  }),
   hdel: ([key = "", field]) => ({ key, kind: "leave", field, value: field }),
   "zrem srem": onKey("leave"),
   expire: expireIn("ex"),

@@ -88,6 +88,12 @@ export class KeyRoles {
 
 /** The tokens that a command or a script may have compared with the key's value. */
 export function listCompared(use: KeyUse): readonly string[] {
-  if (use.script !== null) return hasEffect(use, "compare", "leave") ? use.script.tokens : [];
-  return use.effects.flatMap(({ only }) => (typeof only === "string" && mayBeToken(only) ? only : []));
+  if (use.script === null)
+    return use.effects.flatMap(({ only }) => (typeof only === "string" && mayBeToken(only) ? only : []));
+  if (!hasEffect(use, "compare", "leave")) return [];
+  // A script that renews many locks has all their tokens as arguments, or packed into one. Its commands show that of this key.
+  const named = use.effects.flatMap(({ kind, value = "" }) =>
+    (kind === "compare" || kind === "write") && mayBeToken(value) ? value : [],
+  );
+  return named.length > 0 && !hasEffect(use, "create") ? named : use.script.tokens;
 }

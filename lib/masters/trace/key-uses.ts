@@ -1,6 +1,7 @@
 // Splits a call into what it did to each key.
 
 import { hash } from "node:crypto";
+import { isUnlockKey } from "../layouts";
 import { COMPARE_AND_SWAP, RELEASE_BY_RECIPE } from "../lua/scripts.generated";
 import { type Call, copy, isScript, READING_SCRIPTS, unescapeBytes } from "./calls";
 import { type Effect, listEffects } from "./commands";
@@ -21,6 +22,8 @@ interface ScriptInput {
   readonly tokens: readonly string[];
   /** One of several arguments is a number, as a TTL is. */
   readonly hasTtl: boolean;
+  /** Its keys show that it is a release, although it has a TTL. */
+  readonly isUnlock: boolean;
   /** Set if it got just a value and a TTL, in either unit, and only asked whether its keys exist: it would have written a string. */
   readonly offer: { readonly value: string; readonly ttl: number } | null;
   /** MONITOR printed none of its commands. */
@@ -55,6 +58,7 @@ export function listKeyUses(call: Call): KeyUse[] {
   const id = /^eval(_ro)?$/.test(call.name) ? hash("sha1", Buffer.from(unescapeBytes(source), "latin1")) : source;
   if (READING_SCRIPTS.has(id)) return [];
   const effects = inner.flatMap((command) => listEffects(command, serverAt));
+  const keys = rest.slice(0, Number(keyCount));
   const values = rest.slice(Number(keyCount));
   const [value = "", ttl] = values;
   const isProbing = inner.some(({ name }) => name === "exists");
@@ -64,10 +68,11 @@ export function listKeyUses(call: Call): KeyUse[] {
     hasWritten: effects.some(isWrite),
     tokens: values.filter(mayBeToken).slice(0, TOKENS_MAX),
     hasTtl: values.length > 1 && values.some((word) => NUMBER.test(word) && (isProbing || Number(word) >= TTL_MIN)),
+    isUnlock: keys.some(isUnlockKey),
     offer: isOffer ? { value, ttl: Number(ttl) } : null,
     isOpaque: inner.length === 0,
   };
-  const byKey = new Map<string, Effect[]>(rest.slice(0, Number(keyCount)).map((key) => [key, []]));
+  const byKey = new Map<string, Effect[]>(keys.map((key) => [key, []]));
   for (const effect of effects) if (!byKey.get(effect.key)?.push(effect)) byKey.set(effect.key, [effect]);
   for (const [key, own] of byKey)
     if (own.splice(EFFECTS_MAX).some(isWrite) || call.isTruncated) own.push({ key, kind: "unknown" });
@@ -90,9 +95,10 @@ export function copyUse({ key: printed, address, at, unit, effects, script }: Ke
     address: copy(address),
     at,
     unit,
-    effects: effects.map(({ kind, value, ttlMs, ttlConditions, only, unless, field }) => ({
+    effects: effects.map(({ kind, value, ttlMs, ttlConditions, only, unless, field, entries }) => ({
       key,
       kind,
+      entries,
       ttlMs,
       ttlConditions,
       field: field && keep(field),

@@ -11,6 +11,7 @@ import { LateReleases } from "@/lib/locks/holds/holders/late-releases";
 import { HoldLedger } from "@/lib/locks/holds/ledger";
 import { createState } from "@/lib/locks/holds/state";
 import { ServerKeys } from "@/lib/locks/observe/traces/server-keys";
+import { createTracedHold } from "@/lib/locks/observe/traces/traced-hold";
 import { StreamQuota } from "@/lib/server/events/quota";
 import { serverSentEvents } from "@/lib/server/events/writer";
 import { metricsOf } from "@/lib/server/telemetry/metrics";
@@ -78,12 +79,19 @@ test("holds that wait to be counted or stored are bounded", () => {
 
 test("late releases and traced keys are bounded", () => {
   const releases = new LateReleases();
-  expect(
-    fill("late_releases", 10_002, (resource) => releases.add({ resource, token: "a", acquiredAt: 0, at: 0 })),
-  ).toBe(2);
+  const release = { node: "a", token: "a", hold: createTracedHold(0, new Set()), successor: null, at: 0 };
+  expect(fill("late_releases", 10_002, (resource) => releases.add({ ...release, resource }))).toBe(2);
   const yes = (): boolean => true;
   const keys = new ServerKeys(
-    { findExpiry: () => null, isListed: yes, isConfirmed: yes, mayAcquire: yes, hasHolds: yes, onEvent() {} },
+    {
+      findExpiry: () => null,
+      isListed: yes,
+      isConfirmed: yes,
+      releasesByTtl: () => false,
+      mayAcquire: yes,
+      hasHolds: yes,
+      onEvent() {},
+    },
     0,
   );
   const call = { name: "set", address: "app:1", at: 0, serverAt: 0, unit: 0, inner: [], isTruncated: false };

@@ -33,7 +33,7 @@ test("a killed django-redis holder is a warning without a trace or a rule, and o
   await Promise.all([killHolder("report", 0.03), killHolder("export", 0)]);
   await until(() => listWarned().length === 2, "the warnings", 90_000);
   expect(listWarned()).toMatchObject(Array(2).fill({ confirmedBy: "cycles" }));
-  expect((await run("show", ":1:report")).out).toContain("taken and deleted ten times");
+  expect((await run("show", ":1:report")).out).toContain("taken and deleted repeatedly");
   expect((await run("why", ":1:report")).out).toContain("rules add ':*:report'");
 
   const broad = await call("GET /rules/preview", { query: { pattern: ":1:*", kind: "not_locks" } });

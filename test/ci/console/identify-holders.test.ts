@@ -78,24 +78,18 @@ test("clients that keep retrying behind an overdue lock's closed connection are 
   expect(world.messages).toHaveLength(1);
 });
 
-test("a close raises no issue before the family is known, or after a holder has outlasted its connection", async () => {
-  const { connect, runJobs, read, readConnection } = await start();
-  const holdAndClose = async (name: string, token: string) => {
-    const worker = await connect();
-    await worker.acquire(name, token);
-    await expect.poll(() => readConnection(name)).toMatchObject({ status: "open" });
-    worker.kill();
-    await expect.poll(() => readConnection(name)).toMatchObject({ status: "closed" });
-    return (await readConnection(name))?.note;
-  };
-  const token = newToken();
-  expect(await holdAndClose(KILLED, token)).toMatch(/too few holds/);
+test("a close raises no issue before the family is known, and a renewal names the holder's new connection", async () => {
+  const { connect, read, readConnection } = await start();
+  const [worker, token] = [await connect(), newToken()];
+  await worker.acquire(KILLED, token);
+  await expect.poll(() => readConnection(KILLED)).toMatchObject({ status: "open" });
   const successor = await connect("successor");
+  worker.kill();
+  await expect.poll(() => readConnection(KILLED)).toMatchObject({ status: "closed" });
+  expect((await readConnection(KILLED))?.note).toMatch(/too few holds/);
+  expect((await read(KILLED)).advice.action).toBe("investigate");
   await successor.renew(KILLED, token);
   await expect.poll(() => readConnection(KILLED)).toMatchObject({ status: "open", name: "successor" });
-  await runJobs();
-  expect(await holdAndClose(SLOW, newToken())).toMatch(/can outlast/);
-  expect((await read(SLOW)).advice.action).toBe("investigate");
 });
 
 test("a trace until the next renewal names the holder of an old lock, which is followed across a restart", async () => {

@@ -56,6 +56,7 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   "bullmq-deduplication": "bull:mail:de:<NAME> 17",
   "node-resque-scheduler": "resque:resque_scheduler_leader_lock <HOST>:<PID>",
   "node-resque-job": "resque:workerslock:<NAME>:mail:[7] <SECONDS>",
+  "celery-once": "qo_<NAME> <HEX32>",
   dogpile: "_lock<NAME> <UUID1_HEX>",
   redbeat: "redbeat::lock <UUID1_HEX>",
   "rq-scheduler": "rq:scheduler-lock:<NAME> <PID>",

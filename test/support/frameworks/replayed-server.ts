@@ -89,7 +89,7 @@ export class ReplayedServer {
       follow: (prefixes, listener) => follow(prefixes, mergeChanges(listener)),
       // A trace also shows the console's own commands, which tell how far it has got.
       read: (...args) => {
-        this.#run(this.#console, ["evalsha", READ.sha, "0"]);
+        this.#run(this.#console, ["evalsha", READ.sha, "0"], [["time"]]);
         return read(...args);
       },
       waiters: async (source) => {

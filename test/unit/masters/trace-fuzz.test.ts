@@ -147,6 +147,7 @@ test("cut and binary lines of CLIENT LIST have the fields of the reference", () 
           library: toText(fields["lib-name"]),
           ageMs: toMs(fields.age),
           idleMs: toMs(fields.idle),
+          wasPinged: fields.cmd === "ping",
         });
       }
       const list = new ClientList(lines.join(end));

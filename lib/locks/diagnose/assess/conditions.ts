@@ -28,6 +28,7 @@ import {
   isSilent,
   type LockFacts,
   measureTimeLeft,
+  measureValueAgeMs,
   type Rating,
 } from "./facts";
 import {
@@ -40,6 +41,7 @@ import {
   keepsRenewing,
   UNEVEN_MS,
 } from "./limits";
+import { adviseOnDeadlock, adviseOnTraffic, describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "./owner-advice";
 import {
   adviseOnNodes,
   CHECK_UNIT,
@@ -379,7 +381,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     issue: "stuck",
     evidence: ({ connection, now, refusals }) => ({
       kind: "connection_closed",
-      text: "Its holder's connection closed, although such holders keep theirs until they release.",
+      text: "Its holder's connection closed while it was in use.",
       numbers: {
         forMs: Math.round(now - (connection?.closedAt ?? now)),
         othersFromHost: connection?.othersFromHost ?? 0,
@@ -397,7 +399,8 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "deadlock",
-    summary: "Responsive clients have waited for each other's locks for 5s, or in doubtful cases five minutes.",
+    summary:
+      "Responsive clients have waited for each other's locks for 5s, or in doubtful cases five minutes. Redisson's threads need 45s and a trace.",
     detect: ({ deadlock }) => deadlock !== null,
     explainedBy: ["outage"],
     rating: { status: "stuck", severity: "critical" },
@@ -405,14 +408,10 @@ export const CONDITIONS: readonly ConditionRow[] = [
     evidence: ({ deadlock }) =>
       deadlock && {
         kind: "deadlock",
-        text: `Possible deadlock: ${deadlock.clients} clients have waited for each other's locks for longer than the ${formatDuration(deadlock.limitMs)} threshold. Unrelated tasks in these processes would look the same.`,
+        text: `Possible deadlock: ${nameDeadlocked(deadlock)} have waited for each other's locks for longer than the ${formatDuration(deadlock.limitMs)} threshold. ${describeDeadlockDoubt(deadlock)}`,
         numbers: { clients: deadlock.clients, limitMs: deadlock.limitMs },
       },
-    advice: (facts) =>
-      investigate("Possible deadlock that a release request cannot end.", {
-        text: `If ${nameHolder(facts)} makes no progress, stop it. Its lock then expires or can be force-expired.`,
-        buttons: ["force_expire"],
-      }),
+    advice: adviseOnDeadlock,
   },
   {
     kind: "stopped_renewing",
@@ -445,7 +444,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     kind: "held_long",
     summary:
       "It is held for longer than [expected](concepts.md#families-and-expectations). It is critical with a rule, waiting clients or an extreme length.",
-    detect: (facts) => detectHeldFor(facts, findOverdueMs(facts)),
+    detect: detectOverdue,
     worsensIn: (facts) => detectHeldFor(facts, findStuckLimitMs(facts.hold)),
     explainedBy: ["outage", "manual"],
     rating: (facts, found) =>
@@ -458,7 +457,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       const { impact } = PURPOSES[facts.purpose];
       return {
         kind: "held_long",
-        text: impact === null ? text : `${impact} ${text}`,
+        text: [impact ?? [], text, facts.hold.certainSince === undefined ? [] : ONE_OR_MANY].flat().join(" "),
         numbers: { heldMs: Math.round(facts.heldMs ?? 0), ...numbers },
       };
     },
@@ -474,6 +473,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
         return rateStuck(facts, found);
       const isAnnounced =
         !facts.verdict.noExpiry &&
+        !facts.refusals?.extendsTtl &&
         facts.hold.renewals === 0 &&
         (facts.holder?.heldMs ?? facts.heldMs ?? 0) < ANNOUNCED_MS_MAX;
       const isExpected = isCompared(facts)
@@ -485,11 +485,13 @@ export const CONDITIONS: readonly ConditionRow[] = [
     issue: "stuck",
     evidence(facts, found) {
       const { count = 0, longestMs = 0 } = facts.waiting ?? {};
-      const text = `${count} waiting for ${atLeast(formatDuration(longestMs))} behind this holder.`;
+      const doubt = facts.hold.certainSince === undefined || has(found, "held_long") ? "" : ` ${ONE_OR_MANY}`;
+      const text = `${count} waiting for ${atLeast(formatDuration(longestMs))} behind this holder.${doubt}`;
       const numbers = { waiters: count, stalledMs: longestMs, limitMs: findWaitLimitMs(facts, found) };
       return { kind: "queue_stalled", text, numbers };
     },
     advice: (facts) =>
+      adviseOnTraffic(facts) ??
       adviseOnUnidentified(facts) ??
       restate(
         "Clients are waiting and the queue is not moving.",
@@ -761,9 +763,24 @@ function rateClosedConnection(facts: LockFacts, found: Found): Rating {
   };
 }
 
-/** Without a baseline, the waiters that only a trace shows may be the standbys of a leader. */
-function measureHarmfulWaitMs({ waiting, isWaitingTraced, hold }: LockFacts): number {
-  return isWaitingTraced && !hasBaseline(hold) ? 0 : (waiting?.longestMs ?? 0);
+/** Without a baseline, the waiters that only a trace shows may be the standbys of a leader, unless only they keep the key from expiring. */
+function measureHarmfulWaitMs(facts: LockFacts): number {
+  const { isWaitingTraced, hold, refusals, connection } = facts;
+  const isLeft = refusals?.extendsTtl && connection?.status === "closed";
+  return isWaitingTraced && !hasBaseline(hold) && !isLeft ? 0 : measureCertainWaitMs(facts);
+}
+
+/** The part of the longest wait that is known to have been behind one hold. */
+function measureCertainWaitMs({ waiting, hold, heldMs }: LockFacts): number {
+  const longestMs = waiting?.longestMs ?? 0;
+  return hold.certainSince === undefined ? longestMs : Math.min(longestMs, heldMs ?? 0);
+}
+
+/** A value that may have been in several holds is compared only with a rule, and that gives at most a warning. */
+function detectOverdue(facts: LockFacts): boolean | number {
+  const { expected } = facts.hold;
+  if (expected === undefined) return detectHeldFor(facts, findOverdueMs(facts));
+  return detectHeldFor({ unreadMs: facts.unreadMs, heldMs: measureValueAgeMs(facts) }, expected.holdMs);
 }
 
 function rateVacancy({ vacancy }: LockFacts): Rating["severity"] {
@@ -860,15 +877,19 @@ function detectAbsence(facts: LockFacts, status: "disconnected" | "unresponsive"
 }
 
 /** The limit counts as passed only when no unread change can be an earlier release. */
-function detectHeldFor({ heldMs, unreadMs }: LockFacts, limitMs: number | null): boolean | number {
+function detectHeldFor(
+  { heldMs, unreadMs }: Pick<LockFacts, "heldMs" | "unreadMs">,
+  limitMs: number | null,
+): boolean | number {
   if (heldMs === null || limitMs === null) return false;
   return heldMs - unreadMs >= limitMs || Math.max(UNPROVEN_MS, limitMs - heldMs);
 }
 
 /** Clients that have waited for minutes make any hold beyond the longest normal one overdue. */
-function findOverdueMs({ hold, waiting, previous }: LockFacts): number | null {
-  const isHarmful = (waiting?.longestMs ?? 0) >= BLOCKING_STUCK_MS || wasOverdueStuck(previous);
-  return (isHarmful && !hold.expected ? findBaseline(hold)?.longestMs : null) ?? findHoldLimitMs(hold);
+function findOverdueMs(facts: LockFacts): number | null {
+  const { hold, previous } = facts;
+  const isHarmful = measureCertainWaitMs(facts) >= BLOCKING_STUCK_MS || wasOverdueStuck(previous);
+  return (isHarmful ? findBaseline(hold)?.longestMs : null) ?? findHoldLimitMs(hold);
 }
 
 /** An outlier alone is a warning. Once it is stuck it stays so, also when its waiters give up or other holders recover. */
@@ -895,7 +916,9 @@ function findWaitLimitMs(facts: LockFacts, found: Found): number {
   if (has(found, ...HOLDER_ABSENT) || (has(found, "held_long") && isOverdueStuck(facts)))
     return BLOCKING_WHEN_OVERDUE_MS;
   if (!isCompared(facts) || has(found, ...ABANDONED, "held_long")) return BLOCKING_MS;
-  return hold.expected ? Number.POSITIVE_INFINITY : Math.max(BLOCKING_MS, findBaseline(hold)?.holdMs.p99 ?? 0);
+  const { holdMs, longestMs } = findBaseline(hold) ?? {};
+  const normalMs = hold.certainSince === undefined ? holdMs?.p99 : longestMs;
+  return hold.expected ? Number.POSITIVE_INFINITY : Math.max(BLOCKING_MS, normalMs ?? 0);
 }
 
 /** Whether a rule or the normal holds say how long this hold may take. */
@@ -976,6 +999,7 @@ function adviseOnUnidentified(facts: LockFacts): SafeAdvice | null {
 function adviseOnSlowHolder(facts: LockFacts): SafeAdvice {
   return (
     adviseByPurpose(facts) ??
+    adviseOnTraffic(facts) ??
     adviseOnUnidentified(facts) ??
     restate(
       "The lock was expected to be released sooner.",

@@ -1,9 +1,25 @@
 // What the page, `why` and an alert say about one lock, the strongest fact first.
 
-import { atLeast, countOf, type Diagnosis, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
+import {
+  atLeast,
+  countOf,
+  type Diagnosis,
+  describeReconnect,
+  formatDuration,
+  PURPOSES,
+  readableKey,
+} from "@/lib/contract";
 import { findRow, listShownConditions } from "./assess";
-import { type Assessment, type Condition, type ConditionKind, isHeld, type LockFacts } from "./facts";
+import {
+  type Assessment,
+  type Condition,
+  type ConditionKind,
+  isHeld,
+  type LockFacts,
+  measureValueAgeMs,
+} from "./facts";
 import { findBaseline } from "./limits";
+import { describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "./owner-advice";
 import { measureStatedAgeMs } from "./stated-age";
 
 /** Servers report their uptime in whole seconds, at different moments. */
@@ -30,14 +46,14 @@ const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: str
   holder_unresponsive: ({ holder }) => [
     `Its holder is connected, but has not responded for ${atLeast(formatAge(holder?.statusForMs))}`,
   ],
-  connection_closed: ({ connection, now }) => [
-    `Its holder's connection closed ${formatAge(now - (connection?.closedAt ?? now))} ago`,
-    "Such holders usually keep their connection until they release.",
-  ],
-  deadlock: ({ deadlock }) => [
-    `Possible deadlock: ${deadlock?.clients} clients wait for each other's locks`,
-    "Unrelated tasks in these processes would look the same.",
-  ],
+  connection_closed(facts) {
+    const reconnect = facts.connection && describeReconnect(facts.connection);
+    return [describeClose(facts), reconnect ? `It was in use, and ${reconnect}.` : "It was in use until then."];
+  },
+  deadlock: ({ deadlock }) =>
+    deadlock === null
+      ? ["Possible deadlock"]
+      : [`Possible deadlock: ${nameDeadlocked(deadlock)} wait for each other's locks`, describeDeadlockDoubt(deadlock)],
   stopped_renewing: ({ hold: { unrenewed } }) => [
     `Not renewed for ${formatAge(unrenewed?.forMs)}, normally every ${formatDuration(unrenewed?.everyMs ?? 0)}`,
   ],
@@ -72,16 +88,21 @@ export function diagnose(
     .filter(({ kind, severity }) => kind !== "no_expiry" || severity !== null || assessment.issue !== null)
     .sort((a, b) => rank(a) - rank(b));
   const sentences = conditions.flatMap((condition) => describeCondition(condition, facts, assessment));
-  sentences.push(...describeStated(facts, conditions));
+  sentences.push(...describeStated(facts, conditions), ...describeTraffic(facts, conditions));
   // Clients of this engine report each call, and one of them can wait in several.
   const waiters = `${countOf(count, facts.holder !== null && count > 1 ? "call" : "client")} ${count === 1 ? "is" : "are"} waiting`;
   const restarts = describeRestarts(facts);
   if (assessment.issue === null)
     return { headline: null, facts: [...sentences, ...(count > 0 ? [`${waiters}.`] : []), ...restarts] };
   const [first = "", ...others] = sentences;
+  // A close that raises no issue by itself still tells a holder that may be gone from one that hangs.
+  const isAboutHolder = [...ABOUT_AGE, "queue_stalled"].includes(conditions[0]?.kind ?? "");
+  const isClosed =
+    facts.connection?.status === "closed" && !PURPOSES[facts.purpose].ignores.includes("connection_closed");
+  const closed = isAboutHolder && isClosed ? `. ${describeClose(facts)}` : "";
   const addsWaiters = count > 0 && !ABOUT_WAITERS.some((kind) => kind === conditions[0]?.kind);
   return {
-    headline: first.replace(/\.$/, "") + (addsWaiters ? `, and ${waiters}` : ""),
+    headline: first.replace(/\.$/, "") + (addsWaiters ? `, and ${waiters}` : "") + closed,
     facts: [...others, ...restarts],
   };
 }
@@ -108,6 +129,7 @@ function describeLongHold(facts: LockFacts): Statement {
       `${age}, expected at most ${formatDuration(hold.expected.holdMs)}`,
       impact,
       `The rule ${readableKey(hold.expected.pattern)} sets the expected hold time.`,
+      hold.certainSince === undefined ? null : ONE_OR_MANY,
     ];
   const baseline = findBaseline(hold);
   if (baseline === null)
@@ -129,7 +151,20 @@ function describeLongHold(facts: LockFacts): Statement {
 function describeAge(facts: LockFacts): string {
   const statedMs = measureStatedAgeMs(facts);
   if (statedMs !== null) return `Held for about ${formatAge(statedMs)}, according to its value`;
-  return `Held ${atLeast(formatAge(facts.heldMs), !facts.hold.isStartExact)}`;
+  return `Held ${atLeast(formatAge(measureValueAgeMs(facts)), !facts.hold.isStartExact)}`;
+}
+
+function describeClose({ connection, now }: LockFacts): string {
+  return `Its holder's connection closed ${formatAge(now - (connection?.closedAt ?? now))} ago`;
+}
+
+/** What a trace shows of the writes that keep a lock with an issue from expiring. */
+function describeTraffic({ refusals, isCycling }: LockFacts, conditions: readonly Condition[]): string[] {
+  if (refusals?.extendsTtl)
+    return ["The clients that are refused keep extending its TTL, so it will not expire while they try."];
+  return isCycling && conditions.length > 0
+    ? ["Its thread keeps locking and unlocking it, but its hold count never returns to zero."]
+    : [];
 }
 
 /** What the lock's value and its neighboring key say, as far as no condition does. */

@@ -85,6 +85,8 @@ export interface LockFacts {
   /** Of a holder that does not report itself. */
   readonly connection?: RecordedConnection | undefined;
   readonly refusals?: Refusals | null | undefined;
+  /** Its holder keeps locking and unlocking this reentrant lock, and its count never returns to zero. */
+  readonly isCycling?: boolean | undefined;
   /** Texts may name the connection's host and the neighbor's job. Only set for the detail of one lock. */
   readonly showsAddresses?: boolean;
   /** Only for display. */
@@ -179,8 +181,13 @@ export function isHeld({ verdict: { kind } }: Pick<LockFacts, "verdict">): boole
 }
 
 /** Time until others can acquire the lock; infinite if never, or unknown. */
-export function measureTimeLeft({ verdict }: Pick<LockFacts, "verdict">): number {
-  return verdict.freeFromMs ?? Number.POSITIVE_INFINITY;
+export function measureTimeLeft({ verdict, refusals }: Pick<LockFacts, "verdict" | "refusals">): number {
+  return (refusals?.extendsTtl ? null : verdict.freeFromMs) ?? Number.POSITIVE_INFINITY;
+}
+
+/** For how long the key has had its value. That is longer than `heldMs` where it may have been released and taken again. */
+export function measureValueAgeMs({ heldMs, hold, now }: LockFacts): number | null {
+  return heldMs === null || hold.certainSince === undefined ? heldMs : now - (hold.firstSeenAt ?? now);
 }
 
 export function isSilent({ holder }: Pick<LockFacts, "holder">): boolean {

@@ -7,6 +7,7 @@ import {
   describeClient,
   formatDuration,
   hostOf,
+  PURPOSES,
   readableKey,
 } from "@/lib/contract";
 import { findForceExpire, listForced } from "../../holds/forced-tokens";
@@ -69,7 +70,7 @@ export function toText(step: string | Step): string {
 
 /** How to remove a lock whose work has ended. It never names an action that the console refuses. */
 export function describeRemoval(
-  { layout, verdict }: LockFacts,
+  { layout, verdict, refusals }: LockFacts,
   condition = "If it has exited and the lock is not meant to outlive it",
 ): Step {
   const { howToClear, tip } = layout?.usage ?? {};
@@ -77,7 +78,7 @@ export function describeRemoval(
     return { text: `The console does not remove this lock. ${layout.refusal}`, buttons: [] };
   const ways = [
     layout?.refusal === undefined ? "force-expire the lock" : [],
-    howToClear ?? (verdict.noExpiry ? [] : "wait for its TTL"),
+    howToClear ?? (verdict.noExpiry || refusals?.extendsTtl ? [] : "wait for its TTL"),
   ];
   return {
     text: `${condition}, ${ways.flat().join(" or ")}.${tip === undefined ? "" : ` ${tip}`}`,
@@ -112,6 +113,9 @@ export function listNextSteps(facts: LockFacts): (string | Step)[] {
   const { holder } = facts;
   if (holder?.client.status === "responsive") return ["Its process is running, so look at its logs."];
   if (holder !== null) return ["Look at the logs of its process.", describeRemoval(facts)];
+  // The process that took such a lock has only queued the job.
+  if (facts.purpose === "unique")
+    return [PURPOSES.unique.firstStep ?? "", describeRemoval(facts, "Only if its work is gone")];
   const ifConnected = facts.connection?.status === "open" ? ["If it hangs, stop its process."] : [];
   return [
     describeSearch(facts),

@@ -10,7 +10,7 @@ const INCIDENTS_MAX = 200;
 const BURST_MS = 60_000;
 const BURST_MAX = 5000;
 /** Work that outlasts its TTL tends to do so every time, so only this many cases per pattern and minute become incidents. */
-const OUTLASTED_PER_MINUTE_MAX = { possible: 3, proven: 60 };
+const OUTLASTED_PER_MINUTE_MAX = { doubtful: 3, observed: 60 };
 const OUTLASTED_PATTERNS_MAX = 1000;
 /** A client that released a lost lock in time reports that within this time. Its lock is looked at again when the second hold settles. */
 const REPORT_MS = 2000;
@@ -89,8 +89,8 @@ export class IncidentLog {
   }
 
   #admit(firstKey: string, { first, second, activeAt }: Overlap, now: number): boolean {
-    const mayHaveReleased =
-      (first.end === "lost" || first.end === "expired") && first.client !== null && activeAt === null;
+    const mayShowRelease = first.client !== null || (first.lostBy === "deletion" && first.connections.length > 0);
+    const mayHaveReleased = (first.end === "lost" || first.end === "expired") && mayShowRelease && activeAt === null;
     if (mayHaveReleased && now - second.firstSeenAt < REPORT_MS) return false;
     // A possible overlap that was left out can still be proven later.
     const turn = `${activeAt === null} ${firstKey}`;
@@ -102,7 +102,9 @@ export class IncidentLog {
     // Possible overlaps must not use up the share of the proven ones.
     const share = `${activeAt === null} ${first.pattern}`;
     const recent = (this.#outlastedAt.get(share) ?? []).filter((at) => now - at < 60_000);
-    if (recent.length >= OUTLASTED_PER_MINUTE_MAX[activeAt === null ? "possible" : "proven"]) {
+    // The engine's client would have proven an overlap of any length. A plain DEL in a trace never can.
+    const kind = activeAt === null && first.connections.length === 0 ? "doubtful" : "observed";
+    if (recent.length >= OUTLASTED_PER_MINUTE_MAX[kind]) {
       countDrops("overlaps");
       return false;
     }

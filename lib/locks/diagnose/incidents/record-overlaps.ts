@@ -26,9 +26,9 @@ export function recordOverlaps(
   for (const resource of overlapping)
     failures.attempt("incidents", () => {
       for (const overlap of listOverlaps(store.holds.listStates(resource), incidents?.has)) {
-        const { end, observedBy } = overlap.first;
-        // An incident raises an alert, which cycles alone do not justify.
-        if (observedBy === "cycles" && !patterns.confirms(resource)) continue;
+        const { end, observedBy, releasedAt } = overlap.first;
+        // An incident raises an alert, which cycles alone do not justify. Only a lock is released late.
+        if (observedBy === "cycles" && releasedAt === null && !patterns.confirms(resource)) continue;
         if (end !== "expired" || rules?.match(resource)?.intent !== "expire")
           incidents?.note(overlap, now, epochOffsetMs);
       }

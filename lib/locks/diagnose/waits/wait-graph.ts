@@ -1,5 +1,4 @@
-import { groupedBy, PURPOSES, type Waiting, type WaitingClient } from "@/lib/contract";
-import type { HolderFacts } from "../../observe/clients/directory";
+import { groupedBy, hostOf, PURPOSES, type Waiting, type WaitingClient } from "@/lib/contract";
 import type { ViewContext } from "../../observe/context";
 import type { LockRow } from "../rows/row";
 import { findComponents } from "./circular-waits";
@@ -7,6 +6,8 @@ import type { FindWaitingSince } from "./queues";
 
 /** Every wait of a cycle must have lasted this long behind the same holder. */
 const DEADLOCK_MS = 5000;
+/** A thread that has given up looks like a waiter for up to a TTL, so each must be seen to wait this long after their cycle formed. */
+const THREAD_DEADLOCK_MS = 45_000;
 /** A cycle that a standby's wait closes is a deadlock only if the same holds form it for this long. */
 const STANDBY_MS = 5 * 60_000;
 /** The starts of a hold and a wait are known to about this. */
@@ -21,12 +22,20 @@ interface Wait {
   readonly startedAt: number;
   readonly seenAt: number;
   readonly calls: number;
+  /** Set for a thread that only a trace shows. The library's own queue counts such waiters. */
+  readonly thread?: DeadlockedThread;
+}
+
+export interface DeadlockedThread {
+  readonly label: string;
+  readonly host: string;
 }
 
 interface AwaitedHold extends Pick<LockRow, "fingerprint" | "firstSeenAt" | "purpose"> {
-  readonly holder: HolderFacts | null;
+  /** Of a client that responds, or of a thread; null for any other holder. */
+  readonly ownerId: string | null;
   readonly acquiredAt: number;
-  /** By client ID. */
+  /** By the ID of the client or thread. */
   readonly waits: Map<string, Wait>;
 }
 
@@ -35,6 +44,8 @@ export interface Deadlock {
   readonly key: string;
   readonly clients: number;
   readonly limitMs: number;
+  /** Empty where the owners are processes. */
+  readonly threads: readonly DeadlockedThread[];
 }
 
 /** The last report of a client that stopped responding does not show that it still waits. */
@@ -42,7 +53,7 @@ export function isStillWaiting({ status = "responsive" }: WaitingClient): boolea
   return status === "responsive";
 }
 
-/** Follows the waits that clients report: how long each has lasted behind one holder, and which of them form cycles. */
+/** Follows the waits that clients report or a trace shows: how long each has lasted behind one holder, and which of them form cycles. */
 export class WaitGraph {
   readonly #rows: ReadonlyMap<string, LockRow>;
   readonly #findWaitingSince: FindWaitingSince;
@@ -57,9 +68,11 @@ export class WaitGraph {
   /** @returns the resources to judge again */
   update(context: ViewContext): string[] {
     const due: string[] = [];
-    for (const resource of new Set([...this.#holds.keys(), ...(context.clients?.listAwaited() ?? [])])) {
+    const awaited = [...(context.clients?.listAwaited() ?? []), ...(context.holders?.listAwaitedByThreads() ?? [])];
+    for (const resource of new Set([...this.#holds.keys(), ...awaited])) {
       const row = this.#rows.get(resource);
-      const hold = row === undefined ? null : this.#observe(row, context);
+      const isHeld = row !== undefined && !row.revoked && (row.verdict === "held" || row.verdict === "at_risk");
+      const hold = isHeld ? (observeThreads(row, context) ?? this.#observeClients(row, context)) : null;
       if (hold === null) this.#holds.delete(resource);
       else this.#holds.set(resource, hold);
       if (row !== undefined) due.push(resource);
@@ -72,7 +85,8 @@ export class WaitGraph {
     const hold = this.#holds.get(resource);
     if (hold?.fingerprint !== fingerprint) return null;
     const waiting = { count: 0, longestMs: 0 };
-    for (const { since, seenAt, calls } of hold.waits.values()) {
+    for (const { since, seenAt, calls, thread } of hold.waits.values()) {
+      if (thread !== undefined) return null;
       waiting.count += calls;
       waiting.longestMs = Math.max(waiting.longestMs, Math.round(seenAt - since));
     }
@@ -83,9 +97,9 @@ export class WaitGraph {
     return this.#holds.get(resource)?.fingerprint === fingerprint ? (this.#deadlocks.get(resource) ?? null) : null;
   }
 
-  #observe(row: LockRow, { clients, now }: ViewContext): AwaitedHold | null {
+  #observeClients(row: LockRow, { clients, now }: ViewContext): AwaitedHold | null {
     const { resource, fingerprint, firstSeenAt } = row;
-    if (clients === undefined || row.revoked || (row.verdict !== "held" && row.verdict !== "at_risk")) return null;
+    if (clients === undefined) return null;
     const holder = clients.findHolder(fingerprint, row.states);
     const before = this.#holds.get(resource);
     const isSameHold = before?.fingerprint === fingerprint && before.firstSeenAt === firstSeenAt;
@@ -102,16 +116,16 @@ export class WaitGraph {
       waits.set(id, { since, startedAt, seenAt: now, calls: calls.get(id) ?? 1 });
     }
     for (const [id, { seenAt }] of waits) if (now - seenAt > RETRY_GAP_MS) waits.delete(id);
+    const ownerId = holder?.client.status === "responsive" ? holder.client.id : null;
     return waits.size === 0
       ? null
-      : { fingerprint, firstSeenAt, purpose: row.purpose, holder, waits, acquiredAt: now - heldMs };
+      : { fingerprint, firstSeenAt, purpose: row.purpose, ownerId, waits, acquiredAt: now - heldMs };
   }
 
   #findCycles(): void {
-    const waiting = [...this.#holds].flatMap(([resource, { holder, waits, purpose, acquiredAt }]) => {
+    const waiting = [...this.#holds].flatMap(([resource, { ownerId: to, waits, purpose, acquiredAt }]) => {
       // A standby expects to wait for its leader, and a lock that is left to expire ends without its holder.
-      if (holder?.client.status !== "responsive" || PURPOSES[purpose].ignores.includes("queue_stalled")) return [];
-      const to = holder.client.id;
+      if (to === null || PURPOSES[purpose].ignores.includes("queue_stalled")) return [];
       // A client that waits for its own lock has several tasks queueing for it.
       return [...waits]
         .filter(([from, { since, seenAt }]) => from !== to && seenAt - since >= DEADLOCK_MS)
@@ -119,20 +133,39 @@ export class WaitGraph {
     });
     const edges = selectBlocking(waiting);
     const components = findComponents(edges);
-    const found = new Map<readonly string[], Deadlock>();
+    const cycles = groupedBy(
+      edges.filter(({ from, to }) => components.has(from) && components.get(from) === components.get(to)),
+      ({ from }) => components.get(from) ?? [],
+    );
     this.#deadlocks.clear();
-    for (const { from, to, resource } of edges) {
-      const members = components.get(from);
-      if (members === undefined || members !== components.get(to)) continue;
-      const deadlock = found.get(members) ?? {
-        key: members.toSorted().join(),
+    for (const [members, cycle] of cycles) {
+      const threads = cycle.flatMap(({ wait }) => wait.thread ?? []).sort((a, b) => a.label.localeCompare(b.label));
+      const formedAt = Math.max(...cycle.map(({ wait }) => wait.since));
+      if (threads.length > 0 && cycle.some(({ wait }) => wait.seenAt - formedAt < THREAD_DEADLOCK_MS)) continue;
+      const deadlock = {
+        // The ID of a thread is its token.
+        key: (threads.length > 0 ? threads.map(({ label }) => label) : members.toSorted()).join(),
         clients: members.length,
-        limitMs: DEADLOCK_MS,
+        limitMs: threads.length > 0 ? THREAD_DEADLOCK_MS : DEADLOCK_MS,
+        threads,
       };
-      found.set(members, deadlock);
-      this.#deadlocks.set(resource, deadlock);
+      for (const { resource } of cycle) this.#deadlocks.set(resource, deadlock);
     }
   }
+}
+
+/** Owners that are only connections or processes form no deadlock, since healthy processes with many threads are often in such a cycle. */
+function observeThreads(row: LockRow, { holders, now }: ViewContext): AwaitedHold | null {
+  const { resource, fingerprint, firstSeenAt, purpose } = row;
+  const found = holders?.findThreads(resource);
+  if (!found) return null;
+  const acquiredAt = firstSeenAt ?? now;
+  const waits = found.waits.map(({ thread: { id, label }, address, since, seenAt }): [string, Wait] => [
+    id,
+    // A thread takes no lock while it waits, so it cannot be a standby.
+    { since: Math.max(since, acquiredAt), startedAt: now, seenAt, calls: 1, thread: { label, host: hostOf(address) } },
+  ]);
+  return { fingerprint, firstSeenAt, purpose, ownerId: found.holder.id, acquiredAt, waits: new Map(waits) };
 }
 
 /** The client `from` waits for the lock that the client `to` holds. */

@@ -25,6 +25,8 @@ export interface ResourceFacts {
   readonly expected?: { readonly holdMs: number; readonly pattern: string } | undefined;
   /** When the present token, or the oldest holder of a shared lock, was seen first. */
   readonly firstSeenAt: number | null;
+  /** Set if the lock may have been released and taken again with the same value since `firstSeenAt`: when that was last possible. */
+  readonly certainSince?: number | undefined;
   readonly renewals: number;
   /** When the present token was last seen renewed on a quorum; null if it never was. */
   readonly lastRenewedAt: number | null;
@@ -68,9 +70,9 @@ export class Baselines {
 
   /** @param hold the lock's current one, if it has any */
   compare(resource: string, hold: HoldState | undefined, purpose: Purpose, layout: Recognition | null): ResourceFacts {
-    const { record, fullMs = null, renewalTimes = null, watched } = hold ?? {};
+    const { record, fullMs = null, renewalTimes = null, watched, valueSince = null } = hold ?? {};
     const { renewals = 0 } = record ?? {};
-    const firstSeenAt = record?.sharers[0]?.at ?? record?.firstSeenAt ?? null;
+    const firstSeenAt = record?.sharers[0]?.at ?? valueSince ?? record?.firstSeenAt ?? null;
     const lastRenewedAt = record?.renewedAt.findLast(({ ttlMs }) => ttlMs !== null)?.at ?? null;
     const family = this.#families.find(resource);
     // Every holder of a shared lock extends its key, so the intervals are not regular.
@@ -85,6 +87,7 @@ export class Baselines {
     const isTtlUsual = fullMs === null && !layout?.usage?.setsNoTtl && this.#ttls.isTtlUsual(ttlFamily);
     return {
       firstSeenAt,
+      certainSince: valueSince === null ? undefined : record?.firstSeenAt,
       renewals,
       lastRenewedAt,
       ttlJump: record && findTtlJump(record),

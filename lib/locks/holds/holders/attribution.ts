@@ -1,14 +1,17 @@
-// Whether the writer that a trace inferred is that of the key that a reading saw. Where they disagree, the holder is unknown.
+// Which hold and which writer of a trace belong to the key that a reading saw. Where the two disagree, that is unknown.
 
 import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { unescapeBytes } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
 import { contentOf, earliestEnd, type KeyContent, type KeyState, latestEnd } from "../../observe/mirror/key-state";
-import type { TracedKey, Writer } from "../../observe/traces/traced-key";
+import type { TracedHold, Writer } from "../../observe/traces/traced-hold";
+import type { TracedKey } from "../../observe/traces/traced-key";
 import type { HoldState } from "../state";
 
 /** The error of a traced time on the console's clock. */
 export const TIME_ERROR_MS = 100;
+/** The error of the order of a command and a reading. */
+const ORDER_ERROR_MS = 2;
 /** A command this soon after the start of a trace may follow one that it missed. */
 const START_MS = 300;
 
@@ -34,29 +37,52 @@ export function hasSameExpiry({ expiresAt }: TracedKey, key: KeyState): boolean 
 }
 
 interface Compared {
+  readonly resource: string;
   readonly traced: TracedKey;
   readonly key: KeyState;
-  readonly hold: HoldState;
-  /** No other hold has its value. */
-  readonly isUnique: boolean;
   readonly layouts: Layouts;
 }
 
-export function findWriter({ traced, key, hold, isUnique, layouts }: Compared): Writer | null {
-  const { acquirer, renewer, completeFrom } = traced;
-  const { resource, isStartExact } = hold.record;
+function hasValue(values: Iterable<string>, { resource, key, layouts }: Compared): boolean {
   const fingerprint = key.ownFingerprint ?? key.fingerprint;
-  const hasValue = ({ values }: Writer): boolean =>
-    values.some(
-      (value) =>
-        fingerprintOfBytes(unescapeBytes(value)) === fingerprint ||
-        describeValue(resource, value, layouts, key.remainingMs).fingerprint === fingerprint,
-    );
-  if (!hasSameExpiry(traced, key)) return null;
-  if (renewer?.kind === "renewal" && hasValue(renewer)) return renewer;
+  return [...values].some(
+    (value) =>
+      fingerprintOfBytes(unescapeBytes(value)) === fingerprint ||
+      describeValue(resource, value, layouts, key.remainingMs).fingerprint === fingerprint,
+  );
+}
+
+/** The hold that the key was in when it was read. @param known it is not compared again, since that is costly */
+export function findTracedHold(compared: Compared, known: TracedHold | undefined): TracedHold | undefined {
+  const { traced, key } = compared;
+  const fits = (hold: TracedHold): boolean =>
+    hold === known || hold.values.size === 0 || hasValue(hold.values, compared);
+  if (traced.latest?.end === null && hasSameExpiry(traced, key) && fits(traced.latest)) return traced.latest;
+  // The expiry times can differ only if the key was written after the reading.
+  if (traced.writtenAt < key.sentAt - ORDER_ERROR_MS) return undefined;
+  return traced.recent.findLast(
+    (hold) =>
+      hold.seenFrom <= key.receivedAt + ORDER_ERROR_MS &&
+      (hold.end?.at ?? key.sentAt) >= key.sentAt - ORDER_ERROR_MS &&
+      fits(hold),
+  );
+}
+
+/** An attempt also looks like an acquire if the model did not know that the key was there. @param isUnique no other hold has its value */
+export function isCertainAcquire(
+  { wasFree, acquirer }: TracedHold,
+  { completeFrom }: TracedKey,
+  { record, startedAfter }: HoldState,
+  isUnique: boolean,
+): boolean {
+  return acquirer !== null && (wasFree || isUnique || (record.isStartExact && startedAfter >= completeFrom));
+}
+
+/** @param isAcquired see `isCertainAcquire` */
+export function findWriter({ acquirer, renewer }: TracedHold, compared: Compared, isAcquired: boolean): Writer | null {
+  if (renewer?.kind === "renewal" && hasValue(renewer.values, compared)) return renewer;
   if (renewer?.kind === "plain_renewal") return renewer;
-  if (acquirer === null) return renewer?.kind === "ttl_change" && renewer.at > completeFrom + START_MS ? renewer : null;
-  // An attempt also looks like an acquire if the model did not know that the key was there.
-  const wasFree = acquirer.followsDelete || (isStartExact && hold.startedAfter >= completeFrom) || isUnique;
-  return wasFree && hasValue(acquirer) ? acquirer : null;
+  if (acquirer === null)
+    return renewer?.kind === "ttl_change" && renewer.at > compared.traced.completeFrom + START_MS ? renewer : null;
+  return isAcquired && hasValue(acquirer.values, compared) ? acquirer : null;
 }

@@ -1,29 +1,34 @@
 // Turns traces and client lists into observations of the holds that readings saw. Times are monotonic milliseconds.
 
-import { type Identification, PURPOSES, type RecordedConnection } from "@/lib/contract";
+import type { Identification, InferredHold, Purpose, RecordedConnection } from "@/lib/contract";
 import { parseToken } from "@/lib/engine/redis";
 import { type CallListener, hasEffect, type KeyUse, mayBeToken, VALUE_BYTES_MAX } from "@/lib/masters";
-import { hasLockWord, isBeyondNames, looksLikeLock } from "@/lib/masters/layouts";
+import { hasLockWord, isBeyondNames, looksLikeLock, NO_FORM } from "@/lib/masters/layouts";
 import type { Failures } from "../../common/failures";
 import { forEachInSlices, sleep } from "../../common/timing";
+import type { ThreadsOfLock, TracedChange, TraceView } from "../../observe/context";
 import type { KeyFate, KeyQuery } from "../../observe/mirror/continuity";
-import { earliestEnd, type KeyState } from "../../observe/mirror/key-state";
+import { earliestEnd, type NodeKeyState } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
 import type { Sources } from "../../observe/sources";
-import { findClient, followConnection } from "../../observe/traces/connection-status";
+import type { EntryCount } from "../../observe/traces/entry-count";
 import type { ServerTrace } from "../../observe/traces/server-trace";
 import { ServerTraces } from "../../observe/traces/server-traces";
+import type { TracedHold } from "../../observe/traces/traced-hold";
 import type { KeyEvent, TracedKey } from "../../observe/traces/traced-key";
+import { findTokenProof, mayProveByContention } from "../../recognize/proofs";
 import type { LockRules } from "../../recognize/rules";
-import { isProbablyUnique, type LockValue } from "../../recognize/value-scope";
-import { isOutlasted } from "../apply-traces";
+import { isProbablyUnique } from "../../recognize/value-scope";
+import type { Slot } from "../hold-table";
 import type { Holds } from "../holds";
-import { isProbablySameHold } from "../same-hold";
-import { type HoldState, isLasting } from "../state";
-import { describeValue, findWriter, hasSameExpiry, TIME_ERROR_MS } from "./attribution";
-import { LateReleases } from "./late-releases";
-import { learnFromRelease } from "./learning";
+import { isLasting } from "../state";
+import { describeValue, hasSameExpiry, isCertainAcquire, TIME_ERROR_MS } from "./attribution";
+import { type LateRelease, LateReleases } from "./late-releases";
+import { Learning } from "./learning";
+import { Matches } from "./matches";
+import { type OwnedKey, Owners } from "./owners";
 import { takeRefusals } from "./refusals";
+import { UnreadHolds } from "./unread-holds";
 
 /** Connections and waiters are sampled at this interval. A new connection is looked up sooner. */
 const SAMPLE_MS = 900;
@@ -32,7 +37,7 @@ const NEW_CONNECTION_MS = 200;
 const SETTLE_MS = 750;
 /** An action waits this long for the trace to reach its reading, and checks at the second interval. */
 const CATCH_UP_MS_MAX = 500;
-const CATCH_UP_STEP_MS = 5;
+const CATCH_UP_STEP_MS = 1;
 
 interface HoldersSetup extends Pick<Sources, "masters" | "clock" | "layouts" | "identifiesHolders" | "waitsForStatus"> {
   readonly rules?: LockRules;
@@ -43,25 +48,31 @@ interface HoldersSetup extends Pick<Sources, "masters" | "clock" | "layouts" | "
   epochOffsetMs(): number;
   isClient(clientId: string): boolean;
   reassess(resource: string): void;
-  /** A trace has confirmed the family of this name. */
-  onConfirmed(resource: string): void;
+  /** A trace has confirmed this name or its family. */
+  onConfirmed(resource: string, proof: "releases" | "contention"): void;
+  /** A trace has shown a hold that no reading has. */
+  onUnread(hold: InferredHold, purpose?: Purpose): void;
 }
 
-export class Holders {
+export class Holders implements TraceView {
   readonly #setup: HoldersSetup;
   readonly #traces: ServerTraces;
-  /** The locks whose holds have a connection, those with refused clients, and those to compare with the trace again. */
+  readonly #matches: Matches;
+  readonly #owners: Owners;
+  readonly #unread: UnreadHolds;
+  readonly #learning: Learning;
+  /** The locks whose holds have a connection, those with refused clients or threads, and those to compare with the trace again. */
   readonly #connected = new Set<string>();
   readonly #refusing = new Set<string>();
+  readonly #awaitedByThreads = new Set<string>();
   #unsettled = new Set<string>();
   readonly #lateReleases = new LateReleases();
   #checking: Promise<void> | null = null;
-  #hasNewConnection = false;
   #recheckedAt = Number.NEGATIVE_INFINITY;
   #sampledAt = Number.NEGATIVE_INFINITY;
 
   constructor(setup: HoldersSetup) {
-    const { holds, mirror } = setup;
+    const { holds, mirror, layouts, clock } = setup;
     this.#setup = setup;
     this.#traces = new ServerTraces(setup.masters, setup.clock, (node, index) => ({
       findExpiry(resource, at) {
@@ -73,9 +84,15 @@ export class Holders {
       isListed: (resource) => holds.findCurrent(resource) !== undefined,
       isConfirmed: (resource) => holds.findCurrentState(resource)?.isConfirmed === true,
       hasHolds: (resource) => holds.listStates(resource).some(({ isConfirmed }) => isConfirmed),
-      mayAcquire: (resource, use) => this.#mayAcquire(resource, use),
-      onEvent: (...event) => this.#noteEvent(node, ...event),
+      mayAcquire: (...asked) => this.#mayAcquire(...asked),
+      releasesByTtl: (resource, value) => describeValue(resource, value, layouts).recognition?.releasesByTtl === true,
+      onEvent: (resource, key, event) => this.#noteEvent(node, resource, key, event),
     }));
+    this.#matches = new Matches(this.#traces, layouts, clock);
+    const parts = { ...setup, traces: this.#traces, matches: this.#matches };
+    this.#owners = new Owners(parts);
+    this.#unread = new UnreadHolds(parts);
+    this.#learning = new Learning(setup);
   }
 
   /** A command runs no continuous trace. */
@@ -89,6 +106,16 @@ export class Holders {
 
   isTraced(node: string): boolean {
     return this.#traces.all.some((trace) => trace.node === node && trace.keys !== null);
+  }
+
+  /** Whether traces count the holds of a name that end at this time. */
+  isCounting(resource: string, at: number): boolean {
+    return this.#traces.isUnbroken(resource, at);
+  }
+
+  /** Counts the traced holds that still wait for a reading. */
+  finish(): void {
+    this.#unread.settle(Number.POSITIVE_INFINITY);
   }
 
   /** The state of *Identify holders* on a node; undefined for a command, which cannot know what the console's trace does. */
@@ -109,20 +136,55 @@ export class Holders {
     for (const trace of this.#traces.all) trace.close();
   }
 
+  /** A trace lags. @returns whether the trace of a key has shown every command until now */
+  async catchUp(node: string, resource: string): Promise<boolean> {
+    const { clock, masters } = this.#setup;
+    const now = clock.now();
+    const keys = this.#traces.findKey(node, resource)?.keys;
+    if (keys === undefined) return false;
+    // The trace shows a script when the next command marks its end.
+    const master = masters.find(({ id }) => id === node);
+    await Promise.all([master?.readExpiry?.(resource), master?.readExpiry?.(resource)]);
+    while (keys.readUntil < now && clock.now() - now < CATCH_UP_MS_MAX) await sleep(clock, CATCH_UP_STEP_MS);
+    return keys.readUntil >= now;
+  }
+
   /** What an unbroken trace shows about a key from some time until its fresh reading; null without such a trace. */
   async readKeyFate({ node, resource, expiresAt }: KeyQuery, since: number): Promise<KeyFate | null> {
-    const { clock, masters } = this.#setup;
-    const readAt = clock.now();
-    const { trace, traced } = this.#findTraced(node, resource) ?? {};
-    const keys = trace?.keys;
-    if (keys == null || traced === undefined) return null;
-    // A trace lags. Once it shows this command, it has shown all commands before the reading.
-    await masters.find(({ id }) => id === node)?.readExpiry?.(resource);
-    while (keys.readUntil < readAt && clock.now() - readAt < CATCH_UP_MS_MAX) await sleep(clock, CATCH_UP_STEP_MS);
-    const fate = traced.findFate(since, expiresAt);
-    const isUnbroken =
-      keys.readUntil >= readAt && keys.completeFrom <= since && keys.showsScripts && keys.find(resource) === traced;
+    const { keys, key } = this.#traces.findKey(node, resource) ?? {};
+    if (keys === undefined || key === undefined) return null;
+    const isCurrent = await this.catchUp(node, resource);
+    const fate = key.findFate(since, expiresAt);
+    const isUnbroken = isCurrent && key.completeFrom <= since && keys.showsScripts && keys.find(resource) === key;
     return fate === "ended" || isUnbroken ? fate : null;
+  }
+
+  /** The count of a reentrant lock whose holder keeps locking and unlocking without ever releasing it; null for any other lock. */
+  findCyclingCount(node: string, resource: string): EntryCount | null {
+    const { end, count } = this.#traces.findKey(node, resource)?.key.latest ?? {};
+    return end === null && count?.isCycling ? count : null;
+  }
+
+  isCycling(resource: string): boolean {
+    return this.#listTraced(resource).some(({ count }) => count?.isCycling);
+  }
+
+  listAwaitedByThreads(): Iterable<string> {
+    return this.#awaitedByThreads;
+  }
+
+  findThreads(resource: string): ThreadsOfLock | null {
+    if (!this.#awaitedByThreads.has(resource)) return null;
+    const now = this.#setup.clock.now();
+    const waits = this.#traces.all.flatMap(({ keys }) => keys?.find(resource)?.threadWaits?.list(now) ?? []);
+    const { thread } = this.#listTraced(resource).find(({ isShared, end }) => !isShared && end === null) ?? {};
+    return thread && waits.length > 0 ? { holder: thread, waits } : null;
+  }
+
+  /** The current hold of a lock, as the traces of its nodes show it. */
+  #listTraced(resource: string): TracedHold[] {
+    const slot = this.#setup.holds.table.current.get(resource);
+    return slot === undefined ? [] : this.#matches.listTraced(slot);
   }
 
   /** The locks whose refused clients are being sampled. */
@@ -145,12 +207,22 @@ export class Holders {
     this.#recheckAfterTrace();
     this.#settle();
     this.#reportLateReleases(now);
-    if (now - this.#sampledAt >= SAMPLE_MS) {
-      this.#sampledAt = now;
-      for (const { keys } of this.#traces.all) keys?.forgetUnused(now);
-      for (const resource of this.#refusing) this.#sampleRefusals(resource, now);
+    this.#unread.settle(now);
+    if (now - this.#sampledAt >= SAMPLE_MS) this.#sample(now);
+    if (this.#checking === null)
+      await this.checkConnections(this.#owners.hasNewConnection ? NEW_CONNECTION_MS : SAMPLE_MS);
+  }
+
+  #sample(now: number): void {
+    this.#sampledAt = now;
+    for (const { keys, connections } of this.#traces.all) {
+      keys?.review(now);
+      connections.forgetOld(now);
     }
-    if (this.#checking === null) await this.checkConnections(this.#hasNewConnection ? NEW_CONNECTION_MS : SAMPLE_MS);
+    for (const resource of this.#refusing) this.#sampleRefusals(resource, now);
+    for (const resource of this.#awaitedByThreads)
+      if (!this.#traces.all.some(({ keys }) => keys?.find(resource)?.threadWaits?.list(now).length))
+        this.#awaitedByThreads.delete(resource);
   }
 
   /** Lists the clients of each server, unless that was done within `maxAgeMs`, and updates the holds. */
@@ -167,23 +239,29 @@ export class Holders {
     this.#traces.update();
     const listed = await Promise.all(this.#traces.all.map((trace) => trace.listClients(maxAgeMs)));
     if (!listed.includes(true)) return;
-    this.#hasNewConnection = false;
+    this.#owners.hasNewConnection = false;
     await forEachInSlices(this.#setup.clock, this.#connected, (resource) => {
-      if (this.#update(resource, (hold) => this.#follow(hold))) this.#setup.reassess(resource);
+      if (this.#update(resource, (slot) => this.#owners.follow(slot))) this.#setup.reassess(resource);
     });
   }
 
-  /** Call it after each reading of a listed lock, before its assessment. @returns whether its connections have changed */
+  compare(resource: string, states: readonly NodeKeyState[]): TracedChange | "behind" | null {
+    const slot = this.#isTracing ? this.#setup.holds.table.current.get(resource) : undefined;
+    return slot === undefined ? null : this.#matches.compare(slot, states);
+  }
+
+  /** @returns whether its connections have changed */
   attribute(resource: string): boolean {
     const record = this.#setup.holds.findCurrent(resource);
     // A command has only the waiters that the console has stored.
     if (record?.refusals?.waiting && !this.#setup.waitsForStatus) this.#refusing.add(resource);
     if (!this.#isTracing && !record?.connections.length) return false;
-    return this.#update(resource, (hold) =>
-      hold.keys.flatMap(({ node, key, silent }) => {
+    return this.#update(resource, (slot) =>
+      slot.hold.keys.flatMap(({ node, key, silent }) => {
+        const { hold } = slot;
         const known = hold.record.connections.find((each) => each.node === node);
         const isOwn = silent === null && key !== null && key.fingerprint === hold.record.fingerprint;
-        return (isOwn ? this.#attributeKey(hold, node, key, known) : known) ?? [];
+        return (isOwn ? this.#attributeKey(slot, node, { hold, key, known }) : known) ?? [];
       }),
     );
   }
@@ -199,194 +277,176 @@ export class Holders {
   #settle(): void {
     const resources = this.#unsettled;
     this.#unsettled = new Set();
-    for (const resource of resources) if (this.attribute(resource)) this.#setup.reassess(resource);
+    for (const resource of resources) {
+      const { keys = [] } = this.#setup.holds.findCurrentState(resource) ?? {};
+      // A new hold with the same value may differ too little from the last for a reading to count as a change.
+      const change = this.compare(resource, keys);
+      if ((change !== "behind" && change?.fate === "ended") || this.attribute(resource)) this.#setup.reassess(resource);
+    }
   }
 
   /** @returns whether the connections have changed */
-  #update(resource: string, find: (hold: HoldState) => readonly RecordedConnection[]): boolean {
+  #update(resource: string, find: (slot: Slot) => readonly RecordedConnection[]): boolean {
     const { holds, clock } = this.#setup;
-    const hold = holds.findCurrentState(resource);
-    if (hold === undefined || !isLasting(hold) || hold.record.kind !== "hold") {
+    const slot = holds.table.current.get(resource);
+    if (slot === undefined || !isLasting(slot.hold) || slot.hold.record.kind !== "hold") {
       this.#connected.delete(resource);
       return false;
     }
-    const { connections: before, client, purpose } = hold.record;
+    const { connections: before, client, purpose } = slot.hold.record;
     // The engine's clients report themselves, and a shared lock has no single holder.
-    const connections = client !== null || purpose === "shared" ? [] : find(hold);
+    const connections = client !== null || purpose === "shared" ? [] : find(slot);
     if (connections.length > 0) this.#connected.add(resource);
     else this.#connected.delete(resource);
     if (connections.length === before.length && connections.every((each, index) => each === before[index]))
       return false;
-    holds.noteTraced(resource, { kind: "connections", connections }, clock.now());
+    holds.noteTraced(slot, { kind: "connections", connections }, clock.now());
     return true;
   }
 
-  /** Where a key has moved to another shard, the one that saw it last. */
-  #findTraced(node: string, resource: string): { readonly trace: ServerTrace; readonly traced: TracedKey } | undefined {
-    const found = this.#traces.all.flatMap((trace) => {
-      const traced = trace.node === node ? trace.keys?.find(resource) : undefined;
-      return traced === undefined ? [] : { trace, traced };
-    });
-    return found.sort((a, b) => b.traced.usedAt - a.traced.usedAt)[0];
-  }
-
-  #attributeKey(
-    hold: HoldState,
-    node: string,
-    key: KeyState,
-    known: RecordedConnection | undefined,
-  ): RecordedConnection | undefined {
-    const { clock, holds, layouts } = this.#setup;
-    const { record } = hold;
-    const { trace, traced } = this.#findTraced(node, record.resource) ?? {};
-    if (trace?.keys == null || traced === undefined) return known && this.#keepUntraced(hold, key, known);
-    const writer = findWriter({
-      traced,
-      key,
-      hold,
-      layouts,
-      isUnique: this.#isUnique(key),
-    });
-    if (writer === null) {
-      // The trace or the mirror may only be ahead of the other. The record then keeps who held the lock.
-      const isSettled =
-        clock.now() - Math.max(traced.writtenAt, key.receivedAt) > SETTLE_MS && trace.keys.readUntil > key.receivedAt;
-      const isAgreed = hasSameExpiry(traced, key);
-      const isTraceAhead = traced.writtenAt > key.sentAt;
-      if (isTraceAhead && traced.expiresAt === null) return known;
-      if (!isSettled && (isTraceAhead || !isAgreed)) {
-        this.#unsettled.add(record.resource);
-        return known;
-      }
-      if (!isAgreed && !isTraceAhead) traced.reset(earliestEnd(key));
-      return this.#isUnique(key) || (isAgreed && traced.writtenAt < (known?.usedAt ?? 0))
-        ? known && this.#keepUntraced(hold, key, known)
-        : undefined;
-    }
-    const { address, at, kind } = writer;
-    // A port that is used after its close belongs to a new connection.
-    const isKnown = known?.address === address && known.server === trace.server.id && at <= (known.closedAt ?? at);
-    if (isKnown || (kind === "ttl_change" && known !== undefined)) return known;
-    if (kind !== "acquire" && isOutlasted(record)) holds.familyRecords.openHabits(record).noteOutlasted(at);
-    // Clients on a Unix socket share one address.
-    if (!/:[1-9]\d*$/.test(address) || address.startsWith("unix:")) return undefined;
-    this.#hasNewConnection = true;
-    return {
-      node,
-      server: trace.server.id,
-      address,
-      id: null,
-      name: null,
-      library: null,
-      usedAt: at,
-      status: "unknown",
-      closedAt: null,
-    };
-  }
-
-  #isUnique(value: LockValue): boolean {
-    return isProbablyUnique(this.#setup.holds.values.find(value));
-  }
-
-  /** A hold keeps its connection through a time without a trace only if it is probably still the same hold. */
-  #keepUntraced(hold: HoldState, key: KeyState, known: RecordedConnection): RecordedConnection | undefined {
-    const fate = this.#findFateSinceUse(hold, key, known);
-    return isProbablySameHold(fate, this.#setup.holds.values.find(key)) ? known : undefined;
-  }
-
-  /** What is known to have become of a key since its connection last used it. */
-  #findFateSinceUse({ record, watched }: HoldState, key: KeyState, known: RecordedConnection): KeyFate {
-    // A command continues from a running console, whose trace has stored every change of holder but that of the last seconds.
-    const isDistinct =
-      key.type !== "string" || key.valueKind === "token" || (key.remainingMs !== null && record.renewals === 0);
-    if (this.#setup.waitsForStatus && watched !== null && isDistinct) return "kept";
-    const { keys, tracedUntil = Number.NEGATIVE_INFINITY } = this.#traces.find(known.node, known.server) ?? {};
-    if (keys && keys.completeFrom <= known.usedAt) return "kept";
-    const changedAt = Math.max(known.usedAt, record.renewedAt.at(-1)?.at ?? known.usedAt);
-    return key.remainingMs !== null && changedAt <= tracedUntil ? "unchanged" : "gap";
-  }
-
-  #follow(hold: HoldState): readonly RecordedConnection[] {
+  #attributeKey(slot: Slot, node: string, owned: OwnedKey): RecordedConnection | undefined {
     const { clock, holds } = this.#setup;
-    const { record, isConfirmed, departures } = hold;
-    const learned = holds.familyRecords.findHabits(record);
-    const isLeft =
-      PURPOSES[record.purpose].ignores.includes("connection_closed") ||
-      departures.some(({ shortenedTo }) => shortenedTo !== null);
-    const habits = {
-      keepsConnections: isLeft ? "no" : (learned?.keepsConnections(clock.now()) ?? "unknown"),
-      survivedIdleMs: learned?.survivedIdleMs ?? 0,
-    } as const;
-    return record.connections.map((connection): RecordedConnection => {
-      if (connection.closedAt !== null) return connection;
-      const snapshot = this.#traces.find(connection.node, connection.server)?.snapshot;
-      if (this.#traces.hasRestarted(connection.server))
-        return { ...connection, status: "closed", closedAt: clock.now(), cause: "server" };
-      if (!snapshot) return connection.status === "unknown" ? connection : { ...connection, status: "unknown" };
-      if (isConfirmed)
-        holds.familyRecords
-          .openHabits(record)
-          .noteOpen((snapshot.sentAt > connection.usedAt && findClient(connection, snapshot)?.idleMs) || 0);
-      return followConnection(connection, snapshot, habits);
-    });
+    const { hold, key, known } = owned;
+    const followed = this.#traces.findKey(node, hold.record.resource);
+    if (followed === undefined) return this.#owners.keepUntraced(owned);
+    const { keys, key: traced } = followed;
+    const isUnique = isProbablyUnique(holds.values.find(key));
+    const found = this.#matches.findHoldOfKey(slot, followed, key);
+    if (found !== undefined) {
+      const isAcquired = isCertainAcquire(found, traced, hold, isUnique);
+      if (found !== this.#matches.findTraced(slot, node)) this.#match(slot, node, found, isAcquired);
+      const connection = this.#owners.name(owned, followed, found, isAcquired);
+      if (connection !== null) return connection;
+    }
+    // The trace or the mirror may only be ahead of the other. The record then keeps who held the lock.
+    const isSettled =
+      clock.now() - Math.max(traced.writtenAt, key.receivedAt) > SETTLE_MS && keys.readUntil > key.receivedAt;
+    const isAgreed = hasSameExpiry(traced, key);
+    const isTraceAhead = traced.writtenAt > key.sentAt;
+    if (isTraceAhead && traced.expiresAt === null) return known;
+    if (!isSettled && (isTraceAhead || !isAgreed)) {
+      this.#unsettled.add(hold.record.resource);
+      return known;
+    }
+    if (!isAgreed && !isTraceAhead) traced.reset(earliestEnd(key), clock.now());
+    return isUnique || (isAgreed && traced.writtenAt < (known?.usedAt ?? 0))
+      ? this.#owners.keepUntraced(owned)
+      : undefined;
   }
 
-  #mayAcquire(resource: string, use: KeyUse): boolean {
-    const { mirror, layouts } = this.#setup;
+  #match(slot: Slot, node: string, traced: TracedHold, isAcquired: boolean): void {
+    const { holds, clock } = this.#setup;
+    const isFirst = this.#matches.findTraced(slot, node) === undefined;
+    this.#matches.add(slot, node, traced);
+    if (isFirst && isAcquired) holds.noteTraced(slot, { kind: "traced_start", at: traced.seenFrom }, clock.now());
+    this.#noteEnd(node, traced);
+  }
+
+  #noteEnd(node: string, traced: TracedHold): void {
+    const { holds, clock } = this.#setup;
+    const { end, shortenedAt } = traced;
+    const slot = this.#matches.findRecorded(traced);
+    // Where tracking took a later hold for this one, the record lasts as long as that.
+    if (end === null || slot === undefined || this.#matches.findTraced(slot, node) !== traced) return;
+    holds.noteTraced(slot, { kind: "traced_end", end: { ...end, node, shortenedAt } }, clock.now());
+  }
+
+  #mayAcquire(resource: string, use: KeyUse, hasRoom: boolean): boolean {
+    const { mirror, layouts, holds } = this.#setup;
     const write = use.effects.find(({ kind }) => kind === "create" || kind === "write" || kind === "join");
     if (write === undefined || isBeyondNames(resource)) return false;
     const { kind, value = "" } = write;
-    const looksLikeAcquire = (): boolean =>
-      kind === "join"
-        ? use.script !== null && mayBeToken(value) && hasEffect(use, "expire")
-        : (kind === "create" || use.script !== null) &&
-          value.length <= VALUE_BYTES_MAX &&
-          looksLikeLock(resource, describeValue(resource, value, layouts));
+    const looksLikeAcquire = (): boolean => {
+      if (kind === "join") return use.script !== null && mayBeToken(value) && hasEffect(use, "expire");
+      if ((kind !== "create" && use.script === null) || value.length > VALUE_BYTES_MAX) return false;
+      const content = describeValue(resource, value, layouts);
+      if (looksLikeLock(resource, content) || findTokenProof(holds.familyRecords, resource, content)) return true;
+      const isOnlyIfAbsent = hasEffect(use, "create", "probe", "compare");
+      return hasRoom && isOnlyIfAbsent && content.valueForm !== NO_FORM && mayProveByContention(resource, content);
+    };
     return (
       (hasLockWord(resource) ||
         mirror.patterns.confirms(resource) ||
-        this.#setup.holds.listStates(resource).length > 0 ||
+        holds.listStates(resource).length > 0 ||
         looksLikeAcquire()) &&
       mirror.patterns.keeps(resource, false)
     );
   }
 
-  #noteEvent(
-    node: string,
-    resource: string,
-    { usedAt: at, acquirer }: TracedKey,
-    event: KeyEvent,
-    { address }: KeyUse,
-  ): void {
-    const isListed = this.#setup.holds.findCurrent(resource) !== undefined;
-    if (event.kind === "written" && acquirer?.at === at)
-      this.#setup.holds.values.noteAcquire(node, acquirer.address, acquirer.values);
-    if (event.kind === "written" && isListed) this.#unsettled.add(resource);
-    else if (event.kind === "refused" && isListed) this.#refusing.add(resource);
-    else if (event.kind === "released_late") this.#lateReleases.add({ ...event, resource, at });
-    else if (event.kind === "released" && learnFromRelease({ resource, node, address, at, ...event }, this.#setup))
-      this.#setup.onConfirmed(resource);
+  #noteEvent(node: string, resource: string, { usedAt, latest }: TracedKey, event: KeyEvent): void {
+    const { holds } = this.#setup;
+    switch (event.kind) {
+      case "acquired":
+        if (latest?.acquirer) holds.values.noteAcquire(node, latest.acquirer.address, latest.acquirer.values);
+        break;
+      case "written":
+      case "refused":
+        if (holds.findCurrent(resource) !== undefined)
+          (event.kind === "written" ? this.#unsettled : this.#refusing).add(resource);
+        break;
+      case "thread_refused":
+        this.#awaitedByThreads.add(resource);
+        break;
+      case "thread_seen":
+        this.#traces
+          .findKey(node, resource)
+          ?.trace.connections.noteClient(event.thread.clientId, event.address, usedAt);
+        break;
+      case "released_late":
+        this.#lateReleases.add({ ...event, resource, node, at: usedAt });
+        break;
+      case "ended":
+        this.#handleEnd(node, resource, event);
+        break;
+      default:
+        event satisfies never;
+    }
+  }
+
+  #handleEnd(node: string, resource: string, { hold, end, release }: Extract<KeyEvent, { kind: "ended" }>): void {
+    this.#noteEnd(node, hold);
+    this.#unread.add({ resource, node, hold, end });
+    if (end.kind !== "released") return;
+    const recorded = this.#matches.findRecorded(hold)?.hold;
+    const at = release === null ? (hold.shortenedAt ?? end.at) : end.at;
+    const proof = this.#learning.noteRelease({ resource, node, hold, use: release, at, recorded });
+    if (proof !== null) this.#setup.onConfirmed(resource, proof);
   }
 
   #sampleRefusals(resource: string, now: number): void {
     const { holds, isClient, reassess } = this.#setup;
-    const hold = holds.findCurrent(resource);
+    const slot = holds.table.current.get(resource);
     const keys = this.#traces.all.flatMap((trace) => trace.keys?.find(resource) ?? []);
     // The engine's clients report their own waits. A timed trace has its own result.
     const isWaiter = (token: string | null): boolean =>
       this.#isContinuous && !isClient(parseToken(token ?? "")?.clientId ?? "");
-    const refusals = hold && takeRefusals(hold, keys, isWaiter, now);
+    const refusals = slot && takeRefusals(slot.hold.record, keys, isWaiter, now);
     if (!refusals?.waiting) this.#refusing.delete(resource);
-    if (!refusals) return;
-    holds.noteTraced(resource, refusals, now);
+    if (!slot || !refusals) return;
+    holds.noteTraced(slot, refusals, now);
     reassess(resource);
   }
 
   #reportLateReleases(now: number): void {
-    const { holds, layouts } = this.#setup;
-    for (const { resource, token, at } of this.#lateReleases.takeFirst(now - SETTLE_MS, this.#traces.all)) {
-      const content = describeValue(resource, token, layouts);
-      if (this.#isUnique(content)) holds.noteTracedRelease(resource, content.fingerprint, at, now);
+    for (const release of this.#lateReleases.takeFirst(now - SETTLE_MS, this.#traces.all)) {
+      const slot = this.#matches.findRecorded(release.hold);
+      if (slot === undefined || !this.#setup.holds.mayBeReleasedLate(slot)) continue;
+      this.#recordSuccessor(release, slot);
+      this.#setup.holds.noteTraced(
+        slot,
+        { kind: "traced_release", at: release.at, isProven: release.token !== null },
+        now,
+      );
     }
+  }
+
+  /** An overlap needs both holds in the record, and the second may have been too short for a reading. */
+  #recordSuccessor({ resource, successor }: LateRelease, first: Slot): void {
+    const { holds, layouts } = this.#setup;
+    const [value] = successor?.acquirer?.values ?? [];
+    if (!successor?.end || value === undefined || first.hold.quorum > 1) return;
+    const isRecorded = holds.list(resource).some(({ startedAt }) => startedAt > first.hold.record.startedAt);
+    const { fingerprint } = describeValue(resource, value, layouts);
+    if (!isRecorded) holds.noteUnreadSuccessor(first, fingerprint, successor.seenFrom, successor.end.at);
   }
 }

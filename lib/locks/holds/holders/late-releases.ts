@@ -1,17 +1,19 @@
 import { pushBounded } from "@/lib/contract";
 import type { ServerTrace } from "../../observe/traces/server-trace";
+import type { UnreleasedHold } from "../../observe/traces/unreleased-holds";
 
 const WAITING_MAX = 10_000;
 
 /** Times are monotonic milliseconds. */
-interface LateRelease {
+export interface LateRelease extends Pick<UnreleasedHold, "hold" | "successor"> {
   readonly resource: string;
-  readonly token: string;
-  readonly acquiredAt: number;
+  readonly node: string;
+  /** Null for a plain `DEL`. */
+  readonly token: string | null;
   readonly at: number;
 }
 
-/** Releases of expired locks, until the traces of the other masters have caught up. */
+/** Releases of locks that were no longer held, until the traces of the other masters have caught up. */
 export class LateReleases {
   #waiting: LateRelease[] = [];
 
@@ -29,9 +31,9 @@ export class LateReleases {
 
 function rulesOutEarlier(
   { keys, server, tracedUntil }: ServerTrace,
-  { resource, token, acquiredAt, at }: LateRelease,
+  { resource, token, hold: { seenFrom: acquiredAt }, at }: LateRelease,
 ): boolean {
   if (keys === null) return server.isDown && tracedUntil < acquiredAt;
   const key = keys.find(resource);
-  return (key ?? keys).completeFrom <= acquiredAt && (key?.releasedAt.get(token) ?? at) >= at;
+  return (key ?? keys).completeFrom <= acquiredAt && (key?.releasedAt.get(token ?? "") ?? at) >= at;
 }

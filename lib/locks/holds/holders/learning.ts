@@ -1,53 +1,107 @@
 // What the releases in a trace show about their families. Times are monotonic milliseconds.
 
 import { PURPOSES, type Purpose } from "@/lib/contract";
-import type { Layouts } from "@/lib/masters/layouts";
-import type { KeyEvent } from "../../observe/traces/traced-key";
-import { mayProve, PROOFS } from "../../recognize/proofs";
+import { hasEffect, type KeyUse, listCompared } from "@/lib/masters";
+import { confirmKey, isLockLibraryToken, type Layouts, NO_FORM } from "@/lib/masters/layouts";
+import { RecentMap } from "../../common/recent-map";
+import type { KeyContent } from "../../observe/mirror/key-state";
+import { isFromHostOf, type TracedHold } from "../../observe/traces/traced-hold";
+import { CONTENDED_HOLDS_MIN, mayProve, mayProveByContention, PROOFS } from "../../recognize/proofs";
 import type { LockRules } from "../../recognize/rules";
-import { isOutlasted } from "../apply-traces";
+import { findAlarmingClose } from "../apply-traces";
 import type { Holds } from "../holds";
+import type { HoldState } from "../state";
 import { describeValue } from "./attribution";
 
-interface Release extends Extract<KeyEvent, { kind: "released" }> {
+const NAMES_MAX = 5000;
+
+interface Release {
   readonly resource: string;
   readonly node: string;
-  readonly address: string;
+  readonly hold: TracedHold;
+  /** The command that deleted the key; null if its holder shortened the TTL. */
+  readonly use: KeyUse | null;
   readonly at: number;
+  /** The same hold in the record, if a reading has shown it. */
+  readonly recorded: HoldState | undefined;
 }
 
-interface Learner {
+interface LearningSetup {
   readonly holds: Holds;
   readonly layouts: Layouts;
   readonly rules?: LockRules | undefined;
 }
 
-/** @returns whether the release has just confirmed its family */
-export function learnFromRelease(release: Release, { holds, layouts, rules }: Learner): boolean {
-  const { resource, node, address, at, acquirer, comparesToken } = release;
-  const records = holds.familyRecords;
-  const wholeFamily = { resource, purpose: "mutex" } as const;
-  // Recognizing a value is the costliest step of a trace, and such a release shows nothing new.
-  if (records.findHabits(wholeFamily)?.isSettled && comparesToken && acquirer?.address === address) return false;
-  const [value] = acquirer?.values ?? [];
-  const content = value === undefined ? null : describeValue(resource, value, layouts);
-  const hold = holds.listStates(resource).at(-1)?.record;
-  const purpose: Purpose =
-    rules?.match(resource)?.intent ?? content?.recognition?.usage?.purpose ?? hold?.purpose ?? "mutex";
-  const lock = { resource, purpose };
-  if (acquirer?.address === address) {
-    if (at - acquirer.at >= (PURPOSES[purpose].age?.probeMs ?? 0))
-      records.openHabits(lock).noteOwnRelease(node, comparesToken);
-  } else if (purpose === "schedule") records.openHabits(lock).forgetOwnReleases();
-  else if (hold !== undefined && (acquirer === null || acquirer.at <= hold.firstSeenAt)) {
-    const own = hold.connections.find((each) => each.node === node);
-    // Where holders compare their token, a plain delete comes from someone who cleans up after them.
-    const isByHolder = comparesToken || records.findHabits(lock)?.comparesToken !== true;
-    if (isByHolder && own?.address !== address && isOutlasted(hold)) records.openHabits(lock).noteOutlasted(at);
+export class Learning {
+  readonly #setup: LearningSetup;
+  /** How many contended holds a name has had, by node and name. */
+  readonly #contended = new RecentMap<number>(NAMES_MAX);
+
+  constructor(setup: LearningSetup) {
+    this.#setup = setup;
   }
-  if (!comparesToken || !acquirer?.wasOnlyIfAbsent || !content?.fingerprint) return false;
-  return (
-    mayProve("releases", resource, content) &&
-    records.openHabits(wholeFamily).noteComparedRelease(content.fingerprint, PROOFS.releases.behavior.timesMin)
-  );
+
+  /** @returns the proof by which the release has just confirmed its name or family */
+  noteRelease(release: Release): "releases" | "contention" | null {
+    const { holds, layouts, rules } = this.#setup;
+    const { resource, hold, use, recorded } = release;
+    const records = holds.familyRecords;
+    const wholeFamily = { resource, purpose: "mutex" } as const;
+    const habits = records.findHabits(wholeFamily);
+    // Recognizing a value is the costliest step of a trace, and would show nothing new.
+    const isSettled = hold.thread !== null || (habits?.isConfirmed && habits.keepsConnections !== "unknown");
+    const [value] = hold.acquirer?.values ?? [];
+    const content = isSettled || value === undefined ? null : describeValue(resource, value, layouts);
+    const purpose: Purpose =
+      rules?.match(resource)?.intent ?? content?.recognition?.usage?.purpose ?? recorded?.record.purpose ?? "mutex";
+    const comparesToken = use !== null && listCompared(use).length > 0;
+    this.#learnHabits(release, purpose, comparesToken);
+    if (use === null || !hold.wasOnlyIfAbsent || !content?.fingerprint) return null;
+    const isCompared = comparesToken && mayProve("releases", resource, content);
+    if (
+      isCompared &&
+      records.openHabits(wholeFamily).noteComparedRelease(content.fingerprint, PROOFS.releases.behavior.timesMin)
+    ) {
+      records.noteTokenForm(resource, content);
+      return "releases";
+    }
+    return hold.wasContended && hasEffect(use, "delete") && this.#learnContention(release, content)
+      ? "contention"
+      : null;
+  }
+
+  #learnHabits({ resource, node, hold, use, at, recorded }: Release, purpose: Purpose, comparesToken: boolean): void {
+    if (at - hold.seenFrom < (PURPOSES[purpose].age?.probeMs ?? 0)) return;
+    const habits = this.#setup.holds.familyRecords.openHabits({ resource, purpose });
+    const isOwnConnection = use !== null && use.address === hold.acquirer?.address;
+    if (isOwnConnection) habits.comparesToken = comparesToken;
+    const closedAt = recorded && findAlarmingClose(recorded.record);
+    // Where holders compare their token, a plain delete comes from someone who cleans up after them.
+    const isByHolder = use === null || comparesToken || !habits.comparesToken;
+    if (recorded && closedAt != null && at > closedAt) {
+      if (!isByHolder) return;
+      habits.noteOutlasted(recorded.record.firstSeenAt, closedAt);
+    }
+    if (hold.acquirer === null) return;
+    habits.noteRelease({
+      node,
+      isFromOwnHost: use && (isOwnConnection || hold.thread !== null || isFromHostOf(hold, use.address)),
+      showsConnection:
+        isOwnConnection || recorded?.record.connections.some(({ status }) => status !== "unknown") === true,
+    });
+  }
+
+  #learnContention({ resource, node }: Release, content: KeyContent): boolean {
+    const records = this.#setup.holds.familyRecords;
+    const isKnown = confirmKey(resource, content) !== null || records.isContended(resource);
+    if (isKnown || content.valueForm === NO_FORM || !mayProveByContention(resource, content)) return false;
+    const count = (this.#contended.get(`${node} ${resource}`) ?? 0) + 1;
+    this.#contended.set(`${node} ${resource}`, count);
+    if (count >= CONTENDED_HOLDS_MIN) {
+      const id = content.recognition?.id;
+      records.noteCycles(resource, id !== undefined && isLockLibraryToken(id) ? id : null, true);
+    }
+    const family = records.openHabits({ resource, purpose: "mutex" });
+    return family.noteContendedName(resource, CONTENDED_HOLDS_MIN) || count >= CONTENDED_HOLDS_MIN;
+  }
 }

@@ -28,5 +28,6 @@ export function takeRefusals(
     lastAt: Math.max(hold.refusals?.lastAt ?? hold.startedAt, ...roles.map(({ refusedAt }) => refusedAt)),
     waiting: waits.length === 0 ? null : { count: waits.length, longestMs: Math.max(0, Math.round(now - since)) },
     hosts: [...new Set(waits.map(({ address }) => hostOf(address)))].sort().slice(0, HOSTS_MAX),
+    extendsTtl: keys.some(({ latest }) => latest?.end === null && latest.keptAliveAt !== null) || undefined,
   };
 }

@@ -47,15 +47,15 @@ export class FamilyEstimates {
     this.#pending.set(name, (this.#pending.get(name) ?? []).concat(holds).slice(-PENDING_PER_FAMILY_MAX));
   }
 
-  /** The deferred holds of one name. */
-  takeDeferred(resource: string): readonly InferredHold[] {
+  /** The deferred holds of those names in a name's family that are now confirmed. */
+  takeDeferred(resource: string, isConfirmed: (resource: string) => boolean): readonly InferredHold[] {
     const name = this.#records.families.find(resource);
     const holds = this.#pending.get(name) ?? [];
     this.#pending.set(
       name,
-      holds.filter((hold) => hold.resource !== resource),
+      holds.filter((hold) => !isConfirmed(hold.resource)),
     );
-    return holds.filter((hold) => hold.resource === resource);
+    return holds.filter((hold) => isConfirmed(hold.resource));
   }
 
   /** The deferred holds whose families have been confirmed. @param since those that ended before are dropped */

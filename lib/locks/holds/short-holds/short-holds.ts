@@ -1,4 +1,4 @@
-import { countDrops, pushBounded } from "@/lib/contract";
+import { countDrops, type InferredHold, type Purpose, pushBounded } from "@/lib/contract";
 import { type Clock, quorumOf } from "@/lib/engine/core";
 import { confirmKey, hasLockWord, isBeyondNames, isConfirmedByAgreement, looksLikeLock } from "@/lib/masters/layouts";
 import type { Failures } from "../../common/failures";
@@ -62,6 +62,8 @@ interface ShortHoldsSetup {
   readonly failures: Failures;
   readonly holds: Holds;
   isClient(clientId: string): boolean;
+  /** Whether a trace counts the holds of a name that end at this time, so that no estimate is needed. */
+  isTraced(resource: string, at: number): boolean;
   /** Reads the records of the engine's new clients, which an idle console would put off. */
   readNewClients(): Promise<void>;
 }
@@ -135,12 +137,25 @@ export class ShortHolds {
     if (states.length > 1 && hold?.record.kind === "hold") family.isOnOneServer = hold.quorum === 1;
   }
 
-  /** Its cycles have just confirmed a name, so the holds that led to that are counted. */
+  /** Its cycles have just confirmed a name or its family, so the holds that led to that are counted. */
   noteCycled(resource: string): void {
     const { clock, holds } = this.#setup;
     const activity = this.#active.get(resource);
     if (activity !== undefined) activity.isCycled = true;
-    for (const hold of this.#estimates.takeDeferred(resource)) holds.noteInferred(hold, clock.now());
+    const isConfirmed = (name: string): boolean => isCoveredByCycles(this.#records, name);
+    for (const hold of this.#estimates.takeDeferred(resource, isConfirmed)) holds.noteInferred(hold, clock.now());
+  }
+
+  /** Counts a hold that only a trace has shown. @param purpose if the trace shows it */
+  noteTraced(hold: InferredHold, purpose?: Purpose): void {
+    const { mirror, holds, clock } = this.#setup;
+    const { resource } = hold;
+    const isLock =
+      this.#records.find(resource)?.isConfirmed ||
+      mirror.patterns.confirms(resource) ||
+      isCoveredByCycles(this.#records, resource);
+    if (isLock) holds.noteInferred(hold, clock.now(), purpose);
+    else this.#estimates.defer(resource, [hold]);
   }
 
   /** Whether the short holds of a family cannot be counted now. */
@@ -195,14 +210,14 @@ export class ShortHolds {
     if (!isQuiet && (now - activity.decodedAt < QUIET_MS || trails.every(isPlain))) return;
     // A delayed console receives an acquire and its release together, which says nothing about the time between them.
     const shortestMs = this.#setup.delay.recentMs / 10;
-    const inferred = this.#dropRecorded(resource, activity, this.#decode(activity, now, isQuiet), stall).map(
-      (span) => ({
-        resource,
-        endedAt: span.endedAt,
-        heldMs:
-          isLate(span, stall) || span.endedAt - span.startedAt < shortestMs ? null : span.endedAt - span.startedAt,
-      }),
+    const spans = this.#decode(activity, now, isQuiet).filter(
+      ({ endedAt }) => !this.#setup.isTraced(resource, endedAt),
     );
+    const inferred = this.#dropRecorded(resource, activity, spans, stall).map((span) => ({
+      resource,
+      endedAt: span.endedAt,
+      heldMs: isLate(span, stall) || span.endedAt - span.startedAt < shortestMs ? null : span.endedAt - span.startedAt,
+    }));
     if (isLock) for (const hold of inferred) holds.noteInferred(hold, now);
     else if (inferred.length + activity.spans.length > 0) this.#estimates.defer(resource, inferred);
     if (isQuiet && (now - lastAt > WAIT_MS || trails.every((trail) => !trail?.phase))) this.#active.delete(resource);

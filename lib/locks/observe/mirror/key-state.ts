@@ -5,6 +5,7 @@ import { asSighting, type KeyReading } from "@/lib/masters";
 import {
   type Bytes,
   classifyValue,
+  findValueForm,
   type Identity,
   isRandomTokenLayout,
   type Layouts,
@@ -18,7 +19,10 @@ export const JUMP_MS = 50;
 
 /** One key on one node, as it was last read. Holds the fingerprint, never the token. */
 export interface KeyState
-  extends Pick<KeyContent, "type" | "fingerprint" | "recognition" | "clientTag" | "valueKind" | "holderName">,
+  extends Pick<
+      KeyContent,
+      "type" | "fingerprint" | "recognition" | "clientTag" | "valueKind" | "valueForm" | "holderName"
+    >,
     Pick<ReplyTimes, "sentAt" | "receivedAt" | "isFound"> {
   /** The node's own fingerprint, where `unifyFingerprints` replaced it. */
   readonly ownFingerprint?: string;
@@ -117,6 +121,10 @@ export class StoredKey implements KeyState {
     return this.content.valueKind;
   }
 
+  get valueForm(): number | undefined {
+    return this.content.valueForm;
+  }
+
   get holderName(): string | null | undefined {
     return this.content.holderName;
   }
@@ -209,6 +217,8 @@ export interface KeyContent {
   readonly recognition: Recognition | null;
   readonly clientTag?: ClientTag | null | undefined;
   readonly valueKind?: ValueKind | undefined;
+  /** See `findValueForm`. */
+  readonly valueForm?: number | undefined;
   /** See `readHolderName`. Null: the value may have one, but the key was not known to be a lock when it was read. */
   readonly holderName?: string | null | undefined;
   /** Of a short string: a hash of its value and of whether it expires; null for other keys. */
@@ -238,8 +248,9 @@ export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyConte
   const recognition =
     identity === null ? null : sharedRecognition(addSharers(escapeHolder(addRefusals(identity)), identity));
   const valueKind = classifyValue(value, recognition?.id);
+  const valueForm = findValueForm(value);
   const clientTag = value === null ? null : parseToken(value);
-  const content = { type, fingerprint, recognition, clientTag, valueKind, mark, isForbidden };
+  const content = { type, fingerprint, recognition, clientTag, valueKind, valueForm, mark, isForbidden };
   // A layout knows what its values say, so ordinary tokens cost neither a field nor a test.
   const isUnparsed =
     value !== null && owner === value && !clientTag && (recognition === null || mayHideName(recognition));

@@ -1,12 +1,16 @@
-// What a server's list of clients says about the connection of a hold. Times are monotonic milliseconds.
+// What a server's list of clients says about the owner of a hold. Times are monotonic milliseconds.
 
 import { append, type CloseCause, hostOf, type RecordedConnection } from "@/lib/contract";
 import type { ClientList, ListedClient } from "@/lib/masters";
 
 /** The server counts ages and idle times in whole seconds. */
 const SECOND_MS = 1000;
-/** No common pool closes a connection that was idle for less. */
-const SHORT_IDLE_MS = 8000;
+/** A connection is in use if it has sent a command within this time. No common pool closes one that was idle for less. */
+const IN_USE_MS = 8000;
+/** The same for a host's last connection. A client with a single one keeps it, and pools wait longer before they close all. */
+const LAST_IN_USE_MS = 30_000;
+/** A later connection from the same host says nothing about a close. */
+const RECONNECT_MS_MAX = 60_000;
 
 export interface ClientSnapshot {
   readonly clients: ClientList;
@@ -21,14 +25,21 @@ export interface ClientSnapshot {
   readonly previous: Pick<ClientSnapshot, "clients" | "sentAt"> | null;
 }
 
-export interface Habits {
+/** What traces have shown about the holder of a lock. */
+export interface Owner {
+  /** Whether the holders of its family keep their connections until they release. */
   readonly keepsConnections: "yes" | "no" | "unknown";
-  readonly survivedIdleMs: number;
+  /** Its connections, each with a time at which it was the owner's. */
+  listConnections(): readonly (readonly [address: string, at: number])[];
+  /** When any connection last sent a command other than `PING`. */
+  findUsedAt(address: string): number;
 }
 
+type Use = Pick<RecordedConnection, "address" | "id" | "usedAt">;
+
 /** Ports are reused, so a connection that is younger than the command is another one. */
-export function findClient(
-  { address, id, usedAt }: RecordedConnection,
+function findClient(
+  { address, id, usedAt }: Use,
   { clients, sentAt }: Pick<ClientSnapshot, "clients" | "sentAt">,
 ): ListedClient | undefined {
   const client = clients.find(address);
@@ -36,69 +47,116 @@ export function findClient(
   return isSame ? client : undefined;
 }
 
-/** @returns the same object if nothing has changed */
+/** The connection is open while any of its owner's is, and then has that one's address. @returns the same object if nothing has changed */
 export function followConnection(
   connection: RecordedConnection,
   snapshot: ClientSnapshot,
-  habits: Habits,
+  owner: Owner,
 ): RecordedConnection {
-  const { status, usedAt, address } = connection;
-  const { sentAt, receivedAt, previous } = snapshot;
-  if (sentAt <= usedAt) return connection;
-  const client = findClient(connection, snapshot);
+  const { node, server, status, usedAt, closedAt } = connection;
+  if (snapshot.sentAt <= (closedAt ?? usedAt)) return connection;
+  const client = closedAt === null ? findClient(connection, snapshot) : undefined;
   if (client !== undefined) {
     const { id, name, library } = client;
     return status === "open" && name === connection.name
       ? connection
       : { ...connection, id, name, library, status: "open" };
   }
+  const others = owner
+    .listConnections()
+    .flatMap(([address, at]) => (address === connection.address ? [] : { address, id: null, usedAt: at }));
+  for (const other of others.toSorted((a, b) => b.usedAt - a.usedAt)) {
+    const found = findClient(other, snapshot);
+    if (found === undefined) continue;
+    const { id, name, library } = found;
+    return { node, server, address: other.address, id, name, library, usedAt, status: "open", closedAt: null };
+  }
+  if (closedAt !== null) return addReconnect(connection, closedAt, snapshot);
+  // A connection that the owner opened after this list can only be in the next one.
+  if (others.some((other) => other.usedAt >= snapshot.sentAt)) return connection;
   if (connection.id === null && !snapshot.hasTracedAddresses) return connection;
-  const last = previous && previous.sentAt > usedAt ? findClient(connection, previous) : undefined;
-  const openAt = last && previous ? previous.sentAt : usedAt;
-  const idleMs = SECOND_MS * Math.ceil(((last?.idleMs ?? 0) + receivedAt - openAt) / SECOND_MS);
-  const cause = findCause(idleMs, openAt, snapshot, habits);
-  if (cause !== "unobserved" && isReplaced(connection, snapshot))
-    return { ...connection, status: "unknown", closedAt: receivedAt, idleMs, cause: "replaced" };
-  const othersFromHost =
-    cause === "unexpected"
-      ? listAges(snapshot.clients, hostOf(address)).filter((ageMs) => ageMs >= sentAt - openAt).length
-      : undefined;
-  return { ...connection, status: "closed", closedAt: receivedAt, idleMs, cause, othersFromHost };
+  return close(connection, others, snapshot, owner);
+}
+
+/** @param others the owner's other connections, of which none is open */
+function close(
+  connection: RecordedConnection,
+  others: readonly Use[],
+  snapshot: ClientSnapshot,
+  owner: Owner,
+): RecordedConnection {
+  const { usedAt, address } = connection;
+  const { clients, sentAt, receivedAt, previous, reconnectedAt, timeoutMs } = snapshot;
+  const findBefore = (use: Use): ListedClient | undefined =>
+    previous && previous.sentAt > use.usedAt ? findClient(use, previous) : undefined;
+  const together = [connection, ...others.filter((use) => findBefore(use) || use.usedAt >= (previous?.sentAt ?? 0))];
+  const openAt = Math.max(...together.map((use) => (findBefore(use) && previous?.sentAt) ?? use.usedAt));
+  const idleMs = SECOND_MS * Math.ceil(((findBefore(connection)?.idleMs ?? 0) + receivedAt - openAt) / SECOND_MS);
+  const closed = (cause: CloseCause, details: Partial<RecordedConnection> = {}): RecordedConnection => {
+    if (cause !== "unobserved" && isReplaced(connection, snapshot))
+      return { ...connection, status: "unknown", closedAt: receivedAt, idleMs, cause: "replaced" };
+    const result = { ...connection, status: "closed", closedAt: receivedAt, idleMs, cause, ...details } as const;
+    return addReconnect(result, openAt, snapshot);
+  };
+  if (reconnectedAt > openAt) return closed("console");
+  if (receivedAt - openAt >= IN_USE_MS) return closed("unobserved");
+  if (timeoutMs > 0 && idleMs >= timeoutMs) return closed("timeout");
+
+  // The trace may have been paused, and the list shows only the last command.
+  const findUsedAt = (used: string): number => {
+    const listed = previous?.clients.find(used);
+    const listedAt = previous && listed && !listed.wasPinged ? previous.sentAt - listed.idleMs : 0;
+    return Math.max(owner.findUsedAt(used), listedAt || Number.NEGATIVE_INFINITY);
+  };
+  const isInUse = (at: number): boolean => receivedAt - at <= IN_USE_MS + SECOND_MS;
+  const ownerUsedAt = Math.max(usedAt, ...together.map((use) => findUsedAt(use.address)));
+  const host = hostOf(address);
+  const othersFromHost = listFrom(clients, host).filter(({ ageMs }) => ageMs >= sentAt - openAt).length;
+  const ofHost = othersFromHost === 0 && previous?.sentAt === openAt ? listFrom(previous.clients, host) : [];
+  const isWholeOwner = together.length > 1 && isInUse(ownerUsedAt);
+  const isWholeHost = ofHost.length > 1 && ofHost.some((each) => isInUse(findUsedAt(each.address)));
+  const wasInUse = isInUse(ownerUsedAt) || (othersFromHost === 0 && openAt - ownerUsedAt <= LAST_IN_USE_MS);
+  if (!wasInUse && !isWholeHost) return closed("idle", { idleMs: Math.max(idleMs, receivedAt - ownerUsedAt) });
+  if (owner.keepsConnections === "no") return closed("usual");
+  if (owner.keepsConnections === "unknown" && !isWholeOwner && !isWholeHost) return closed("unlearned");
+  return closed("unexpected", { othersFromHost });
+}
+
+/** @param since the close was not earlier */
+function addReconnect(connection: RecordedConnection, since: number, snapshot: ClientSnapshot): RecordedConnection {
+  const { status, address, closedAt, reconnectedAfterMs } = connection;
+  const { clients, sentAt } = snapshot;
+  if (status !== "closed" || reconnectedAfterMs !== undefined || sentAt - since > RECONNECT_MS_MAX) return connection;
+  const isNew = (each: Listed): boolean =>
+    each.ageMs <= sentAt - since + SECOND_MS && snapshot.previous?.clients.find(each.address) === undefined;
+  if (snapshot.previous === null || !listFrom(clients, hostOf(address)).some(isNew)) return connection;
+  return { ...connection, reconnectedAfterMs: Math.max(0, Math.round(sentAt - (closedAt ?? sentAt))) };
 }
 
 /** It was the only connection with its name on its host, and another one now has that name. */
 function isReplaced({ address, name }: RecordedConnection, { clients, previous }: ClientSnapshot): boolean {
   if (name === null || previous === null) return false;
   const origin = `${hostOf(address)} ${name}`;
-  return listAges(previous.clients, origin).length === 1 && listAges(clients, origin).length === 1;
+  return listFrom(previous.clients, origin).length === 1 && listFrom(clients, origin).length === 1;
 }
 
-/** @param idleMs an upper bound @param openAt when it was last known to be open */
-function findCause(
-  idleMs: number,
-  openAt: number,
-  { reconnectedAt, receivedAt, timeoutMs }: ClientSnapshot,
-  habits: Habits,
-): CloseCause {
-  if (reconnectedAt > openAt) return "console";
-  if (receivedAt - openAt >= SHORT_IDLE_MS) return "unobserved";
-  if (timeoutMs > 0 && idleMs >= timeoutMs) return "timeout";
-  if (idleMs >= Math.max(SHORT_IDLE_MS, habits.survivedIdleMs)) return "idle";
-  return ({ yes: "unexpected", no: "usual", unknown: "unlearned" } as const)[habits.keepsConnections];
+interface Listed {
+  readonly address: string;
+  readonly ageMs: number;
 }
 
 /** A deployment closes the connections of thousands of locks at once, so each list is indexed once. */
-const agesByList = new WeakMap<ClientList, Map<string, number[]>>();
+const indexes = new WeakMap<ClientList, Map<string, Listed[]>>();
 
 /** @param origin a host, optionally followed by a space and a connection name */
-function listAges(clients: ClientList, origin: string): readonly number[] {
-  const ages = agesByList.get(clients) ?? new Map<string, number[]>();
-  if (ages.size === 0)
+function listFrom(clients: ClientList, origin: string): readonly Listed[] {
+  const index = indexes.get(clients) ?? new Map<string, Listed[]>();
+  if (index.size === 0)
     for (const address of clients.listAddresses()) {
       const { ageMs = 0, name } = clients.find(address) ?? {};
-      append(ages, hostOf(address), ageMs);
-      if (name) append(ages, `${hostOf(address)} ${name}`, ageMs);
+      append(index, hostOf(address), { address, ageMs });
+      if (name) append(index, `${hostOf(address)} ${name}`, { address, ageMs });
     }
-  agesByList.set(clients, ages);
-  return ages.get(origin) ?? [];
+  indexes.set(clients, index);
+  return index.get(origin) ?? [];
 }

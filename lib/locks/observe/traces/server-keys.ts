@@ -3,8 +3,9 @@
 import { countDrops } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
 import { affectsAllKeys, type Call, copyUse, type KeyUse, listKeyUses, unescapeBytes } from "@/lib/masters";
-import { TELLING_NAME } from "@/lib/masters/layouts";
+import { parseFairChannel, TELLING_NAME } from "@/lib/masters/layouts";
 import { type KeyEvent, TracedKey } from "./traced-key";
+import { LATE_RELEASE_MS } from "./unreleased-holds";
 
 const KEYS_MAX = 20_000;
 /** At the bound, this many keys are dropped. The newest stay in any case, since the mirror may not have listed them yet. */
@@ -14,19 +15,22 @@ const NEWEST_KEPT = 2000;
 const FREE_MS = 5000;
 /** A polled server may take this long to list a new key. */
 const UNLISTED_MS = 60_000;
-/** A holder may release this long after its key has expired. */
-const LATE_RELEASE_MS = 10 * 60_000;
+/** While fewer keys are followed, there is room for those that only behave like locks. */
+const SPARE_ROOM = 2000;
+const SUBSCRIPTION = /^s?(un)?subscribe$/;
 
 export interface KeyInterest {
   /** When the key expires that the mirror had before this time; null without one. */
   findExpiry(resource: string, at: number): number | null;
   isListed(resource: string): boolean;
   isConfirmed(resource: string): boolean;
-  /** Whether a command takes a key that may be a lock. */
-  mayAcquire(resource: string, use: KeyUse): boolean;
+  /** Whether a command takes a key that may be a lock. @param hasRoom also one whose name and value do not suggest that */
+  mayAcquire(resource: string, use: KeyUse, hasRoom: boolean): boolean;
+  /** Whether the clients that write this value release by setting a last TTL. */
+  releasesByTtl(resource: string, value: string): boolean;
   /** Whether a hold of this name was recorded. */
   hasHolds(resource: string): boolean;
-  onEvent(resource: string, key: TracedKey, event: KeyEvent, use: KeyUse): void;
+  onEvent(resource: string, key: TracedKey, event: KeyEvent): void;
 }
 
 export class ServerKeys {
@@ -55,27 +59,51 @@ export class ServerKeys {
     this.showsScripts ||= call.inner.length > 0;
     if (affectsAllKeys(call) || call.inner.some(affectsAllKeys)) {
       for (const key of this.#keys.values()) {
-        key.reset(null);
+        key.reset(null, at);
         key.completeFrom = at;
       }
       this.completeFrom = at;
     }
+    if (call.name.endsWith("subscribe")) this.#noteSubscription(call);
     const interest = this.#interest;
     for (const use of listKeyUses(call)) {
       // A script without commands did not run, as after NOSCRIPT, or the server does not show what it did.
       if (use.script?.isOpaque) continue;
       const name = decodeName(use.key);
       let key = this.#keys.get(name);
-      if (key === undefined && !interest.isListed(name) && !interest.mayAcquire(name, use)) continue;
+      const hasRoom = this.#keys.size < SPARE_ROOM;
+      if (key === undefined && !interest.isListed(name) && !interest.mayAcquire(name, use, hasRoom)) continue;
       const kept = copyUse({ ...use, at: call.serverAt });
       const resource = decodeName(kept.key);
       if (key === undefined) {
         if (this.#keys.size >= KEYS_MAX) this.#dropLeastImportant(at);
-        key = new TracedKey(interest.findExpiry(resource, at), call.serverAt - at, this.completeFrom);
+        key = this.#createKey(resource, at, call.serverAt - at);
         this.#keys.set(resource, key);
       }
-      for (const event of key.add(kept, at)) interest.onEvent(resource, key, event, kept);
+      for (const event of key.add(kept, at)) interest.onEvent(resource, key, event);
     }
+  }
+
+  #createKey(resource: string, at: number, offsetMs: number): TracedKey {
+    const interest = this.#interest;
+    return new TracedKey({
+      expiresAt: interest.findExpiry(resource, at),
+      at,
+      offsetMs,
+      completeFrom: this.completeFrom,
+      releasesByTtl: (value) => interest.releasesByTtl(resource, value),
+    });
+  }
+
+  #noteSubscription({ name, args }: Call): void {
+    const match = SUBSCRIPTION.exec(name);
+    if (match === null) return;
+    for (const { names, thread } of args.flatMap((channel) => parseFairChannel(channel) ?? []))
+      for (const printed of names) {
+        const waits = this.#keys.get(decodeName(printed))?.threadWaits;
+        if (match[1] === undefined) waits?.noteSubscription(thread);
+        else waits?.noteEnd(thread);
+      }
   }
 
   /** Unlisted keys go first, then possible locks, then confirmed ones. Of each kind, names without a lock word go first, and then the oldest. */
@@ -91,12 +119,15 @@ export class ServerKeys {
     this.completeFrom = now;
   }
 
-  forgetUnused(now: number): void {
+  /** Ends the holds that have expired, and forgets the keys that are no longer used. */
+  review(now: number): void {
     for (const [resource, key] of this.#keys) {
-      key.roles.retries?.forgetOld(now);
+      const expiry = key.expire(this.readUntil);
+      if (expiry !== null) this.#interest.onEvent(resource, key, expiry);
+      key.forgetOld(now);
       if (now - key.usedAt < FREE_MS) continue;
-      if (key.acquirer !== null && key.expiresAt !== null && now < key.expiresAt && this.#interest.isListed(resource))
-        continue;
+      const { acquirer, renewer } = key.latest ?? {};
+      if ((acquirer ?? renewer) && now < (key.expiresAt ?? now) && this.#interest.isListed(resource)) continue;
       const mayBeReleasedLate = now < key.lapsedAt + LATE_RELEASE_MS && this.#interest.hasHolds(resource);
       if (!mayBeReleasedLate && !(now - key.usedAt < UNLISTED_MS && key.expiresAt !== null))
         this.#keys.delete(resource);

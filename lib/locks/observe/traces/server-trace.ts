@@ -3,6 +3,7 @@
 import type { Clock } from "@/lib/engine/core";
 import type { CallListener, TracedServer, WatchEnd } from "@/lib/masters";
 import type { ClientSnapshot } from "./connection-status";
+import { ConnectionUse } from "./connection-use";
 import { type KeyInterest, ServerKeys } from "./server-keys";
 
 const RETRY_MS: Readonly<Record<WatchEnd["kind"], number>> = {
@@ -30,6 +31,8 @@ export class ServerTrace {
   /** Null until the clients were listed, and after a failure. */
   snapshot: ClientSnapshot | null = null;
   isListRefused = false;
+  /** Kept through the pauses of the trace. */
+  readonly connections = new ConnectionUse();
   readonly #clock: Clock;
   readonly #interest: KeyInterest;
   #watching: AbortController | null = null;
@@ -72,7 +75,9 @@ export class ServerTrace {
       called: (call, ageMs) => {
         started();
         if (call.name === "info" && !this.#hasTracedAddresses) this.#probeAddress = call.address;
-        keys?.add(call, this.#clock.now() - ageMs);
+        const at = this.#clock.now() - ageMs;
+        this.connections.noteCall(call, at);
+        keys?.add(call, at);
       },
       ended: () => {
         if (keys === null) return;

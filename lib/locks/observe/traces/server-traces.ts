@@ -3,11 +3,19 @@
 import type { Identification } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
-import type { KeyInterest } from "./server-keys";
+import type { KeyInterest, ServerKeys } from "./server-keys";
 import { ServerTrace } from "./server-trace";
+import type { TracedKey } from "./traced-key";
 
 const NO_LIST =
   "CLIENT LIST is refused, so the state of connections is unknown; it needs the ACL permission +client|list";
+
+/** A key, with the running trace that follows it. */
+export interface FoundKey {
+  readonly trace: ServerTrace;
+  readonly keys: ServerKeys;
+  readonly key: TracedKey;
+}
 
 export class ServerTraces {
   all: readonly ServerTrace[] = [];
@@ -42,6 +50,29 @@ export class ServerTraces {
 
   find(node: string, serverId: string): ServerTrace | undefined {
     return this.all.find((trace) => trace.node === node && trace.server.id === serverId);
+  }
+
+  /** Where a key has moved to another shard, the one that saw it last. */
+  findKey(node: string, resource: string): FoundKey | undefined {
+    let found: FoundKey | undefined;
+    for (const trace of this.all) {
+      const { keys } = trace;
+      const key = trace.node === node ? keys?.find(resource) : undefined;
+      if (keys && key && key.usedAt >= (found?.key.usedAt ?? key.usedAt)) found = { trace, keys, key };
+    }
+    return found;
+  }
+
+  /** Whether traces have received and understood every command on a key since some time, on all servers that answer. */
+  isUnbroken(resource: string, since: number): boolean {
+    let isFollowed = false;
+    for (const { keys, server } of this.all) {
+      if (keys === null && server.isDown) continue;
+      const key = keys?.find(resource);
+      if (!keys?.showsScripts || (key ?? keys).completeFrom > since) return false;
+      isFollowed ||= key?.isUnderstood === true;
+    }
+    return isFollowed;
   }
 
   /** Whether a server with another run ID now answers at that address. */

@@ -129,7 +129,7 @@ test("advice is safe whatever the facts", () => {
     heldMs: fc.constantFrom(0, 60_000, 7_200_000),
     hold: fc.constantFrom({}, { renewals: 3 }, OVERDUE.hold, STOPPED.hold, LONG_TTL),
     waiting: fc.constantFrom(null, WAITING.waiting, { count: 1, longestMs: 600_000 }),
-    deadlock: fc.constantFrom(null, null, { key: "c1,c2", clients: 2, limitMs: 5000 }),
+    deadlock: fc.constantFrom(null, null, { key: "c1,c2", clients: 2, limitMs: 5000, threads: [] }),
   });
   fc.assert(
     fc.property(text, changes, fc.boolean(), (words, changed, isUnfinished) => {

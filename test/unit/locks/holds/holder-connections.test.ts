@@ -20,15 +20,15 @@ const OPEN: RecordedConnection = { ...NEW, id: "7", status: "open" };
 const line = (id: number, age: number, idle: number, address = ADDRESS) =>
   `id=${id} addr=${address} laddr=10.0.0.1:6379 name=billing age=${age} idle=${idle} lib-name=redis-py lib-ver=5.0.1\n`;
 
-function follow(
-  connection: RecordedConnection,
-  reply: string,
-  { idle = 1, listedAt = 99_000, survivedIdleMs = 0, ...more } = {},
-) {
+function follow(connection: RecordedConnection, reply: string, { idle = 1, listedAt = 99_000, ...more } = {}) {
   const previous = { clients: new ClientList(line(7, 90, idle)), sentAt: listedAt };
   const times = { sentAt: 100_000, receivedAt: 100_000, reconnectedAt: 0, timeoutMs: 0 };
   const snapshot = { clients: new ClientList(reply), hasTracedAddresses: true, previous, ...times, ...more };
-  return followConnection(connection, snapshot, { keepsConnections: "yes", survivedIdleMs });
+  return followConnection(connection, snapshot, {
+    keepsConnections: "yes",
+    listConnections: () => [],
+    findUsedAt: () => Number.NEGATIVE_INFINITY,
+  });
 }
 
 test("an address belongs only to a connection that is as old as the command, and then keeps its ID", () => {
@@ -49,10 +49,10 @@ test("a list that has other addresses than the trace closes nothing", () => {
 test.for([
   ["unexpected", {}],
   ["idle", { idle: 40 }],
-  ["unexpected", { idle: 40, survivedIdleMs: 120_000 }],
+  ["unexpected", { idle: 25 }],
   ["timeout", { idle: 3, timeoutMs: 3000 }],
   ["console", { reconnectedAt: 99_500 }],
-  ["unobserved", { listedAt: 60_000, survivedIdleMs: 120_000 }],
+  ["unobserved", { listedAt: 60_000 }],
 ] as const)("a close is %s after %o", ([cause, facts]) => {
   expect(follow(OPEN, "", facts as object)).toMatchObject({ status: "closed", cause });
 });

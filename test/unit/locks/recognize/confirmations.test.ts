@@ -4,6 +4,7 @@ import { monotonicMs, nodeId } from "@/lib/engine/core";
 import { LockStore, type LockStoreOptions } from "@/lib/locks/diagnose/lock-store";
 import type { ViewContext } from "@/lib/locks/observe/context";
 import { ReplyTimes, storedKeyOf } from "@/lib/locks/observe/mirror/key-state";
+import { FamilyRecords } from "@/lib/locks/recognize/family-records";
 import { LockRules } from "@/lib/locks/recognize/rules";
 import { KNOWN_LAYOUTS, revokedValue } from "@/lib/masters/layouts";
 import { contextAt } from "../diagnose/lock-store-rig";
@@ -114,4 +115,16 @@ test("a rule confirms or hides a key until it is deleted", () => {
   };
   expect([under("locks"), under(), under("not_locks"), under()]).toEqual(["rule", "possible", "unlisted", "possible"]);
   expect(read.holds().map(({ end }) => end)).not.toContain("released");
+});
+
+test("what version 0.5 stored of a family's traces is kept, except its week-long exception, and stays readable for it", () => {
+  const stored = { keepsConnections: true, isConfirmed: true, comparesToken: true, survivedIdleMs: 40_000 };
+  const records = new FamilyRecords();
+  records.restore({ traced: [{ ...stored, name: "invoice:*", outlastedAt: Date.now() }] });
+  expect(records.findHabits({ resource: "invoice:7", purpose: "mutex" })).toMatchObject({
+    keepsConnections: "yes",
+    isConfirmed: true,
+    isReleasedElsewhere: false,
+  });
+  expect(records.toStored().traced).toMatchObject([{ ...stored, survivedIdleMs: 0, outlastedAt: null }]);
 });

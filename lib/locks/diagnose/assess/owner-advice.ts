@@ -1,0 +1,66 @@
+// Advice that follows from what the owner of a lock, or its waiters, were seen to send.
+
+import type { Deadlock } from "../waits/wait-graph";
+import type { LockFacts } from "./facts";
+import { describeRemoval, describeSearch, investigate, nameHolder, nameHost, type SafeAdvice } from "./phrases";
+
+const THREADS_NAMED_MAX = 4;
+
+export const ONE_OR_MANY = "This is one long hold, or many by the same owner.";
+
+export function nameDeadlocked({ clients, threads }: Deadlock): string {
+  if (threads.length === 0) return `${clients} clients`;
+  const labels = threads.slice(0, THREADS_NAMED_MAX).map(({ label }) => label);
+  return `${threads.length} threads (${labels.join("; ")}${threads.length > labels.length ? "; …" : ""})`;
+}
+
+export function describeDeadlockDoubt({ threads }: Deadlock): string {
+  return threads.length === 0
+    ? "Unrelated tasks in these processes would look the same."
+    : "A tryLock with a longer timeout would look the same.";
+}
+
+export function adviseOnDeadlock(facts: LockFacts): SafeAdvice {
+  const { threads = [] } = facts.deadlock ?? {};
+  if (threads.length === 0)
+    return investigate("Possible deadlock that a release request cannot end.", {
+      text: `If ${nameHolder(facts)} makes no progress, stop it. Its lock then expires or can be force-expired.`,
+      buttons: ["force_expire"],
+    });
+  const named = threads
+    .slice(0, THREADS_NAMED_MAX)
+    .map(({ label, host }) => (facts.showsAddresses ? `${label} on ${host}` : label));
+  return investigate(
+    "Possible deadlock between threads, whose watchdog keeps their locks from expiring.",
+    `Check with jstack that these threads wait in lock(): ${named.join("; ")}.`,
+    "If they do, restart one of the processes. Its locks then expire, and the other threads continue.",
+    "To prevent it, take these locks in the same order everywhere.",
+  );
+}
+
+/** For a lock that is held for too long, where the writes to its key have another cause than a holder that keeps renewing it. */
+export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
+  if (facts.isCycling)
+    return investigate(
+      "The likely cause is a missing unlock(): its thread keeps locking and unlocking, but the hold count never returns to zero.",
+      `Restart its process on ${nameHost(facts)}, since the thread may be working under the lock right now. The lock then expires.`,
+      {
+        text: "If you cannot, force-expire the lock. That waits until the thread is between two jobs.",
+        buttons: ["force_expire"],
+      },
+      "Put each unlock() in a finally block.",
+    );
+  if (facts.refusals?.extendsTtl)
+    return investigate(
+      "The clients that are refused keep extending the TTL, so the lock will not expire while they try.",
+      describeSearch(facts),
+      describeRemoval(facts),
+      "Acquire with one command, SET with NX and PX, in place of SETNX and EXPIRE.",
+    );
+  if (facts.hold.certainSince === undefined) return null;
+  return investigate(
+    `${ONE_OR_MANY} Only a trace tells a renewal from a release and a new acquire.`,
+    { text: "Trace the lock (admin role), or turn on Identify holders.", buttons: ["trace"] },
+    "If nobody releases it and its holder makes no progress, stop its process: the lock then expires.",
+  );
+}

@@ -1,0 +1,135 @@
+// Names the connection of each hold's owner, and follows it in the servers' lists of clients. Times are monotonic milliseconds.
+
+import { PURPOSES, type RecordedConnection } from "@/lib/contract";
+import type { Clock } from "@/lib/engine/core";
+import type { Layouts } from "@/lib/masters/layouts";
+import type { KeyFate } from "../../observe/mirror/continuity";
+import type { KeyState } from "../../observe/mirror/key-state";
+import { followConnection } from "../../observe/traces/connection-status";
+import type { FoundKey, ServerTraces } from "../../observe/traces/server-traces";
+import { listWriters, type TracedHold, type Writer } from "../../observe/traces/traced-hold";
+import { findAlarmingClose } from "../apply-traces";
+import type { Slot } from "../hold-table";
+import type { Holds } from "../holds";
+import { isProbablySameHold } from "../same-hold";
+import type { HoldState } from "../state";
+import { findWriter } from "./attribution";
+import type { Matches } from "./matches";
+
+interface OwnersSetup {
+  readonly clock: Clock;
+  readonly layouts: Layouts;
+  readonly holds: Holds;
+  readonly traces: ServerTraces;
+  readonly matches: Matches;
+  /** See `Sources`. */
+  readonly waitsForStatus?: boolean | undefined;
+}
+
+/** One key of a recorded hold, and the connection that the record has for its node. */
+export interface OwnedKey {
+  readonly hold: HoldState;
+  readonly key: KeyState;
+  readonly known: RecordedConnection | undefined;
+}
+
+export class Owners {
+  /** A connection was named that no list of clients has shown yet. */
+  hasNewConnection = false;
+  readonly #setup: OwnersSetup;
+  /** A writer's connection may have closed since and been replaced by another of its owner's, so each writer is used once. */
+  readonly #used = new WeakSet<Writer>();
+
+  constructor(setup: OwnersSetup) {
+    this.#setup = setup;
+  }
+
+  /** @param isAcquired see `isCertainAcquire` @returns null if the trace names no writer */
+  name(
+    { hold: { record }, key, known }: OwnedKey,
+    { trace, key: traced }: FoundKey,
+    hold: TracedHold,
+    isAcquired: boolean,
+  ): RecordedConnection | undefined | null {
+    const { holds, layouts } = this.#setup;
+    const writer = findWriter(hold, { resource: record.resource, traced, key, layouts }, isAcquired);
+    if (writer === null) return null;
+    const { address, at, kind } = writer;
+    const wasUsed = this.#used.has(writer);
+    this.#used.add(writer);
+    if (known?.server === trace.server.id) {
+      // A port that is used after its close belongs to a new connection.
+      const isSame = known.address === address && at <= (known.closedAt ?? at);
+      // A pool may send each renewal over another connection of the same process.
+      const isSameProcess = hold.thread !== null && known.status === "open";
+      if (wasUsed || isSame || isSameProcess) return known;
+    }
+    if (kind === "ttl_change" && known !== undefined) return known;
+    const closedAt = kind === "acquire" ? null : findAlarmingClose(record);
+    if (closedAt !== null && at > closedAt)
+      holds.familyRecords.openHabits(record).noteOutlasted(record.firstSeenAt, closedAt);
+    // Clients on a Unix socket share one address.
+    if (!/:[1-9]\d*$/.test(address) || address.startsWith("unix:")) return undefined;
+    this.hasNewConnection = true;
+    return {
+      node: trace.node,
+      server: trace.server.id,
+      address,
+      id: null,
+      name: null,
+      library: null,
+      usedAt: at,
+      status: "unknown",
+      closedAt: null,
+    };
+  }
+
+  /** A hold keeps its connection through a time without a trace only if it is probably still the same hold. */
+  keepUntraced({ hold, key, known }: OwnedKey): RecordedConnection | undefined {
+    if (known === undefined) return undefined;
+    const fate = this.#findFateSinceUse(hold, key, known);
+    return isProbablySameHold(fate, this.#setup.holds.values.find(key)) ? known : undefined;
+  }
+
+  /** What is known to have become of a key since its connection last used it. */
+  #findFateSinceUse({ record, watched }: HoldState, key: KeyState, known: RecordedConnection): KeyFate {
+    // A command continues from a running console, whose trace has stored every change of holder but that of the last seconds.
+    const isDistinct =
+      key.type !== "string" || key.valueKind === "token" || (key.remainingMs !== null && record.renewals === 0);
+    if (this.#setup.waitsForStatus && watched !== null && isDistinct) return "kept";
+    const { keys, tracedUntil = Number.NEGATIVE_INFINITY } = this.#setup.traces.find(known.node, known.server) ?? {};
+    if (keys && keys.completeFrom <= known.usedAt) return "kept";
+    const changedAt = Math.max(known.usedAt, record.renewedAt.at(-1)?.at ?? known.usedAt);
+    return key.remainingMs !== null && changedAt <= tracedUntil ? "unchanged" : "gap";
+  }
+
+  /** The connections of a hold after the latest lists of clients. */
+  follow(slot: Slot): readonly RecordedConnection[] {
+    const { clock, holds, traces, matches } = this.#setup;
+    const { record, isConfirmed, departures } = slot.hold;
+    const isLeft =
+      PURPOSES[record.purpose].ignores.includes("connection_closed") ||
+      departures.some(({ shortenedTo }) => shortenedTo !== null) ||
+      matches.listTraced(slot).some(({ shortenedAt }) => shortenedAt !== null);
+    const habits = isConfirmed ? holds.familyRecords.openHabits(record) : holds.familyRecords.findHabits(record);
+    if (habits !== null) habits.isLock ||= isConfirmed;
+    const keepsConnections = isLeft ? "no" : (habits?.keepsConnections ?? "unknown");
+    return record.connections.map((connection): RecordedConnection => {
+      const { node, server, status, closedAt, cause } = connection;
+      if (cause === "unexpected" && keepsConnections === "no") return { ...connection, cause: "usual" };
+      if (closedAt === null && traces.hasRestarted(server))
+        return { ...connection, status: "closed", closedAt: clock.now(), cause: "server" };
+      const trace = traces.find(node, server);
+      if (!trace?.snapshot) return status === "open" ? { ...connection, status: "unknown" } : connection;
+      const traced = matches.findTraced(slot, node);
+      return followConnection(connection, trace.snapshot, {
+        keepsConnections,
+        listConnections: () => [
+          ...(traced ? listWriters(traced) : []),
+          ...(traced?.thread ? trace.connections.listOfClient(traced.thread.clientId) : []),
+        ],
+        findUsedAt: (address) => trace.connections.findUsedAt(address),
+      });
+    });
+  }
+}

@@ -1,0 +1,100 @@
+// Counts each traced hold once: by the record if a reading has shown it, and here otherwise. Times are monotonic milliseconds.
+
+import { type InferredHold, type Purpose, pushBounded } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
+import { RecentMap } from "../../common/recent-map";
+import type { ServerTraces } from "../../observe/traces/server-traces";
+import type { TracedEnd, TracedHold } from "../../observe/traces/traced-hold";
+import type { Slot } from "../hold-table";
+import type { Holds } from "../holds";
+import type { Matches } from "./matches";
+
+/** Every reading of a hold has been judged this long after its end. */
+const SETTLE_MS = 1500;
+/** A key that lasts longer and then expires would have been read if it were a lock. */
+const EXPIRED_MS_MAX = 3000;
+const WAITING_MAX = 100_000;
+const VOTES_MAX = 20_000;
+
+interface Ended {
+  readonly resource: string;
+  readonly node: string;
+  readonly hold: TracedHold;
+  readonly end: TracedEnd;
+}
+
+/** The nodes that have granted one token. */
+interface Votes {
+  readonly nodes: Set<string>;
+  isRecorded: boolean;
+}
+
+interface UnreadHoldsSetup {
+  readonly holds: Holds;
+  readonly traces: ServerTraces;
+  readonly matches: Matches;
+  /** @param purpose if the trace shows it */
+  onUnread(hold: InferredHold, purpose?: Purpose): void;
+}
+
+export class UnreadHolds {
+  readonly #setup: UnreadHoldsSetup;
+  /** Oldest first. */
+  readonly #waiting: Ended[] = [];
+  readonly #votes = new RecentMap<Votes>(VOTES_MAX);
+
+  constructor(setup: UnreadHoldsSetup) {
+    this.#setup = setup;
+  }
+
+  add(ended: Ended): void {
+    const { hold, end } = ended;
+    const isLeft = end.kind !== "released" && end.at - hold.seenFrom > EXPIRED_MS_MAX;
+    if (hold.isAcquired && !hold.isShared && end.kind !== "unknown" && !isLeft)
+      pushBounded(this.#waiting, ended, WAITING_MAX, "short_holds");
+  }
+
+  /** @param now infinite for all of them */
+  settle(now: number): void {
+    const { traces, holds, onUnread } = this.#setup;
+    const waiting = this.#waiting.findIndex(({ end }) => now - end.at < SETTLE_MS);
+    const due = this.#waiting.splice(0, waiting === -1 ? this.#waiting.length : waiting);
+    const quorum = due.length === 0 ? 1 : quorumOf(new Set(traces.all.map(({ node }) => node)).size);
+    for (const ended of due) {
+      const { resource, hold, end } = ended;
+      // Otherwise the estimate from tracking has it.
+      if (!traces.isUnbroken(resource, end.at)) continue;
+      const isRecorded = this.#isRecorded(ended);
+      const isOnOneServer = quorum === 1 || holds.familyRecords.find(resource)?.isOnOneServer;
+      if (isOnOneServer ? isRecorded : !this.#completesQuorum(ended, isRecorded, quorum)) continue;
+      // The name of a read-write lock has the purpose of whichever half was read last.
+      onUnread({ resource, endedAt: end.at, heldMs: end.at - hold.seenFrom }, hold.thread ? "mutex" : undefined);
+    }
+  }
+
+  #isRecorded({ resource, node, hold, end }: Ended): boolean {
+    const { matches, holds } = this.#setup;
+    // A recorded hold has no match if the trace lagged, or if its layout keeps the token in another form.
+    const isUnmatched = (slot: Slot): boolean =>
+      matches.findTraced(slot, node) === undefined &&
+      hold.seenFrom <= slot.hold.record.firstSeenAt &&
+      end.at >= slot.hold.record.startedAt;
+    const slot = matches.findRecorded(hold) ?? holds.table.list(resource).find(isUnmatched);
+    if (slot === undefined) return false;
+    if (matches.findTraced(slot, node) === undefined) matches.add(slot, node, hold);
+    // The record also counts a hold whose client was identified after its end.
+    return slot.hold.record.kind === "hold" && (slot.hold.isConfirmed || Boolean(slot.hold.findHolder?.()));
+  }
+
+  /** Whether this node makes a quorum of a hold that no reading has shown. A failed attempt also writes to some nodes. */
+  #completesQuorum({ resource, node, hold }: Ended, isRecorded: boolean, quorum: number): boolean {
+    // Redisson has another client ID for each master.
+    const key = `${hold.thread?.id.split(":")[1] ?? hold.acquirer?.values[0]} ${resource}`;
+    const known = this.#votes.get(key);
+    const votes = known === undefined || known.nodes.has(node) ? { nodes: new Set<string>(), isRecorded } : known;
+    votes.nodes.add(node);
+    votes.isRecorded ||= isRecorded;
+    this.#votes.set(key, votes);
+    return votes.nodes.size === quorum && !votes.isRecorded;
+  }
+}

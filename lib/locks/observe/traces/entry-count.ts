@@ -1,0 +1,40 @@
+/** A job may leave an inner level several times, so the lowest level of this time counts. */
+const RECENT_MS = 5000;
+/** A count that has not changed for this time rests at any level. */
+const STILL_MS = 60_000;
+const LOWS_MAX = 32;
+/** So many unlocks that leave the lock held are more than one nested call. */
+const UNLOCKS_MIN = 3;
+
+/** Follows the count of a reentrant lock, relative to its value when this began. Times are monotonic milliseconds. */
+export class EntryCount {
+  changedAt = Number.NEGATIVE_INFINITY;
+  #level = 0;
+  #unlocks = 0;
+  #wasUnlocked = false;
+  /** The levels at which the holder locked again after an unlock, oldest first. */
+  #lows: readonly { readonly level: number; readonly at: number }[] = [];
+
+  /** @param entries 1 for a lock, -1 for an unlock */
+  add(entries: number, at: number): void {
+    if (entries > 0 && this.#wasUnlocked) {
+      const recent = this.#lows.filter((low) => at - low.at <= RECENT_MS);
+      this.#lows = [...recent.slice(1 - LOWS_MAX), { level: this.#level, at }];
+    }
+    this.#level += entries;
+    this.#wasUnlocked = entries < 0;
+    if (entries < 0) this.#unlocks += 1;
+    this.changedAt = at;
+  }
+
+  /** Its holder has locked and unlocked again and again, and the count never returned to zero. */
+  get isCycling(): boolean {
+    return this.#unlocks >= UNLOCKS_MIN && this.#lows.length > 0;
+  }
+
+  /** Whether the count is at the level that it has between two jobs. Above that, the holder is working under the lock. */
+  isAtRest(now: number): boolean {
+    if (now - this.changedAt >= STILL_MS) return true;
+    return this.#wasUnlocked && this.#lows.every(({ level }) => this.#level <= level);
+  }
+}

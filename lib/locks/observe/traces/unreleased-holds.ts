@@ -1,0 +1,51 @@
+// Pairs the holds of one key that ended without their holders with the releases that those send later. Times are monotonic milliseconds.
+
+import { isFromHostOf, type TracedHold } from "./traced-hold";
+
+const HOLDS_MAX = 8;
+/** A holder may release this long after its key has gone. */
+export const LATE_RELEASE_MS = 10 * 60_000;
+
+export interface UnreleasedHold {
+  readonly hold: TracedHold;
+  /** The first hold that began after it. */
+  successor: TracedHold | null;
+  /** Another host has acquired the lock since. */
+  isFollowedElsewhere: boolean;
+}
+
+export class UnreleasedHolds {
+  /** Oldest first. */
+  #entries: UnreleasedHold[] = [];
+
+  add(hold: TracedHold): void {
+    this.#entries = [...this.#entries.slice(1 - HOLDS_MAX), { hold, successor: null, isFollowedElsewhere: false }];
+  }
+
+  noteAcquire(successor: TracedHold, address: string): void {
+    for (const entry of this.#entries) {
+      entry.successor ??= successor;
+      entry.isFollowedElsewhere ||= !isFromHostOf(entry.hold, address);
+    }
+  }
+
+  /** A client that tries to acquire with a value again has finished its earlier hold, or shares the value with others. */
+  noteAttempt(values: readonly string[]): void {
+    this.#entries = this.#entries.filter(({ hold }) => !values.some((value) => hold.values.has(value)));
+  }
+
+  takeByToken(tokens: readonly string[], at: number): UnreleasedHold | undefined {
+    return this.#take(({ hold }) => tokens.some((token) => hold.values.has(token)), at);
+  }
+
+  /** For a `DEL` that names no owner, and does not come from the current holder's host. */
+  takeByHost(address: string, at: number): UnreleasedHold | undefined {
+    return this.#take(({ hold }) => isFromHostOf(hold, address), at);
+  }
+
+  #take(isOwn: (entry: UnreleasedHold) => boolean, at: number): UnreleasedHold | undefined {
+    const found = this.#entries.findLast((entry) => at - (entry.hold.end?.at ?? at) <= LATE_RELEASE_MS && isOwn(entry));
+    if (found !== undefined) this.#entries = this.#entries.filter((entry) => entry !== found);
+    return found;
+  }
+}
