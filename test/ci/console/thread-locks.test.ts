@@ -1,0 +1,116 @@
+import { randomUUID } from "node:crypto";
+import type { Redis } from "ioredis";
+import { expect, onTestFinished, test } from "vitest";
+import { resourceIdOf } from "@/lib/contract";
+import { AlertWorld } from "../../support/console/alert-world";
+import { connectWorker, keepSending, RELEASE, startWatching } from "../../support/console/holder-world";
+
+const KEY = "inventory:sync";
+
+// These scripts send the commands that Redisson's do.
+const LOCK = `
+  if redis.call("exists", KEYS[1]) == 1 and redis.call("hexists", KEYS[1], ARGV[2]) == 0 then return redis.call("pttl", KEYS[1]) end
+  redis.call("hincrby", KEYS[1], ARGV[2], 1)
+  redis.call("pexpire", KEYS[1], ARGV[1])`;
+const RENEW = 'if redis.call("hexists", KEYS[1], ARGV[2]) == 1 then redis.call("pexpire", KEYS[1], ARGV[1]) end';
+const UNLOCK = `
+  if redis.call("hexists", KEYS[1], ARGV[2]) == 0 then return 0 end
+  if redis.call("hincrby", KEYS[1], ARGV[2], -1) > 0 then redis.call("pexpire", KEYS[1], ARGV[1]) else redis.call("del", KEYS[1]) end
+  return 1`;
+
+function createThread(redis: Redis) {
+  const token = `${randomUUID()}:41`;
+  return {
+    lock: async () => (await redis.eval(LOCK, 1, KEY, 30_000, token)) === null,
+    renew: () => redis.eval(RENEW, 1, KEY, 30_000, token),
+    unlock: async () => (await redis.eval(UNLOCK, 2, KEY, `redisson_unlock_latch:{${KEY}}:1`, 30_000, token)) === 1,
+  };
+}
+
+async function start(key = KEY) {
+  const world = await AlertWorld.start(1, ["stuck", "two_holders"]);
+  const watching = await startWatching(world);
+  const { call, read } = watching;
+  const connect = async () => (await connectWorker(world.servers.map(({ url }) => url))).redis;
+  const params = { id: resourceIdOf(key) };
+  const preview = async () => {
+    const body = { fingerprint: (await read(key)).holder?.fingerprint ?? "", reason: "Its job is gone." };
+    const { holdId } = await call("POST /locks/{id}/force-expire", { params, body: { ...body, dryRun: true } });
+    return () => call("POST /locks/{id}/force-expire", { params, body: { ...body, holdId } });
+  };
+  return { ...watching, world, connect, preview, pause: (ms: number) => world.redis.blpop("nothing", ms / 1000) };
+}
+
+test("a force-expire works at the first try while the watchdog renews in bursts, and the thread's next hold is no issue", async () => {
+  const { connect, preview, pause, read, readConnection } = await start();
+  const [hung, next] = [createThread(await connect()), createThread(await connect())];
+  await hung.lock();
+  keepSending(100, hung.renew);
+  await expect.poll(() => readConnection(KEY)).toMatchObject({ status: "open" });
+  const expire = await preview();
+  await pause(1000);
+  expect([await next.lock(), (await expire()).outcome, await next.lock()]).toEqual([false, "expired", true]);
+  await next.unlock();
+  await pause(1500);
+  await hung.lock();
+  await expect.poll(async () => (await read(KEY)).renewals).toBeGreaterThan(1);
+  expect((await read(KEY)).evidence).toEqual([]);
+});
+
+test("a force-expire spares a later hold of the same thread, although it followed at once", async () => {
+  const { world, connect, preview, readConnection } = await start();
+  const thread = createThread(await connect());
+  await thread.lock();
+  await expect.poll(() => readConnection(KEY)).toMatchObject({ status: "open" });
+  const expire = await preview();
+  await Promise.all([thread.unlock(), thread.lock()]);
+  await expect(expire()).rejects.toMatchObject({ code: "lock_changed" });
+  expect(await world.redis.exists(KEY)).toBe(1);
+});
+
+test("after a missing unlock, a force-expire waits until the thread is between two jobs", async () => {
+  const { call, connect, preview, read } = await start();
+  await call("POST /rules", { body: { pattern: KEY, kind: "locks", expectedHoldMs: 1000 } });
+  const redis = await connect();
+  const thread = createThread(redis);
+  await thread.lock();
+  const keptLock: boolean[] = [];
+  let isServing = true;
+  const serving = (async () => {
+    while (isServing) {
+      await thread.lock();
+      await redis.blpop("nothing", 0.5);
+      keptLock.push(await thread.unlock());
+      await redis.blpop("nothing", 0.2);
+    }
+  })();
+  const stop = () => {
+    isServing = false;
+    return serving;
+  };
+  onTestFinished(stop);
+  await expect.poll(async () => (await read(KEY)).advice.reason).toContain("missing unlock()");
+  const expire = await preview();
+  await expect.poll(() => keptLock.length).toBeGreaterThan(4);
+  expect((await expire()).outcome).toBe("expired");
+  await stop();
+  expect(keptLock).not.toContain(false);
+});
+
+test("a process that takes a force-expired lock again with its own ID does not write it back", async () => {
+  const key = "lock:billing";
+  const { world, connect, preview, pause, read, readConnection } = await start(key);
+  const [first, second, id] = [await connect(), await connect(), randomUUID()];
+  await first.set(key, id, "PX", 60_000, "NX");
+  await expect.poll(() => readConnection(key)).toMatchObject({ status: "open" });
+  await (await preview())();
+  const other = randomUUID();
+  await second.set(key, other, "PX", 60_000, "NX");
+  await pause(2500);
+  await second.eval(RELEASE, 1, key, other);
+  await first.set(key, id, "PX", 60_000, "NX");
+  await expect.poll(() => readConnection(key)).toMatchObject({ status: "open" });
+  await pause(3000);
+  expect(await read(key)).toMatchObject({ status: "held", severity: null });
+  expect(world.messages).toEqual([]);
+});
