@@ -215,7 +215,7 @@ export function isProvenOverlap(first: ProvenSpan, second: ProvenSpan, errorMs: 
   return precedes(first, second) && precedes(second, first);
 }
 
-type Span = Pick<HoldRecord, "fingerprint" | "sharers" | "startedAt" | "seenAt">;
+type Span = Pick<HoldRecord, "fingerprint" | "sharers" | "startedAt" | "seenAt" | "isEstimated">;
 
 /** Two consoles time one hold slightly differently, and some libraries use one token for all holds. So the middle of one must lie in the other. */
 export function isSameHold(one: Span, other: Span): boolean {
@@ -224,7 +224,10 @@ export function isSameHold(one: Span, other: Span): boolean {
     return outer.startedAt <= middle && middle <= outer.seenAt;
   };
   const areShared = one.sharers.length > 0 && other.sharers.length > 0;
-  return (areShared || one.fingerprint === other.fingerprint) && (isWithin(one, other) || isWithin(other, one));
+  const areUnread = one.isEstimated && other.isEstimated;
+  return (
+    (areShared || areUnread || one.fingerprint === other.fingerprint) && (isWithin(one, other) || isWithin(other, one))
+  );
 }
 
 /** The stored holds of a lock together with those in memory, which are more recent, unless another console saw how one ended. Oldest first. */

@@ -464,7 +464,7 @@ export class LockStore {
       isWaitingTraced: !waiting?.count,
       connection:
         traced && holder === null && proof.observedBy !== "console" ? selectConnection(traced.connections) : undefined,
-      isCycling: recognition?.releasesByTtl === false && context.holders?.isCycling(resource),
+      isCycling: context.holders?.isCycling(resource),
       refusals: traced?.refusals,
       neighbor: this.neighbors.find(resource, fingerprint, firstSeenAt),
       deadlock: this.waits.findDeadlock(resource, fingerprint),

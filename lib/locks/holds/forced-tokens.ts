@@ -42,7 +42,7 @@ export function hasReturned(
   if (token === undefined) return false;
   const own = holds.filter(({ record }) => record.fingerprint === fingerprint);
   // A value that belongs to a process or a thread comes back with its next ordinary hold.
-  const isReused = own.some(({ record }) => record.end === "released" && record.seenAt < token.at);
+  const isReused = own.some(({ record, takeAways }) => record.end === "released" && takeAways.length === 0);
   if (isReused || !own.some(({ namesHolder }) => namesHolder)) return false;
   return states.some(({ node, key, silent }) => {
     if (silent !== null || key?.fingerprint !== fingerprint || key.sentAt <= token.at) return false;

@@ -166,7 +166,7 @@ export class Holders implements TraceView {
   }
 
   isCycling(resource: string): boolean {
-    return this.#listTraced(resource).some(({ count }) => count?.isCycling);
+    return this.#isTracing && this.#listTraced(resource).some(({ count }) => count?.isCycling);
   }
 
   listAwaitedByThreads(): Iterable<string> {
