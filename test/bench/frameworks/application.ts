@@ -8,6 +8,9 @@ const DEFAULT_REQUESTS: readonly RequestKind[] = ["fault", "slow"];
 /** Each takes the place of an ordinary fault in the subject that supports it. */
 const SPECIAL_FAULTS = ["deadlock", "leak"] as const;
 
+/** A worker can take a unique job before the process that queued it has logged its start. */
+const LATE_START_MS = 500;
+
 /** One subject's jobs, and what their log says. */
 export class Application {
   /** Epoch milliseconds. */
@@ -47,13 +50,13 @@ export class Application {
 
   /** Completes the fault once a job has taken the request. */
   checkFault(): void {
-    if (this.faultAt !== null || this.#findFault() === undefined) return;
+    if (this.faultAt !== null || this.findFault() === undefined) return;
     this.faultAt = Date.now();
     if (this.fault !== "worker hangs") this.endFaultyJob();
   }
 
   endFaultyJob(): void {
-    const entry = this.#findFault();
+    const entry = this.findFault();
     if (entry === undefined) return;
     if (this.fault === "queue cleared") this.#noteLost(this.#subject.id, entry);
     else this.kill(entry);
@@ -83,12 +86,12 @@ export class Application {
 
   /** Whether the job that had the fault has started again. */
   hasContinued(): boolean {
-    const fault = this.#findFault();
+    const fault = this.findFault();
     return fault !== undefined && this.hasStartedAfter(fault);
   }
 
   hasStartedAfter({ job, at }: Entry): boolean {
-    return this.read().some((each) => each.event === "start" && each.job === job && each.at > at);
+    return this.read().some((each) => each.event === "start" && each.job === job && each.at > at + LATE_START_MS);
   }
 
   /** Jobs that started while one of the same name was unfinished, since the fault was requested. */
@@ -104,7 +107,7 @@ export class Application {
     return duplicates;
   }
 
-  #findFault(): Entry | undefined {
+  findFault(): Entry | undefined {
     return this.#readSinceFault().find(({ event }) => event === this.faultKind);
   }
 

@@ -5,6 +5,7 @@ import type { TestServer } from "../../support/servers/redis-server";
 import { type BenchRow, rounded, sleep } from "../support/bench";
 import { findRecorded, judgeHolder, readHolds } from "./attribution";
 import { type Bench, forceExpire, listKeys, type Trial, waitFor, watchDuring } from "./bench";
+import { removeDeadWaitersDuring } from "./fair-queues";
 import { countWaiting, type Entry, listLoggedHolds } from "./log";
 
 const SHORT_HOLD_MS = 1000;
@@ -67,7 +68,7 @@ export function measurePairs(bench: Bench, minutes: number): Promise<BenchRow[]>
     await sleep(RECOVERY_MS);
     return rows;
   };
-  return watchDuring(bench, measureAll());
+  return watchDuring(bench, removeDeadWaitersDuring(bench, measureAll()));
 }
 
 async function measureSlow(bench: Bench, trial: Trial, minutes: number): Promise<BenchRow> {

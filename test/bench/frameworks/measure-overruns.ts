@@ -7,7 +7,7 @@ import { listLoggedHolds } from "./log";
 
 const OVERRUNS = 10;
 const LIMIT_MINUTES = 2;
-/** For the last hold to end and be recorded. */
+/** For the next hold to end and be recorded. */
 const SETTLE_MS = 5000;
 
 /** Also causes the overruns, which `measureOverlaps` compares. */
@@ -15,7 +15,7 @@ export async function measureBursts(bench: Bench): Promise<BenchRow[]> {
   const measure = async (trial: Trial): Promise<BenchRow[]> => {
     const { application } = trial;
     if (application.supports("overrun")) await causeOverruns(bench, trial);
-    else if (application.supports("burst")) return [await measureBurst(bench, trial)];
+    else if (application.supports("burst") && trial.locksEachJob !== false) return [await measureBurst(bench, trial)];
     return [];
   };
   return (await watchDuring(bench, Promise.all(bench.trials.map(measure)))).flat();
@@ -48,24 +48,35 @@ async function causeOverruns(bench: Bench, { application }: Trial): Promise<void
         entries.findLast(({ event, pid, at }) => event === "start" && pid === overrun.pid && at <= overrun.at);
       return start && listLoggedHolds(entries).some(({ pid, at }) => pid === start.pid && at === start.at);
     });
+    await sleep(SETTLE_MS);
   }
   application.withdraw("overrun");
-  await sleep(SETTLE_MS);
 }
 
-async function measureBurst(bench: Bench, trial: Trial): Promise<BenchRow> {
-  const { application, label } = trial;
+/** The record keeps only a sample of such a busy minute, so the statistics count the holds. */
+async function measureBurst(bench: Bench, { application, label, isOwn }: Trial): Promise<BenchRow> {
+  const { call, observer, runtime } = bench;
+  const keys = [...observer.listed.keys()].filter(isOwn);
+  const families = new Set(keys.map(runtime.cluster.inventory.familyOf));
+  const count = async (): Promise<{ shown: number; logged: number }> => {
+    const { patterns } = await call("GET /stats", { query: { from: String(observer.startedAt) } });
+    const shown = patterns.reduce((sum, { pattern, holds }) => sum + (families.has(pattern) ? holds : 0), 0);
+    return { shown, logged: application.countFinished() };
+  };
+  const before = await count();
   application.request("burst");
   const burst = await waitFor(bench, LIMIT_MINUTES, () => findBurst(application.read()));
-  if (burst === null) return { framework: label, burstInLog: null, burstInRecord: null };
   await sleep(SETTLE_MS);
-  const recorded = (
-    await Promise.all([...bench.observer.listed.keys()].filter(trial.isOwn).map((key) => readHolds(bench.call, key)))
-  ).flat();
-  const isInBurst = (at: number): boolean => burst.from <= at && at <= burst.until;
+  const after = await count();
+  const recorded = (await Promise.all(keys.map((key) => readHolds(call, key)))).flat();
+  const lengths = recorded
+    .filter(({ startedAt }) => burst !== null && burst.from <= startedAt && startedAt <= burst.until)
+    .map(({ startedAt, endedAt }) => (endedAt ?? Date.now()) - startedAt);
   return {
     framework: label,
-    burstInLog: application.read().filter(({ event, at }) => event === "start" && isInBurst(at)).length,
-    burstInRecord: recorded.filter(({ startedAt }) => isInBurst(startedAt)).length,
+    burst: burst === null ? "unfinished" : "finished",
+    holds: after.shown - before.shown,
+    holdsInLog: after.logged - before.logged,
+    longestInRecordMs: Math.max(...lengths),
   };
 }

@@ -1,9 +1,9 @@
 // Three phases of the benchmark: healthy work, a fault in every application, and the repair.
 
-import { formatAdvice, labelAdvice, resourceIdOf } from "@/lib/contract";
+import { type Cause, formatAdvice, labelAdvice, resourceIdOf } from "@/lib/contract";
 import { type BenchRow, rounded } from "../support/bench";
 import { readHolds } from "./attribution";
-import { type Bench, forceExpire, type Trial, waitFor, watch } from "./bench";
+import { type Bench, forceExpire, listKeys, type Trial, waitFor, watch } from "./bench";
 import type { KeyTest } from "./observer";
 
 /** BullMQ takes up to 90 seconds to run the job of a stopped worker again. */
@@ -107,7 +107,11 @@ function countAlerts({ webhook, observer }: Bench, isOwn: KeyTest, from = 0): nu
 
 function describeFinding(bench: Bench, { label, isOwn, application }: Trial): BenchRow {
   const { fault, faultAt, faultKind } = application;
-  const samples = faultAt === null ? [] : bench.observer.listIssues(isOwn, faultAt);
+  // The issues about the overruns are still shown.
+  const isNew = ({ past }: Cause): boolean => past === undefined || past.lastAt >= (faultAt ?? 0);
+  const samples = (faultAt === null ? [] : bench.observer.listIssues(isOwn, faultAt))
+    .map(({ at, issues }) => ({ at, issues: issues.filter(isNew) }))
+    .filter(({ issues }) => issues.length > 0);
   const critical = samples.find(({ issues }) => issues.some(({ severity }) => severity === "critical"));
   const deadlock = samples.find(({ issues }) => issues.some(({ kind }) => kind === "deadlock"));
   const secondsUntil = (at?: number): number | null => (at && faultAt ? Math.round((at - faultAt) / 1000) : null);
@@ -131,13 +135,14 @@ interface Repair {
 
 /** Acts as an operator who has made the advised check, and so knows whether the holder hangs or is gone. */
 async function planRepair(bench: Bench, trial: Trial): Promise<Repair> {
-  const { runtime, call, observer } = bench;
+  const { call, observer } = bench;
   const { application, isOwn } = trial;
   const { fault, faultAt } = application;
   if (faultAt === null) return { run: () => null };
   if (application.hasContinued()) return { run: () => "not needed" };
   const reported = observer.listIssues(isOwn, faultAt).at(-1)?.issues[0]?.items ?? [];
-  const key = [...reported, ...runtime.cluster.inventory.names.listNames()].map(({ resource }) => resource).find(isOwn);
+  const ofJob = listKeys(bench, trial, application.findFault()?.job ?? "");
+  const key = reported.map(({ resource }) => resource).find(isOwn) ?? ofJob.at(-1);
   if (key === undefined) return { run: () => null };
   const lock = await call("GET /locks/{id}", { params: { id: resourceIdOf(key) } });
   const { advice, diagnosis } = lock;

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { CONNECTION_NAME } from "@/lib/masters/own-connections";
 import { isWrite } from "../../support/frameworks/apply-write";
 import {
+  concernsLock,
   DELETIONS,
   TRACED_EXTENSION,
   type TracedRecording,
@@ -30,12 +31,12 @@ function selectTraffic(
   trials: readonly Trial[],
   startedAt: number,
 ): Pick<TracedRecording, "subjects" | "connections" | "calls"> {
-  // A force-expire, or a call over a connection that closed before its process was found.
+  // An operator's repair, or a call over a connection that closed before its process was found.
   const changesOwnLock = ({ connection, commands }: KeptCall): boolean =>
     commands.some(
       ([name, key = ""]) =>
         (connection.name === CONNECTION_NAME ? DELETIONS.includes(name) : isWrite(name)) &&
-        trials.some(({ isOwn }) => isOwn(key)),
+        trials.some(({ isOwn }) => concernsLock(key, isOwn)),
     );
   const calls = recorder.calls.filter(
     (call) => call.connection.processes === processes || (call.connection.processes === null && changesOwnLock(call)),
@@ -48,7 +49,7 @@ function selectTraffic(
   );
   const summarize = ({ keys, isOwn, application }: Trial) => ({
     keys: Object.fromEntries([...written].filter(isOwn).map((key) => [key, keys?.exec(key)?.[1] ?? key])),
-    log: application.read().map((entry) => ({ ...entry, addresses: [] })),
+    log: application.read(),
   });
   return {
     subjects: Object.fromEntries(trials.map((trial) => [trial.id, summarize(trial)])),

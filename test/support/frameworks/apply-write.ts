@@ -5,7 +5,7 @@ const NO_TTL = Number.POSITIVE_INFINITY;
 
 /** These reads reset a key's idle time. */
 const TOUCHING = /^(m?get|getrange|hget|hgetall|hexists|hkeys|hlen|lindex|llen|lrange|zscore|zcard|zrange)$/;
-const WITHOUT_EFFECT = /^(exists|p?ttl|type|watch|s?publish|s?(un)?subscribe)$/;
+const WITHOUT_EFFECT = /^(exists|p?ttl|type|watch|pubsub|s?publish|s?(un)?subscribe)$/;
 
 export function isWrite(command: string): boolean {
   return !TOUCHING.test(command) && !WITHOUT_EFFECT.test(command);

@@ -1,6 +1,6 @@
 // Plays a recording with its trace beside a console without an open page. All times are those of the console's wall clock.
 
-import { append, type DoubleHolder, type HoldRecord, type LockDetail } from "@/lib/contract";
+import { append, type DoubleHolder, type HoldRecord, isSameHold, type LockDetail } from "@/lib/contract";
 import type { Inventory } from "@/lib/locks";
 import { unescapeBytes } from "@/lib/masters";
 import { CONNECTION_NAME } from "@/lib/masters/own-connections";
@@ -53,12 +53,12 @@ export async function replayTraced(recording: TracedRecording, settings: TracedS
 
   const inventory = await simulation.startConsole();
   const samples: TracedSample[] = [];
-  const holds = new Map<string, HoldRecord>();
+  let holds: HoldRecord[] = [];
   const counted: { resource: string; endedAt: number }[] = [];
   const confirmedAt = new Map<string, number>();
   const takeHolds = (isLast: boolean): void => {
     const { stored, ended, inferred } = inventory.record.takeHolds(isLast);
-    for (const { hold } of stored) holds.set(`${hold.startedAt} ${hold.resource}`, hold);
+    for (const { hold } of stored) holds = [...holds.filter((other) => !isReplacedBy(other, hold)), hold];
     for (const { resource, endedAt } of [...ended.map(({ hold }) => hold), ...inferred])
       if (endedAt !== null) counted.push({ resource, endedAt });
   };
@@ -81,11 +81,16 @@ export async function replayTraced(recording: TracedRecording, settings: TracedS
     healthyUntil: startedAt + healthyMs,
     subjects: shiftLogs(recording, server.listAddresses(), startedAt - recording.startedAt),
     samples,
-    holds: [...holds.values()].filter(({ kind }) => kind === "hold").sort((a, b) => a.startedAt - b.startedAt),
+    holds: holds.filter(({ kind }) => kind === "hold").sort((a, b) => a.startedAt - b.startedAt),
     counted,
     confirmedAt,
     incidents: simulation.incidents.list(),
   };
+}
+
+/** As in the database. */
+function isReplacedBy(stored: HoldRecord, next: HoldRecord): boolean {
+  return stored.resource === next.resource && (stored.startedAt === next.startedAt || isSameHold(stored, next));
 }
 
 function scheduleCalls(
@@ -111,7 +116,16 @@ function scheduleCalls(
     }
     server.receive(call);
   };
-  for (const call of recording.calls) simulation.at(call[0] / 1000, () => play(call));
+  // The clock gets slow with many timers, so each call schedules the next.
+  const schedule = (index: number): void => {
+    const call = recording.calls[index];
+    if (call === undefined) return;
+    simulation.at(Math.max(simulation.now, call[0] / 1000), () => {
+      play(call);
+      schedule(index + 1);
+    });
+  };
+  schedule(0);
 }
 
 async function takeSample(simulation: Simulation, inventory: Inventory, last?: TracedSample): Promise<TracedSample> {
