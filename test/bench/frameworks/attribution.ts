@@ -6,8 +6,8 @@ import { type Entry, type LoggedHold, listLoggedHolds } from "./log";
 
 /** How far the time of an incident may be from the logged start of its second hold. */
 const INCIDENT_ERROR_MS = 1500;
-/** A job can outlast its key, so a wrong end counts only up to this time against a record. */
-const END_ERROR_MS_MAX = 1000;
+/** A job can outlast its key, so a record that begins this close to it is its own, whatever their ends are. */
+const SAME_START_MS = 25;
 const BURST_HOLDS = 155;
 
 export async function readHolds(call: LocalCall, key: string): Promise<Hold[]> {
@@ -17,8 +17,10 @@ export async function readHolds(call: LocalCall, key: string): Promise<Hold[]> {
 
 /** A busy console dates holds late, so each record belongs to the job whose times fit best. @param jobs all those of the lock */
 export function findRecorded(job: LoggedHold, jobs: readonly LoggedHold[], holds: readonly Hold[]): Hold | undefined {
-  const distance = ({ at, endedAt }: LoggedHold, hold: Hold): number =>
-    Math.abs(hold.startedAt - at) + Math.min(END_ERROR_MS_MAX, Math.abs((hold.endedAt ?? endedAt) - endedAt));
+  const distance = ({ at, endedAt }: LoggedHold, hold: Hold): number => {
+    const startMs = Math.abs(hold.startedAt - at);
+    return startMs + (startMs <= SAME_START_MS ? 0 : Math.abs((hold.endedAt ?? endedAt) - endedAt));
+  };
   return holds
     .filter(
       ({ isEstimated, startedAt, endedAt }) => !isEstimated && startedAt < job.endedAt && job.at <= (endedAt ?? job.at),

@@ -6,6 +6,8 @@ import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { append } from "@/lib/contract";
 
+const OVERRUN_MS = 9500;
+
 export interface Entry {
   readonly event: string;
   readonly job: string;
@@ -53,12 +55,19 @@ export function listRunning(entries: readonly Entry[]): Entry[] {
 function pairEntries(entries: readonly Entry[]): { finished: LoggedHold[]; running: Entry[] } {
   const workers = new Set(entries.filter(({ event }) => event === "end").map(({ pid }) => pid));
   const finished: LoggedHold[] = [];
+  const overruns = new Set<Entry | undefined>();
   let running: Entry[] = [];
   for (const entry of entries) {
     if (entry.event === "start") running.push(entry);
+    if (entry.event === "overrun") overruns.add(running.findLast(({ pid }) => pid === entry.pid));
     if (entry.event !== "end" && entry.event !== "lost") continue;
     const starts = running.filter(({ job }) => job === entry.job);
-    const own = starts.findLast(({ pid }) => pid === entry.pid);
+    // The log names no threads, so only its length tells an overrun from another job of its process.
+    const inProcess = starts.filter(({ pid }) => pid === entry.pid);
+    const own =
+      inProcess.find((start) => overruns.has(start) && entry.at - start.at >= OVERRUN_MS) ??
+      inProcess.findLast((start) => !overruns.has(start)) ??
+      inProcess[0];
     // A unique job starts in the process that queues it.
     const ended = own ? [own] : starts.filter(({ pid }) => !workers.has(pid));
     running = running.filter((start) => !ended.includes(start));

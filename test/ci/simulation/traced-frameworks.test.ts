@@ -45,10 +45,10 @@ const LOG_ERROR_MS = 1000;
 
 const replays = new Map<string, Promise<TracedReplay>>();
 
-async function play(subject: string, addresses: Addresses, identifiesHolders = true) {
+async function play(subject: string, addresses: Addresses) {
   const index = RECORDINGS.findIndex(({ subjects }) => subject in subjects);
-  const name = `${index} ${addresses} ${identifiesHolders}`;
-  const replay = replays.get(name) ?? replayTraced(required(RECORDINGS[index]), { addresses, identifiesHolders });
+  const name = `${index} ${addresses}`;
+  const replay = replays.get(name) ?? replayTraced(required(RECORDINGS[index]), { addresses });
   replays.set(name, replay);
   return selectSubject(await replay, subject);
 }
@@ -264,7 +264,10 @@ test.each(inBothVersions("watchdog"))(
   "without a trace, a hung holder of %s with a waiter still warns",
   TIMEOUT,
   async (subject) => {
-    const { hangs, samples, healthyUntil } = await play(subject, "shared", false);
+    const recording = required(RECORDINGS.find(({ subjects }) => subject in subjects));
+    const alone = { ...recording, subjects: { [subject]: required(recording.subjects[subject]) } };
+    const replay = await replayTraced(alone, { addresses: "shared", identifiesHolders: false });
+    const { hangs, samples, healthyUntil } = selectSubject(replay, subject);
     const critical = samples.filter(({ issues }) => issues.some(({ severity }) => severity === "critical"));
     expect(critical.filter(({ at }) => at < healthyUntil).length).toBe(0);
     const late = samples.filter(({ at }) => at > required(hangs[0]).at + UNUSUAL_AGE_MS + SLACK_MS);
