@@ -62,8 +62,9 @@ export function measurePairs(bench: Bench, minutes: number): Promise<BenchRow[]>
     for (const afterMs of KILL_AFTER_MS) {
       await sleep(RECOVERY_MS);
       rows.push(...(await measureEach("fault", (trial) => measureKill(bench, trial, afterMs, minutes))));
-      for (const { fault, application } of trials) if (fault === "leader killed") application.processes.start();
       await Promise.all(bench.trials.map((trial) => waitFor(bench, 1, () => clearLostLocks(bench, trial))));
+      // RQ's scheduler tries for its lock only at its start.
+      for (const { fault, application } of trials) if (fault === "leader killed") application.processes.start();
     }
     await sleep(RECOVERY_MS);
     return rows;
