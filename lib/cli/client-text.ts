@@ -61,7 +61,7 @@ export function formatConnection(connection: HolderConnection | null | undefined
 
 const OFFERS = {
   trace: "To find it, run trace with this name and --until-holder.",
-  identify: "To identify later holders, turn on Identify holders in the console (REDLOCK_IDENTIFY_HOLDERS=1).",
+  identify: "A console with Identify holders on (REDLOCK_IDENTIFY_HOLDERS=1) names the holders that it sees acquire.",
 } as const;
 
 /** Lines about a holder and waiters that do not report themselves. */

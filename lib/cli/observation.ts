@@ -5,6 +5,8 @@ import {
   countOf,
   EVIDENCE_KINDS,
   type Evidence,
+  type HoldRecord,
+  type LockDetail,
   type LockState,
   maySeeKey,
   readDuration,
@@ -39,6 +41,16 @@ function needsHistory({ qualifier, value }: SearchWord): boolean {
 /** Where to get the full answer. @param path below `/api/v1` */
 export function referToConsole(path: string): string {
   return `For complete results, use a running console: its pages, or GET /api/v1${path}`;
+}
+
+/** Advice from one reading must not contradict an issue that took a console longer to see. @param latest the lock's latest stored hold */
+export function deferToRecordedIssue(lock: LockDetail, latest: HoldRecord | undefined): LockDetail {
+  if (latest?.end !== null || latest.fingerprint !== lock.holder?.fingerprint) return lock;
+  const { evidence = [] } = latest.conditions.find(({ until }) => until === null) ?? {};
+  const isSeen = evidence.every((kind) => lock.evidence.some((each) => each.kind === kind));
+  if (isSeen || !["none", "wait", "investigate"].includes(lock.advice.action)) return lock;
+  const reason = `When a console last recorded this lock, it had an issue that one reading cannot confirm (${evidence.join(", ")}). Follow the advice on the lock's page.`;
+  return { ...lock, advice: { action: "investigate", reason, check: null } };
 }
 
 /** Adds what a console's trace saw of the holders of possible locks. */

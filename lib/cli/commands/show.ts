@@ -16,7 +16,7 @@ import {
 } from "@/lib/contract";
 import { describeClients, describeConnections } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
-import { addTracedHolders, READING_LIMITS, referToConsole } from "../observation";
+import { addTracedHolders, deferToRecordedIssue, READING_LIMITS, referToConsole } from "../observation";
 import { printPast, printRuleOffer, readPast } from "../ran-twice";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
@@ -64,7 +64,7 @@ export const why: Command = {
     const { readSaturation } = await import("@/lib/history");
     const { store, inventory } = session;
     const saturation =
-      store.isAvailable && !lock.stuck
+      store.isAvailable && !lock.stuck && advice.action !== "investigate"
         ? await readSaturation(store, lock.resource, lock.readAt, inventory.familyOf).catch(() => undefined)
         : undefined;
     const holders = {
@@ -143,6 +143,7 @@ async function readLock(
   }
   const [traced = lock] = await addTracedHolders([lock], session);
   if (traced.holder?.connection) lock = { ...traced, unknownHolder: undefined };
+  lock = deferToRecordedIssue(lock, (await holds)?.[0]);
   const { addAlsoHeld } = await import("@/lib/locks");
   const { caller, cluster } = session.context;
   return addAlsoHeld(lock, caller.person, { namesakes: session.inventory.namesakes, rules: cluster.rules });

@@ -118,8 +118,13 @@ export class Holds {
   /** A client whose connection had closed may have kept its release in a queue, so that proves nothing about its work. */
   mayBeReleasedLate({ hold: { record } }: Slot): boolean {
     const { end, lostBy, releasedAt, connections } = record;
-    const isUnreleased = (end === "expired" || end === "unknown" || lostBy === "deletion") && releasedAt === null;
-    return isUnreleased && mayBeOutlasted(record) && connections.every(({ closedAt }) => closedAt === null);
+    const isUnreleased = end === "expired" || end === "unknown" || end === "force_expired" || lostBy === "deletion";
+    return (
+      isUnreleased &&
+      releasedAt === null &&
+      mayBeOutlasted(record) &&
+      connections.every(({ closedAt }) => closedAt === null)
+    );
   }
 
   /** Adds a hold that only a trace has shown, and that began before the holder of an earlier one had finished. It is counted with the short holds. */

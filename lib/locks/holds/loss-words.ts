@@ -14,7 +14,7 @@ export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
   forced: {
     cause: (nodes) => `an operator removed the key on ${nodes}.`,
     fate: "removed by an operator",
-    cure: "For a lock with a TTL, revoking lowers this risk: it blocks other clients until the lock expires, but does not stop the holder.",
+    cure: "Where a lock can be revoked, that lowers this risk: it blocks other clients until the lock expires, but does not stop the holder.",
   },
   restarted: {
     cause: (nodes) => `${nodes} restarted and lost the key.`,
@@ -37,9 +37,9 @@ export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
     cure: "Keep locks on a server with maxmemory-policy noeviction, apart from the cache.",
   },
   deleted: {
-    cause: (nodes) => `the key was deleted on ${nodes} while its holder still reported the lock.`,
+    cause: (nodes) => `the key was deleted on ${nodes} before its holder released it.`,
     fate: "deleted without a release",
-    cure: "Find the client or script that deletes it: a trace of the lock shows the connections that use it. A release must compare the token before it deletes.",
+    cure: "Find who deletes it with a trace of the lock. If that is an earlier holder whose work outlasted the TTL, raise the TTL (for ShedLock, lockAtMostFor). A release must compare the token before it deletes.",
   },
   clock: {
     cause: (nodes, early) => `the clock of ${nodes} jumped forward by ${early}, so keys expired early.`,

@@ -57,6 +57,20 @@ test("a force-expire works at the first try while the watchdog renews in bursts,
   expect((await read(KEY)).evidence).toEqual([]);
 });
 
+test("a thread that unlocks after its lock was force-expired and taken by another proves an overlap", async () => {
+  const { call, connect, preview, pause, readConnection } = await start();
+  const [slow, next] = [createThread(await connect()), createThread(await connect())];
+  await slow.lock();
+  await expect.poll(() => readConnection(KEY)).toMatchObject({ status: "open" });
+  await (await preview())();
+  await next.lock();
+  await pause(2000);
+  expect(await slow.unlock()).toBe(false);
+  const readOverlaps = async () =>
+    (await call("GET /locks/{id}/holds", { params: { id: resourceIdOf(KEY) } })).overlaps;
+  await expect.poll(readOverlaps).toMatchObject([{ certainty: "fact" }]);
+});
+
 test("a force-expire spares a later hold of the same thread, although it followed at once", async () => {
   const { world, connect, preview, readConnection } = await start();
   const thread = createThread(await connect());

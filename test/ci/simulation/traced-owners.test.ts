@@ -255,6 +255,16 @@ test("an overlap is reported although the second hold was too short for a readin
   expect(counted).toHaveLength(2);
 });
 
+test("a late DEL from another host is a possible overlap, although all holders write the same value", async () => {
+  const script = new Script(LOCK);
+  const [first, second] = [script.connect(1), script.connect(2)];
+  acquire(first, 15, LOCK, tokenOf("shared"), 4);
+  acquire(second, 20, LOCK, tokenOf("shared"), 4);
+  first.send(22, ["del", LOCK]);
+  const { incidents } = await script.play(28);
+  expect(incidents).toMatchObject([{ cause: { kind: "outlasted_ttl" }, oldHolderActiveAt: undefined }]);
+});
+
 test("ShedLock's last write is its release, although it does not shorten the TTL", async () => {
   const key = "job-lock:default:report";
   const script = new Script(key);

@@ -45,7 +45,7 @@ export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
       "The likely cause is a missing unlock(): its thread keeps locking and unlocking, but the hold count never returns to zero.",
       `Restart its process on ${nameHost(facts)}, since the thread may be working under the lock right now. The lock then expires.`,
       {
-        text: "If you cannot, force-expire the lock. That waits until the thread is between two jobs.",
+        text: "If you cannot, force-expire the lock on its page, which waits until the thread is between two jobs. A command that connects to Redis itself does not wait.",
         buttons: ["force_expire"],
       },
       "Put each unlock() in a finally block.",

@@ -187,7 +187,7 @@ export class TracedKey {
 
   #end(hold: TracedHold, end: TracedEnd, release: KeyUse | null): KeyEvent {
     hold.end = end;
-    if (hold.isAcquired && (end.kind === "expired" || end.kind === "deleted")) {
+    if (hold.isAcquired && (end.kind === "expired" || end.kind === "deleted" || (release && isOwnAction(release)))) {
       this.#unreleased ??= new UnreleasedHolds();
       this.#unreleased.add(hold);
     }
@@ -209,7 +209,7 @@ export class TracedKey {
     const { latest, usedAt } = this;
     if (this.#unreleased === null) return;
     if (steps.some(({ kind }) => kind === "acquired" || kind === "refused") || hasEffect(use, "create")) {
-      this.#unreleased.noteAttempt(listOffered(use));
+      this.#unreleased.noteAttempt(listOffered(use), use.address);
       return;
     }
     const compared = listCompared(use);
@@ -249,7 +249,7 @@ export class TracedKey {
     hold.wasFree = followsDelete || isChecked;
     hold.wasOnlyIfAbsent = isChecked || hasEffect(use, "create", "probe");
     for (const value of values) this.releasedAt.delete(value);
-    this.#unreleased?.noteAttempt(values);
+    this.#unreleased?.noteAttempt(values, address);
     this.#unreleased?.noteAcquire(hold, address);
     // The model has no step for a write without any condition.
     if (!isAcquire) this.roles.noteAcquire(address, values);
@@ -337,7 +337,7 @@ export class TracedKey {
       // The script has returned the key's TTL, which is how it refuses.
       this.threadWaits ??= new ThreadWaits();
       this.threadWaits.noteRefusal(thread, address, usedAt, this.expiresAt ?? usedAt);
-      this.#unreleased?.noteAttempt(script?.tokens ?? []);
+      this.#unreleased?.noteAttempt(script?.tokens ?? [], address);
       events.push({ kind: "thread_refused" });
     }
   }

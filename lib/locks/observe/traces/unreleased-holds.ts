@@ -12,6 +12,8 @@ export interface UnreleasedHold {
   successor: TracedHold | null;
   /** Another host has acquired the lock since. */
   isFollowedElsewhere: boolean;
+  /** Another host uses its value too, so that a release with it names nobody. */
+  isValueShared: boolean;
 }
 
 export class UnreleasedHolds {
@@ -19,7 +21,8 @@ export class UnreleasedHolds {
   #entries: UnreleasedHold[] = [];
 
   add(hold: TracedHold): void {
-    this.#entries = [...this.#entries.slice(1 - HOLDS_MAX), { hold, successor: null, isFollowedElsewhere: false }];
+    const entry = { hold, successor: null, isFollowedElsewhere: false, isValueShared: false };
+    this.#entries = [...this.#entries.slice(1 - HOLDS_MAX), entry];
   }
 
   noteAcquire(successor: TracedHold, address: string): void {
@@ -29,13 +32,18 @@ export class UnreleasedHolds {
     }
   }
 
-  /** A client that tries to acquire with a value again has finished its earlier hold, or shares the value with others. */
-  noteAttempt(values: readonly string[]): void {
-    this.#entries = this.#entries.filter(({ hold }) => !values.some((value) => hold.values.has(value)));
+  /** A host that tries to acquire with a value again has finished its earlier hold, or shares the value among its clients. */
+  noteAttempt(values: readonly string[], address: string): void {
+    const same = this.#entries.filter(({ hold }) => values.some((value) => hold.values.has(value)));
+    for (const entry of same) entry.isValueShared = true;
+    this.#entries = this.#entries.filter((entry) => !same.includes(entry) || !isFromHostOf(entry.hold, address));
   }
 
   takeByToken(tokens: readonly string[], at: number): UnreleasedHold | undefined {
-    return this.#take(({ hold }) => tokens.some((token) => hold.values.has(token)), at);
+    return this.#take(
+      ({ hold, isValueShared }) => !isValueShared && tokens.some((token) => hold.values.has(token)),
+      at,
+    );
   }
 
   /** For a `DEL` that names no owner, and does not come from the current holder's host. */
