@@ -30,6 +30,8 @@ const LONG_LIVED = [
     "redislock",
   ],
 ];
+/** Without a rule, these are never critical. */
+const CONFIRMED_BY_BEHAVIOR = ["spring-set", "spring-set-order"];
 const RELEASED_BY_OWNER = [...inBothVersions("lease"), "jedis-short", "redsync-short"];
 const RELEASED_BY_PLAIN_DEL = ["shedlock-short", "spring-set-short"];
 
@@ -40,6 +42,8 @@ const SLACK_MS = 10_000;
 /** The baselines include the slow jobs of 20 seconds. */
 const UNUSUAL_AGE_MS = 75_000;
 const CRITICAL_AGE_MS = 300_000;
+/** A shorter hold can end before its key is read. */
+const READING_MS = 200;
 /** An application logs a start a moment after its acquire, and an end a moment before its release. */
 const LOG_ERROR_MS = 1000;
 
@@ -135,7 +139,10 @@ describe.each(["own", "shared"] as const)("with %s addresses", TIMEOUT, (address
       const count = (all: readonly { readonly endedAt: number | null }[]): number =>
         all.filter(({ endedAt }) => endedAt !== null && from < endedAt && endedAt <= until).length;
       expect(Math.abs(count(counted) - logged), `statistics of ${logged}`).toBeLessThanOrEqual(0.02 * logged);
-      expect(Math.abs(count(holds) - logged), `record of ${logged}`).toBeLessThanOrEqual(0.02 * logged);
+      // The record of a busy family has only the holds that a reading saw.
+      const short = count(listLoggedHolds(log).filter(({ at, endedAt }) => endedAt - at < READING_MS));
+      expect(count(holds), `record of ${logged}`).toBeGreaterThanOrEqual(0.98 * (logged - short));
+      expect(count(holds), `record of ${logged}`).toBeLessThanOrEqual(1.02 * logged);
     },
   );
 
@@ -179,7 +186,7 @@ describe.each(["own", "shared"] as const)("with %s addresses", TIMEOUT, (address
         "connection_closed",
       );
       expect(sampleAt(hang.at + CRITICAL_AGE_MS + SLACK_MS).issues).toMatchObject([
-        { kind: "stuck", severity: "critical" },
+        { kind: "stuck", severity: CONFIRMED_BY_BEHAVIOR.includes(subject) ? "warning" : "critical" },
       ]);
       const [headline] = listHeadlines(required(late[0]));
       expect(kills.flatMap(({ at }) => listHeadlines(sampleAt(at + SLACK_MS)))).not.toContain(headline);

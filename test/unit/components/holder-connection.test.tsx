@@ -69,7 +69,7 @@ it("a viewer sees the status and single refusals", async () => {
     refusals: { count: 14, hosts: [] },
   });
   expect((await screen.findByLabelText("Holder")).textContent).toMatch(
-    /shown to operatorsConnectionopen.*refused 14 times/,
+    /shown to operatorsConnectionopen.*refused at least 14 times/,
   );
 });
 

@@ -1,5 +1,6 @@
 // Pairs the holds of one key that ended without their holders with the releases that those send later. Times are monotonic milliseconds.
 
+import { mayBeToken } from "@/lib/masters";
 import { isFromHostOf, type TracedHold } from "./traced-hold";
 
 const HOLDS_MAX = 8;
@@ -12,7 +13,7 @@ export interface UnreleasedHold {
   successor: TracedHold | null;
   /** Another host has acquired the lock since. */
   isFollowedElsewhere: boolean;
-  /** Another host uses its value too, so that a release with it names nobody. */
+  /** Its value was used again, so that a release with it names nobody. */
   isValueShared: boolean;
 }
 
@@ -32,11 +33,12 @@ export class UnreleasedHolds {
     }
   }
 
-  /** A host that tries to acquire with a value again has finished its earlier hold, or shares the value among its clients. */
+  /** A host that tries to acquire with a token again has finished its earlier hold. With a value such as `1`, it may be another thread. */
   noteAttempt(values: readonly string[], address: string): void {
     const same = this.#entries.filter(({ hold }) => values.some((value) => hold.values.has(value)));
     for (const entry of same) entry.isValueShared = true;
-    this.#entries = this.#entries.filter((entry) => !same.includes(entry) || !isFromHostOf(entry.hold, address));
+    const finished = values.some(mayBeToken) ? same.filter(({ hold }) => isFromHostOf(hold, address)) : [];
+    this.#entries = this.#entries.filter((entry) => !finished.includes(entry));
   }
 
   takeByToken(tokens: readonly string[], at: number): UnreleasedHold | undefined {
