@@ -60,7 +60,8 @@ function isBetweenReadings(
   return readAt < to && (from <= at + (isReported ? 0 : NOTICE_LATE_MS) || isUnread);
 }
 
-function findWipe(key: Departure, { resource, firstSeenAt }: HoldRecord, upsets: readonly Upset[]): Fate | undefined {
+function findWipe(key: Departure, hold: HoldRecord, upsets: readonly Upset[]): Fate | undefined {
+  const { resource, startedAt, isStartExact } = hold;
   const endAt = key.shortenedTo ?? key.endAt;
   const wipes = upsets.filter((upset) => upset.kind in WIPES && isBetweenReadings(key, upset, resource));
   // A key whose change was reported after a flush of some database had probably survived it.
@@ -81,7 +82,9 @@ function findWipe(key: Departure, { resource, firstSeenAt }: HoldRecord, upsets:
   const { unread, prefixes, keptUntil, to } = upset;
   const isPolled = unread === null || prefixes?.every((prefix) => !resource.startsWith(prefix));
   const mayBeReleased = isPolled || (unread.get(resource) ?? key.readAt) > key.readAt;
-  const mayBeKept = firstSeenAt < keptUntil || upset.covers?.(resource) === false;
+  // A key can be read long after it was written, so the reading does not show that a replica lacked it.
+  const mayBeKept =
+    (isStartExact ? startedAt : Number.NEGATIVE_INFINITY) < keptUntil || upset.covers?.(resource) === false;
   return { key, kind, at: Math.min(key.at, to), upset, isDoubtful: mayBeReleased || mayBeKept };
 }
 

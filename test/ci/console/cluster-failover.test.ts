@@ -16,9 +16,6 @@ test("replicated locks that are released on the new master are not lost", async 
   for (const name of names) await member(0).client.set(name, randomUUID(), "PX", 600_000);
   expect(await member(0).client.wait(1, 20_000)).toBe(1);
   await expect.poll(() => listVerdicts("order"), EVENTUALLY).toEqual(names.map(() => "held"));
-  // The console learns what was replicated from the offsets that it reads after it has seen the locks.
-  await (await getCluster()).masters[0]?.probe();
-  await listVerdicts("order");
   await member(0).kill();
   await call(3, "FAILOVER", "TAKEOVER");
   await member(3).client.multi().del(names.slice(0, 5)).set(`${names[0]}`, randomUUID(), "PX", 600_000).exec();

@@ -8,9 +8,18 @@ const PRIMARIES_MAX = 1000;
 
 type Primary = Pick<MasterStatus, "replicationId" | "formerReplicationId" | "counters">;
 
+interface Mark {
+  readonly offset: number;
+  /** The offset was last read at this time or later, and first read before the second. */
+  readonly at: number;
+  readonly reachedBy: number;
+}
+
 export interface Promotion {
   /** The replica received every write before this time. */
   readonly replicatedUntil: number;
+  /** It may have received writes until this time, although it was behind. */
+  readonly mayHaveUntil: number;
   /** It had stopped receiving writes when the former primary was last read. Otherwise it may have all of them. */
   readonly wasBehind: boolean;
 }
@@ -18,17 +27,17 @@ export interface Promotion {
 /** The replication offsets of the primaries of one node: one server, or the shards of a Redis Cluster. */
 export class ReplicationMarks {
   /** By replication ID, oldest first. */
-  readonly #marks = new Map<string, { readonly at: number; readonly offset: number }[]>();
+  readonly #marks = new Map<string, Mark[]>();
 
   /** @param at the status was read at this time or later */
-  note({ replicationId, counters }: Primary, at: number): void {
+  note({ replicationId, counters }: Primary, at: number, now: number): void {
     const offset = counters?.replicationOffset;
     if (!replicationId || offset == null) return;
     const marks = this.#marks.get(replicationId) ?? [];
     // A new primary of a shard still has its status as a replica until it is probed.
     if (offset < (marks.at(-1)?.offset ?? 0)) return;
-    if (marks.at(-1)?.offset === offset) marks.pop();
-    if (marks.push({ at, offset }) > MARKS_MAX) marks.shift();
+    const { reachedBy = now } = (marks.at(-1)?.offset === offset && marks.pop()) || {};
+    if (marks.push({ at, offset, reachedBy }) > MARKS_MAX) marks.shift();
     setBounded(this.#marks, replicationId, marks, PRIMARIES_MAX);
   }
 
@@ -38,8 +47,11 @@ export class ReplicationMarks {
     if (marks === undefined || !counters?.promotionOffset) return null;
     this.#marks.delete(formerReplicationId ?? "");
     const receivedOffset = counters.promotionOffset - 1;
+    const last = marks.findLast(({ offset }) => offset <= receivedOffset);
+    const replicatedUntil = last?.at ?? Number.NEGATIVE_INFINITY;
     return {
-      replicatedUntil: marks.findLast(({ offset }) => offset <= receivedOffset)?.at ?? Number.NEGATIVE_INFINITY,
+      replicatedUntil,
+      mayHaveUntil: last?.offset === receivedOffset ? Math.max(last.at, last.reachedBy) : replicatedUntil,
       wasBehind: marks.some(({ offset }) => offset >= receivedOffset),
     };
   }

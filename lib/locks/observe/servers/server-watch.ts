@@ -99,7 +99,7 @@ export class ServerWatch {
         this.#revise(this.#create("flush", before.checkedAt, now));
       if (hasGrown(old.counters?.evictedKeys, counters?.evictedKeys)) this.#noteEvictions(before.checkedAt, now);
     }
-    if (!status.replica) this.#marks.note(status, checkedAt);
+    if (!status.replica) this.#marks.note(status, checkedAt, now);
     this.#followShards(status, checkedAt, now);
   }
 
@@ -108,10 +108,10 @@ export class ServerWatch {
     for (const { replication, covers } of shards) {
       if (replication === undefined) continue;
       const promotion = this.#marks.takePromotion(replication);
-      this.#marks.note(replication, checkedAt);
+      this.#marks.note(replication, checkedAt, now);
       if (!promotion?.wasBehind) continue;
       for (const upset of this.upsets.filter(({ kind, to }) => kind === "failover" && now - to <= SHARD_FAILOVER_MS))
-        if (upset.covers === undefined) this.#revise({ ...upset, keptUntil: promotion.replicatedUntil, covers }, upset);
+        if (upset.covers === undefined) this.#revise({ ...upset, keptUntil: promotion.mayHaveUntil, covers }, upset);
     }
   }
 
@@ -125,8 +125,8 @@ export class ServerWatch {
     }
     const upset = this.#findUnexplained(checkedAt) ?? this.#create(kind, checkedAt, now);
     if (kind === "failover") {
-      const { replicatedUntil = NEVER, wasBehind } = this.#marks.takePromotion(status) ?? {};
-      const confirmed = this.#confirm(kind, upset, wasBehind ? replicatedUntil : ALWAYS);
+      const { replicatedUntil = NEVER, mayHaveUntil = NEVER, wasBehind } = this.#marks.takePromotion(status) ?? {};
+      const confirmed = this.#confirm(kind, upset, wasBehind ? mayHaveUntil : ALWAYS);
       const { event } = confirmed;
       if (!wasBehind) this.#unchecked = confirmed;
       const replacedAt = status.formerMaster?.replacedAt;
