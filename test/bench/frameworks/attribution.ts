@@ -18,7 +18,8 @@ export async function readHolds(call: LocalCall, key: string): Promise<Hold[]> {
 /** A busy console dates holds late, so each record belongs to the job whose times fit best. @param jobs all those of the lock */
 export function findRecorded(job: LoggedHold, jobs: readonly LoggedHold[], holds: readonly Hold[]): Hold | undefined {
   const distance = ({ at, endedAt }: LoggedHold, hold: Hold): number => {
-    const startMs = Math.abs(hold.startedAt - at);
+    // On several masters, only `provenFrom` has the time of the traced acquire.
+    const startMs = Math.min(Math.abs(hold.startedAt - at), Math.abs((hold.provenFrom ?? hold.startedAt) - at));
     return startMs + (startMs <= SAME_START_MS ? 0 : Math.abs((hold.endedAt ?? endedAt) - endedAt));
   };
   return holds
