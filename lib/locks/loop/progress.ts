@@ -35,6 +35,11 @@ export class Progress {
     return this.#parts.mirror.columns.some((column) => column.master.id === node && column.lacksOnlyPossibleLocks);
   }
 
+  /** By node: see `NodeWatch.passAgeMs`. */
+  listPassAges(): (readonly [node: string, ms: number])[] {
+    return this.#parts.mirror.watches.map(({ column, passAgeMs }) => [column.master.id, passAgeMs]);
+  }
+
   get hasLongBacklog(): boolean {
     return this.#parts.backlog.size > BEHIND_LOCKS;
   }

@@ -79,7 +79,9 @@ export class Parts {
     const interest = this.#createInterest();
     const { isClient } = interest;
     const isTraced = (node: string): boolean => this.holders.isTraced(node);
-    const mirror = new Mirror({ ...options, ...interest, pace: this.pace, listener: reader.listener, isTraced });
+    const isOverloaded = (): boolean => this.progress.lagMs > 0;
+    const { pace } = this;
+    const mirror = new Mirror({ ...options, ...interest, pace, listener: reader.listener, isTraced, isOverloaded });
     this.mirror = mirror;
 
     this.shortHolds = new ShortHolds({

@@ -129,6 +129,12 @@ export class ChangeQueue {
     return this.#read();
   }
 
+  /** Forgets the other keys, also those that were asked for. */
+  keepOnly(isKept: (resource: string) => boolean): void {
+    for (const reports of [this.#waiting, this.#underWay])
+      for (const resource of reports.keys()) if (!isKept(resource)) reports.delete(resource);
+  }
+
   clear(): void {
     this.#waiting = new Map();
     this.#underWay = new Map();
@@ -141,7 +147,8 @@ export class ChangeQueue {
     await this.#dropGone(wanted, pairedMin);
     if (this.#underWay !== wanted) return false;
     for (const names = [...wanted.keys()]; names.length > 0; ) {
-      const batch = names.splice(0, this.#batchMax);
+      const batch = names.splice(0, this.#batchMax).filter((resource) => wanted.has(resource));
+      if (batch.length === 0) continue;
       const { kind } = await this.#setup.read(batch, wanted);
       if (this.#underWay !== wanted) return false;
       if (kind !== "readings") {

@@ -19,6 +19,7 @@ import {
 } from "./key-state";
 import type { KeyTable, LeftOut, Row } from "./key-table";
 import type { LockNames } from "./lock-names";
+import { NameSampler } from "./name-sampler";
 import type { Patterns } from "./patterns";
 import { type Gap, gapIn, gapOf } from "./scan-reasons";
 import { UnreadShards } from "./unread-shards";
@@ -39,8 +40,14 @@ const READ_KEYS_MAX = 500;
 const UNWATCHED_MS = 12_000;
 const NOT_READ = "not read yet";
 
-/** Which keys a scan reads: all, or those that are stored or among the `LockNames`. */
-export type ScanScope = "all" | "locks";
+/**
+ * Which keys a scan reads.
+ *
+ * - all: every key
+ * - sample: those that are stored, among the `LockNames` or chosen by a `NameSampler`
+ * - known: only new keys among the `LockNames`. It finds no deletion.
+ */
+export type ScanScope = "all" | "sample" | "known";
 
 /** How far a node has been read. */
 export type ColumnScan = Pick<Scan["nodes"][number], "state" | "reason" | "problem">;
@@ -104,15 +111,18 @@ export class NodeColumn {
   #lastReplyAt: number = Number.NEGATIVE_INFINITY;
   #hasBeenRead = false;
   #hasScanBegun = false;
-  /** When the first scan began that the node has answered. */
+  /** When the first scan of all keys began that the node has answered, and whether any such scan has ended. */
   #firstScanAt: MonotonicMs | null = null;
+  #hasReadAll = false;
+  /** Of the latest sampled scan, until a later scan has read all keys. */
+  #sample: { readonly startedAt: MonotonicMs; readonly sampler: NameSampler } | null = null;
   /** Whether keys are used before the first scan has ended. */
   #early: "no" | "wanted" | "begun" = "no";
   readonly #leftOut: LeftOut;
   readonly #shards: UnreadShards;
   #asOf: MonotonicMs | null = null;
-  /** The keys that were read by name since the scan step under way was sent; null without such a step. */
-  #overtaken: Set<string> | null = null;
+  /** For each scan step under way: the keys that were read by name since it was sent. */
+  readonly #overtaken = new Set<Set<string>>();
   #readsUnderWay = 0;
   /** Settles when the keys that the last scan did not find have been removed. */
   removal: Promise<void> = Promise.resolve();
@@ -127,9 +137,9 @@ export class NodeColumn {
   /** One step of a scan. It takes several round trips, so a key that was read by name meanwhile is left out: it may be gone again. */
   async scanStep(startedAt: MonotonicMs, cursor: string, count: number, scope: ScanScope = "all"): Promise<ScanAnswer> {
     const overtaken = new Set<string>();
-    this.#overtaken = overtaken;
+    this.#overtaken.add(overtaken);
     const answer = await this.master.scan({ ...this.#selectKeys(startedAt, scope), cursor, count });
-    this.#overtaken = null;
+    this.#overtaken.delete(overtaken);
     if (answer.kind !== "page" || overtaken.size === 0) return answer;
     return { ...answer, readings: answer.readings.filter(({ resource }) => !overtaken.has(resource)) };
   }
@@ -139,17 +149,19 @@ export class NodeColumn {
     const { table, nodeIndex, patterns, admission, clock, lockNames } = this.#setup;
     const { all } = patterns;
     const { filter } = admission;
+    if (scope === "sample" && this.#sample?.startedAt !== startedAt)
+      this.#sample = { startedAt, sampler: new NameSampler() };
+    const sampler = scope === "sample" ? this.#sample?.sampler : undefined;
     const isKnown = (resource: string): boolean => {
       const row = table.findScanned(resource);
-      if (row === undefined) return scope === "locks" && !lockNames.includes(resource);
-      return !this.#hasBeenRead && (row.seen[nodeIndex]?.sentAt ?? startedAt) > startedAt;
+      if (row === undefined) return scope !== "all" && !lockNames.includes(resource) && !sampler?.take(resource);
+      return scope === "known" || (!this.#hasBeenRead && (row.seen[nodeIndex]?.sentAt ?? startedAt) > startedAt);
     };
-    if (scope === "all") this.#firstScanAt ??= startedAt;
-    if (!this.#hasScanBegun) {
-      this.#firstScanAt = scope === "all" ? startedAt : null;
+    if (scope === "all" && (this.#firstScanAt === null || !this.#hasScanBegun)) {
+      this.#firstScanAt = startedAt;
       table.dropped[nodeIndex]?.expect(this.master.status().keys ?? 0);
     }
-    const isFirst = !this.#hasBeenRead && startedAt === this.#firstScanAt;
+    const isFirst = scope === "all" ? !this.#hasReadAll && startedAt === this.#firstScanAt : !this.#hasBeenRead;
     const sentAt = clock.now();
     let receivedAt: MonotonicMs | undefined;
     const needsContent = ({ resource, remainingMs }: KeyTtl): boolean => {
@@ -162,7 +174,18 @@ export class NodeColumn {
       );
     };
     const names = all.length > 1 ? { match: "*", prefixes: prefixesOf(all) } : { match: all[0] ?? "*" };
-    return { ...names, isKnown, needsContent, isFirst, filter, readsAhead: scope === "locks" };
+    const match = scope === "known" ? lockNames.glob : names.match;
+    return { ...names, match, isKnown, needsContent, isFirst, filter, readsAhead: scope === "sample" };
+  }
+
+  /** The latest scan read only a sample of the keys, so a lock that is named like data may be missing. */
+  get isSampled(): boolean {
+    return this.#sample !== null;
+  }
+
+  /** A key without a row may be old although it was never read. */
+  #mayBeSkipped(resource: string): boolean {
+    return this.#sample?.sampler.mayHaveSkipped(resource) === true && !this.#setup.lockNames.includes(resource);
   }
 
   /** The node has answered a step of a scan. */
@@ -259,7 +282,7 @@ export class NodeColumn {
       const before = row?.seen[nodeIndex] ?? null;
       const key = storedKeyOf(
         reading,
-        isLate && before === null ? times.asFound : times,
+        before === null && (isLate || this.#sample !== null) ? times.asFound : times,
         layouts,
         row?.content,
         this.#setup.admission.mayBeConfirmed,
@@ -268,6 +291,7 @@ export class NodeColumn {
       const isOther = before?.type !== key?.type || before?.fingerprint !== key?.fingerprint;
       const wasUnread = row !== undefined && this.#isUnread(row);
       const stored = this.#put(reading, row, key);
+      if (row === undefined && stored !== undefined) this.#sample?.sampler.noteLock(resource, stored.rank === "lock");
       // A key that was skipped before is not a missed change.
       const wasKnown =
         row === undefined ? stored !== undefined && stored.rank !== "pending" && !this.#leftOut.isAny : !wasUnread;
@@ -313,7 +337,7 @@ export class NodeColumn {
    * @returns the keys that were gone before their expiry; null if the node failed meanwhile
    */
   async finish(startedAt: MonotonicMs, scope: ScanScope = "all"): Promise<readonly string[] | null> {
-    if (scope === "locks" && !this.#hasBeenRead) return [];
+    if (scope === "known") return [];
     const { table, nodeIndex, clock, listener } = this.#setup;
     const gone: string[] = [];
     const [now, silent] = [clock.now(), this.#silent];
@@ -331,6 +355,8 @@ export class NodeColumn {
     if (scope === "all") {
       this.#leftOut.finishScan(startedAt);
       table.dropped[nodeIndex]?.finishScan();
+      this.#hasReadAll = true;
+      if (startedAt >= (this.#sample?.startedAt ?? startedAt)) this.#sample = null;
     }
     this.#shards.finishScan(startedAt);
     this.#hasBeenRead = true;
@@ -394,7 +420,7 @@ export class NodeColumn {
   async #readOnce(resources: readonly string[], reports?: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
     const { clock, table, layouts, listener, nodeIndex } = this.#setup;
     const sentAt = clock.now();
-    const overtaken = this.#overtaken;
+    const overtaken = [...this.#overtaken];
     this.#readsUnderWay += 1;
     const answer = await (this.master.readAvailable?.(resources) ?? this.master.read(resources));
     this.#readsUnderWay -= 1;
@@ -406,13 +432,15 @@ export class NodeColumn {
     const times = this.#timesSince(sentAt);
     for (const reading of answer.readings) {
       const { resource, type } = reading;
-      overtaken?.add(resource);
+      for (const names of overtaken) names.add(resource);
       const row = table.find(resource);
       if (type === "none") listener.keyRead?.(resource, nodeIndex, null, times);
       if (row === undefined && type === "none" && !isBeyondNames(resource)) continue;
       if (this.#belongs(resource, type, row)) {
         const isLate =
-          row === undefined && !reports?.has(resource) && sentAt - this.#findKnownUntil(resource) > UNWATCHED_MS;
+          row === undefined &&
+          (this.#mayBeSkipped(resource) ||
+            (!reports?.has(resource) && sentAt - this.#findKnownUntil(resource) > UNWATCHED_MS));
         const key = storedKeyOf(
           reading,
           isLate ? times.asFound : times,
@@ -439,7 +467,7 @@ export class NodeColumn {
 
   /** See `Master.areGone`. False while a read or a scan step is under way, which may still store one of them. */
   async areGone(resources: readonly string[]): Promise<boolean> {
-    return this.#overtaken === null && this.#readsUnderWay === 0 && (await this.master.areGone?.(resources)) === true;
+    return this.#overtaken.size === 0 && this.#readsUnderWay === 0 && (await this.master.areGone?.(resources)) === true;
   }
 
   /** Marks the node as unreachable without waiting for a request to fail. */

@@ -13,6 +13,7 @@ import {
   OTHER_BYTES_PER_SECOND_MAX,
   OTHER_BYTES_WINDOW_MS,
   OTHERS_PER_SECOND_MAX,
+  OVERLOADED_OTHERS_PER_SECOND_MAX,
   TrackingLoad,
 } from "./tracking-load";
 import { type SamplerSetup, WriteSampler } from "./write-sampler";
@@ -44,6 +45,9 @@ interface FollowerSetup extends Pick<ChangeQueueSetup, "waitingMax" | "isStored"
   readonly isShared: boolean;
   /** Stored keys may be outdated. `now`: start the scan again from the beginning; `again`: scan once more after this one. */
   onStale(why: string, when: "now" | "again"): void;
+  /** Some database of the server was flushed. */
+  onFlush(): void;
+  isOverloaded?(): boolean;
   /** `reason` or the tracked prefixes changed. */
   onChange(): void;
 }
@@ -164,6 +168,11 @@ export class Follower {
     return this.#setup.lockNames.includes(name) || this.#sampler.isCandidate(name);
   }
 
+  /** Whether narrowed tracking reads the changes of a key. */
+  #isWanted(name: string): boolean {
+    return this.#setup.isStored(name) || this.#mayBeLock(name);
+  }
+
   open(): void {
     this.#narrowed = null;
     this.#follow(null);
@@ -177,7 +186,7 @@ export class Follower {
     const wanted = [...this.#setup.lockNames.prefixes, ...this.#sampler.prefixes];
     const prefixes = coverWithPrefixes(wanted.filter((prefix) => prefix !== "" || narrowed.allowsAll));
     if (confirmed.successor === null && prefixes.join("\n") !== this.#prefixes?.join("\n")) this.#follow(prefixes);
-    if (now < narrowed.nextSampleAt) return;
+    if (now < narrowed.nextSampleAt || this.#setup.isOverloaded?.()) return;
     narrowed.nextSampleAt = now + (this.#isBufferBounded ? SAMPLE_EVERY_MS : TRY_AGAIN_MS);
     this.#sampler.start(
       (name) => this.isReported(name),
@@ -324,6 +333,8 @@ export class Follower {
     this.#prefixes = prefixes;
     this.trackedSince = clock.now();
     this.#load.resetBytes(clock.now());
+    // Known locks must not wait behind the keys that are now left to the scan.
+    if (prefixes !== null && this.#setup.isOverloaded?.()) this.queue.keepOnly((name) => this.#isWanted(name));
     if (predecessor !== null && confirmed !== null) {
       this.#state = { kind: confirmed.kind, feed, successor };
       // After a reconnection the rates go on, since too many messages may have caused it.
@@ -346,17 +357,17 @@ export class Follower {
 
   /** Under narrowed tracking, data that shares a prefix with locks is not read. @param resources null for a flush @returns those that will be read */
   #enqueue(resources: readonly string[] | null): string[] {
-    const { patterns, column, isStored, listener, onStale } = this.#setup;
+    const { patterns, column, listener, onFlush } = this.#setup;
     if (resources === null) {
       this.noteInterruption("flush");
-      onStale("the node was flushed", "now");
+      onFlush();
       return [];
     }
     const kept: string[] = [];
     let isUrgent = false;
     for (const resource of resources) {
       if (this.#missed.size > 0) this.#missed.delete(resource);
-      if (this.#prefixes !== null && !isStored(resource) && !this.#mayBeLock(resource)) continue;
+      if (this.#prefixes !== null && !this.#isWanted(resource)) continue;
       if (this.continuity.noteReport(resource)) isUrgent = true;
       if (patterns.keeps(resource, false)) kept.push(resource);
       else column.noteSkipped(resource);
@@ -375,7 +386,10 @@ export class Follower {
     if (resources === null) return;
     if (!this.#isBufferBounded && this.#load.countOtherNames(this.#lastReportAt, resources, locks))
       this.#relieveBuffer();
-    if (this.#confirmed !== null) this.#count(resources.length, resources.length - locks.length);
+    if (this.#confirmed === null) return;
+    // While the console is behind, the listener takes every name for a lock's.
+    const known = this.#setup.isOverloaded?.() ? resources.filter((name) => this.#isWanted(name)) : locks;
+    this.#count(resources.length, resources.length - known.length);
   }
 
   #lost(reason: string, isRefused: boolean): void {
@@ -402,11 +416,11 @@ export class Follower {
 
   #count(changes: number, others: number): void {
     const { perSecond, othersPerSecond } = this.#load.countChanges(this.#lastReportAt, changes, others);
-    if (perSecond <= OTHERS_PER_SECOND_MAX) return;
+    if (perSecond <= OVERLOADED_OTHERS_PER_SECOND_MAX) return;
+    const othersMax = this.#setup.isOverloaded?.() ? OVERLOADED_OTHERS_PER_SECOND_MAX : OTHERS_PER_SECOND_MAX;
     const { isShared, patterns } = this.#setup;
     const tellsOthers = isShared && this.#narrowed === null && prefixesOf(patterns.all).length === 0;
-    if (tellsOthers && othersPerSecond > OTHERS_PER_SECOND_MAX)
-      this.#narrow("the server is too busy to track every key");
+    if (tellsOthers && othersPerSecond > othersMax) this.#narrow("the server is too busy to track every key");
     else if (perSecond > CHANGES_PER_SECOND_MAX) this.#reduce(`${perSecond} changes per second: polling is cheaper`);
   }
 

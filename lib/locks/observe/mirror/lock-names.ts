@@ -41,6 +41,20 @@ export class LockNames {
     return this.#prefixes;
   }
 
+  /** Whether any family or rule is known. */
+  get areAnyKnown(): boolean {
+    return this.prefixes.length > 1;
+  }
+
+  /** A pattern for `SCAN` that matches all names of the known families and rules, so that the server need not send the others. */
+  get glob(): string {
+    const [first = "", ...others] = this.prefixes.filter((prefix) => prefix !== CLIENTS_PREFIX).sort();
+    const last = others.at(-1) ?? first;
+    let length = 0;
+    while (length < first.length && first[length] === last[length]) length += 1;
+    return `${first.slice(0, length).replace(/\].*/, "")}*`;
+  }
+
   update(): void {
     const { clock, rules, patterns, listLockFamilies, familyOf } = this.#setup;
     if (clock.now() - this.#updatedAt < UPDATE_EVERY_MS) return;

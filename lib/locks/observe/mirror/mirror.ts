@@ -30,6 +30,7 @@ interface MirrorSetup extends Sources, Interest {
   readonly pace: Pace;
   readonly listener: ColumnListener;
   isTraced(node: string): boolean;
+  isOverloaded(): boolean;
 }
 
 /** A local copy of the keys of all nodes. It reads and stores, and decides nothing about a lock. */

@@ -63,7 +63,8 @@ export function scanSignature({ nodes, unjudged = 0, failure }: Scan): string {
   return JSON.stringify([
     unjudged > 0,
     failure,
-    ...nodes.map(({ state, reason, mode, modeReason, narrowedReason, progress }) => [
+    ...nodes.map(({ state, reason, mode, modeReason, narrowedReason, progress, discovery }) => [
+      discovery === undefined,
       state,
       reason,
       mode,

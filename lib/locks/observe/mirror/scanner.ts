@@ -13,10 +13,13 @@ const REST_STEP_MS = 100;
 const CATCH_UP_MS = 2000;
 /** The time of a step also includes delays of the console and the network. The server's part for one key is taken to lie within these. */
 const KEY_COST_MS = { min: 0.002, max: 0.02 };
+const NAME_COST_MS = { min: 0.0005, max: 0.003 };
 
 interface Plan {
   /** Of the server's time. Without it, the scan rests only while the server answers more slowly than an idle one. */
   share?(): number;
+  /** The scan rests while this is true. */
+  isSuspended?(): boolean;
   /** An interrupted pass is not continued if it began earlier, monotonic milliseconds. */
   readonly notBefore?: number;
   /** Checked after each step. */
@@ -116,7 +119,7 @@ export class Scanner {
         continue;
       }
       const { sentAt } = step;
-      const restMs = this.#account(step, plan);
+      const restMs = Math.max(this.#account(step, plan), plan.isSuspended?.() ? REST_STEP_MS : 0);
       const cursor: string | null = answer.cursor === "0" ? null : answer.cursor;
       // The node reads the next keys while these are stored.
       step = cursor === null || restMs > 0 ? null : this.#ask(cursor, startedAt);
@@ -127,7 +130,7 @@ export class Scanner {
       step = this.#ask(cursor, startedAt);
     }
     this.#left = null;
-    if (!(await this.#column.readUnseen(startedAt))) return "failed";
+    if (this.#scope !== "known" && !(await this.#column.readUnseen(startedAt))) return "failed";
     if (plan.isVoid()) return "void";
     const gone = await this.#column.finish(startedAt, this.#scope);
     if (gone === null) return "failed";
@@ -145,27 +148,25 @@ export class Scanner {
     const networkMs = 2 * (roundTripMs ?? 0);
     const restMs = this.#stride.answered(now - sentAt, networkMs);
     // A step whose names were read ahead seems so quick that every other one would count as slow.
-    if (share === undefined) return this.#scope === "locks" && now - sentAt < SLOW_MS + networkMs ? 0 : restMs;
+    if (share === undefined) return this.#scope === "sample" && now - sentAt < SLOW_MS + networkMs ? 0 : restMs;
     const looked = Math.min(count, keys ?? count);
-    const costMs = Math.min(
-      now - sentAt,
-      looked * KEY_COST_MS.max,
-      Math.max(now - sentAt - networkMs, looked * KEY_COST_MS.min),
-    );
+    const { min, max } = this.#scope === "all" ? KEY_COST_MS : NAME_COST_MS;
+    const costMs = Math.min(now - sentAt, looked * max, Math.max(now - sentAt - networkMs, looked * min));
     this.#spentUntil = Math.max(this.#spentUntil, sentAt - CATCH_UP_MS) + costMs / share();
     return this.#spentUntil - now;
   }
 
   /** @returns false if the pass became void meanwhile */
-  async #rest(restMs: number, { isVoid }: Plan): Promise<boolean> {
+  async #rest(restMs: number, { isVoid, isSuspended }: Plan): Promise<boolean> {
     for (let leftMs = restMs; leftMs > 0 && !isVoid(); leftMs -= REST_STEP_MS)
       await sleep(this.#clock, Math.min(leftMs, REST_STEP_MS));
+    while (isSuspended?.() && !isVoid()) await sleep(this.#clock, REST_STEP_MS);
     return !isVoid();
   }
 
   #ask(cursor: string, startedAt: MonotonicMs): Step {
     // Names alone take about half the time of a step that also reads the keys.
-    const count = this.#stride.keys * (this.#scope === "locks" ? 2 : 1);
+    const count = this.#stride.keys * (this.#scope === "all" ? 1 : 2);
     return {
       cursor,
       count,

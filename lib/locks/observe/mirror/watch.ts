@@ -1,10 +1,11 @@
 import type { Scan } from "@/lib/contract";
-import { within } from "../../common/timing";
+import { sleep, within } from "../../common/timing";
 import type { Interest } from "../interest";
 import { EARLY_MS, type Pace } from "../pace";
 import { type ColumnSetup, NodeColumn } from "./column";
 import type { KeyFate } from "./continuity";
 import { Elsewhere, type ElsewhereSetup } from "./elsewhere";
+import { hasSurvivedFlush } from "./flush-check";
 import { Follower, type Interruption, PROOF_WITHIN_MS } from "./follower";
 import { NamePoller } from "./name-poller";
 import { type PassEnd, Scanner, STEP_KEYS_MAX } from "./scanner";
@@ -13,8 +14,12 @@ import { type PassEnd, Scanner, STEP_KEYS_MAX } from "./scanner";
 const DISCOVERY_SHARE = 0.02;
 /** They take less where they only verify tracking, and during a trace, which receives each of their commands. */
 const REDUCED_SHARE = 0.003;
-/** From so many keys on, a pass over the names of locks comes first, and is enough to recover from a gap. */
+/** Without tracking, this part of the share goes to the names of known families and rules. */
+const KNOWN_PART = 0.8;
+/** From so many keys on, a start or a gap is followed by a pass that reads all names, but few values. */
 const LARGE_KEYS = 100_000;
+/** On a server with fewer keys, a scan costs little more than checking which database was flushed. */
+const CHECKS_FLUSH_KEYS = 10_000;
 /** Users are told that locks may be missing when the last complete pass began longer ago. */
 const DISCOVERY_LATE_MS = 30_000;
 /** The first scan for missed changes comes so many times sooner. */
@@ -36,7 +41,13 @@ export interface WatchSetup extends ColumnSetup, ElsewhereSetup, Pick<Interest, 
   /** Between two scans for missed changes, milliseconds. */
   readonly verifyEveryMs: number;
   readonly pace: Pace;
+  /** Every key is listed, whatever its value. */
+  readonly listsEverything?: boolean;
+  /** Set for a command, which reads every key before it answers. */
+  readonly waitsForStatus?: boolean;
   isTraced?(node: string): boolean;
+  /** The console has too little CPU time for all its work. */
+  isOverloaded?(): boolean;
 }
 
 /** How well the stored keys match the node. */
@@ -59,7 +70,9 @@ export class NodeWatch {
   readonly column: NodeColumn;
   readonly #setup: WatchSetup;
   readonly #scanner: Scanner;
-  readonly #nameScanner: Scanner;
+  readonly #sampleScanner: Scanner;
+  readonly #knownScanner: Scanner;
+  readonly #startedAt: number;
   readonly #follower: Follower;
   readonly #poller: NamePoller;
   readonly #elsewhere: Elsewhere;
@@ -83,13 +96,16 @@ export class NodeWatch {
     });
     this.#elsewhere = new Elsewhere(setup);
     this.#scanner = new Scanner(this.column, clock);
-    this.#nameScanner = new Scanner(this.column, clock, "locks");
+    this.#sampleScanner = new Scanner(this.column, clock, "sample");
+    this.#knownScanner = new Scanner(this.column, clock, "known");
+    this.#startedAt = clock.now();
     this.#follower = new Follower({
       ...setup,
       column: this.column,
       waitingMax: setup.table.capacity,
       isStored: (resource) => setup.table.find(resource) !== undefined,
       onStale: (why, when) => this.#noteStale(why, when),
+      onFlush: () => void this.#checkFlush().catch(setup.listener.failed),
       onChange: () => {
         if (this.#follower.narrowedBecause !== null) {
           if (this.#isRead) this.#enter({ kind: "discovering" });
@@ -109,9 +125,12 @@ export class NodeWatch {
     const { reason, narrowedBecause } = this.#follower;
     const { scan } = this.column;
     const [asOf, now] = [this.followedUntil, this.#setup.clock.now()];
-    const passAgeMs = this.#isWhole ? 0 : Math.round(now - (this.#scanner.completeFrom ?? now));
-    const lateBecause =
-      reason === null ? (narrowedBecause ?? this.#staleWhy) : "tracking is unavailable, as Nodes explains";
+    const { passAgeMs } = this;
+    const isLate = asOf !== null && !this.#isWhole && passAgeMs > DISCOVERY_LATE_MS;
+    const mayLack = (isLate || (asOf !== null && this.column.isSampled)) && !this.column.isSilent;
+    const unread =
+      this.#scanner.completeFrom === null ? "the background scan has not read every value yet" : this.#staleWhy;
+    const lateBecause = reason === null ? (narrowedBecause ?? unread) : "tracking is unavailable, as Nodes explains";
     return {
       node: this.column.master.id,
       ...(scan.state === "complete" ? this.#elsewhere.scan : scan),
@@ -119,11 +138,16 @@ export class NodeWatch {
       modeReason: reason,
       ...(reason === null && narrowedBecause !== null && { narrowedReason: narrowedBecause }),
       keys: this.column.keys,
-      progress: this.#isRead ? null : (this.#scanner.progress ?? this.#nameScanner.progress),
-      keysPerSecond: this.#scanner.keysPerSecond,
+      progress: this.#isRead ? null : (this.#sampleScanner.progress ?? this.#scanner.progress),
+      keysPerSecond: this.#scanner.keysPerSecond ?? this.#sampleScanner.keysPerSecond,
       ageMs: asOf === null ? null : Math.max(0, Math.round(now - asOf)),
-      ...(passAgeMs > DISCOVERY_LATE_MS && !this.column.isSilent && { discovery: { reason: lateBecause, passAgeMs } }),
+      ...(mayLack && { discovery: { reason: lateBecause, passAgeMs } }),
     };
+  }
+
+  /** The time since the last scan of all keys began, or since the start if none has ended. */
+  get passAgeMs(): number {
+    return Math.round(this.#setup.clock.now() - (this.#scanner.completeFrom ?? this.#startedAt));
   }
 
   get isFollowing(): boolean {
@@ -278,7 +302,7 @@ export class NodeWatch {
   /** A scan does the same work if the server is small, or is being recovered and holds mostly locks. */
   async #pollNames(): Promise<void> {
     const { pace, table } = this.#setup;
-    const { size } = this.#scanner;
+    const size = this.#size;
     if (this.#isWhole || size <= STEP_KEYS_MAX || (this.#needsRecovery && size < 4 * table.size)) return;
     if (!(await this.#poller.poll(pace.intervalMs("poll") - EARLY_MS)) || this.column.asOf === null) return;
     if (!this.#needsRecovery) this.column.noteReachable();
@@ -362,33 +386,75 @@ export class NodeWatch {
     return end;
   }
 
+  /** The number of keys on the server, or an estimate where it does not tell. */
+  get #size(): number {
+    return Math.max(this.#scanner.size, this.column.isSampled ? this.#sampleScanner.size : 0);
+  }
+
+  get #isLarge(): boolean {
+    return this.#size >= LARGE_KEYS && this.#setup.patterns.all.includes("*");
+  }
+
   /** The first scan, and the one after a gap, are not limited by the budget. */
   async #recover(isRestart: boolean): Promise<PassEnd> {
-    const { patterns, lockNames } = this.#setup;
+    const { lockNames, waitsForStatus, listsEverything } = this.#setup;
     const isVoid = (): boolean => this.#isStopped || (this.#isUrgent && !isRestart);
     const plan = { isVoid, notBefore: this.#staleAt };
-    if (this.#scanner.size < LARGE_KEYS || !patterns.all.includes("*")) return this.#scanner.pass(plan);
+    const needsAll = this.column.asOf === null && (waitsForStatus || listsEverything);
+    if (!this.#isLarge || needsAll) return this.#scanner.pass(plan);
     lockNames.update();
-    if (this.column.asOf !== null) return this.#nameScanner.pass(plan);
-    const end = this.#nameScanner.completeFrom === null ? await this.#nameScanner.pass(plan) : "ended";
-    return end === "ended" ? this.#scanner.pass(plan) : end;
+    return this.#sampleScanner.pass(plan);
   }
 
   /** Where every key is tracked, this only looks for changes that were not reported. */
   async #discover(): Promise<PassEnd> {
+    const { lockNames, isTraced, isOverloaded } = this.#setup;
     const isVerification = this.#isWhole;
+    const findShare = (): number =>
+      isVerification || isTraced?.(this.column.master.id) ? REDUCED_SHARE : DISCOVERY_SHARE;
+    const scansKnown = (): boolean => !this.isFollowing && this.#isLarge && lockNames.areAnyKnown;
+    let isOver = false;
+    const isVoid = (): boolean =>
+      isOver || this.#isStopped || this.#isOutdated || this.column.hasReturnedShard || isVerification !== this.#isWhole;
     this.#follower.forgetMissedChanges();
-    const end = await this.#scanner.pass({
-      share: () => (isVerification || this.#setup.isTraced?.(this.column.master.id) ? REDUCED_SHARE : DISCOVERY_SHARE),
-      isVoid: () =>
-        this.#isStopped || this.#isOutdated || this.column.hasReturnedShard || isVerification !== this.#isWhole,
-      onOthers: (others) => isVerification && this.#follower.noteMissedChanges(others),
-    });
+    const known = this.#isLarge && this.#scanKnown(() => KNOWN_PART * findShare(), scansKnown, isVoid);
+    const end = await this.#scanner
+      .pass({
+        share: () => findShare() * (scansKnown() ? 1 - KNOWN_PART : 1),
+        // An earlier pass has left out the keys that a sample has skipped since.
+        notBefore: this.column.isSampled ? this.#staleAt : undefined,
+        isSuspended: () => this.#isLarge && isOverloaded?.() === true,
+        isVoid,
+        onOthers: (others) => isVerification && this.#follower.noteMissedChanges(others),
+      })
+      .finally(() => {
+        isOver = true;
+        return known;
+      });
     if (end === "ended" && isVerification) {
       this.#verifications += 1;
       await this.#follower.checkMissedChanges();
     }
     return end;
+  }
+
+  /** Without tracking, only a scan finds the new names of known families. Those passes run beside the slow one over all keys. */
+  async #scanKnown(share: () => number, isWanted: () => boolean, isOver: () => boolean): Promise<void> {
+    while (!isOver()) {
+      if (isWanted()) await this.#knownScanner.pass({ share, isVoid: () => isOver() || !isWanted() });
+      if (!isOver()) await sleep(this.#setup.clock, RETRY_MS);
+    }
+  }
+
+  /** Tracking reports a flush of any database, without saying which. */
+  async #checkFlush(): Promise<void> {
+    const { master, table } = this.#setup;
+    const { keys, shards } = master.status();
+    if (!this.#needsRecovery && shards === undefined && (keys ?? 0) >= CHECKS_FLUSH_KEYS) {
+      this.#follower.continuity.interrupt();
+      if (await hasSurvivedFlush(master, table, keys ?? 0)) return;
+    }
+    this.#noteStale("the node was flushed", "now");
   }
 
   #delayAfter(tookMs: number): number {

@@ -5,7 +5,7 @@ import { Follower } from "@/lib/locks/observe/mirror/follower";
 import { ToldMaster } from "../../../support/fakes/told-master";
 import { columnSetup } from "./column-rig";
 
-function rig({ pattern = "lock:*", isShared = true } = {}) {
+function rig({ pattern = "lock:*", isShared = true, isOverloaded = false } = {}) {
   const clock = new VirtualClock();
   const master = new ToldMaster("a");
   const setup = columnSetup(master, clock, pattern);
@@ -15,7 +15,9 @@ function rig({ pattern = "lock:*", isShared = true } = {}) {
     column: new NodeColumn(setup),
     isShared,
     isStored: () => false,
+    isOverloaded: () => isOverloaded,
     onStale: (why) => stale.push(why),
+    onFlush: () => stale.push("the node was flushed"),
     onChange: () => undefined,
   });
   follower.open();
@@ -39,6 +41,17 @@ describe("a node that tells its changes", () => {
     master.feed.changed(["lock:1", "other"]);
     await follower.queue.readAll();
     expect([...table.resources()]).toEqual(["lock:1"]);
+  });
+
+  test("and too many of them for an overloaded console is narrowed, and its locks wait for no other key", async () => {
+    const { clock, master, follower } = rig({ pattern: "*", isOverloaded: true });
+    master.feed.armed();
+    master.feed.changed(["lock:1", ...Array.from({ length: 5000 }, (_, index) => `cache:${index}`)]);
+    await clock.advance(5000);
+    master.feed.changed(["cache:1"]);
+    master.feed.armed();
+    expect(follower.narrowedBecause).toContain("too busy");
+    expect(["lock:1", "cache:1"].map((name) => follower.queue.has(name))).toEqual([true, false]);
   });
 
   test("that is silent is not followed until it answers", async () => {

@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { mayLackLocks } from "@/lib/contract";
 import type { ScanStep } from "@/lib/masters";
 import { ShortHoldWorld } from "../../../support/locks/short-hold-world";
 import type { SimulatedMaster } from "../../../support/scorecard/simulated-master";
@@ -52,7 +53,7 @@ async function start({ isTracked = true, cache = "cache:" } = {}) {
   await clock.until(inventory.start());
   inventory.subscribe(() => undefined);
   await run(4);
-  const wasListedEarly = isListed(OLD) && inventory.progress.scan().complete === 0;
+  const wasListedEarly = isListed(OLD) && mayLackLocks(inventory.progress.scan());
   await run(12);
   return { clock, server, inventory, counts, run, isListed, listHolds, wasListedEarly };
 }
@@ -81,7 +82,8 @@ describe.each([true, false])("tracking: %s", (isTracked) => {
   test("a quiet new family is found by the slow scan, with an unknown age", async () => {
     const { clock, server, listHolds } = await start({ isTracked });
     server.set("billing:lock:1", createToken(), HOUR_MS);
-    await clock.advance(260_000);
+    // Without tracking, that scan gets a fifth of the budget.
+    await clock.advance(isTracked ? 260_000 : 1_300_000);
     expect(await listHolds("billing:lock:1")).toMatchObject([{ end: null, isStartExact: false }]);
   });
 
