@@ -135,7 +135,9 @@ function Attention({ cluster, causes: { causes, total, possible } }: Parameters<
       {total > CAUSES_MAX && <li className="text-mute">and {total - CAUSES_MAX} more</li>}
       {databaseOutage?.rulesLoaded === false && <Caveat>Rules not loaded: issues may be missing or wrong</Caveat>}
       {possible > 0 && <Caveat>{countOf(possible, "possible lock")} to review</Caveat>}
-      {mayMissHeldLocks(cluster) && <Caveat>Scan incomplete: locks may be missing</Caveat>}
+      {(mayMissHeldLocks(cluster) || cluster.nodes.some(({ mirror }) => mirror.discovery)) && (
+        <Caveat>Scan incomplete: locks may be missing</Caveat>
+      )}
     </ul>
   );
 }

@@ -1,5 +1,13 @@
 import { type CSSProperties, memo, type ReactNode, useState } from "react";
-import { type Cluster, type ClusterNode, countOf, type ListFilter, type LockState, type Reading } from "@/lib/contract";
+import {
+  type Cluster,
+  type ClusterNode,
+  countOf,
+  type ListFilter,
+  type LockState,
+  mayLackLocks,
+  type Reading,
+} from "@/lib/contract";
 import { type Timed, useLocks, useSearchText } from "@/lib/web";
 import { ScanStatus } from "../locks/list/list-controls";
 import { RowActions } from "../locks/list/row-actions";
@@ -42,7 +50,7 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen }: Props): ReactNode
   const page = state.data;
   const { rows, gone } = useFrozenOrder(page?.rows ?? NO_ROWS, isAiming, q);
   const shown = rows.slice(0, ROWS_MAX);
-  const isComplete = page !== undefined && page.scan.complete === page.scan.n && page.scan.unjudged === undefined;
+  const isComplete = page !== undefined && !mayLackLocks(page.scan);
   return (
     <section aria-label="Locks by node" className="min-w-0 rounded-xl border border-line bg-panel">
       <div className="relative overflow-x-auto">

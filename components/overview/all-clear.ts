@@ -8,10 +8,11 @@ interface AllClear {
 /**
  * What an empty issue list means. It is an all-clear only when the rules are loaded, nothing awaits a review and every key is read.
  */
-export function assessAllClear({ databaseOutage, reading }: Cluster, needsReview: boolean): AllClear {
+export function assessAllClear({ databaseOutage, reading, nodes }: Cluster, needsReview: boolean): AllClear {
   if (databaseOutage?.rulesLoaded === false) return { isClear: false, title: "Rules not loaded" };
   if (needsReview) return { isClear: false, title: "Review needed" };
   if (!reading.complete) return { isClear: false, title: "Scan incomplete" };
+  if (nodes.some(({ mirror }) => mirror.discovery)) return { isClear: false, title: "No issues in known locks" };
   return { isClear: true, title: "No issues" };
 }
 

@@ -33,8 +33,9 @@ export function DiscoveryNote({ cluster }: { readonly cluster: Cluster }): React
   return (
     <p className="text-[13px] text-mute">
       {slowest.mode === "tracking" ? "Locks of new or unconfirmed families" : "Locks with new names"} may be missing:{" "}
-      {reason}. The last complete scan began{" "}
-      {formatDuration(passAgeMs - (passAgeMs % (passAgeMs < 60_000 ? 10_000 : 60_000)))} ago.
+      {reason}.
+      {passAgeMs >= 10_000 &&
+        ` Some keys have not been read for ${formatDuration(passAgeMs - (passAgeMs % (passAgeMs < 60_000 ? 10_000 : 60_000)))}.`}
     </p>
   );
 }

@@ -290,3 +290,8 @@ export type Scan = z.infer<typeof scanSchema>;
 export type AuditEntry = z.infer<typeof auditEntrySchema>;
 export type AuditList = z.infer<typeof auditListSchema>;
 export type ErrorBody = z.infer<typeof errorBodySchema>;
+
+/** Whether a list with this scan may lack locks. Such a list is no all-clear. */
+export function mayLackLocks({ complete, n, nodes, unjudged }: Scan): boolean {
+  return complete < n || unjudged !== undefined || nodes.some(({ discovery }) => discovery !== undefined);
+}

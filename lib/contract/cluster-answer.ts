@@ -35,7 +35,7 @@ export const nodeScanSchema = z.strictObject({
   keysPerSecond: z.number().nonnegative().nullable(),
   /** Greatest age of what the list shows of this node, milliseconds; null before the first complete pass. */
   ageMs: remainingMs.nullable(),
-  /** Set while new locks may be missing because only a slow scan finds them: why, and how long ago the last complete pass began. */
+  /** Set while new locks may be missing because only a slow scan finds them: why, and how long ago the last complete pass began, or else the console. */
   discovery: z.strictObject({ reason: z.string(), passAgeMs: remainingMs }).optional(),
 });
 

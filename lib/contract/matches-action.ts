@@ -1,6 +1,6 @@
 // The requests of an action on all matches. The pages and the CLI supply only the transport.
 
-import type { LockList } from "./answers";
+import { type LockList, mayLackLocks } from "./answers";
 import { readLockPages } from "./batches";
 import type { LocksQuery } from "./inputs";
 import type { LockStatusKind } from "./lock-status";
@@ -49,7 +49,7 @@ export async function previewMatches<Result extends ItemResult>(
     rechecked: (await readLockPages((range) => list({ ...query, ...range }), MATCHES_MAX)).locks,
     excluded: found.excluded ?? [],
     beyondLimit: found.total - found.locks.length,
-    isScanComplete: found.scan.complete === found.scan.n && found.scan.unjudged === undefined,
+    isScanComplete: !mayLackLocks(found.scan),
   };
 }
 

@@ -1,4 +1,4 @@
-import { type ListFilter, type LockState, listQuery, type Scan } from "@/lib/contract";
+import { type ListFilter, type LockState, listQuery, mayLackLocks, type Scan } from "@/lib/contract";
 import { readPage } from "./read-pages";
 
 const PAGE_LOCKS = 1000;
@@ -42,7 +42,7 @@ export async function exportLocks(asked: ListFilter, format: ExportFormat): Prom
 /** The name contains `partial` if the list may be incomplete. */
 export function exportedFile(list: ExportedList, format: ExportFormat): ExportedFile {
   const time = new Date(list.at).toISOString().slice(0, 19).replaceAll(":", "-");
-  const isPartial = !list.isWhole || list.scan.complete < list.scan.n || list.scan.unjudged !== undefined;
+  const isPartial = !list.isWhole || mayLackLocks(list.scan);
   const name = `locks-${time}Z${isPartial ? "-partial" : ""}.${format}`;
   return format === "csv" ? csvFile(name, rowsOf(list.locks)) : { name, type: "application/json", text: jsonOf(list) };
 }
@@ -107,7 +107,12 @@ function jsonOf({ locks, scan, at, isWhole, filter }: ExportedList): string {
     })),
     certainty: lock.certainty,
   }));
-  const complete = { nodesRead: scan.complete, nodes: scan.n, wholeList: isWhole };
+  const complete = {
+    nodesRead: scan.complete,
+    nodes: scan.n,
+    wholeList: isWhole,
+    mayLackLocks: !isWhole || mayLackLocks(scan),
+  };
   return `${JSON.stringify({ exportedAt: isoTime(at), filter, complete, locks: rows }, null, 2)}\n`;
 }
 

@@ -1,6 +1,6 @@
 import { CircleDashed, LockOpen, SearchX, ServerOff } from "lucide-react";
 import type { ReactNode } from "react";
-import { type Preset, resourceIdOf } from "@/lib/contract";
+import { mayLackLocks, type Preset, resourceIdOf } from "@/lib/contract";
 import { type LockPage, presetCounts, searchHints } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { ButtonLink } from "../../ui/link";
@@ -62,10 +62,10 @@ export function LocksEmpty({ page, preset, q, isNamed, onClear, children }: Prop
       </Empty>
     );
   }
-  if (scan.complete < scan.n) {
+  if (mayLackLocks(scan)) {
     return (
       <Empty icon={<CircleDashed />} title="No locks found so far" actions={exact ?? nodes}>
-        {scan.n === 1
+        {scan.n === 1 || scan.complete === scan.n
           ? "The scan is incomplete, so there may be locks."
           : `${scan.complete} of ${scan.n} nodes scanned. The others may have locks.`}
         {[...new Set(scan.nodes.flatMap(({ problem, reason }) => (problem === undefined ? [] : [reason])))].map(

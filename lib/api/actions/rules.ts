@@ -114,7 +114,8 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
   const dataNames = kind === "locks" ? possible.filter((name) => hasDataWord(name, pattern)) : [];
   // Keys in other databases or outside the key patterns are not listed, with or without the rule.
   const hasUnreadNode = scan.nodes.some(
-    ({ state, problem }) => state !== "complete" && problem !== "other_database" && problem !== "pattern",
+    ({ state, problem, discovery }) =>
+      discovery !== undefined || (state !== "complete" && problem !== "other_database" && problem !== "pattern"),
   );
   const mayMatchMore = !isFullyListed && (hasUnreadNode || scan.unjudged !== undefined);
   const notes = [

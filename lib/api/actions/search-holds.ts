@@ -10,6 +10,7 @@ import {
   isSameHold,
   listSecretWords,
   locksQuerySchema,
+  mayLackLocks,
   maySeeKey,
   momentSchema,
   nameInSearch,
@@ -80,8 +81,7 @@ export const searchHolds = endpoint("POST /holds/search", {
     if (byHolder === null && word !== undefined)
       missing.add("Only names were searched: a search by token or client ID requires the operator role.");
     if (total > locks.length) missing.add(`Only ${locks.length} of ${total} present locks are listed.`);
-    if (scan.complete < scan.n || scan.unjudged)
-      missing.add("Not all keys have been read, so present locks may be missing.");
+    if (mayLackLocks(scan)) missing.add("Not all keys have been read, so present locks may be missing.");
     const notes = [...missing, SAMPLED];
     if (words.length > 1 && word !== undefined) notes.push("The other search terms only filter present locks.");
     if (person.patterns?.length) notes.push(`Your access is limited to ${person.patterns.join(", ")}.`);

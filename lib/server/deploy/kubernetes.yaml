@@ -88,8 +88,9 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # /readyz would wait for a pass over all key names. The pages work meanwhile, and say that locks may be missing.
           readinessProbe:
-            httpGet: { path: /readyz, port: http }
+            httpGet: { path: /healthz, port: http }
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 6

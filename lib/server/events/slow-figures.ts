@@ -1,4 +1,4 @@
-import type { NamedEvent, StreamEvents } from "@/lib/contract";
+import { mayLackLocks, type NamedEvent, type StreamEvents } from "@/lib/contract";
 import { type Clock, repeat } from "@/lib/engine/core";
 import type { EventWriter, OutgoingEvent } from "./writer";
 
@@ -7,7 +7,7 @@ const EVERY_MS = 5000;
 /** The fields of a cluster that differ in every reading. */
 const FIGURES = new Set([
   ...["readAt", "nodeTimeoutMs", "behindMs", "uptimeMs", "roundTripMs", "voteLimitMs", "clockOffsetMs"],
-  ...["keys", "keysPerSecond", "progress", "ageMs", "lastAnswerMsAgo", "quarantinedForMs"],
+  ...["keys", "keysPerSecond", "progress", "ageMs", "passAgeMs", "lastAnswerMsAgo", "quarantinedForMs"],
 ]);
 
 /** Holds back the `cluster` and `locks` events in which only figures changed, and sends the latest of each every `EVERY_MS`. */
@@ -39,5 +39,5 @@ export function slowFigures(writer: EventWriter, clock: Clock): EventWriter {
 function encodeState({ name, data }: NamedEvent<StreamEvents>): string | null {
   if (name === "cluster") return JSON.stringify(data, (key, value) => (FIGURES.has(key) ? undefined : value));
   if (name !== "locks" || data.changed.length + data.removed.length > 0) return null;
-  return JSON.stringify([data.page?.ids, data.scan.complete, data.scan.failure]);
+  return JSON.stringify([data.page?.ids, data.scan.complete, mayLackLocks(data.scan), data.scan.failure]);
 }

@@ -135,6 +135,12 @@ function lockFamilies(inventory: Inventory): Family[] {
   const counts = VERDICTS.map((verdict) => [verdict, page?.confirmedCounts[verdict] ?? null] as const);
   return [
     gauges("redlock_locks", "Confirmed locks seen on any node, by verdict.", "verdict", counts),
+    gauges(
+      "redlock_node_scan_age_seconds",
+      "Time since the last complete scan of all values began, or since the start before the first has ended.",
+      "node",
+      inventory.progress.listPassAges().map(([node, ms]) => [node, secondsOf(ms)] as const),
+    ),
     gauge("redlock_possible_locks", "Unconfirmed keys that look like locks.", page?.possible ?? null),
     gauge("redlock_lock_problems", "Locks that need attention.", page?.problems ?? null),
     gauge("redlock_locks_without_expiry", "Locks with no TTL.", page?.noExpiry ?? null),
