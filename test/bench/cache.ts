@@ -1,6 +1,8 @@
 // A few locks in a large, busy cache on one server, with a page open and a script that polls the list:
 // `npm run bench -- cache [--variants own,shared,refused,quiet] [--rows start,load,new,expiries] [--keys 3000000] [--seconds 300]
 //   [--scan-wait 300] [--wait 120] [--runs 1] [--console FOLDER] [--before FOLDER]`
+// The rows `ready,flush,rule,starved,request` each have a server of their own, and take `--names numbers,hashes,slugs,django,laravel`.
+// `--cpu 25` is the percentage of a core that the console gets in `starved`.
 
 import { randomBytes, randomUUID } from "node:crypto";
 import { get } from "node:http";
@@ -22,6 +24,7 @@ import {
 } from "./support/bench-cost";
 import { readPlainly } from "./support/bench-mirror";
 import { benchWords, listOf, numberOf } from "./support/bench-words";
+import { CASES, runCase } from "./support/cache-cases";
 
 const CACHE = "shop:item";
 const OWN = { known: "shop:lock:export:*", unknown: "billing:lock:invoice:*", writesPerSecond: 5000, tracks: true };
@@ -188,6 +191,8 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
     "--variants",
     "--rows",
     "--keys",
+    "--names",
+    "--cpu",
     "--seconds",
     "--scan-wait",
     "--wait",
@@ -196,20 +201,32 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
     "--before",
   ]);
   const keys = numberOf(given, "--keys", 3_000_000);
+  const known = [...ROWS, ...Object.keys(CASES)];
+  const asked = listOf(given, "--rows", known);
+  if (asked.some((row) => !known.includes(row))) throw new RangeError(`Rows: ${known.join(", ")}`);
   const options = {
-    rows: listOf(given, "--rows", ROWS),
+    rows: asked.filter((row) => ROWS.includes(row)),
     forMs: 1000 * numberOf(given, "--seconds", 300),
     scanWaitMs: 1000 * numberOf(given, "--scan-wait", 300),
+    cpuPercent: numberOf(given, "--cpu", 25),
     waitMs: 1000 * numberOf(given, "--wait", 120),
   };
-  if (options.rows.some((row) => !ROWS.includes(row))) throw new RangeError(`Rows: ${ROWS.join(", ")}`);
+  const rows: BenchRow[] = [];
+  for (const [row, each] of Object.entries(CASES).filter(([name]) => asked.includes(name)))
+    for (const names of listOf(given, "--names", ["numbers"])) {
+      const own = { ...options, names, keys: given.has("--keys") ? keys : undefined };
+      const alternate = (measure: (checkout: string) => Promise<BenchRow>) =>
+        alternateBuilds(given, async (checkout) => [{ row, ...(await measure(checkout)) }]);
+      rows.push(...(await runCase(each, own, alternate)));
+    }
+  if (options.rows.length === 0) return rows;
   return during(await startRedisServers(1, ["--enable-debug-command", "yes"]), async ({ servers }) => {
     const server = servers[0] as TestServer;
     await server.client.call("DEBUG", "POPULATE", keys, CACHE);
     const startedAt = performance.now();
     await readPlainly(server.client, false, "*lock*");
-    const rows: BenchRow[] = [{ keys, bareScanSeconds: rounded((performance.now() - startedAt) / 1000, 2) }];
-    console.error(JSON.stringify(rows[0]));
+    rows.push({ keys, bareScanSeconds: rounded((performance.now() - startedAt) / 1000, 2) });
+    console.error(JSON.stringify(rows.at(-1)));
     for (const name of listOf(given, "--variants", ["own", "shared", "refused"])) {
       const variant = VARIANTS[name];
       if (variant === undefined) throw new RangeError(`Variants: ${Object.keys(VARIANTS).join(", ")}; got ${name}`);
