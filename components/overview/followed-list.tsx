@@ -54,7 +54,7 @@ function RevokedLock({ resource }: { readonly resource: string }) {
 /** "Acquired by another client after 4.0 s" */
 export function followedWords({ locks, taken, firstAfterMs, returned }: Followed): string {
   if (returned !== undefined)
-    return `The same value is back${locks > 1 ? ` in ${returned.toLocaleString("en-US")} of them` : ""}. Unless every client writes that value, the old holder is running: stop its process`;
+    return `The same value is back${locks > 1 ? ` in ${returned.toLocaleString("en-US")} of them` : ""}. Unless every client writes that value or a restart restored it, the old holder is running: stop its process`;
   if (taken === 0) return "No new holder observed";
   const many = `${taken.toLocaleString("en-US")} of ${locks.toLocaleString("en-US")} acquired by other clients`;
   if (firstAfterMs === null) return locks === 1 ? "Acquired by another client" : many;

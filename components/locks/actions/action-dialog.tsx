@@ -44,7 +44,9 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
   const retryable = items.filter(({ id }) =>
     results?.some(({ item, outcome }) => item.id === id && OUTCOME_LOOKS[outcome].isWorthRetry),
   );
-  const isProduction = useCluster().data?.environment === "production";
+  const cluster = useCluster().data;
+  const isProduction = cluster?.environment === "production";
+  const mayLackLocks = only === undefined && cluster?.nodes.some(({ mirror }) => mirror.discovery);
   return (
     <Dialog
       // A typed confirmation needs room beside the reason.
@@ -64,6 +66,9 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
           <Target item={only} onToken={(fingerprint) => setItems([{ ...only, fingerprint }])} />
         )}
         {step.kind === "loading" && <Progress label="Loading preview…" done={step.done} total={items.length} />}
+        {isConfirmable && mayLackLocks && (
+          <p className="text-mute">Not every key was read, so the list may lack similar locks.</p>
+        )}
         {isConfirmable && <ActionForm verb={verb} preview={step.preview} wasRefused={wasRefused} onConfirm={confirm} />}
         {step.kind === "running" && <Progress label={ACTIONS[verb].running} done={0} {...step} />}
         {results !== null && (

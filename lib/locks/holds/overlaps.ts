@@ -138,11 +138,13 @@ export function recallRenewedOverlap(
   return { first, second, until: now, activeAt: null, actions: [], hasOtherMasters: true };
 }
 
-/** A replica or a snapshot can bring back the keys of a released hold. Nobody relies on those. */
+/** A replica or a snapshot can bring back the keys of a released or force-expired hold. Those are no second holder. */
 function isStaleCopy({ record, namesHolder }: HoldState, { record: earlier }: HoldState): boolean {
   const isSameKey = namesHolder && !record.isStartExact && record.fingerprint === earlier.fingerprint;
   return (
-    isSameKey && earlier.end === "released" && (record.expiresAt ?? 0) <= (earlier.expiresAt ?? 0) + TIMING_ERROR_MS
+    isSameKey &&
+    (earlier.end === "released" || earlier.end === "force_expired") &&
+    (record.expiresAt ?? 0) <= (earlier.expiresAt ?? 0) + TIMING_ERROR_MS
   );
 }
 

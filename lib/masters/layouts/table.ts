@@ -38,7 +38,7 @@ const number = stringLayout({
   value: /^-?\d{1,12}$/,
   isLikely: ({ key }) => !/(?<![bc])lock|mutex/i.test(key),
   refusal:
-    "The value is a number: deleting it could corrupt a semaphore, latch or counter. If your client stores locks this way, add a rule to force-expire them one at a time, or describe them in REDLOCK_LAYOUTS.",
+    "The value is a number: deleting it could corrupt a semaphore, latch or counter. If your client stores locks this way, force-expire them one at a time, which needs a rule, or describe them in REDLOCK_LAYOUTS.",
 });
 
 /** The built-in layouts, the most specific first. The first that recognises a key is used. */

@@ -6,6 +6,7 @@ import {
   type ClusterNode,
   clusterSchema,
   DROP_LIMITS,
+  mayLackLocks,
   nodeSchema,
   type ReadDrops,
   type Reader,
@@ -146,8 +147,13 @@ function lockFamilies(inventory: Inventory): Family[] {
     gauge("redlock_locks_without_expiry", "Locks with no TTL.", page?.noExpiry ?? null),
     gauge(
       "redlock_nodes_read",
-      "Fully scanned nodes. Lock metrics are incomplete unless all nodes are scanned.",
+      "Nodes whose key names were all read. Lock metrics are incomplete unless all nodes are scanned.",
       scan.complete,
+    ),
+    gauge(
+      "redlock_locks_may_be_missing",
+      "1 while the list may lack locks, as before a background scan has ended.",
+      Number(mayLackLocks(scan)),
     ),
   ];
 }

@@ -38,7 +38,7 @@ describe("the file of a list", () => {
   it("has the filter, the completeness and every node as JSON", () => {
     const { filter, complete, locks } = JSON.parse(exportedFile(list, "json").text);
     expect(filter).toEqual(list.filter);
-    expect(complete).toEqual({ nodesRead: 5, nodes: 5, wholeList: true });
+    expect(complete).toEqual({ nodesRead: 5, nodes: 5, wholeList: true, mayLackLocks: false });
     expect(locks[0]).toMatchObject({ resource: "orders:42", verdict: "held", holderFingerprint: "8f3a91c2" });
     expect(locks[0].certainty).toBe("confirmed");
     expect(locks[0].nodes[0]).toEqual({ node: "a", reading: "token", fingerprint: "8f3a91c2", remainingMs: 20_400 });

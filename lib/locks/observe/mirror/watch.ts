@@ -128,8 +128,7 @@ export class NodeWatch {
     const { passAgeMs } = this;
     const isLate = asOf !== null && !this.#isWhole && passAgeMs > DISCOVERY_LATE_MS;
     const mayLack = (isLate || (asOf !== null && this.column.isSampled)) && !this.column.isSilent;
-    const unread =
-      this.#scanner.completeFrom === null ? "the background scan has not read every value yet" : this.#staleWhy;
+    const unread = this.column.isSampled ? "the background scan has not read every value yet" : this.#staleWhy;
     const lateBecause = reason === null ? (narrowedBecause ?? unread) : "tracking is unavailable, as Nodes explains";
     return {
       node: this.column.master.id,
