@@ -70,8 +70,9 @@ test("binary values count with their own size, not with that of their escapes", 
   await expectUnbrokenTrace();
 });
 
+// On a larger server, only the slow background scan reads every value.
 test.for([
-  [100_000, "+@all", "page:"],
+  [99_000, "+@all", "page:"],
   [10_000, "+@all -eval -evalsha", "page:".repeat(200)],
 ] as const)("the console's own scans of %i keys do not pause the trace with %s", async ([count, rules, prefix]) => {
   const fill = 'for i = 1, ARGV[1] do redis.call("set", ARGV[2] .. i, "<p>Cached text</p>", "EX", 3600) end';

@@ -4,6 +4,7 @@ import { holdListSchema, resourceIdOf } from "@/lib/contract";
 import { getCluster } from "@/lib/server";
 import { callApi, dataOf } from "../../support/console/api";
 import { EVENTUALLY, get, listVerdicts, startOnRedisCluster, TAGS } from "../../support/console/redis-cluster-console";
+import { settled } from "../../support/console/settled";
 import { until } from "../../support/until";
 
 const redis = startOnRedisCluster(2);
@@ -30,6 +31,10 @@ test("a lock that the replica never received is lost", async () => {
   const name = `lock:${TAGS[1]}:payroll`;
   await member(1).client.set(TAGS[1], "1");
   expect(await member(1).client.wait(1, 20_000)).toBe(1);
+  // A lock is known to be lost only if the console saw it begin after the last offset that the replica received.
+  await settled();
+  await (await getCluster()).masters[0]?.probe();
+  await settled();
   await member(1).client.call("ACL", "SETUSER", "default", "-psync", "-sync");
   await member(1).client.call("CLIENT", "KILL", "TYPE", "replica");
   await member(1).client.set(name, randomUUID(), "PX", 600_000);
