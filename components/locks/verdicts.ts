@@ -15,7 +15,7 @@ import {
   TriangleAlert,
   UserX,
 } from "lucide-react";
-import { LOCK_STATUS_LABELS, type LockState, type LockStatusKind, type Severity } from "@/lib/contract";
+import { LOCK_STATUS_TABLE, type LockState, type LockStatusKind, type Severity } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 
 export interface VerdictLook {
@@ -36,83 +36,34 @@ const COLORS = {
 
 export const SEVERITY_COLORS = { warning: COLORS.warning, critical: COLORS.failure } as const;
 
-function defineLook(
-  status: LockStatusKind,
-  icon: LucideIcon,
-  color: keyof typeof COLORS,
-  meaning: string,
-): VerdictLook {
-  return { word: LOCK_STATUS_LABELS[status], icon, meaning, ...COLORS[color] };
+function defineLook(status: LockStatusKind, icon: LucideIcon, color: keyof typeof COLORS): VerdictLook {
+  const { label, meaning } = LOCK_STATUS_TABLE[status];
+  return { word: label, icon, meaning, ...COLORS[color] };
 }
 
 export const VERDICT_LOOKS: Readonly<Record<VerdictKind, VerdictLook>> = {
-  held: defineLook("held", Lock, "healthy", "One client holds it on a quorum of nodes."),
-  at_risk: defineLook(
-    "at_risk",
-    TriangleAlert,
-    "warning",
-    "Held, but one more node failure could admit another client, or it can no longer be extended.",
-  ),
-  possibly_held: defineLook(
-    "possibly_held",
-    CircleQuestionMark,
-    "unknown",
-    "The verdict depends on unreachable or non-voting nodes. Treat it as held.",
-  ),
-  split: defineLook(
-    "split",
-    Split,
-    "warning",
-    "Several tokens, none with a quorum. It has no holder and may block all clients.",
-  ),
-  leftover: defineLook(
-    "leftover",
-    Ghost,
-    "warning",
-    "Keys remain on less than a quorum of nodes, typically after a crash or a failed acquire.",
-  ),
-  free: defineLook("free", LockOpen, "neutral", "No key on any node that responded."),
+  held: defineLook("held", Lock, "healthy"),
+  at_risk: defineLook("at_risk", TriangleAlert, "warning"),
+  possibly_held: defineLook("possibly_held", CircleQuestionMark, "unknown"),
+  split: defineLook("split", Split, "warning"),
+  leftover: defineLook("leftover", Ghost, "warning"),
+  free: defineLook("free", LockOpen, "neutral"),
 };
 
 export const LOCK_STATUS_LOOKS: Readonly<Record<LockStatusKind, VerdictLook>> = {
   ...VERDICT_LOOKS,
-  lost: defineLook("lost", ShieldOff, "warning", "Its keys were lost, but its holder may still rely on it."),
-  stuck: defineLook(
-    "stuck",
-    Hourglass,
-    "failure",
-    "Overdue, possibly deadlocked, or its holder does not respond. The holder may still be working.",
-  ),
-  blocking: defineLook(
-    "blocking",
-    Hourglass,
-    "warning",
-    "Other clients have been waiting for it. The holder may just be slow.",
-  ),
-  blocked: defineLook(
-    "blocked",
-    Hourglass,
-    "warning",
-    "No key, but only the first waiter in its queue may acquire it.",
-  ),
-  suspect: defineLook(
-    "suspect",
-    Hourglass,
-    "warning",
-    "It is held unusually long, or another client may want it. A leader or a long job looks the same.",
-  ),
-  no_leader: defineLook("no_leader", UserX, "warning", "No process holds this leader lock."),
-  crash_loop: defineLook("crash_loop", RotateCw, "warning", "Its holders keep dying soon after they start."),
-  expiring: defineLook("expiring", TimerOff, "warning", "Its holds keep expiring without a release."),
-  no_expiry: defineLook("no_expiry", Endless, "failure", "The key has no TTL and never expires."),
-  expiry: defineLook("expiry", Hourglass, "warning", "The TTL is unusually long, above the maximum, or inconsistent."),
-  revoked: defineLook("revoked", Ban, "warning", "Revoked by an operator. It blocks other clients until it expires."),
-  possible: defineLook(
-    "possible",
-    CircleDashed,
-    "neutral",
-    "This key may not be a lock, so it raises no issues or alerts.",
-  ),
+  lost: defineLook("lost", ShieldOff, "warning"),
+  stuck: defineLook("stuck", Hourglass, "failure"),
+  blocking: defineLook("blocking", Hourglass, "warning"),
+  blocked: defineLook("blocked", Hourglass, "warning"),
+  suspect: defineLook("suspect", Hourglass, "warning"),
+  no_leader: defineLook("no_leader", UserX, "warning"),
+  crash_loop: defineLook("crash_loop", RotateCw, "warning"),
+  expiring: defineLook("expiring", TimerOff, "warning"),
+  no_expiry: defineLook("no_expiry", Endless, "failure"),
+  expiry: defineLook("expiry", Hourglass, "warning"),
+  revoked: defineLook("revoked", Ban, "warning"),
+  possible: defineLook("possible", CircleDashed, "neutral"),
 };
 
 /** Why a possible lock is listed. */

@@ -1,28 +1,112 @@
-/** Labels on pages and in the CLI. The API keeps its own names. */
-export const LOCK_STATUS_LABELS = {
-  lost: "lost",
-  split: "split",
-  stuck: "stuck",
-  blocking: "blocking",
-  blocked: "blocked by its queue",
-  suspect: "may be stuck",
-  crash_loop: "crash loop",
-  expiring: "expires unreleased",
-  no_expiry: "no TTL",
-  no_leader: "no leader",
-  possibly_held: "unknown",
-  leftover: "leftover",
-  at_risk: "at risk",
-  expiry: "unusual TTL",
-  revoked: "revoked",
-  held: "held",
-  possible: "possible lock",
-  free: "free",
-} as const;
+interface LockStatusRow {
+  /** The word on pages and in the CLI. */
+  readonly label: string;
+  readonly meaning: string;
+  /** What an operator should do. */
+  readonly action: string;
+}
 
-export type LockStatusKind = keyof typeof LOCK_STATUS_LABELS;
+/** Every status by its name in the API, worst first. Help, tooltips and the manual show these texts. */
+export const LOCK_STATUS_TABLE = {
+  lost: {
+    label: "lost",
+    meaning: "Its keys were lost, but its holder may still rely on it.",
+    action: "Check whether the holder is still working. Stop it if the work must not run twice.",
+  },
+  split: {
+    label: "split",
+    meaning: "Several tokens, none with a quorum. It has no holder and may block all clients.",
+    action: "Wait for the keys to expire, or check that no client relies on them and force-expire them.",
+  },
+  stuck: {
+    label: "stuck",
+    meaning: "Overdue, possibly deadlocked, or its holder is disconnected. The holder may still be working.",
+    action: "Follow the steps on the lock's page. Force-expire it only after its work has stopped.",
+  },
+  blocking: {
+    label: "blocking",
+    meaning: "Other clients have been waiting for it. The holder may just be slow.",
+    action: "Check that the holder is making progress.",
+  },
+  blocked: {
+    label: "blocked by its queue",
+    meaning: "No key, but only the first waiter in its queue may acquire it.",
+    action: "Check that the first waiter is still running.",
+  },
+  suspect: {
+    label: "may be stuck",
+    meaning: "It is held unusually long, or another client may want it. A leader or a long job looks the same.",
+    action: "Check that the holder is making progress. If such holds are normal, add a rule.",
+  },
+  crash_loop: {
+    label: "crash loop",
+    meaning: "Its holders keep dying soon after they start.",
+    action: "Read their logs and exit codes.",
+  },
+  expiring: {
+    label: "expires unreleased",
+    meaning: "Its holds keep expiring without a release.",
+    action: "If the work outlasts the TTL, raise the TTL or renew the lock. If it is meant to expire, add a rule.",
+  },
+  no_expiry: {
+    label: "no TTL",
+    meaning: "The key has no TTL and never expires.",
+    action: "Check that its work has stopped, then force-expire it. Make its client set a TTL.",
+  },
+  no_leader: {
+    label: "no leader",
+    meaning: "No process holds this leader lock.",
+    action: "Start the process that should hold it.",
+  },
+  possibly_held: {
+    label: "unknown",
+    meaning: "The verdict depends on nodes that are down or not voting.",
+    action: "Treat it as held, and check the Nodes page.",
+  },
+  leftover: {
+    label: "leftover",
+    meaning: "Keys remain on less than a quorum of nodes, typically after a crash or a failed acquire.",
+    action: "Wait for the keys to expire. If they block other clients, follow the steps on the lock's page.",
+  },
+  at_risk: {
+    label: "at risk",
+    meaning: "Held, but one more node failure could admit another client, or it can no longer be extended.",
+    action: "Restore the nodes that are down, and restart no others.",
+  },
+  expiry: {
+    label: "unusual TTL",
+    meaning: "The TTL is unusually long, above the maximum, or inconsistent.",
+    action: "Check the TTL that its client sets, and its unit.",
+  },
+  revoked: {
+    label: "revoked",
+    meaning: "Revoked by an operator. It blocks other clients until it expires.",
+    action: "Wait, or check that the old holder has stopped and force-expire it.",
+  },
+  held: {
+    label: "held",
+    meaning: "One client holds it on a quorum of nodes.",
+    action: "Nothing.",
+  },
+  possible: {
+    label: "possible lock",
+    meaning: "This key may not be a lock, so it raises no issues or alerts.",
+    action: "On the Overview, confirm whether such keys are locks.",
+  },
+  free: {
+    label: "free",
+    meaning: "No key on any node that responded.",
+    action: "Nothing.",
+  },
+} as const satisfies Record<string, LockStatusRow>;
 
-export const LOCK_STATUSES = Object.keys(LOCK_STATUS_LABELS) as [LockStatusKind, ...LockStatusKind[]];
+export type LockStatusKind = keyof typeof LOCK_STATUS_TABLE;
+
+export const LOCK_STATUSES = Object.keys(LOCK_STATUS_TABLE) as [LockStatusKind, ...LockStatusKind[]];
+
+export const LOCK_STATUS_LABELS = Object.fromEntries(
+  LOCK_STATUSES.map((status): [LockStatusKind, string] => [status, LOCK_STATUS_TABLE[status].label]),
+) as Readonly<Record<LockStatusKind, string>>;
 
 interface Shown {
   readonly status: LockStatusKind;
