@@ -42,6 +42,8 @@ export const adviceSchema = z.strictObject({
   steps: z.array(z.string()).optional(),
   /** What the steps ask an operator to do in the console, in their order. */
   buttons: z.array(buttonSchema).optional(),
+  /** The shell command that a step names, to be run on the holder's host. Viewers get none that has an address or a port. */
+  command: z.string().optional(),
 });
 
 export type Advice = z.infer<typeof adviceSchema>;
