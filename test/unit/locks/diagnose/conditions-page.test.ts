@@ -1,32 +1,65 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
-import { formatDuration, PURPOSES } from "@/lib/contract";
+import { EVIDENCE_WORDS } from "@/components/locks/detail/evidence-words";
+import { formatDuration, LOCK_STATUS_TABLE, PURPOSES } from "@/lib/contract";
 import { CONDITIONS, type ConditionRow, rateStuck } from "@/lib/locks/diagnose/assess/conditions";
 import { withMarkedText } from "../../../support/marked-text.mjs";
 
 const PAGE = resolve("docs/conditions.md");
 
-/** The page explains the asterisk below the table, and a row's summary any other computed rating. */
-function describeRating({ rating }: ConditionRow): string {
-  if (rating === rateStuck) return "varies\\*";
-  return typeof rating === "function" ? "varies" : (rating.severity ?? "none");
+function formatTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const formatRow = (cells: readonly string[]) => `| ${cells.join(" | ")} |`;
+  return [formatRow(head), `|${"---|".repeat(head.length)}`, ...rows.map(formatRow)].join("\n");
+}
+
+function formatLabel(label: string, apiName: string): string {
+  return label === apiName ? `**${label}**` : `**${label}** (\`${apiName}\`)`;
+}
+
+function listStatuses(): string {
+  const rows = Object.entries(LOCK_STATUS_TABLE).map(([kind, { label, meaning, action }]) => [
+    formatLabel(label, kind),
+    meaning,
+    action,
+  ]);
+  return formatTable(["Status", "Meaning", "What to do"], rows);
+}
+
+/** The summary of a row with its own rating function already says when it is critical. */
+function describeCondition({ summary, rating }: ConditionRow): string {
+  if (rating === rateStuck) return `${summary} It is critical if over 10m remain, or over 30s with waiters.`;
+  return typeof rating !== "function" && rating.severity === "critical" ? `${summary} It is critical.` : summary;
+}
+
+/** A condition without a label of its own appears on screen as a status, or under another condition's label. */
+function listConditions(): string {
+  const labels = new Map(Object.entries(EVIDENCE_WORDS));
+  const rows = CONDITIONS.flatMap((row) => {
+    const label = labels.get(row.kind);
+    return label === undefined ? [] : [[formatLabel(label, row.kind), describeCondition(row)]];
+  });
+  return formatTable(["Condition", "Meaning"], rows);
 }
 
 function listPurposes(): string {
-  const times = (...all: number[]) => all.map((ms) => (Number.isFinite(ms) ? formatDuration(ms) : "never")).join("; ");
-  const rows = Object.entries(PURPOSES).map(([kind, { meaning, age, needsTtl }]) => {
-    const initial = needsTtl ? "needs a TTL" : age ? times(age.initial.warningMs, age.initial.criticalMs) : "";
-    return `| \`${kind}\` | ${meaning} | ${age ? times(age.unusualMs, age.stuckMs) : "never"} | ${initial} |`;
-  });
-  const head =
-    "| Purpose | While it is held | Earliest warning; alert for its age | Without a baseline: warning; alert |";
-  return [head, "|---|---|---|---|", ...rows].join("\n");
+  const formatLimit = (ms = Number.POSITIVE_INFINITY) => (Number.isFinite(ms) ? formatDuration(ms) : "never");
+  const rows = Object.entries(PURPOSES).map(([kind, { meaning, age, needsTtl }]) => [
+    `\`${kind}\``,
+    needsTtl ? `${meaning} It needs a TTL.` : meaning,
+    formatLimit(age?.unusualMs),
+    formatLimit(age?.stuckMs),
+    needsTtl ? "–" : formatLimit(age?.initial.warningMs),
+    needsTtl ? "–" : formatLimit(age?.initial.criticalMs),
+  ]);
+  const limits = ["Earliest warning", "Earliest alert", "Initial warning", "Initial alert"];
+  return formatTable(["Purpose", "While it is held", ...limits], rows);
 }
 
 test("docs/conditions.md has the current tables; `--update` writes it", async () => {
-  const rows = CONDITIONS.map((row) => `| \`${row.kind}\` | ${describeRating(row)} | ${row.summary} |`);
-  const table = ["| Condition | Severity | Applies when |", "|---|---|---|", ...rows].join("\n");
-  const page = withMarkedText(readFileSync(PAGE, "utf8"), "purposes", listPurposes());
-  await expect(withMarkedText(page, "conditions", table)).toMatchFileSnapshot(PAGE);
+  let page = readFileSync(PAGE, "utf8");
+  page = withMarkedText(page, "statuses", listStatuses());
+  page = withMarkedText(page, "conditions", listConditions());
+  page = withMarkedText(page, "purposes", listPurposes());
+  await expect(page).toMatchFileSnapshot(PAGE);
 });
