@@ -75,7 +75,7 @@ test.each([RULES, DASHBOARD])("%s names only metrics, labels and values that the
 test("docs/monitoring.md has the current table of metrics; `--update` writes it", async () => {
   await acquire("orders:43");
   (await getCluster()).recorder.totals.byLabel.set("orders:*", { ...createFigures(), waitMs: 0, ttls: [[1000, 1]] });
-  const families = Array.from((await scrape()).matchAll(/^# HELP (\w+) (.+)$/gm), ([, name = "", help]) => ({
+  const families = Array.from((await scrape()).matchAll(/^# HELP (redlock_\w+) (.+)$/gm), ([, name = "", help]) => ({
     name,
     help,
   }));
