@@ -100,6 +100,8 @@ const EXAMPLES: Readonly<Record<string, string>> = {
 
 /** Layouts that no lock client writes. */
 const INTERNAL = ["operator-revoke", "number"];
+/** Checked, but not on the page: they name no library, or repeat another layout's label. */
+const UNLISTED = ["own-token", "lock-key", "redlock-prefix", "semaphore-counter", "lock-word", "shedlock-key"];
 const WITHOUT_TTL = ["semaphore-counter", "bullmq-deduplication"];
 const WRITE_COMMANDS: Readonly<Record<string, string>> = { string: "SET", hash: "HSET", zset: "ZADD", set: "SADD" };
 
@@ -111,10 +113,11 @@ test("docs/libraries.md shows how the console treats an example of every layout;
 
   const keys: string[] = [];
   const rows: string[] = [];
+  const untested = { confirmed: [] as string[], possible: [] as string[] };
   for (const [id, type] of types) {
     const example = EXAMPLES[id] ?? "";
     const [key = "", ...args] = example
-      .replace(/<(\w+)>/g, (_, name) => PLACEHOLDERS[name] ?? `job${rows.length}`)
+      .replace(/<(\w+)>/g, (_, name) => PLACEHOLDERS[name] ?? `job${keys.length}`)
       .split(" ");
     keys.push(key);
     const command = WRITE_COMMANDS[type] ?? "";
@@ -131,13 +134,20 @@ test("docs/libraries.md shows how the console treats an example of every layout;
       dryRun: true,
     });
     expect([200, 409]).toContain(status);
+    if (UNLISTED.includes(id)) continue;
+    if (!tested.has(id)) {
+      untested[certainty === "confirmed" ? "confirmed" : "possible"].push(
+        `${layout?.label}${status === 200 ? "" : "†"}`,
+      );
+      continue;
+    }
     const code = `\`${command} ${example.replaceAll("|", "\\|")}\``;
     rows.push(
-      `| ${[layout?.label, code, purpose, certainty, status === 200 ? "yes" : "refused", tested.get(id) ?? "no"].join(" | ")} |`,
+      `| ${[layout?.label, code, purpose, certainty, status === 200 ? "yes" : "refused", tested.get(id)].join(" | ")} |`,
     );
   }
   await settled();
-  expect((await list()).total).toBe(rows.length);
+  expect((await list()).total).toBe(keys.length);
 
   // A console that starts later finds them with a scan, which skips most strings.
   const filter = { mustRead: KNOWN_LAYOUTS.needsAnyValue, readsExpiring: false };
@@ -145,8 +155,11 @@ test("docs/libraries.md shows how the console treats an example of every layout;
   const scanned = page?.kind === "page" ? page.readings.filter(({ type }) => type !== "none") : [];
   expect(scanned.map(({ resource }) => resource)).toEqual(expect.arrayContaining(keys));
 
-  const header =
-    "| Layout | Example | Purpose | Listed as | Force-expire | Tested with the real library |\n|---|---|---|---|---|---|";
-  const table = [header, ...rows.sort((a, b) => a.localeCompare(b, "en"))].join("\n");
-  await expect(withMarkedText(readFileSync(PAGE, "utf8"), "layouts", table)).toMatchFileSnapshot(PAGE);
+  const header = "| Layout | Example | Purpose | Listed as | Force-expire | Tested with |\n|---|---|---|---|---|---|";
+  const sort = (lines: string[]) => lines.toSorted((a, b) => a.localeCompare(b, "en"));
+  const others = Object.entries(untested).map(
+    ([certainty, labels]) => `* **Listed as ${certainty}:** ${sort(labels).join("; ")}`,
+  );
+  const text = withMarkedText(readFileSync(PAGE, "utf8"), "layouts", [header, ...sort(rows)].join("\n"));
+  await expect(withMarkedText(text, "other-layouts", others.join("\n"))).toMatchFileSnapshot(PAGE);
 });

@@ -7,13 +7,24 @@ import { RUNNING_LOCKS } from "../applications/queues";
 import { RECORDINGS, readRecording, type Write } from "../frameworks/recording";
 import { openLockLibraries } from "./lock-libraries";
 
+/** The layouts of the benchmark's applications that are recorded only as traces. */
+const TRACED_LAYOUTS = [
+  "bsm-redislock",
+  "celery-once",
+  "redisson-lock",
+  "redisson-read",
+  "redisson-write",
+  "redsync",
+  "shedlock",
+];
+
 /** By the ID of a layout: the libraries that the tests run for it, or else whether the benchmark or only a recording has one. */
 export async function listTestedLibraries(url: string): Promise<ReadonlyMap<string, string>> {
-  const tested = new Map<string, string>();
+  const tested = new Map(TRACED_LAYOUTS.map((layout) => [layout, "benchmark"]));
   for (const file of readdirSync(RECORDINGS)) {
     const isRun = SUBJECTS.some(({ id }) => id === basename(file, ".jsonl"));
     for (const layout of readRecording(`${RECORDINGS}/${file}`).writes.flatMap(recognize))
-      tested.set(layout, isRun ? "yes, in the benchmark" : "yes, from a recording");
+      tested.set(layout, isRun ? "benchmark" : "recording");
   }
   const { libraries, close } = await openLockLibraries([url]);
   close();
@@ -24,7 +35,7 @@ export async function listTestedLibraries(url: string): Promise<ReadonlyMap<stri
   ];
   for (const { layout } of run) {
     const names = new Set(run.flatMap((each) => (each.layout === layout ? each.library : [])));
-    tested.set(layout, `yes: ${[...names].join(", ")}`);
+    tested.set(layout, [...names].join(", "));
   }
   return tested;
 }
