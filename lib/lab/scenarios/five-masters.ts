@@ -3,7 +3,7 @@ import { quorumOf } from "@/lib/engine/core";
 import type { Actor } from "../actor";
 import { nodesThatWere, triesOf } from "../reading";
 import type { Scenario } from "../scenario";
-import { DOOR, SECOND_DOOR, type Stage } from "../stage";
+import { DOOR, type Stage } from "../stage";
 
 const TTL_MS = 5000;
 /** Time for the nodes to be read before the next attempt changes them. */
@@ -13,27 +13,15 @@ const SHOW_MS = 220;
 export const fiveMasters: Scenario = {
   id: "five-masters",
   title: "Quorum loss",
-  question: "How many nodes can fail before locking stops, and does an even node count help?",
+  question: "How many nodes can fail before locking stops?",
   steps: [
-    "Alice uses all nodes and Bob one fewer (unless there is only one). Each acquires and releases a separate lock.",
-    "Nodes are killed one at a time, in random order. Both clients retry after each failure.",
+    "Alice acquires and releases a lock on all nodes.",
+    "Nodes are killed one at a time, in random order. Alice tries again after each failure.",
     "Once the quorum is lost, Alice is refused.",
   ],
-  expected:
-    "Locking works while a majority of the configured nodes is up. Adding a node tolerates one more failure only if it makes the count odd.",
+  expected: "Locking works while a majority of the configured nodes is up.",
   n: { least: 1, most: LAB_NODES_MAX, usual: 5 },
   questions: [
-    {
-      id: "one-fewer",
-      cue: { kind: "told", step: "node_lists_differ" },
-      before: "Bob uses",
-      ask: "Nodes are killed one at a time. Alice uses all of them, Bob one fewer. Does Alice tolerate one more failure than Bob?",
-      options: ["No: the extra node does not help", "Yes"],
-      answer(events) {
-        if (["A", "B"].some((client) => triesOf(events, client).at(-1)?.kind !== "refused")) return null;
-        return Number(mostDown(events, "A") > mostDown(events, "B"));
-      },
-    },
     {
       id: "how-many",
       cue: { kind: "fault", act: "kill" },
@@ -51,18 +39,9 @@ export const fiveMasters: Scenario = {
   async play(stage) {
     const { nodes, quorum } = stage;
     const victims = stage.pick(nodes.length - quorum + 1);
-    // The omitted master keeps running, so that both clients lose the same masters.
-    const fewer = nodes.filter((node) => node !== nodes.findLast((each) => !victims.includes(each)));
-    const [all, rival] = await Promise.all([
-      stage.enter("A", `uses all ${nodes.length} nodes`),
-      nodes.length === 1 ? null : stage.enter("B", `uses only ${fewer.join(", ")}`, { nodes: fewer }),
-    ]);
-    if (rival !== null)
-      stage.show(`Alice uses all ${nodes.length} nodes. Bob uses ${fewer.length}.`, "node_lists_differ");
+    const client = await stage.enter("A", `uses all ${nodes.length} nodes`);
     for (let down = 0; down <= victims.length; down += 1) {
-      // In turn, because the diagram shows one lock at a time.
-      if (rival !== null) await tries(stage, rival, { resource: SECOND_DOOR, down });
-      await tries(stage, all, { resource: DOOR, down });
+      await attempt(stage, client, down);
       const victim = victims[down];
       if (victim === undefined) break;
       await stage.machines.kill(victim);
@@ -80,36 +59,18 @@ export const fiveMasters: Scenario = {
         kinds.at(-1) === wanted,
       ];
     });
-    return { ...Object.fromEntries(granted), ...(n === 1 ? {} : lastMaster(events, n)) };
+    return Object.fromEntries(granted);
   },
 };
 
-/** What one more master is good for. */
-function lastMaster(events: readonly LabEvent[], n: number): ReturnType<Scenario["check"]> {
-  const [all, fewer] = [mostDown(events, "A"), mostDown(events, "B")];
-  const isBeyond = triesOf(events, "B").at(-1)?.kind === "refused";
-  return n % 2 === 0
-    ? { [`${n} nodes tolerated no more failures than ${n - 1}`]: isBeyond && all >= 0 && all === fewer }
-    : { [`${n} nodes tolerated one more failure than ${n - 1}`]: isBeyond && fewer >= 0 && all === fewer + 1 };
-}
-
-async function tries(stage: Stage, client: Actor, { resource, down }: { resource: string; down: number }) {
-  const known = client.network.nodes.length;
-  const quorum = quorumOf(known);
-  const { name } = client;
-  const outcome = await (known - down < quorum
-    ? client.acquire(resource, TTL_MS)
-    : client.tryAcquire(resource, TTL_MS));
-  const sight = `${known - down} of ${known} nodes up, quorum ${quorum}: ${labClientName(name)}`;
-  stage.show(`${sight} ${outcome.kind === "refused" ? "is refused" : "acquires the lock"}.`);
+async function attempt(stage: Stage, client: Actor, down: number): Promise<void> {
+  const { nodes, quorum } = stage;
+  const up = nodes.length - down;
+  const outcome = await (up < quorum ? client.acquire(DOOR, TTL_MS) : client.tryAcquire(DOOR, TTL_MS));
+  const result = outcome.kind === "refused" ? "is refused" : "acquires the lock";
+  stage.show(`${up} of ${nodes.length} nodes up, quorum ${quorum}: ${labClientName(client.name)} ${result}.`);
   await stage.pauseMs(SHOW_MS);
   if (outcome.kind === "granted") await client.release(outcome.id);
-}
-
-/** The highest number of masters that were down when a client was still granted its lock; -1 = never granted. */
-function mostDown(events: readonly LabEvent[], client: string): number {
-  const granted = triesOf(events, client).filter(({ kind }) => kind === "granted");
-  return Math.max(-1, ...granted.map(({ askedMs }) => downAt(events, askedMs)));
 }
 
 function downAt(events: readonly LabEvent[], atMs: number): number {

@@ -12,6 +12,10 @@ test("the quorum scenario passes its checks on real servers, and leaves no clien
   const run = await lab.play(scenario, { seed: 7 });
   expect(troublesOf(run)).toEqual([]);
   expect(run.checks.length).toBeGreaterThan(0);
+  expect(run.events.flatMap((event) => (event.kind === "told" ? event.text : []))).toEqual([
+    ...[5, 4, 3].map((up) => `${up} of 5 nodes up, quorum 3: Alice acquires the lock.`),
+    "2 of 5 nodes up, quorum 3: Alice is refused.",
+  ]);
   expect(blindSpots(run, scenario, FORGERIES[scenario.id])).toEqual([]);
   expect(clientPids(run).filter(isAlive)).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import type { LabEvent, LabScenarioId } from "@/lib/contract";
-import { changed, type Forgeries, type Forgery, grantedBeside, voted, without } from "../fakes/forged-record";
+import { changed, type Forgeries, grantedBeside, voted, without } from "../fakes/forged-record";
 
 // For every claim of every scenario what would make it false. Where a verdict once passed without its claim, that way past it is here.
 
@@ -27,12 +27,6 @@ const KEPT: Forgeries = {
   ],
 };
 
-const LAST_MASTER: readonly Forgery[] = [
-  changed("granted", (event) => ({ ...event, client: "A" })),
-  changed("granted", (event) => ({ ...event, client: "B" })),
-  without("refused", isBy("B")),
-];
-
 export const FORGERIES: Readonly<Partial<Record<LabScenarioId, Forgeries>>> = {
   "single-instance": {
     "Alice's late compare-and-delete removed nothing": [
@@ -54,8 +48,6 @@ export const FORGERIES: Readonly<Partial<Record<LabScenarioId, Forgeries>>> = {
   "five-masters": {
     "Acquired with # of # nodes up": [without("granted", isBy("A"))],
     "Refused with # of # nodes up": [without("refused", isBy("A"))],
-    "# nodes tolerated one more failure than #": LAST_MASTER,
-    "# nodes tolerated no more failures than #": LAST_MASTER,
   },
   "hung-node": {
     "Alice acquired the lock while a minority hung": [noneIs("paused")],
