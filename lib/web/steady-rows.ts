@@ -1,11 +1,9 @@
-// The server sends a list in its present order. This gives each lock a row that stays where it is, and gives the rows of ended locks to new ones.
+// The server sends a list in its present order. This gives each lock a row that stays where it is, and gives the rows of ended locks to held ones.
 
 import type { LockState } from "@/lib/contract";
 import type { Timed } from "./ticker";
 import type { LockPage } from "./use-locks";
 
-/** A row shows that its hold has ended for at least this long before another lock may have it. */
-const SUCCESSOR_AFTER_MS = 3000;
 /** A screen on which every lock has been gone for this long starts over, and such rows leave the list. */
 const ABANDONED_AFTER_MS = 15_000;
 /** The server converts the start of a hold to Unix time for each event, so it varies a little. */
@@ -26,6 +24,8 @@ interface SteadyRow {
   readonly gone: Gone | null;
   /** When it last had present values, monotonic milliseconds. */
   readonly seenAt: number;
+  /** How often it has changed places with another row. */
+  readonly swaps: number;
 }
 
 /** Consecutive rows of a list. */
@@ -70,7 +70,9 @@ export function advanceRows(before: SteadyRows, page: LockPage, viewer: Viewer):
   const places = new Map(page.rows.map(({ id }, index) => [id, index]));
   const updated = { ...before, rows: updateRows(before.rows, page, places, viewer) };
   if (mustStartOver(updated, page, viewer)) return startRows(page, viewer.now);
-  const { start, rows, total } = admit(reuseRows(extend(updated, page, places, viewer), page, viewer), page, viewer);
+  // Urgent locks come first, because their rows push others off the screen.
+  const withUrgent = admit(extend(updated, page, places, viewer), page, viewer, (lock) => isUrgent(lock, viewer));
+  const { start, rows, total } = admit(reuseRows(withUrgent, page, places, viewer), page, viewer, () => true);
   // At the top, fewer locks may be left than there is room for above the first row.
   if (page.place.offset === 0 && viewer.first < start) return startRows(page, viewer.now);
   const shown = new Set(rows.flatMap(({ lock, gone }) => (gone === null ? lock.id : [])));
@@ -79,16 +81,14 @@ export function advanceRows(before: SteadyRows, page: LockPage, viewer: Viewer):
   const passed = page.rows.slice(firstShown, reachesEnd(page) ? undefined : lastShown + 1);
   const present = total - rows.filter(({ gone }) => gone !== null && gone !== "unloaded").length;
   const waiting = Math.max(passed.filter(({ id }) => !shown.has(id)).length, page.total - present);
-  const near = rows.findLastIndex(({ lock }, at) => start + at <= viewer.last && places.has(lock.id));
-  const place = places.get(rows[near]?.lock.id ?? "");
-  const shift = place === undefined ? before.shift : page.place.offset + place - start - near;
+  const shift = measureShift({ start, rows }, page, places, viewer) ?? before.shift;
   const from = Math.max(0, Math.min(rows.length - KEPT_ROWS, viewer.first - start - KEPT_ROWS));
   const kept = rows.slice(from, Math.max(0, viewer.last - start) + KEPT_ROWS);
   return { page, start: start + from, rows: kept, total, waiting, shift };
 }
 
-function toRow(lock: Timed<LockState>, now: number): SteadyRow {
-  return { lock, fingerprint: lock.holder?.fingerprint, gone: null, seenAt: now };
+function toRow(lock: Timed<LockState>, now: number, swaps: number = 0): SteadyRow {
+  return { lock, fingerprint: lock.holder?.fingerprint, gone: null, seenAt: now, swaps };
 }
 
 function reachesEnd({ place, rows, total }: LockPage): boolean {
@@ -132,10 +132,11 @@ function updateRows(rows: readonly SteadyRow[], page: LockPage, places: Places, 
       const gone = isOver ? "ended" : row.gone === "unlisted" || (at >= from && at <= to) ? "unlisted" : "unloaded";
       return { ...row, gone, seenAt: row.gone === null ? now : row.seenAt };
     }
-    if (isSameHold(row, lock)) return { ...toRow(lock, now), fingerprint: lock.holder?.fingerprint ?? row.fingerprint };
+    if (isSameHold(row, lock))
+      return { ...toRow(lock, now, row.swaps), fingerprint: lock.holder?.fingerprint ?? row.fingerprint };
     const seenAt = row.gone === null ? now : row.seenAt;
     const isDue = isUrgent(lock, viewer) || (!viewer.isInUse && places.has(id));
-    return isDue ? toRow(lock, now) : { ...row, gone: "succeeded", seenAt };
+    return isDue ? toRow(lock, now, row.swaps) : { ...row, gone: "succeeded", seenAt };
   });
 }
 
@@ -147,23 +148,55 @@ function mustStartOver({ page: before, start, rows }: SteadyRows, page: LockPage
   return !viewer.isInUse && visible.every(({ gone, seenAt }) => gone !== null && now - seenAt >= ABANDONED_AFTER_MS);
 }
 
-/** Gives the rows of ended locks to new ones, from the top of the screen on. */
-function reuseRows(steady: SteadyRows, page: LockPage, viewer: Viewer): SteadyRows {
-  const { start, total } = steady;
-  const { first, now, isInUse } = viewer;
-  if (isInUse) return steady;
-  const isVacant = ({ gone, seenAt }: SteadyRow, forMs: number): boolean =>
-    gone !== null && gone !== "unloaded" && now - seenAt >= forMs;
-  const ids = new Set(steady.rows.map(({ lock }) => lock.id));
-  const firstKnown = start === 0 ? 0 : page.rows.findIndex(({ id }) => ids.has(id));
-  // A vacant row may be below the screen, so `admit` places the urgent locks.
-  const fresh = page.rows.slice(Math.max(0, firstKnown)).filter((lock) => !ids.has(lock.id) && !isUrgent(lock, viewer));
-  const rows = steady.rows.map((row, at) => {
-    const lock = start + at >= first && isVacant(row, SUCCESSOR_AFTER_MS) ? fresh.shift() : undefined;
-    return lock === undefined ? row : toRow(lock, now);
+/** The median of the rows nearest the screen, because a reused row is out of order. */
+function measureShift(
+  { start, rows }: Pick<SteadyRows, "start" | "rows">,
+  page: LockPage,
+  places: Places,
+  { first, last }: Screen,
+): number | undefined {
+  const shifts = rows.flatMap(({ lock }, at) => {
+    const place = places.get(lock.id);
+    return place === undefined || start + at > last ? [] : page.place.offset + place - start - at;
   });
+  const nearest = shifts.slice(first - last - 1).sort((a, b) => a - b);
+  return nearest[Math.floor(nearest.length / 2)];
+}
+
+/** Gives the rows of ended locks to hidden ones: first to issues below the screen, then to new locks, then to those at the end of the list. */
+function reuseRows(steady: SteadyRows, page: LockPage, places: Places, viewer: Viewer): SteadyRows {
+  const { start, total } = steady;
+  const { first, last, now, isInUse } = viewer;
+  if (isInUse) return steady;
+  const rows = [...steady.rows];
+  const isTop = first === 0 && page.place.offset === 0;
+  // Elsewhere than at the top, an unloaded row may be about to load.
+  const isVacant = ({ gone }: SteadyRow, at: number): boolean =>
+    start + at >= first && gone !== null && (gone !== "unloaded" || (isTop && start + at <= last));
+  const ids = new Set(rows.map(({ lock }) => lock.id));
+  const firstKnown = start === 0 ? 0 : page.rows.findIndex(({ id }) => ids.has(id));
+  const fresh = page.rows.slice(Math.max(0, firstKnown)).filter(({ id }) => !ids.has(id));
+  const findHidden = (after: number): number => {
+    // The screen shows only a part of its last row.
+    const isHidden = ({ lock, gone }: SteadyRow, at: number): boolean =>
+      at > after && start + at >= last && gone === null && places.has(lock.id);
+    const urgent = rows.findIndex((row, at) => isHidden(row, at) && isUrgent(row.lock, viewer));
+    return urgent >= 0 || fresh.length > 0 ? urgent : rows.findLastIndex(isHidden);
+  };
+  for (const [at, row] of rows.entries()) {
+    if (!isVacant(row, at)) continue;
+    const from = start + at <= last ? findHidden(at) : -1;
+    const hidden = rows[from];
+    if (hidden !== undefined) {
+      rows[at] = { ...hidden, swaps: hidden.swaps + 1 };
+      rows[from] = { ...row, swaps: row.swaps + 1 };
+    } else {
+      const lock = fresh.shift();
+      if (lock !== undefined) rows[at] = toRow(lock, now);
+    }
+  }
   if (start + rows.length < total) return { ...steady, rows };
-  const kept = rows.filter((row, at) => start + at < first || !isVacant(row, ABANDONED_AFTER_MS));
+  const kept = rows.filter((row, at) => !isVacant(row, at) || now - row.seenAt < ABANDONED_AFTER_MS);
   return { ...steady, rows: kept, total: start + kept.length };
 }
 
@@ -192,7 +225,12 @@ function extend(steady: SteadyRows, page: LockPage, places: Places, { first, las
 }
 
 /** Gives a row to new locks while the screen has room, and always to those that must not wait. */
-function admit(steady: SteadyRows, page: LockPage, viewer: Viewer): SteadyRows {
+function admit(
+  steady: SteadyRows,
+  page: LockPage,
+  viewer: Viewer,
+  isEligible: (lock: LockState) => boolean,
+): SteadyRows {
   const { start, rows, total } = steady;
   const { first, last, now } = viewer;
   const ids = new Set(rows.map(({ lock }) => lock.id));
@@ -201,7 +239,7 @@ function admit(steady: SteadyRows, page: LockPage, viewer: Viewer): SteadyRows {
   const lastKnown = start + rows.length < total ? page.rows.findLastIndex((lock) => !isNew(lock)) : -1;
   const firstKnown = start === 0 ? 0 : page.rows.findIndex((lock) => !isNew(lock));
   const inside = page.rows.slice(firstKnown, lastKnown < 0 ? undefined : lastKnown);
-  const fresh = [...new Set([...viewer.own, ...inside])].filter(isNew);
+  const fresh = [...new Set([...viewer.own, ...inside])].filter(isNew).filter(isEligible);
   const urgent = fresh.filter((lock) => isUrgent(lock, viewer));
   const room = first === 0 && rows.length === total ? Math.max(0, last - total) : 0;
   const appended = [...new Set([...urgent, ...fresh])].slice(0, room);

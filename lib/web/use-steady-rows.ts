@@ -12,6 +12,8 @@ interface Shown extends Pick<SteadyRows, "total" | "waiting" | "shift"> {
   readonly offset: number;
   /** By id, the rows without present values. */
   readonly gone: ReadonlyMap<string, Gone>;
+  /** React keys by id. A lock that takes another's row gets a new element, which replaces that row instead of moving across the screen. */
+  readonly keys: ReadonlyMap<string, string>;
   /** Shows the present locks in the server's order. */
   readonly refresh: () => void;
 }
@@ -48,6 +50,7 @@ export function useSteadyRows(
       ...{ total, waiting, shift, offset: start },
       rows: rows.map(({ lock }) => lock),
       gone: new Map(rows.flatMap(({ lock, gone }) => (gone === null ? [] : [[lock.id, gone] as const]))),
+      keys: new Map(rows.map(({ lock, swaps }) => [lock.id, swaps === 0 ? lock.id : `${lock.id} ${swaps}`])),
       refresh: () => setRefreshes((count) => count + 1),
     };
   }, [page, refreshes, second, held]);

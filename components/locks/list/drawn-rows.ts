@@ -24,7 +24,7 @@ export function useDrawnRows(
   props: RowsProps,
   body: RefObject<HTMLElement | null>,
   rowPx: number,
-): readonly { readonly index: number; readonly row: RowProps | undefined }[] {
+): readonly { readonly index: number; readonly key: string; readonly row: RowProps | undefined }[] {
   const { total, pinned, onRange } = props;
   const top = useTopOf(body);
   const screen = useScreen(top, rowPx);
@@ -44,7 +44,10 @@ export function useDrawnRows(
   });
   useRowKeys(body, { count: total, first, last, scrollTo, focused: pinned?.index ?? null });
   useEffect(() => onRange({ first, last: first + screen.last - screen.first }));
-  return drawnRows(first, last, total, pinned?.index ?? null).map((index) => ({ index, row: rowAt(props, index) }));
+  return drawnRows(first, last, total, pinned?.index ?? null).map((index) => {
+    const row = rowAt(props, index);
+    return { index, key: row === undefined ? `unknown ${index}` : (props.keys.get(row.lock.id) ?? row.lock.id), row };
+  });
 }
 
 /** Indexes of the rows to render, in order. */

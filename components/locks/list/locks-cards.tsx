@@ -17,9 +17,9 @@ export function LocksCards(props: RowsProps) {
   const body = useRef<HTMLUListElement>(null);
   return (
     <ul ref={body} style={{ height: props.total * CARD_PX }} className="relative">
-      {useDrawnRows(props, body, CARD_PX).map(({ index, row }) => (
+      {useDrawnRows(props, body, CARD_PX).map(({ index, key, row }) => (
         <li
-          key={row?.lock.id ?? `unknown ${index}`}
+          key={key}
           data-row
           data-id={row?.lock.id}
           data-index={index}

@@ -58,7 +58,7 @@ export function LocksEmpty({ page, preset, q, isNamed, onClear, children }: Prop
   if (unread.length === scan.n) {
     return (
       <Empty icon={<ServerOff />} title="No node could be scanned" actions={nodes}>
-        Locks may exist: {unread[0]?.reason ?? "no response"}. Retrying.
+        Locks may exist: {unread[0]?.reason ?? "a node is down"}. Retrying.
       </Empty>
     );
   }

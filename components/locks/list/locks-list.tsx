@@ -34,7 +34,7 @@ export function LocksList({ page, isPending, isStale, filter, selection, onSort,
   const screen = useRef<Screen>({ first: 0, last: 0 });
   const touchedAt = useRef<number | null>(null);
   const isNarrow = useIsNarrow();
-  const { rows, offset, gone, total, waiting, shift, refresh } = useSteadyRows(page, filter, () => {
+  const { rows, offset, gone, keys, total, waiting, shift, refresh } = useSteadyRows(page, filter, () => {
     // After a touch, `:hover` and the focus stay on a row that the user has long left.
     const isAimed =
       touchedAt.current === null
@@ -71,7 +71,7 @@ export function LocksList({ page, isPending, isStale, filter, selection, onSort,
     screen.current = next;
     onRange(next, shift);
   };
-  const common = { rows, gone, withLibrary, offset, total, pinned, selection, all, onRange: noteScreen };
+  const common = { rows, gone, keys, withLibrary, offset, total, pinned, selection, all, onRange: noteScreen };
   return (
     <>
       <div className="flex items-center gap-x-3 gap-y-2 text-[13px] text-mute max-lg:flex-wrap">

@@ -19,10 +19,10 @@ const ROW =
   "absolute inset-x-0 flex h-[42px] items-center whitespace-nowrap border-line border-t leading-4 contain-strict";
 const COLUMNS = {
   select: "w-8 shrink-0 pl-1.5",
-  resource: "min-w-0 flex-1 pl-2.5",
+  resource: "min-w-0 flex-6 pl-2.5",
   verdict: "w-[184px] shrink-0 pl-2.5",
   votes: "w-[104px] shrink-0 pl-2.5 max-[60rem]:hidden",
-  holder: "w-[168px] shrink-0 truncate pl-2.5 max-[70rem]:hidden min-[96rem]:w-[300px]",
+  holder: "min-w-[168px] flex-5 truncate pl-2.5 max-[70rem]:hidden",
   waiting: "w-[72px] shrink-0 pl-2.5 max-[52rem]:hidden",
   remaining: "w-[104px] shrink-0 pl-2.5",
   since: "w-[104px] shrink-0 pl-2.5 max-xl:hidden",
@@ -46,13 +46,13 @@ export function LocksTable({ sort, onSort, ...props }: RowsProps & Omit<HeadProp
     <table aria-label="Locks" aria-rowcount={props.total + 1} className="block max-md:hidden">
       <Head {...layout} all={props.all} sort={sort} onSort={onSort} />
       <tbody ref={body} style={{ height: props.total * ROW_PX }} className="relative block">
-        {drawn.map(({ index, row }) =>
+        {drawn.map(({ index, key, row }) =>
           row === undefined ? (
-            <tr key={`unknown ${index}`} data-row {...placeRow(index)} className={ROW}>
+            <tr key={key} data-row {...placeRow(index)} className={ROW}>
               <td className="px-2.5 text-mute">…</td>
             </tr>
           ) : (
-            <LockRow key={row.lock.id} {...row} {...layout} />
+            <LockRow key={key} {...row} {...layout} />
           ),
         )}
       </tbody>

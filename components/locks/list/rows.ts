@@ -9,6 +9,8 @@ export interface RowsProps {
   readonly rows: readonly Timed<LockState>[];
   readonly offset: number;
   readonly gone: ReadonlyMap<string, Gone>;
+  /** React keys by id. */
+  readonly keys: ReadonlyMap<string, string>;
   /** Ids of the rows that name their library. */
   readonly withLibrary: ReadonlySet<string>;
   /** Number of rows in the whole list. */

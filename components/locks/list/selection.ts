@@ -50,7 +50,7 @@ export function unselectableBecause({ holder, nodes }: LockState): string | null
   const tokens = new Set(nodes.flatMap(({ fingerprint }) => fingerprint ?? []));
   if (tokens.size > 1) return "several tokens; use the row’s actions";
   const isForeign = nodes.some(({ reading }) => reading === "foreign");
-  return isForeign ? "unrecognized key without a token" : "no token on any reachable node";
+  return isForeign ? "unrecognized key without a token" : "no token on any node that is up";
 }
 
 export interface SelectAll extends Pick<Options, "filter"> {

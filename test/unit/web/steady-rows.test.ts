@@ -18,11 +18,11 @@ function viewer(over: Partial<Viewer> = {}): Viewer {
   return { first: 0, last: 4, now: 0, isInUse: false, own: [], ...over };
 }
 
-test("rows keep their places, an ended lock stays, and new locks wait once the screen is full", () => {
+test("in a list in use, rows keep their places, an ended lock stays, and new locks wait once the screen is full", () => {
   const next = advanceRows(
     startRows(pageOf(many("a", 3)), 0),
     pageOf([...many("n", 3), lock("a2"), lock("a0")]),
-    viewer(),
+    viewer({ isInUse: true }),
   );
   expect(names(next)).toEqual(["a0", "a1 ended", "a2", "n0"]);
   expect(next.waiting).toBe(2);
@@ -38,14 +38,32 @@ test("an own lock never waits, and a lock with an issue only while the list is i
   expect(advance().waiting).toBe(1);
 });
 
-test("a new lock takes the row of one that ended a few seconds ago, unless the list is in use", () => {
+test("a new lock takes the row of an ended one at once, unless the list is in use", () => {
   const old = many("a", 4);
   const page = pageOf([lock("n"), ...old.toSpliced(1, 1)]);
-  const ended = advanceRows(startRows(pageOf(old), 0), page, viewer());
-  const advance = (over: Partial<Viewer>) => names(advanceRows(ended, page, viewer(over)));
-  expect(advance({ now: 1000 })).toEqual(["a0", "a1 ended", "a2", "a3"]);
+  const advance = (over: Partial<Viewer>) => names(advanceRows(startRows(pageOf(old), 0), page, viewer(over)));
   expect(advance({ now: 60_000, isInUse: true })).toEqual(["a0", "a1 ended", "a2", "a3"]);
-  expect(advance({ now: 3000 })).toEqual(["a0", "n", "a2", "a3"]);
+  expect(advance({})).toEqual(["a0", "n", "a2", "a3"]);
+});
+
+test("a lock below the screen takes the row of an ended one, and with an issue before a new lock does", () => {
+  const old = many("a", 8).with(5, lock("stuck", { severity: "critical" }));
+  const next = advanceRows(startRows(pageOf(old), 0), pageOf([...old.slice(3), lock("n")]), viewer());
+  expect(names(next).slice(0, 5)).toEqual(["stuck", "n", "a7", "a3", "a4"]);
+});
+
+test.each([3, 8, 40, 400])("among up to %i changing locks, no ended row is shown while a lock is hidden", (count) => {
+  let steady = startRows(pageOf(many("a", count)), 0);
+  for (let step = 1; step < 60; step += 1) {
+    const all = Array.from({ length: count - ((step * 7) % count) }, (_, at) =>
+      lock(`${at}:${Math.floor(step / (1 + (at % 5)))}`, at === 6 ? { severity: "warning" } : {}),
+    );
+    steady = advanceRows(steady, pageOf(all), viewer({ now: 500 * step }));
+    const shown = steady.rows.slice(0, 5);
+    const present = shown.filter(({ gone }) => gone === null);
+    expect(present).toHaveLength(Math.min(shown.length, all.length));
+    expect(new Set(steady.rows.map(({ lock }) => lock.id)).size).toBe(steady.rows.length);
+  }
 });
 
 test.each([
@@ -61,7 +79,7 @@ test.each([
 
 test("a lock that is only missing from the loaded rows is not said to have ended", () => {
   const all = many("a", 500);
-  const next = advanceRows(startRows(pageOf(all), 0), pageOf([...all.slice(1), lock("a0")]), viewer());
+  const next = advanceRows(startRows(pageOf(all), 0), pageOf([...all.slice(1), lock("a0")]), viewer({ isInUse: true }));
   expect(names(next)[0]).toBe("a0 unlisted");
 });
 
