@@ -8,6 +8,7 @@ import { useClients, useSearchText } from "@/lib/web";
 import { FILTER_CHIP } from "../locks/list/list-controls";
 import { Button } from "../ui/button";
 import { inputLook } from "../ui/field";
+import { ButtonLink } from "../ui/link";
 import { Paged } from "../ui/paged";
 import { EmptyState, Loaded, Problem } from "../ui/states";
 import { SortableColumnHead, Table } from "../ui/table";
@@ -67,41 +68,46 @@ function Clients({ list: { clients, notes } }: { readonly list: ClientList }) {
       {notes.map((note) => (
         <IdentityNote key={note} text={note} />
       ))}
-      <div className="flex flex-wrap items-center gap-3">
-        <search className="relative min-w-0 flex-1 basis-72">
-          <Search aria-hidden className="pointer-events-none absolute top-2.5 left-3 size-4 text-mute" />
-          <input
-            type="search"
-            aria-label="Search clients"
-            placeholder="Search by service, host, PID or client ID"
-            value={text}
-            onChange={(event) => onChange(event.target.value)}
-            autoComplete="off"
-            spellCheck={false}
-            className={inputLook("pl-9 text-[13px]")}
-          />
-        </search>
-        <fieldset className="flex flex-wrap gap-1.5">
-          <legend className="sr-only">Status</legend>
-          {[null, ...STATUSES].map((each) => (
-            <button
-              key={each ?? "all"}
-              type="button"
-              aria-pressed={each === status}
-              onClick={() => void setView({ status: each })}
-              className={FILTER_CHIP}
-            >
-              {each ?? "all"} {filterByStatus(each).length.toLocaleString("en-US")}
-            </button>
-          ))}
-        </fieldset>
-      </div>
+      {clients.length > 0 && (
+        <div className="flex flex-wrap items-center gap-3">
+          <search className="relative min-w-0 flex-1 basis-72">
+            <Search aria-hidden className="pointer-events-none absolute top-2.5 left-3 size-4 text-mute" />
+            <input
+              type="search"
+              aria-label="Search clients"
+              placeholder="Search by service, host, PID or client ID"
+              value={text}
+              onChange={(event) => onChange(event.target.value)}
+              autoComplete="off"
+              spellCheck={false}
+              className={inputLook("pl-9 text-[13px]")}
+            />
+          </search>
+          <fieldset className="flex flex-wrap gap-1.5">
+            <legend className="sr-only">Status</legend>
+            {[null, ...STATUSES.filter((each) => each === status || filterByStatus(each).length > 0)].map((each) => (
+              <button
+                key={each ?? "all"}
+                type="button"
+                aria-pressed={each === status}
+                onClick={() => void setView({ status: each })}
+                className={FILTER_CHIP}
+              >
+                {each ?? "all"} {filterByStatus(each).length.toLocaleString("en-US")}
+              </button>
+            ))}
+          </fieldset>
+        </div>
+      )}
       <div className="min-w-0 rounded-xl border border-line bg-panel px-1.5">
         {clients.length === 0 ? (
-          <EmptyState icon={<Cpu aria-hidden />} title="No clients found">
-            A process appears here when it acquires or waits for a lock with the engine or with{" "}
-            <code>redlock-console run</code>. Holders that use other libraries appear on their locks' pages, after a
-            trace or with Identify holders.
+          <EmptyState
+            icon={<Cpu aria-hidden />}
+            title="No clients of this engine"
+            actions={<ButtonLink href="/locks">Show holders in Locks</ButtonLink>}
+          >
+            Holders that use other libraries are listed in Locks, once a trace or Identify holders has found them. This
+            page lists only processes that use the engine or <code>redlock-console run</code>.
           </EmptyState>
         ) : matching.length === 0 ? (
           <EmptyState title="No matching clients" actions={<Button onClick={clearFilters}>Clear filters</Button>}>

@@ -51,6 +51,7 @@ const CODE_WORDS: Readonly<Record<string, string>> = {
   gone: "no key",
   mend: "restore",
   partial: "partially applied",
+  unreachable: "down",
 };
 
 /** The details of an audit entry, for display. Entries outlive releases, so a field of any name and type is accepted. */
@@ -134,7 +135,7 @@ function formatNodeResult({
   ]);
 }
 
-/** One lock of a bulk action: `force-expired, holder ID 8f3a91c2 (a, b: key deleted; c: unreachable)`. */
+/** One lock of a bulk action: `force-expired, holder ID 8f3a91c2 (a, b: key deleted; c: down)`. */
 function formatLock({ outcome, fingerprint, client, nodes }: Fields): string {
   const byResult = groupedBy(Array.isArray(nodes) ? nodes.filter(isRecord) : [], formatNodeResult);
   const results = [...byResult].map(([result, on]) => `${on.map(({ node }) => node).join(", ")}: ${result}`).join("; ");

@@ -34,7 +34,7 @@ export const FATE_WORDS: Readonly<Record<Fate, string>> = {
   kept: "present",
   released: "deleted",
   expired: "expired",
-  silent: "no response",
+  silent: "node down",
   forced: "removed by an operator",
   restarted: "lost in a restart",
   flushed: "flushed",

@@ -15,10 +15,10 @@ interface Metric {
 
 export const METRICS: Readonly<Record<MetricName, Metric>> = {
   waiting: {
-    label: "Waiting clients",
+    label: "Waiters",
     amount: ({ waitMs }) => waitMs,
     value: (waitMs, observedMs) => waitMs / observedMs,
-    none: "No known client waited",
+    none: "No known waiters",
   },
   holds: {
     label: "Holds per second",

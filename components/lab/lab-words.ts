@@ -124,5 +124,5 @@ function votes(all: readonly LabVote[]): string {
   // Why a node is unreachable would describe the lab's fault proxy, not the fault.
   return all.length === 0
     ? "no votes recorded"
-    : all.map(({ node, kind, text }) => `${node}: ${kind === "unreachable" ? kind : text}`).join("; ");
+    : all.map(({ node, kind, text }) => `${node}: ${kind === "unreachable" ? "no connection" : text}`).join("; ");
 }

@@ -1,8 +1,9 @@
 import { CircleQuestionMark } from "lucide-react";
-import { VERDICTS } from "@/lib/contract";
+import type { ReactNode } from "react";
+import { LOCK_STATUS_TABLE, LOCK_STATUSES } from "@/lib/contract";
 import { QUALIFIERS, useIsSingleNode } from "@/lib/web";
 import { STATUS_LOOKS } from "../clients/client-status";
-import { LOCK_STATUS_LOOKS, SINGLE_NODE_MEANINGS, VERDICT_LOOKS } from "../locks/verdicts";
+import { LOCK_STATUS_LOOKS, SINGLE_NODE_MEANINGS } from "../locks/verdicts";
 import { Dialog } from "../ui/dialog";
 import { openOverlay } from "../ui/overlay";
 
@@ -31,27 +32,51 @@ export function HelpButton() {
   );
 }
 
-export function HelpDialog() {
-  const isSingleNode = useIsSingleNode();
-  const verdicts = VERDICTS.flatMap((kind): [string, string][] => {
-    const meaning = isSingleNode ? SINGLE_NODE_MEANINGS[kind] : VERDICT_LOOKS[kind].meaning;
-    return meaning === undefined ? [] : [[VERDICT_LOOKS[kind].word, meaning]];
-  });
-  const statuses = Object.entries(LOCK_STATUS_LOOKS)
-    .filter(([status]) => !(status in VERDICT_LOOKS))
-    .map(([, { word, meaning }]) => [word, meaning] as const);
+export function HelpDialog(): ReactNode {
   return (
-    <Dialog title="Help" description="Shortcuts are off while typing. They never change a lock.">
+    <Dialog isWide title="Help" description="Statuses, search filters and shortcuts. No shortcut changes a lock.">
       <div className="grid gap-5 pb-5">
-        <Section title="Shortcuts" rows={KEYS.map(({ keys, does }) => [keys, does])} />
-        <Section title="Search filters" rows={QUALIFIERS.map(({ example, meaning }) => [example, meaning])} />
-        <Section title="Lock status" rows={[...verdicts, ...statuses]} />
+        <LockStatuses />
         <Section
           title="Client status"
           rows={Object.entries(STATUS_LOOKS).map(([status, { meaning }]) => [status, meaning])}
         />
+        <Section title="Search filters" rows={QUALIFIERS.map(({ example, meaning }) => [example, meaning])} />
+        <Section title="Shortcuts" rows={KEYS.map(({ keys, does }) => [keys, does])} />
       </div>
     </Dialog>
+  );
+}
+
+function LockStatuses(): ReactNode {
+  const isSingleNode = useIsSingleNode();
+  const statuses = LOCK_STATUSES.filter((status) => !isSingleNode || (status !== "split" && status !== "leftover"));
+  return (
+    <table aria-label="Lock status" className="text-left text-[13px]">
+      <thead className="text-mute">
+        <tr className="*:pb-1 *:font-semibold">
+          <th scope="col" className="sm:w-40">
+            Lock status
+          </th>
+          <th scope="col">Meaning</th>
+          <th scope="col">What to do</th>
+        </tr>
+      </thead>
+      <tbody>
+        {statuses.map((status) => {
+          const { label, meaning, action } = LOCK_STATUS_TABLE[status];
+          return (
+            <tr key={status} className="border-line border-t align-top *:py-1 *:not-last:pr-3">
+              <th scope="row" className={`font-semibold ${LOCK_STATUS_LOOKS[status].text}`}>
+                {label}
+              </th>
+              <td>{(isSingleNode && SINGLE_NODE_MEANINGS[status]) || meaning}</td>
+              <td>{action}</td>
+            </tr>
+          );
+        })}
+      </tbody>
+    </table>
   );
 }
 

@@ -4,7 +4,9 @@ import { OfCluster } from "../clusters/clusters-context";
 import { HeldTray } from "../locks/acquire/held-tray";
 import { ExceptLogin } from "../login/except-login";
 import { SessionDialog } from "../login/session-dialog";
+import { ExitPathRecorder } from "../stage/exit-path";
 import { Overlay } from "../ui/overlay";
+import { LoadingState } from "../ui/states";
 import { Announcer } from "./announcer";
 import { DatabaseBanner, StaleBanner, UnreadBanner } from "./banners";
 import { HeaderFrame } from "./header-frame";
@@ -30,7 +32,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
         </OfCluster>
       </ExceptLogin>
       <main id="main" tabIndex={-1} className="mx-auto w-full max-w-[1600px] flex-1 px-4 py-5 outline-none md:px-6">
-        <Suspense>{children}</Suspense>
+        <Suspense fallback={<LoadingState what="page" />}>{children}</Suspense>
       </main>
       <ExceptLogin>
         <SessionDialog />
@@ -45,6 +47,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
         <OverlayKeys />
         <Suspense>
           <ZoneInUrl />
+          <ExitPathRecorder />
           <Overlay />
         </Suspense>
       </ExceptLogin>

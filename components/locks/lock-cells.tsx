@@ -26,7 +26,7 @@ import { describeWaiting, isFromTrace } from "./impact";
 import { getShortLibraryName } from "./library-names";
 import { type RowTimes, useSeenFor } from "./row-times";
 import { BarAt } from "./validity-bar";
-import { getLockLook, isPossibleLock, RESEMBLANCES, silentNodes } from "./verdicts";
+import { getLockLook, isPossibleLock, RESEMBLANCES } from "./verdicts";
 
 // The parts of a row, for the table, the cards and the Overview. They have few elements and one timer, because scrolling renders many rows.
 
@@ -162,10 +162,8 @@ export const HolderName = memo(function HolderName({ lock, hasProcess = false, h
     ];
     return (
       <span title={facts.filter(Boolean).join("\n")}>
-        <span className={label === null ? "font-mono" : undefined}>
-          {label ?? getHost(holder.connection) ?? holder.fingerprint}
-          {label === null && name && ` ${escapeInvisible(name)}`}
-        </span>{" "}
+        {label ?? getHost(holder.connection) ?? <span className="font-mono">{holder.fingerprint}</span>}
+        {label === null && name && ` ${escapeInvisible(name)}`}{" "}
         <span
           className={clsx(
             "text-[12px]",
@@ -229,15 +227,13 @@ export function HeldFor({ lock, times, hasLabel = false }: TimedProps & { readon
           )}
         </>
       );
-    case "possibly_held": {
-      const silent = silentNodes(lock).join(", ");
+    case "possibly_held":
       return (
-        <span title={silent === "" ? undefined : `No response from ${silent}`} className="text-mute">
+        <span className="text-mute">
           {hasLabel && <span className="block text-[12px]">Validity left </span>}
           unknown
         </span>
       );
-    }
     case "split":
     case "leftover":
       if (isPossibleLock(lock)) return <KeyTtl lock={lock} />;

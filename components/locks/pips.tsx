@@ -10,7 +10,8 @@ const OTHER_TOKEN_HUES = [305, 225, 345, 265] as const;
 /** After the votes: what may yet be one comes first. */
 const LATER_READINGS: readonly Reading["reading"][] = ["unknown", "token", "foreign", "free"];
 
-type PipReading = Pick<Reading, "node" | "reading" | "fingerprint" | "quarantined" | "isEnough" | "notCounted">;
+type PipReading = Pick<Reading, "node" | "reading" | "fingerprint" | "quarantined" | "isEnough" | "notCounted"> &
+  Partial<Pick<Reading, "reason">>;
 
 type Props = {
   /** One for each node, in order. */
@@ -102,11 +103,12 @@ export function tokensOf(readings: readonly PipReading[], holder: string | null)
   return [...counts.keys()].sort((a, b) => weight(b) - weight(a));
 }
 
-const SPOKEN = { token: "holds", free: "free", unknown: "unknown", foreign: "has a foreign key" } as const;
+const SPOKEN = { token: "holds", free: "free", unknown: "not read", foreign: "has a foreign key" } as const;
 
-function spokenOne({ node, reading, fingerprint, quarantined }: PipReading): string {
+function spokenOne({ node, reading, fingerprint, quarantined, reason }: PipReading): string {
   const token = reading === "token" ? ` ${fingerprint ?? "a token"}` : "";
-  return `${node} ${SPOKEN[reading]}${token}${quarantined ? ", quarantined" : ""}`;
+  const state = reading === "unknown" && reason ? reason : SPOKEN[reading];
+  return `${node} ${state}${token}${quarantined ? ", quarantined" : ""}`;
 }
 
 function spoken(readings: readonly PipReading[]): string {

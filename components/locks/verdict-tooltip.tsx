@@ -2,6 +2,7 @@ import { type FocusEvent, type PointerEvent, type ReactNode, useEffect, useId, u
 import { createPortal } from "react-dom";
 import type { LockState } from "@/lib/contract";
 import { useIsSingleNode } from "@/lib/web";
+import { useDownNodes } from "../nodes/use-down-nodes";
 import { useEscape } from "../ui/use-escape";
 import { arithmeticOf, marginSentence, meaningOf } from "./verdicts";
 
@@ -103,11 +104,12 @@ function place(element: HTMLElement, anchor: Element): void {
 /** What the verdict means, and the votes behind it. */
 function VerdictSum({ lock }: { readonly lock: LockState }) {
   const isSingleNode = useIsSingleNode();
+  const down = useDownNodes();
   const margin = marginSentence(lock);
   return (
     <>
       <span className="block">{meaningOf(lock, isSingleNode)}</span>
-      <span className="mt-1 block font-mono text-[12.5px]">{arithmeticOf(lock, isSingleNode)}</span>
+      <span className="mt-1 block font-mono text-[12.5px]">{arithmeticOf(lock, isSingleNode, down)}</span>
       {margin !== null && (
         <span className="mt-1 block text-mute">
           Margin {lock.margin}: {margin}

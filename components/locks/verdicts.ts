@@ -15,7 +15,7 @@ import {
   TriangleAlert,
   UserX,
 } from "lucide-react";
-import { LOCK_STATUS_TABLE, type LockState, type LockStatusKind, type Severity } from "@/lib/contract";
+import { groupedBy, LOCK_STATUS_TABLE, type LockState, type LockStatusKind, type Severity } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 
 export interface VerdictLook {
@@ -84,10 +84,10 @@ export function getLockLook({ status, severity }: { status: LockStatusKind; seve
 }
 
 /** The verdicts that one node can produce. */
-export const SINGLE_NODE_MEANINGS: Readonly<Partial<Record<VerdictKind, string>>> = {
+export const SINGLE_NODE_MEANINGS: Readonly<Partial<Record<LockStatusKind, string>>> = {
   held: "A client holds it.",
   at_risk: "A client holds it, but may be unable to extend it.",
-  possibly_held: "The node is unreachable or may have lost the key. Treat it as held.",
+  possibly_held: "The node is down or may have lost the key. Treat it as held.",
   free: "No client holds it.",
 };
 
@@ -122,17 +122,19 @@ function explainVerdict(lock: LockState, isSingleNode: boolean): string {
 const READING_WORDS = {
   token: "Key on",
   free: "No key on",
-  unknown: "No response from",
+  unknown: "Cannot read",
   foreign: "Unrecognized key on",
 } as const;
 
-/** The votes behind a verdict, for example "Token on 3 of 5 nodes, quorum 3". */
-export function arithmeticOf(lock: LockState, isSingleNode: boolean): string {
+/** The votes behind a verdict, for example "Token on 3 of 5 nodes, quorum 3". @param down IDs of the nodes that are down */
+export function arithmeticOf(lock: LockState, isSingleNode: boolean, down: readonly string[] = []): string {
   const { verdict, votes, holder, nodes } = lock;
   const n = nodes.length;
   const silent = silentNodes(lock);
   if (isSingleNode) return nodes.map(({ node, reading }) => `${READING_WORDS[reading]} node ${node}`).join(". ");
-  const said = silent.length > 0 ? `; no response from ${silent.join(", ")}` : "";
+  const said = [...groupedBy(silent, (node) => (down.includes(node) ? "down" : "not read"))]
+    .map(([state, ids]) => `; ${ids.join(", ")} ${state}`)
+    .join("");
   if (verdict === "free") return `No key on ${n - silent.length} of ${n} nodes${said}`;
   if (isHeldByOneKey(lock)) return `Key on ${votes} of ${n} nodes${said}`;
   const what = holder === null ? "Same token on at most" : "Token on";

@@ -7,14 +7,19 @@ export interface NodeLook {
   readonly isVoting: boolean;
 }
 
+const DOWN: NodeLook = { word: "down", tone: "bad", isVoting: false };
+
+/** Whether a node does not answer, for whatever reason. */
+export function isNodeDown(node: ClusterNode): boolean {
+  return nodeLook(node) === DOWN;
+}
+
 /** State of a node in one word. The process comes first, then the connection, then why it may not vote. */
 export function nodeLook(node: ClusterNode): NodeLook {
   const { process, state, condition } = node;
-  if (process !== null && process.state !== "running") {
-    return { word: process.state, tone: process.state === "starting" ? "unk" : "bad", isVoting: false };
-  }
-  if (process?.link === "partitioned") return { word: "partitioned", tone: "bad", isVoting: false };
-  if (state === "down") return { word: "down", tone: "bad", isVoting: false };
+  if (process?.state === "starting") return { word: "starting", tone: "unk", isVoting: false };
+  const hasFault = process !== null && (process.state !== "running" || process.link === "partitioned");
+  if (hasFault || state === "down") return DOWN;
   if (state === "loading") return { word: "loading", tone: "unk", isVoting: false };
   if (node.isCopy && node.replicaOf !== undefined) return { word: "replica", tone: "ok", isVoting: false };
   if (node.quarantinedForMs > 0 || condition === "quarantined") {
@@ -22,6 +27,7 @@ export function nodeLook(node: ClusterNode): NodeLook {
   }
   if (condition === "drained") return { word: "drained", tone: "risk", isVoting: false };
   if (node.openToOthers && node.faults.length === 0) return { word: "up", tone: "ok", isVoting: false };
+  if (condition === "unreachable") return DOWN;
   if (condition !== "admitted" && condition !== "degraded") {
     return { word: condition.replaceAll("_", " "), tone: node.openToOthers ? "risk" : "bad", isVoting: false };
   }

@@ -20,6 +20,7 @@ import { WithheldSearch } from "../locks/withheld-search";
 import { PanelLink, PanelWaiting } from "../ui/panel";
 import { TimeLeft } from "../ui/time-left";
 import { NodeHeader } from "./node-header";
+import { isNodeDown } from "./node-looks";
 
 /** As many as fit on a laptop's screen. */
 const ROWS_MAX = 9;
@@ -146,14 +147,15 @@ const LockRow = memo(function LockRow({ lock, nodes, isGone, onAim }: RowProps):
           {isGone ? <span className="shrink-0 text-mute">no longer listed</span> : <LockStatus lock={lock} />}
         </div>
       </th>
-      {nodes.map(({ id }) => {
+      {nodes.map((column) => {
+        const { id } = column;
         const reading = isGone ? undefined : lock.nodes.find(({ node }) => node === id);
         return (
           <td key={id} title={reading?.reason ?? undefined} className={`${NODE_CELL} text-[13px] max-lg:py-1`}>
             {reading !== undefined && (
               <span className={`inline-flex items-center gap-x-1.5 ${stacking}`}>
                 <Pip reading={reading} fill={getPipFill(lock)} rank={tokens.indexOf(reading.fingerprint ?? "")} />
-                <KeyText reading={reading} takenAt={lock.takenAt} />
+                <KeyText reading={reading} isDown={isNodeDown(column)} takenAt={lock.takenAt} />
               </span>
             )}
           </td>
@@ -174,9 +176,11 @@ const LockRow = memo(function LockRow({ lock, nodes, isGone, onAim }: RowProps):
   );
 });
 
-const KEYLESS = { free: "no key", unknown: "unknown", foreign: "other data" } as const;
+const KEYLESS = { free: "no key", unknown: "not read", foreign: "other data" } as const;
 
-function KeyText({ reading, takenAt }: { readonly reading: Reading; readonly takenAt: number | null }): ReactNode {
+type KeyProps = { readonly reading: Reading; readonly isDown: boolean; readonly takenAt: number | null };
+
+function KeyText({ reading, isDown, takenAt }: KeyProps): ReactNode {
   if (reading.reading === "token") return <TimeLeft remainingMs={reading.remainingMs} takenAt={takenAt} />;
-  return <span className="whitespace-nowrap text-mute">{KEYLESS[reading.reading]}</span>;
+  return <span className="whitespace-nowrap text-mute">{isDown ? "down" : KEYLESS[reading.reading]}</span>;
 }

@@ -7,7 +7,7 @@ import {
   type FamilySummary,
   readableKey,
 } from "@/lib/contract";
-import { type Timed, useFamilies, useIdleFamilies, useOwnLock, useStableOrder } from "@/lib/web";
+import { type Timed, useBusyFirst, useFamilies, useIdleFamilies, useOwnLock, useStableOrder } from "@/lib/web";
 import { inputLook } from "../ui/field";
 import { Loaded } from "../ui/states";
 import { mayHideLocks } from "./all-clear";
@@ -26,7 +26,7 @@ export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNo
   const [showsFree, setShowsFree] = useState(false);
   const [search, setSearch] = useState("");
   const state = useFamilies(search, Object.keys(expansion).slice(-EXPANDED_MAX));
-  const families = state.data?.families ?? [];
+  const families = useBusyFirst(state.data);
   const { ordered, isFrozen, listeners } = useStableOrder(families);
   const expand = (id: string, rows: number | null): void =>
     setExpansion(({ [id]: _, ...others }) => (rows === null ? others : { ...others, [id]: rows }));

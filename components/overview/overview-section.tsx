@@ -5,8 +5,7 @@ import { ChevronLeft } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import type { CauseList, Cluster } from "@/lib/contract";
 import { type Timed, useCauses, useCluster, useFamilyTotal, useReview } from "@/lib/web";
-import { RefusedKeysButton } from "../locks/trace/refused-keys";
-import { Loaded } from "../ui/states";
+import { Loaded, LoadingState } from "../ui/states";
 import { describeCandidates } from "./candidates";
 import { DemonstrationButton, DemonstrationInvitation } from "./demonstration";
 import { FamilyTable } from "./family-table";
@@ -102,12 +101,12 @@ function Overview({ cluster, list }: Props): ReactNode {
       )}
       <div className={outsidePanel}>
         <FollowedList followed={list.followed.filter(({ resource }) => !selection.includes(resource))} />
+        {isInviting === null && <LoadingState what="locks" />}
         {isInviting && <DemonstrationInvitation cluster={cluster} />}
         <FamilyTable cluster={cluster} />
         <PossibleRows groups={review?.groups ?? []} />
         <OtherDatabasesNotice cluster={cluster} />
         {hasFooter && <IncidentsPanel />}
-        <div>{hasFooter && <RefusedKeysButton size="small" />}</div>
       </div>
     </>
   );

@@ -14,7 +14,7 @@ type Props = {
 
 /** A lock's votes, and the time for which its holder can rely on it. */
 export function VotesAndValidity({ lock, note = null }: Props): ReactNode {
-  const { verdict, status, heldForAtLeastMs: remainingMs, fullMs, takenAt } = lock;
+  const { verdict, status, heldForAtLeastMs: remainingMs, holderValidityMs, fullMs, takenAt } = lock;
   const { bar } = LOCK_STATUS_LOOKS[status === "possible" ? status : verdict];
   return (
     <span className="flex min-w-0 items-center gap-2.5 *:first:max-w-32 *:first:shrink-0 whitespace-nowrap tabular-nums">
@@ -31,6 +31,11 @@ export function VotesAndValidity({ lock, note = null }: Props): ReactNode {
             {remainingMs !== null && <span className="text-mute"> left</span>}
           </span>
         </>
+      ) : verdict === "possibly_held" && holderValidityMs ? (
+        <span className="leading-[15px]">
+          <TimeLeft remainingMs={holderValidityMs} takenAt={takenAt} over="elapsed" />{" "}
+          <span className="block text-[11px] text-risk leading-3">cannot be extended</span>
+        </span>
       ) : (
         <span className="text-mute">{verdict === "possibly_held" ? "validity unknown" : "not held"}</span>
       )}

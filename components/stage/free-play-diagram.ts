@@ -131,7 +131,8 @@ function describeNode(node: ClusterNode, name: string, { lock, clients, nowMs }:
   const empty = { id, name, key: null, notes: [] };
   if (process?.state === "paused" || process?.state === "starting")
     return { ...empty, state: "idle", status: process.state };
-  if (process !== null && process.state !== "running") return { ...empty, state: "down", status: "down" };
+  if (node.state === "down" || (process !== null && process.state !== "running"))
+    return { ...empty, state: "down", status: "down" };
   if (!voting) {
     const notes = quarantinedForMs > 0 ? [{ text: `Quarantine ${formatDuration(quarantinedForMs)}` }] : [];
     return { ...empty, state: "idle", status: "no vote", notes };

@@ -6,6 +6,7 @@ import { QuorumDiagram } from "../lab/diagram/quorum-diagram";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Link, useGoTo } from "../ui/link";
 import { useAct } from "../ui/use-act";
+import { useExitPath } from "./exit-path";
 import styles from "./frame.module.css";
 import { buildFreePlayDiagram, describeFreePlay, type FreePlayState } from "./free-play-diagram";
 import { Headline } from "./headline";
@@ -25,6 +26,7 @@ type Props = {
 /** Two clients compete for one lock on the console's nodes. */
 export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNode {
   const goTo = useGoTo();
+  const exitPath = useExitPath();
   const label = useClusters().current?.label;
   const [disconnected, setDisconnected] = useState<string[]>([]);
   const skipNodes = cluster.embedded ? undefined : disconnected;
@@ -62,7 +64,7 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
     },
     onClient: toggleClient,
     onSpace: () => toggleClient("A"),
-    onEscape: () => goTo("/lab"),
+    onEscape: () => goTo(exitPath),
   });
 
   const [active] = clients.filter(({ sinceMs }) => sinceMs > changedMs).sort((a, b) => b.sinceMs - a.sinceMs);
@@ -92,7 +94,7 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
         <Link href="/stage?wall=1" className={styles.quiet}>
           Wallboard
         </Link>
-        <Link href="/lab" className={styles.quiet}>
+        <Link href={exitPath} className={styles.quiet}>
           Exit
         </Link>
       </nav>

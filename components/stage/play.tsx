@@ -14,6 +14,7 @@ import { LabScene } from "../lab/scene/lab-scene";
 import { Link } from "../ui/link";
 import { FailedState, LoadingState } from "../ui/states";
 import { useAct } from "../ui/use-act";
+import { useExitPath } from "./exit-path";
 import styles from "./frame.module.css";
 import { Headline } from "./headline";
 import { useStageKeys } from "./use-stage-keys";
@@ -39,6 +40,7 @@ export function Play(props: Props): ReactNode {
 
 function Presentation({ lab, shouldStart, onLeave }: Props & { readonly lab: Lab }): ReactNode {
   const [query, setQuery] = useChoice();
+  const exitPath = useExitPath();
   const seen = useLabRun();
   const kept = useKeptRun(query.run, seen.run);
   const forbidden = useForbiddenReason("admin");
@@ -76,7 +78,7 @@ function Presentation({ lab, shouldStart, onLeave }: Props & { readonly lab: Lab
         <button type="button" className={styles.quiet} onClick={onLeave}>
           Free play
         </button>
-        <Link href={formatChoice("/lab", query)} className={styles.quiet}>
+        <Link href={exitPath.startsWith("/lab") ? formatChoice("/lab", query) : exitPath} className={styles.quiet}>
           Exit
         </Link>
       </nav>

@@ -28,6 +28,7 @@ const oldestLockSchema = lockSchema.pick({
   status: true,
   severity: true,
   heldForAtLeastMs: true,
+  holderValidityMs: true,
   fullMs: true,
   nodes: true,
 });

@@ -48,11 +48,12 @@ export { formatSort, parseSort, QUALIFIERS, type Sort, type SortColumn, searchHi
 export { logIn, logOut, openAfterLogin, useForbiddenReason, useLoginWays, useMe } from "./session";
 export { useIsSessionOver } from "./session-end";
 export type { Gone, Screen } from "./steady-rows";
-export { Store, useStore } from "./store";
+export { readStored, Store, useStore, writeStored } from "./store";
 export { type ListWindow, useWatchedLock } from "./stream-query";
 export { ageOf, type Timed, timedWithin, useOwnTicking, useTicking } from "./ticker";
 export { muteAlerts, sendTest, unmuteAlerts, useAlerts } from "./use-alerts";
 export { useAction, useAudit, useRecordProblem } from "./use-audit";
+export { useBusyFirst } from "./use-busy-first";
 export { useClient, useClients } from "./use-clients";
 export {
   readCause,

@@ -43,7 +43,7 @@ export const QUALIFIERS = [
   { example: "is:problem", meaning: "has an issue" },
   { example: "is:confirmed", meaning: "known to be a lock" },
   { example: "is:possible", meaning: "looks like a lock, but may be other data" },
-  { example: "is:stuck", meaning: "held too long, overdue, deadlocked, or its holder does not respond" },
+  { example: "is:stuck", meaning: "held too long, overdue, deadlocked, or its holder is disconnected or unresponsive" },
   {
     example: "evidence:held_long",
     meaning: `has this evidence: ${EVIDENCE_KINDS.join(", ")}`,

@@ -83,12 +83,12 @@ test("a lock acquired in the page has one token and a TTL on each of the five no
 });
 
 test("with two nodes stopped a second acquire still succeeds, and both locks are at risk", async () => {
-  await pressOnNode("d", "Stop", "stopped");
+  await pressOnNode("d", "Stop", "down");
   await running.send("POST", "/api/v1/cluster/nodes/e/faults", { fault: "stop" });
   const dialog = await acquireInPage("orders:43", "10m");
   await expect(dialog.getByRole("status")).toContainText("Acquired");
   await expect(dialog.getByRole("row").filter({ hasText: "granted" })).toHaveCount(3);
-  await expect(dialog.getByRole("row").filter({ hasText: "unreachable" })).toHaveCount(2);
+  await expect(dialog.getByRole("row").filter({ hasText: "down" })).toHaveCount(2);
   await dialog.getByRole("button", { name: "Close", exact: true }).last().click();
   await expect(row("orders:42")).toContainText("at risk");
   await expect(row("orders:43")).toContainText("at risk");
@@ -101,9 +101,9 @@ test("with a third stopped an acquire is refused with each node's vote, and nobo
   for (const [node, vote] of Object.entries({
     a: "granted",
     b: "granted",
-    c: "unreachable",
-    d: "unreachable",
-    e: "unreachable",
+    c: "down",
+    d: "down",
+    e: "down",
   })) {
     const ballot = dialog.getByRole("row").filter({ has: page.getByRole("rowheader", { name: node, exact: true }) });
     await expect(ballot).toContainText(vote);

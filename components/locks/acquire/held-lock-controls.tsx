@@ -27,7 +27,11 @@ export const RELEASED = {
 } as const;
 
 const STOP_WORK = "Stop the work that it protects.";
-const VOTE_WORDS: Readonly<Record<string, string>> = { missing: "no key", refused: "another value" };
+const VOTE_WORDS: Readonly<Record<string, string>> = {
+  missing: "no key",
+  refused: "another value",
+  unreachable: "down",
+};
 
 export function HeldLockControls({ held, onEnd }: Props) {
   const state = useHeldState(held);

@@ -94,7 +94,7 @@ function observe(held: HeldLock, { page, staleBecause }: Known, nowMs: number, i
       const validMs = seen.holder?.fingerprint === held.fingerprint ? noteUnextendable(seen)?.remainingMs : null;
       if (validMs && ageOf(seen, nowMs) < validMs)
         return { kind: "held", remainingMs: validMs, takenAt: seen.takenAt, lacksQuorum: true };
-      const own = ownStateOf(held, nowMs, `no response from ${silent.join(", ")}`);
+      const own = ownStateOf(held, nowMs, `cannot read ${silent.join(", ")}`);
       return own.kind === "held" ? { ...own, lacksQuorum: true } : own;
     }
     if (remainingMs === null || ageOf(seen, nowMs) < remainingMs) {

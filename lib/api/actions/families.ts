@@ -85,8 +85,20 @@ export async function readFamilies(
 
 function summarizeLock(lock: LockState): FamilySummary["oldest"] {
   const { resource, readAt, verdict, status, severity, heldForAtLeastMs, fullMs, nodes } = lock;
-  const { firstSeenAt, isAgeLowerBound } = lock;
-  return { resource, readAt, firstSeenAt, isAgeLowerBound, verdict, status, severity, heldForAtLeastMs, fullMs, nodes };
+  const { firstSeenAt, isAgeLowerBound, holderValidityMs } = lock;
+  return {
+    resource,
+    readAt,
+    firstSeenAt,
+    isAgeLowerBound,
+    verdict,
+    status,
+    severity,
+    heldForAtLeastMs,
+    holderValidityMs,
+    fullMs,
+    nodes,
+  };
 }
 
 function rankIssue({ severity }: FamilySummary): number {

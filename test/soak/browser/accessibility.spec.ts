@@ -121,7 +121,7 @@ test.describe("full, with a node stopped", () => {
       await expectToFit(page);
       await page.setViewportSize(DESKTOP);
       if (path === "/discovery") await page.getByRole("button", { name: "Sample keys" }).click();
-      const content = CONTENT[path] ?? /orders:42|stopped|twice:held/;
+      const content = CONTENT[path] ?? /orders:42|down|twice:held/;
       await expect(page.getByText(content).filter({ visible: true }).first()).toBeVisible();
       await expectNoViolationsInBothThemes(page);
     });

@@ -21,7 +21,7 @@ test("on Nodes alone: a quorum survives two stopped nodes but not three, and a l
     const acquire = async (name: string, result: string) => {
       await page.getByRole("button", { name: "Acquire", exact: true }).click();
       await dialog.getByLabel("Resources").fill(name);
-      await dialog.getByLabel("TTL", { exact: true }).fill("10m");
+      await dialog.getByLabel("TTL", { exact: true }).fill("30m");
       await dialog.getByRole("button", { name: "Acquire", exact: true }).click();
       await expect(dialog.getByRole("status")).toContainText(result);
       await close();
@@ -46,6 +46,7 @@ test("on Nodes alone: a quorum survives two stopped nodes but not three, and a l
     for (const node of ["a", "b"]) await press("Stop", node);
     await expect(page.getByText("3 of 5 nodes voting, 3 needed")).toBeVisible();
     await expect.poll(() => readVotes("orders:42")).toBe("token token token | unknown unknown");
+    await expect(row("orders:42").getByText("down", { exact: true })).toHaveCount(2);
     await acquire("orders:43", "Acquired");
     await expect(row("orders:43")).toContainText("at risk");
     await expect(row("orders:43").getByRole("button", { name: /^Force-expire/ })).toBeInViewport({ ratio: 1 });
@@ -74,6 +75,10 @@ test("on Nodes alone: a quorum survives two stopped nodes but not three, and a l
     await close();
     await expect(row("orders:42").getByRole("timer")).toHaveCount(0);
     for (const { address } of nodes) expect(await redisCli(address, "EXISTS", "orders:42", "orders:44")).toBe("0");
+    await expect(page).toHaveURL(/\/nodes$/);
+
+    await page.getByRole("link", { name: "Present" }).click();
+    await page.getByRole("link", { name: "Exit" }).click();
     await expect(page).toHaveURL(/\/nodes$/);
   } finally {
     await running.stop();

@@ -76,20 +76,23 @@ test("a late console on a shared server finds crashed and hung holders and short
   const refused = dialog.getByRole("list", { name: "Refused keys" }).getByRole("listitem");
   const readRefused = async (badge: string) =>
     (await refused.filter({ hasText: badge }).getByRole("link").allInnerTexts()).sort();
-  const expectIssues = async (status: string, names: readonly string[], timeout?: number) => {
+  const expectIssues = async (status: string, names: readonly string[], timeout?: number, list: Locator = issues) => {
     for (const name of names)
-      await expect(issues.filter({ hasText: name })).toContainText(status, { timeout, ignoreCase: true });
-    await expect(issues).toHaveCount(names.length);
+      await expect(list.filter({ hasText: name })).toContainText(status, { timeout, ignoreCase: true });
+    await expect(list).toHaveCount(names.length);
   };
 
-  await test.step("the Overview offers a trace, which names the locks", async () => {
-    await openPage(page, running.url);
+  await test.step("Discovery offers a trace, which names the locks", async () => {
+    await openPage(page, `${running.url}/discovery`);
     await page.getByRole("button", { name: "Trace refused keys…" }).click();
     await dialog.getByRole("button", { name: "Start trace" }).click();
     await expect(dialog.getByText(/^Traced node/)).toBeVisible();
     expect(await readRefused("confirmed lock")).toEqual(listNames(waiters));
     expect(await readRefused("may not be a lock")).toEqual(listNames(overrunning));
-    await expectIssues("blocking", listNames(waiters));
+    const overview = await page.context().newPage();
+    await openPage(overview, running.url);
+    await expectIssues("blocking", listNames(waiters), undefined, overview.locator("[data-cause]"));
+    await overview.close();
   });
 
   await test.step("keys that changed hands are confirmed from the result, with an undo", async () => {

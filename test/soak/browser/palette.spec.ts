@@ -118,7 +118,7 @@ test("a node hidden from view still counts, and the page does not let anybody fo
   await page.getByRole("button", { name: "Hide node e from view" }).click();
   await expect(page.getByRole("button", { name: /^Node / })).toHaveCount(4);
   await expect(page.getByText("1 hidden")).toBeVisible();
-  await expect(page.getByText("(stopped)")).toBeVisible();
+  await expect(page.getByText("(down)")).toBeVisible();
   expect(await votes.textContent()).toBe(before);
   await expect(page).toHaveURL(/hide=e/);
   await page.reload();

@@ -126,9 +126,11 @@ try {
     await page.getByRole("region", { name: "Holds", exact: true }).evaluate((holds) => holds.scrollIntoView(false));
   });
   await wait(TREND_MS);
-  await photograph(tab, "overview-light", "/", (page) =>
+  await tab.setViewportSize({ width: 1280, height: 720 });
+  await photograph(tab, "advice-light", "/", (page) =>
     page.getByRole("button", { name: /^Force-expire 12 locks/ }).waitFor(),
   );
+  await tab.setViewportSize({ width: 1280, height: 860 });
   await photograph(tab, "insights-light", "/insights", (page) => page.getByRole("table").waitFor());
   for (const node of ["a", "b"]) await send("POST", `/api/v1/cluster/nodes/${node}/faults`, { fault: "stop" });
   await tab.setViewportSize({ width: 1280, height: 720 });

@@ -80,3 +80,14 @@ it("shows one page of 1,000 services, a disconnected holder first, and searches 
   await screen.findByText("worker-777");
   expect(names()).toEqual(["worker-777"]);
 });
+
+it("offers only the statuses that some client has", async () => {
+  open([clientOf(1, {})]);
+  expect((await screen.findByRole("group", { name: "Status" })).textContent).toBe("Statusall 1responsive 1");
+});
+
+it("without clients, leads to the holders of other libraries and offers no filter", async () => {
+  open([]);
+  expect((await screen.findByRole("link", { name: "Show holders in Locks" })).getAttribute("href")).toBe("/locks");
+  expect(screen.queryByRole("group", { name: "Status" })).toBeNull();
+});

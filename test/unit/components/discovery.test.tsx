@@ -39,7 +39,7 @@ function answerOf(over: Partial<DiscoveryAnswer> = {}): DiscoveryAnswer {
     nodes: [
       { node: "a", sampled: 2000, of: 51_000, complete: false, reason: null },
       { node: "b", sampled: 12, of: 12, complete: true, reason: null },
-      { node: "c", sampled: 0, of: null, complete: false, reason: "unreachable: connect ECONNREFUSED" },
+      { node: "c", sampled: 0, of: null, complete: false, reason: "down: connect ECONNREFUSED" },
     ],
     groups: [LOCKS, CACHE],
     moreGroups: 0,
@@ -90,7 +90,7 @@ it("says of each node how much was looked at, and why a node gave nothing", asyn
   expect(panel.getAllByRole("listitem").map(({ textContent }) => textContent)).toEqual([
     "a: 2,000 of 51,000 keys",
     "b: 12 keys (complete)",
-    "c: not sampled · unreachable: connect ECONNREFUSED",
+    "c: not sampled · down: connect ECONNREFUSED",
   ]);
 });
 

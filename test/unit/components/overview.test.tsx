@@ -72,6 +72,27 @@ async function open(
 }
 
 describe("the Overview", () => {
+  it("lists idle families below busy ones, and a pause between holds moves no row", async () => {
+    const { readAt } = held("first");
+    const now = [
+      familyOf("a:*", { lastHeldAt: readAt - 600_000 }),
+      familyOf("b:*", { lastHeldAt: readAt - 20_000 }),
+      familyOf("c:*", { held: 1 }),
+    ];
+    await open({ now: [] }, { families: { now } });
+    const names = within(await screen.findByRole("table", { name: "Families" })).getAllByRole("rowheader");
+    expect(names.map(({ textContent }) => textContent)).toEqual(["b:*", "c:*", "a:*"]);
+  });
+
+  it.each([
+    [600_000, /m.* cannot be extended/],
+    [null, /validity unknown/],
+  ])("without a quorum, shows a holder's validity of %s as Locks does", async (holderValidityMs, text) => {
+    const oldest = lockView("possibly_held", [["8f3a91c2", 600_000], "-", "?", "?", "?"], { holderValidityMs });
+    await open({ now: [] }, { families: { now: [familyOf("a:*", { held: 1, oldest })] } });
+    expect((await screen.findByRole("table", { name: "Families" })).textContent).toMatch(text);
+  });
+
   it.each(["paused", "refused"] as const)("says since when and why Identify holders is %s", async (state) => {
     const nodes = [
       clusterNode("a", { identification: { state: "on", since: null, reason: null } }),
@@ -192,7 +213,7 @@ describe("the Overview", () => {
     const issue = screen.getByRole("article", { name: "first" });
     expect(within(issue).getByRole("heading").textContent).toBe("first is stuck");
     expect(screen.getByRole("list", { name: "Issues" }).textContent).toContain("10 waiting");
-    expect(screen.getByRole("region", { name: "State" }).textContent).toContain("10 calls waiting");
+    expect(screen.getByRole("region", { name: "State" }).textContent).toContain("10 waiting");
     expect(
       within(issue)
         .getAllByRole("listitem")

@@ -22,7 +22,7 @@ describe("the pips", () => {
   it("say in words what they show", () => {
     const { nodes } = lockView("at_risk", [["8f3a91c2", 1000], "-", "?", "!", "-"]);
     show(<Pips readings={nodes.map((node) => ({ ...node, quarantined: node.node === "e" }))} holder="8f3a91c2" />);
-    const text = "a holds 8f3a91c2; b free; c unknown; d has a foreign key; e free, quarantined";
+    const text = "a holds 8f3a91c2; b free; c no answer in 50 ms; d has a foreign key; e free, quarantined";
     expect(screen.getByRole("img", { name: text })).toBeTruthy();
   });
 

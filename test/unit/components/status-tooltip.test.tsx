@@ -12,10 +12,12 @@ afterEach(clearBrowser);
 describe("the lock status", () => {
   it("shows the arithmetic on focus, silent nodes and margin included", async () => {
     const token = ["1c77d0ab", 60_000] as const;
+    const nodes = clusterOf().nodes.map((node) => (node.id === "e" ? { ...node, state: "down" as const } : node));
+    stubApi({ "GET /cluster": () => [clusterOf({ nodes })] });
     show(<LockStatus lock={lockView("at_risk", [token, token, token, "-", "?"])} />);
     await userEvent.tab();
     const tooltip = await screen.findByRole("tooltip");
-    expect(tooltip.textContent).toContain("Token on 3 of 5 nodes, quorum 3; no response from e");
+    await waitFor(() => expect(tooltip.textContent).toContain("Token on 3 of 5 nodes, quorum 3; e down"));
     expect(tooltip.textContent).toContain("another client can acquire it");
   });
 
@@ -52,7 +54,7 @@ describe("the verdicts of a list", () => {
     const badge = await open();
     await userEvent.hover(badge);
     const tooltip = await screen.findByRole("tooltip");
-    expect(tooltip.textContent).toContain("Token on 3 of 5 nodes, quorum 3; no response from e");
+    expect(tooltip.textContent).toContain("Token on 3 of 5 nodes, quorum 3; e not read");
     expect(badge.getAttribute("aria-describedby")).toBe(tooltip.id);
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     fireEvent.pointerOut(badge, { relatedTarget: tooltip });

@@ -103,7 +103,7 @@ export function reasonOf(fault: Fault): string {
     case "timeout":
       return "timeout";
     case "unreachable":
-      return `unreachable: ${fault.reason}`;
+      return `down: ${fault.reason}`;
     case "quarantined":
       return `quarantined: ${fault.reason}`;
     case "error":
