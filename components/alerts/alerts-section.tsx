@@ -6,6 +6,7 @@ import { type Alert, type AlertCause, describeSuccessor, type HistoryKind, resou
 import { useAlerts } from "@/lib/web";
 import { LockLink } from "../clients/client-identity";
 import { rangeAround, withRange } from "../history/use-range";
+import { AdviceText } from "../locks/detail/lock-advice";
 import { RunbookLink } from "../rules/runbook-link";
 import { Badge } from "../ui/badge";
 import { ClockTime, TimeAgo } from "../ui/clock-time";
@@ -131,7 +132,7 @@ function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
               <TextWithDurations>{text}</TextWithDurations>
             </p>
             <p>
-              <TextWithDurations>{nextStep}</TextWithDurations>
+              <AdviceText text={nextStep} />
             </p>
           </>
         )}

@@ -28,7 +28,7 @@ async function openBulkAction(cause: Cause, verb: TakeAwayVerb): Promise<void> {
 /** `lock` is the one on display. */
 type Props = { readonly cause: Cause; readonly lock: LockDetail };
 
-/** An issue's one action: the advised one, or Force-expire if a step names it. It covers several locks only if they share their evidence. */
+/** An issue's one action: the advised one, or the first that a step names. It covers several locks only if they share their evidence. */
 export function AdvisedAction({ cause, lock }: Props): ReactNode {
   const blocked = useBlockedReason(lock.resource);
   const { isBusy, problem, act } = useAct();
@@ -39,9 +39,11 @@ export function AdvisedAction({ cause, lock }: Props): ReactNode {
   const isForAll =
     locks > 1 && !spansConnections && (sharesEvidence === true || (groupKind !== undefined && !getAdvisedLock(cause)));
   const advised = isForAll ? groupKind : ADVISED_ACTIONS[lock.advice.action];
-  if (advised === undefined && !lock.advice.buttons?.includes("force_expire")) return null;
-  const kind = advised ?? "force-expire";
-  const look = advised === undefined ? "plain" : "primary";
+  const named = lock.advice.buttons?.find((button) => button === "force_expire" || button === "request_release");
+  const kind = advised ?? ADVISED_ACTIONS[named ?? "none"];
+  if (kind === undefined) return null;
+  // A revoke is the last resort.
+  const look = advised === undefined || kind === "revoke" ? "plain" : "primary";
   if (isForAll && kind !== "request-release")
     return (
       <>

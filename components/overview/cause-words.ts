@@ -1,5 +1,13 @@
 import { type LucideIcon, RefreshCcw, ServerCrash, Split, Unplug, Users } from "lucide-react";
-import { type Cause, CONNECTION_LABELS, countOf, LOCK_STATUS_LABELS, PURPOSES, readableKey } from "@/lib/contract";
+import {
+  type Cause,
+  CONNECTION_LABELS,
+  countOf,
+  HOLDER_STATE_LABELS,
+  LOCK_STATUS_LABELS,
+  PURPOSES,
+  readableKey,
+} from "@/lib/contract";
 import { formatProcess } from "../clients/client-identity";
 import { STATUS_LOOKS } from "../clients/client-status";
 import { EVIDENCE_WORDS, isAboutSeries } from "../locks/detail/evidence-words";
@@ -22,9 +30,9 @@ const KIND_LOOKS: Readonly<Record<Cause["kind"], KindLook>> = {
   nodes: { word: "nodes", icon: ServerCrash },
 };
 
-/** An issue about one client is labelled with its status. */
+/** Stuck locks are labeled with the state of their holder, which decides what to do. */
 export function getCauseLook(cause: Cause): KindLook & { readonly color: string } {
-  const { kind, client, unconfirmed, severity } = cause;
+  const { kind, client, unconfirmed, severity, holderState } = cause;
   const { word, icon } = cause.suspect
     ? LOCK_STATUS_LOOKS.suspect
     : // The API gives a warning about waiters the kind `stuck`, but the holder may just be slow.
@@ -33,7 +41,9 @@ export function getCauseLook(cause: Cause): KindLook & { readonly color: string 
       : KIND_LOOKS[kind];
   const color = SEVERITY_COLORS[severity].text;
   if (kind === "client" && client !== undefined)
-    return { word: `${client.status} client`, icon: STATUS_LOOKS[client.status].icon, color };
+    return { word: `holder ${client.status}`, icon: STATUS_LOOKS[client.status].icon, color };
+  if (holderState === "disconnected" || (holderState !== undefined && kind !== "no_expiry" && !cause.blocking))
+    return { word: HOLDER_STATE_LABELS[holderState], icon: holderState === "disconnected" ? Unplug : icon, color };
   return { word: unconfirmed ? "possible outage" : word, icon, color };
 }
 
@@ -128,10 +138,16 @@ export function causeFacts(cause: Cause): string {
   if (kind === "client" && client !== undefined)
     return `${locks === 1 ? "" : `${count} `}held by ${client.name} (${formatProcess(client)})`;
   if (service !== undefined)
-    return `${count} held by ${service.processes.toLocaleString("en-US")} unreachable processes of ${readableKey(service.name)}`;
+    return `${count} held by ${service.processes.toLocaleString("en-US")} ${cause.holderState ?? "disconnected or unresponsive"} processes of ${readableKey(service.name)}`;
   if (isAboutConnections(cause) && locks > 1)
-    return `${count}, ${cause.connection ? "connection" : "several connections"} closed`;
-  const status = cause.connection ? [CONNECTION_LABELS[cause.connection.status].toLowerCase()] : [];
+    return `${count}, ${cause.connection ? "holder" : "several holders"} disconnected`;
+  const status = cause.connection
+    ? [
+        cause.connection.status === "closed"
+          ? HOLDER_STATE_LABELS.disconnected
+          : CONNECTION_LABELS[cause.connection.status].toLowerCase(),
+      ]
+    : [];
   const impact = cause.purpose && evidence.includes("held_long") ? PURPOSES[cause.purpose].impact : null;
   if (impact !== null) return cause.connection ? `${impact} ${CONNECTION_LABELS[cause.connection.status]}.` : impact;
   const isBlocking = describeImpact(cause) !== null;
@@ -200,12 +216,13 @@ export function describeHeadline(cause: Cause): string {
   const count = countOf(locks, "lock");
   if (trouble !== null) return nameSubject(cause);
   if (kind === "client" && client !== undefined) return `${client.name} is ${client.status} while holding ${count}`;
-  if (service !== undefined) return `Several processes of ${readableKey(service.name)} cannot be reached`;
+  if (service !== undefined)
+    return `Several processes of ${readableKey(service.name)} are ${cause.holderState ?? "disconnected or unresponsive"}`;
   const isMany = locks > 1 && !isAboutSeries(cause);
   const family = getIssueFamily(cause);
   const subject = isMany ? `${count}${family ? ` of ${readableKey(family)}` : ""}` : readableKey(names ?? "");
   if (isAboutConnections(cause))
-    return `${subject}: ${isMany && !cause.connection ? "the holders' connections" : "the holder's connection"} closed`;
+    return `${subject}: ${isMany && !cause.connection ? "the holders" : "the holder"} disconnected`;
   const isGuess = kind === "two_holders" && cause.severity === "warning";
   const predicate = PREDICATES[suspect ? "suspect" : blocking ? "blocking" : isGuess ? "may_have_two" : kind];
   return `${subject} ${predicate[Number(isMany)] ?? predicate[0]}`;

@@ -52,7 +52,7 @@ export function IssueList({ list: { causes, total }, selectedId, onSelect, onOpe
 type EntryProps = { readonly cause: Cause; readonly isSelected: boolean; readonly onOpen: () => void };
 
 function Entry({ cause, isSelected, onOpen }: EntryProps): ReactNode {
-  const { id, trouble, severity, note, since, past } = cause;
+  const { id, trouble, severity, note, since } = cause;
   const { icon: Icon, word, color } = getCauseLook(cause);
   return (
     <li>
@@ -72,8 +72,8 @@ function Entry({ cause, isSelected, onOpen }: EntryProps): ReactNode {
           {capitalize(word)}
           <span className="sr-only">, {severity}</span>
         </span>{" "}
-        <span title={past ? "Since it last happened" : "Since it was first seen"} className="text-mute">
-          <Age since={past?.lastAt ?? since} isLowerBound={!past} />
+        <span title="Since it was first seen" className="text-mute">
+          <Age since={since} isLowerBound />
         </span>{" "}
         <span className="col-span-full flex items-baseline gap-2 whitespace-nowrap">
           <span className={clsx("truncate", trouble === null && "font-mono")}>{nameSubject(cause)}</span>{" "}

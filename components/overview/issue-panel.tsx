@@ -69,10 +69,17 @@ export function IssuePanel({ selection, list, cluster }: Props): ReactNode {
 type LockIssueProps = Omit<Props, "cluster"> & { readonly cause: Cause; readonly first: Item };
 
 function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode {
-  // Locks move within an issue and leave it. The panel stays with the one on display.
+  // The panel shows the worst lock, but no button may switch to another one while the user is in the panel.
   const [item, setItem] = useState(first);
-  const named = cause.items.find(({ id }) => id === selection.lock);
-  if (named !== undefined && named.id !== item.id) setItem(named);
+  const [isHovered, setIsHovered] = useState(false);
+  const [wasUsed, setWasUsed] = useState(false);
+  const isKept = isHovered || wasUsed || selection.lock !== null;
+  const wanted = cause.items.find(({ id }) => id === selection.lock) ?? (isKept ? item : first);
+  if (wanted.id !== item.id) setItem(wanted);
+  const pin = (): void => {
+    setWasUsed(true);
+    selection.pin();
+  };
   const [openedAt] = useState(list.readAt);
   const issueAction = selection.isOver ? undefined : cause.advice?.action;
   const state = useIssueLock(item.id, issueAction);
@@ -94,7 +101,9 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
   }
   // Advice for one lock of several must be that of the lock beside it.
   const isOwnAdvice = cause.locks === 1 || getAdvisedLock(cause) !== undefined;
-  const advice = isOwnAdvice ? (lock?.advice ?? cause.advice) : cause.advice;
+  // Only a lock's own advice has the address of the connection that they all share.
+  const hasOneHolder = cause.connection !== undefined && cause.holderState !== undefined && items === cause.items;
+  const advice = isOwnAdvice || hasOneHolder ? (lock?.advice ?? cause.advice) : cause.advice;
   // Lost locks may have no key to remove, or that of an innocent new holder.
   const hasAction = cause.kind !== "lost" && !isAboutSeries(cause);
   // Of several lost locks, none is named beside the figures.
@@ -104,8 +113,10 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
     <article
       aria-label={readableKey(item.resource)}
       className="wrap-anywhere grid grid-cols-1 gap-2 px-5 py-3.5"
-      onClickCapture={selection.pin}
-      onFocusCapture={selection.pin}
+      onClickCapture={pin}
+      onFocusCapture={pin}
+      onPointerEnter={() => setIsHovered(true)}
+      onPointerLeave={() => setIsHovered(false)}
     >
       <h2 className="line-clamp-3 font-semibold text-[17px]">{describeHeadline(cause)}</h2>
       <Figures cause={cause} lock={hasAction ? lock : undefined} takenAt={list.takenAt} />
@@ -115,8 +126,9 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
       <FollowedList followed={followed} label="Action result" isInline />
       {cause.kind === "lost" && cause.locks > 1 && <AffectedLocks cause={cause} />}
       <div className="flex min-h-9 flex-wrap items-center gap-x-5 gap-y-1">
-        {lock !== undefined && hasAction && <AdvisedAction cause={cause} lock={lock} />}
-        {lock !== undefined && isAboutLock && <StepButtons lock={lock} omitsActions />}
+        {lock !== undefined && isAboutLock && (
+          <StepButtons lock={lock} shown={advice} action={hasAction && <AdvisedAction cause={cause} lock={lock} />} />
+        )}
         {pattern !== null ? (
           <PanelLink href={getInsightsPath({ pattern, by: cause.kind === "expiring" ? "expired" : null })}>
             Open in Insights

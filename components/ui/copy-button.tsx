@@ -1,5 +1,6 @@
 import { Check, Copy } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
+import { Button } from "./button";
 
 const SHOWN_MS = 1500;
 
@@ -8,10 +9,12 @@ type Props = {
   readonly text: string | (() => string);
   /** Name of what is copied, for example "resource". */
   readonly what: string;
+  /** It is the next step, and looks like one. */
+  readonly isPrimary?: boolean;
   readonly children?: ReactNode;
 };
 
-export function CopyButton({ text, what, children }: Props) {
+export function CopyButton({ text, what, isPrimary = false, children }: Props) {
   const [state, setState] = useState<"idle" | "copied" | "refused">("idle");
   useEffect(() => {
     if (state === "idle") return;
@@ -28,6 +31,22 @@ export function CopyButton({ text, what, children }: Props) {
     }
   };
   const Icon = state === "copied" ? Check : Copy;
+  const result = (
+    <span aria-live="polite" className={state === "refused" ? "text-bad" : "sr-only"}>
+      {state === "copied" && `${what} copied`}
+      {state === "refused" && "Clipboard unavailable: copy the text manually"}
+    </span>
+  );
+  if (isPrimary)
+    return (
+      <>
+        <Button look="primary" onClick={() => void copy()}>
+          <Icon aria-hidden className="size-4" />
+          {children}
+        </Button>
+        {result}
+      </>
+    );
   return (
     <button
       type="button"
@@ -37,10 +56,7 @@ export function CopyButton({ text, what, children }: Props) {
     >
       <Icon aria-hidden className="size-3.5" />
       {children ?? <span className="sr-only">Copy {what}</span>}
-      <span aria-live="polite" className={state === "refused" ? "text-bad" : "sr-only"}>
-        {state === "copied" && `${what} copied`}
-        {state === "refused" && "Clipboard unavailable: copy the text manually"}
-      </span>
+      {result}
     </button>
   );
 }

@@ -1,4 +1,5 @@
 import type {
+  Advice,
   Cause,
   Cluster,
   ClusterNode,
@@ -24,6 +25,8 @@ export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
   describe(itemsMax: number): Cause;
   /** Also for a lock that is free. */
   diagnose?(resource: string): Diagnosis;
+  /** The advice for one lock, with its holder's address. */
+  adviseOperator?(resource: string): Advice;
 }
 
 /** What the page of one of an issue's locks says. */

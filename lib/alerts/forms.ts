@@ -59,10 +59,10 @@ const slack: Form = (message, { cluster, linkTo }) => {
   };
 };
 
-/** Mattermost always renders Markdown, emoji and @mentions, except in code spans. */
+/** Mattermost always renders Markdown, emoji and @mentions, except in code spans. A command is one already, and must stay as it is. */
 function quoteMarkup(text: string): string {
-  return text.replace(/\S+/g, (word) =>
-    /[@*_~`[\]\\$#]|:.+:|:\/\//.test(word) ? `\`${word.replaceAll("`", "'")}\`` : word,
+  return text.replace(/(`[^`\n\r]+`[.,]?(?!\S))|\S+/g, (word: string, span: string | undefined) =>
+    span === undefined && /[@*_~`[\]\\$#]|:.+:|:\/\//.test(word) ? `\`${word.replaceAll("`", "'")}\`` : word,
   );
 }
 

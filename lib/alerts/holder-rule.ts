@@ -1,5 +1,6 @@
 import {
   type DoubleHolder,
+  formatSteps,
   groupedBy,
   isExpectedOverlap,
   isPossibleOverlap,
@@ -68,12 +69,13 @@ function describeRisk(claimed: readonly Claimed[], silences: readonly Mute[]): P
   if (first === undefined) return [];
   const names = claimed.map(({ resource }) => resource);
   const { issue, resource } = first;
+  const { advice } = issue.describe(1);
   return [
     {
       ...{ id: "two_holders-lost", cause: "two_holders", nodes: [], locks: [] },
       title: `Risk of two holders: ${listNames(names)} ${names.length === 1 ? "was" : "were"} lost`,
       text: describeLock(issue, resource),
-      nextStep: issue.describe(1).advice?.reason ?? "Open the issue in the console.",
+      nextStep: advice ? formatSteps(advice) : "Open the issue in the console.",
       page: names.length === 1 ? `/locks/${resourceIdOf(resource)}` : `/?cause=${issue.id}`,
       scope: describeScope(claimed, matchSilencedLocks(silences)),
       until: null,

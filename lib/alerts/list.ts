@@ -20,6 +20,7 @@ export function alertListOf(
   const silences = mutes.filter(({ until }) => until > now);
   const listed = shown.map((alert) => {
     const { id, cause, title, text, nextStep, runbookUrl, page, since, goneAt, told, scope } = alert;
+    const [first] = alert.locks;
     const hasSilencedLocks = areLocksSilenced(alert, silences);
     return {
       id,
@@ -29,7 +30,7 @@ export function alertListOf(
         text,
         alert.locks.filter(({ resource }) => maySeeHost(resource)),
       ),
-      nextStep,
+      nextStep: first && maySeeHost(first.resource) ? (alert.operatorStep ?? nextStep) : nextStep,
       runbookUrl,
       page,
       since,

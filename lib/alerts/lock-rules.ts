@@ -2,8 +2,9 @@ import {
   assessAvailability,
   type Cause,
   describeClient,
-  formatAdvice,
+  formatSteps,
   groupedBy,
+  HOLDER_STATE_LABELS,
   hostOf,
   type LockState,
   maskIds,
@@ -148,9 +149,9 @@ function formatTitle(kind: Kind, cause: Cause): string {
   if (cause.kind === "crash_loop") return `Crash loop: holders of ${names} keep dying`;
   if (cause.kind === "no_leader") return `No leader: ${names}`;
   const title = WORDS[kind].title(names, cause.locks);
-  return cause.kind === "client" && cause.client
-    ? `${title} (${shownName(cause.client.name)} is ${cause.client.status})`
-    : title;
+  if (cause.kind === "client" && cause.client)
+    return `${title} (${shownName(cause.client.name)} is ${cause.client.status})`;
+  return cause.holderState === undefined ? title : `${title} (${HOLDER_STATE_LABELS[cause.holderState]})`;
 }
 
 function describeHolders({ kind, client, holder, items }: Cause, { lockOf }: Facts): string[] {
@@ -191,12 +192,16 @@ function problemOf(kind: Kind, issue: Issue, facts: Facts, isCovered: (name: str
   const [first] = items;
   const diagnosis = first === undefined ? "" : describeLock(issue, first.resource);
   const lead = first !== undefined && locks > 1 ? `${shownName(first.resource)}: ${diagnosis}` : diagnosis;
+  const hasOneHolder =
+    first !== undefined && !issue.lacksConnections && (locks === 1 || cause.connection !== undefined);
+  const operatorAdvice = hasOneHolder ? issue.adviseOperator?.(first.resource) : undefined;
   return {
     id: issue.id,
     issueId: issue.issueId,
     cause: kind,
     issueKind: cause.kind,
-    nextStep: advice === null ? "Open the issue in the console." : formatAdvice(advice),
+    nextStep: advice === null ? "Open the issue in the console." : formatSteps(advice),
+    operatorStep: operatorAdvice && formatSteps(operatorAdvice),
     until: null,
     title: formatTitle(kind, cause),
     text: [lead, ...describeHolders(cause, facts), ...describeConnections(cause, issue, facts)].join(" ").trim(),

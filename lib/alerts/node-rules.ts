@@ -84,14 +84,14 @@ export function maintenanceIn({ nodes }: Cluster, before: readonly string[]): st
   return nodes.filter(isIn).map(({ id }) => id);
 }
 
-function isUnreachable(node: ClusterNode): boolean {
+function isDown(node: ClusterNode): boolean {
   return !isAnswering(node) && node.state !== "loading";
 }
 
 /** Nodes with the same fault share a sentence. */
 function describeFaults(nodes: readonly ClusterNode[]): string {
   const faultOf = ({ faults, state, condition }: ClusterNode): string =>
-    faults[0] ?? `${state === "loading" ? state : condition}.`;
+    faults[0] ?? `${state === "loading" ? state : condition === "unreachable" ? "down" : condition}.`;
   return [...groupedBy(nodes, faultOf)]
     .map(([fault, group]) => {
       const noun = group.length === 1 ? "Node" : "Nodes";
@@ -102,11 +102,11 @@ function describeFaults(nodes: readonly ClusterNode[]): string {
 
 /** Never advises starting a node that responds: a restart can lose its locks. */
 function recoverySteps(nodes: readonly ClusterNode[]): string {
-  const unreachable = nodes.filter(isUnreachable);
-  const responding = nodes.filter((node) => !isUnreachable(node));
+  const down = nodes.filter(isDown);
+  const responding = nodes.filter((node) => !isDown(node));
   const steps: string[] = [];
-  if (unreachable.length > 0)
-    steps.push(`Restore the connection to these nodes, and start any that are stopped: ${namesOf(unreachable)}.`);
+  if (down.length > 0)
+    steps.push(`Start the nodes that are down, or restore the connection to them: ${namesOf(down)}.`);
   if (responding.length > 0)
     steps.push(`See the Nodes page for why these running nodes are unavailable: ${namesOf(responding)}.`);
   return steps.join(" ");

@@ -7,7 +7,8 @@ import type { Problem, StoredAlert, Told } from "./state";
 const STORM_ABOVE = 10;
 
 /** What a receiver sees as one alert: an alert, or the summary of several. */
-export interface Notice extends Pick<Problem, "id" | "cause" | "title" | "text" | "nextStep" | "runbookUrl" | "page"> {
+export interface Notice
+  extends Pick<Problem, "id" | "cause" | "title" | "text" | "nextStep" | "operatorStep" | "runbookUrl" | "page"> {
   readonly since: number;
   /** The alerts behind it. */
   readonly members: readonly StoredAlert[];

@@ -215,7 +215,7 @@ export function withNews(messages: readonly Message[], news: readonly News[], no
 }
 
 function createMessage({ channel, event, alert, order, endReason, successor }: News, now: number): Message {
-  const { id: alertId, cause, title, nextStep, runbookUrl, page, since, members } = alert;
+  const { id: alertId, cause, title, nextStep, operatorStep, runbookUrl, page, since, members } = alert;
   const text =
     endReason ??
     appendHosts(
@@ -227,7 +227,7 @@ function createMessage({ channel, event, alert, order, endReason, successor }: N
     cause,
     title,
     text,
-    nextStep,
+    nextStep: operatorStep ?? nextStep,
     runbookUrl,
     page,
     endReason,

@@ -43,6 +43,7 @@ export function markUnconfirmed(alert: StoredAlert, { problems }: Sight, { clust
     ...alert,
     isUnconfirmed: true,
     text: alert.isUnconfirmed ? alert.text : `${UNCONFIRMED}${alert.text}`,
+    operatorStep: undefined,
     nextStep: isBlocked
       ? `Wait. Restore the ${n === 1 ? "server" : "quorum"} first, then check the lock again.`
       : "Check the current state in the console before you act.",

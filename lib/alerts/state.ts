@@ -16,6 +16,8 @@ const problemSchema = z.object({
   title: z.string(),
   text: z.string(),
   nextStep: z.string(),
+  /** Replaces `nextStep` for webhooks, and for those who may see the address of the first lock's holder. */
+  operatorStep: z.string().optional(),
   runbookUrl: z.string().optional(),
   /** Path of the page about it. */
   page: z.string(),
@@ -30,7 +32,7 @@ const problemSchema = z.object({
       /** Both are missing in alerts of earlier versions. */
       family: z.string().optional(),
       confirmedBy: z.string().optional(),
-      /** Of its holder. Viewers must not get the host, so it is in none of the alert's texts. */
+      /** Of its holder. Viewers must not get the host, so it is in neither `text` nor `nextStep`. */
       connection: z.object({ status: z.enum(["open", "closed", "unknown"]), host: z.string() }).optional(),
     }),
   ),
@@ -73,7 +75,16 @@ const alertSchema = problemSchema.extend({
 });
 
 const messageSchema = problemSchema
-  .omit({ issueKind: true, issueId: true, nodes: true, locks: true, scope: true, holders: true, until: true })
+  .omit({
+    issueKind: true,
+    issueId: true,
+    operatorStep: true,
+    nodes: true,
+    locks: true,
+    scope: true,
+    holders: true,
+    until: true,
+  })
   .extend({
     /** Of the message; receivers can recognise a second one by it. */
     id: z.string(),

@@ -32,12 +32,13 @@ export type Diagnosis = z.infer<typeof diagnosisSchema>;
 
 /** What an operator should do about a lock. The server decides; pages, CLI and alerts only show it. */
 export const adviceSchema = z.strictObject({
+  /** The action in the console that the steps lead to. `revoke` is the last resort, for a holder that cannot be stopped. */
   action: z.enum(["none", "wait", "investigate", "request_release", "revoke", "force_expire"]),
   /** Why, and for `investigate` the next step. */
   reason: z.string(),
   /** What the operator must verify first. Never null for `revoke` and `force_expire`. */
   check: z.string().nullable(),
-  /** The same advice in parts: why, and what to do in order, beginning with the check. Left out where there is nothing to do. */
+  /** The same advice in parts: why, and what to do in order. The check precedes its action. Left out where there is nothing to do. */
   summary: z.string().optional(),
   steps: z.array(z.string()).optional(),
   /** What the steps ask an operator to do in the console, in their order. */
@@ -53,7 +54,7 @@ export const ADVICE_LABELS: Readonly<Record<Advice["action"], string>> = {
   wait: "Wait",
   investigate: "Investigate",
   request_release: "Request release",
-  revoke: "Revoke",
+  revoke: "Stop the holder",
   force_expire: "Force-expire",
 };
 
@@ -83,9 +84,21 @@ export function describeClient({ name, pid, host }: Pick<HolderClient, "name" | 
   return `${name} (PID ${pid} on ${host})`;
 }
 
-/** Advice as one line of text, always with its check. */
+/** Advice as one line of text: its summary and its steps, which include the check. */
+export function formatSteps({
+  reason,
+  check,
+  summary = reason,
+  steps = check === null ? [] : [check],
+}: Advice): string {
+  return [summary, ...steps.map((step, index) => (steps.length > 1 ? `(${index + 1}) ${step}` : step))]
+    .join(" ")
+    .trim();
+}
+
+/** For a reader who does not see the diagnosis. */
 export function formatAdvice({ action, reason, check }: Advice, label: string = ADVICE_LABELS[action]): string {
-  return `${label}. ${reason}${check === null ? "" : ` Check first: ${check}`}`;
+  return `${label}. ${reason}${check === null || reason.includes(check) ? "" : ` ${check}`}`;
 }
 
 /** Why clients may still be blocked after a force-expire, although the key is gone. */

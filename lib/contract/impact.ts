@@ -4,7 +4,7 @@ import * as z from "zod";
 export const severitySchema = z.enum(["warning", "critical"]);
 export type Severity = z.infer<typeof severitySchema>;
 
-/** Waiting calls, and the longest time that one of them has spent behind the current holder. */
+/** Waiters, and the longest time that one of them has spent behind the current holder. */
 export const waitingSchema = z.strictObject({
   count: z.number().int().nonnegative(),
   longestMs: z.number().nonnegative(),

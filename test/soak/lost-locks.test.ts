@@ -119,7 +119,7 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
     await expect.poll(detail, PATIENT).toMatchObject({ status: "lost" });
     expect((await detail()).holderValidityMs).toBeGreaterThan(TTL_MS - 60_000);
     await expect.poll(() => inventory.serverEvents.list(), PATIENT).toMatchObject([{ kind: lostBy, lost: 1 }]);
-    expect((await detail()).advice.reason).toContain("when the unreachable nodes return");
+    expect((await detail()).advice.reason).toContain("when the nodes that are down return");
     await Promise.all(down.map((server) => server.restart()));
     if (isEngine) await expect.poll(() => lock.signal.aborted, PATIENT).toBe(true);
   });

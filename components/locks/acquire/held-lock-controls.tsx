@@ -43,6 +43,7 @@ export function HeldLockControls({ held, onEnd }: Props) {
     return sentence;
   };
   const isOver = state.kind === "ended" || state.kind === "lost";
+  const lacksQuorum = state.kind === "held" && state.lacksQuorum;
   const busyReason = isBusy ? "in progress" : null;
   return (
     <div className="grid gap-1.5">
@@ -52,7 +53,7 @@ export function HeldLockControls({ held, onEnd }: Props) {
         {state.kind === "held" && state.extension === "overdue" && (
           <span className="text-risk">extension not confirmed</span>
         )}
-        {state.kind === "held" && state.lacksQuorum && <span className="text-risk">cannot be extended</span>}
+        {lacksQuorum && <span className="text-risk">cannot be extended</span>}
         <span className="ml-auto flex gap-2">
           {isOver ? (
             <Button size="small" onClick={() => heldLocks.forget(held.token)}>
@@ -60,9 +61,11 @@ export function HeldLockControls({ held, onEnd }: Props) {
             </Button>
           ) : (
             <>
-              <Button size="small" disabledReason={busyReason} onClick={() => act(extend)}>
-                Extend
-              </Button>
+              {!lacksQuorum && (
+                <Button size="small" disabledReason={busyReason} onClick={() => act(extend)}>
+                  Extend
+                </Button>
+              )}
               <Button size="small" disabledReason={busyReason} onClick={() => act(release)}>
                 Release
               </Button>

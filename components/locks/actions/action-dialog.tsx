@@ -72,7 +72,7 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
         {isConfirmable && <ActionForm verb={verb} preview={step.preview} wasRefused={wasRefused} onConfirm={confirm} />}
         {step.kind === "running" && <Progress label={ACTIONS[verb].running} done={0} {...step} />}
         {results !== null && (
-          <ActionResult verb={verb} reports={results} preview={step.kind === "done" ? step.preview : null}>
+          <ActionResult reports={results} preview={step.kind === "done" ? step.preview : null}>
             <Problem text={problem} />
             {only !== undefined && results[0]?.outcome === "changed" && (
               <Button onClick={() => (only.tokens ? act(() => reviewHolder(only.id)) : setItems([only]))}>

@@ -5,7 +5,7 @@ import { type Command, lockWord } from "../../ui/command-line";
 import { ReasonedForm } from "../../ui/reasoned-form";
 import { DatabaseNotice } from "../database-notice";
 import { useBlockedReason } from "../use-blocked-reason";
-import { Cautions, ConnectionLine, findSharedCautions, listCautions, OverlapWarning } from "./cautions";
+import { ActionWarning, ConnectionLine, findSharedCautions, listCautions, RemainingValidity } from "./cautions";
 import { LocksTable } from "./locks-table";
 import { NodesTable } from "./nodes-table";
 import { ACTIONS, confirmationFor, isApplied, OUTCOME_LOOKS } from "./outcomes";
@@ -61,8 +61,8 @@ export function ActionForm({ verb, preview, wasRefused, onConfirm }: Props): Rea
           ? "Only force-expire has an emergency command."
           : "Submit to get an emergency command to run on the console's host. If the database is back by then, the action is applied."}
       </DatabaseNotice>
+      {only && <ActionWarning verb={verb} reports={targets} />}
       {only?.answer && <ConnectionLine answer={only.answer} />}
-      {only?.answer && <Cautions cautions={listCautions(only.answer)} />}
       {only?.answer && (only.answer.mayRepeat || wasRefused) && (
         <label className="flex items-center gap-2">
           <input type="checkbox" checked={ignoresExpiry} onChange={(event) => setIgnoresExpiry(event.target.checked)} />
@@ -70,7 +70,8 @@ export function ActionForm({ verb, preview, wasRefused, onConfirm }: Props): Rea
         </label>
       )}
       <div className={only ? "contents" : BULK_BODY}>
-        <OverlapWarning verb={verb} reports={targets} />
+        {!only && <ActionWarning verb={verb} reports={targets} />}
+        <RemainingValidity reports={targets} />
         {only ? <NodesTable report={only} /> : <BulkPreview verb={verb} preview={preview} />}
       </div>
     </ReasonedForm>
@@ -83,7 +84,8 @@ export function BulkPreview({ verb, preview }: Pick<Props, "verb" | "preview">):
   const countCautions = ({ answer }: BulkReport): number => (answer === null ? 0 : listCautions(answer).length);
   // A warning that most keys share must not bury the keys that have others too.
   const flagged = targets.filter((one) => countCautions(one) > 0).sort((a, b) => countCautions(b) - countCautions(a));
-  const shared = findSharedCautions(targets);
+  const only = targets.length === 1 ? targets[0]?.answer : null;
+  const stated = only ? listCautions(only) : [...findSharedCautions(targets).keys()];
   const possible = targets.filter(({ answer }) => answer?.warnings?.some(({ kind }) => kind === "may_not_be_lock"));
   return (
     <>
@@ -105,8 +107,7 @@ export function BulkPreview({ verb, preview }: Pick<Props, "verb" | "preview">):
         ))}
         <span className="text-mute">Other tokens are not affected.</span>
       </p>
-      <Cautions cautions={[...shared.values()]} />
-      <LocksTable stated={[...shared.keys()]} reports={[...new Set([...flagged, ...skipped, ...targets])]} isPreview />
+      <LocksTable stated={stated} reports={[...new Set([...flagged, ...skipped, ...targets])]} isPreview />
     </>
   );
 }

@@ -1,17 +1,16 @@
 import { CircleCheck, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { capitalize, describeRefusals, listStillBlocked } from "@/lib/contract";
-import type { BulkReport, TakeAwayVerb } from "@/lib/web";
+import type { BulkReport } from "@/lib/web";
 import { CopyButton } from "../../ui/copy-button";
 import { CloseButton, DialogActions } from "../../ui/dialog";
-import { OverlapWarning } from "./cautions";
+import { RemainingValidity } from "./cautions";
 import { EmergencySteps } from "./emergency-steps";
 import { LocksTable } from "./locks-table";
 import { NodesTable } from "./nodes-table";
 import { isApplied, listNodes, OUTCOME_LOOKS, resultText, tally } from "./outcomes";
 
 type Props = {
-  readonly verb: TakeAwayVerb;
   readonly reports: readonly BulkReport[];
   /** Null if `reports` are from a dry run that found nothing to change. */
   readonly preview: readonly BulkReport[] | null;
@@ -19,7 +18,7 @@ type Props = {
   readonly children?: ReactNode;
 };
 
-export function ActionResult({ verb, reports, preview, children }: Props): ReactNode {
+export function ActionResult({ reports, preview, children }: Props): ReactNode {
   const only = reports.length === 1 ? reports[0] : undefined;
   const isSuccess = reports.every(isComplete);
   const offers = reports.flatMap(({ emergency }) => emergency ?? []);
@@ -45,7 +44,7 @@ export function ActionResult({ verb, reports, preview, children }: Props): React
         )}
       </div>
       <EmergencySteps offers={offers} />
-      <OverlapWarning verb={verb} reports={reports.filter(isApplied)} />
+      <RemainingValidity reports={reports.filter(isApplied)} />
       {only ? (
         <NodesTable report={only} />
       ) : (
@@ -93,7 +92,7 @@ function listNotes(report: BulkReport, preview: BulkReport): string[] {
     ...describeRefusals(report.answer?.nodes),
     ...listStillBlocked(report.answer).map(({ text }) => text),
     unreachable.length > 0 &&
-      `Unreachable: ${unreachable.join(", ")}. The key may remain there. Check the lock after recovery.`,
+      `Down: ${unreachable.join(", ")}. The key may remain there. Check the lock after recovery.`,
     kept.length > 0 && `Another token remains on ${kept.join(", ")} and still blocks clients there.`,
     added.length > 0 && `New token on ${added.join(", ")} since the preview: left unchanged.`,
   ].filter((note) => typeof note === "string");

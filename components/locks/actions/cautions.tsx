@@ -11,23 +11,30 @@ import {
   useZone,
 } from "@/lib/web";
 import { TextWithDurations, TimeLeft, Timer } from "../../ui/time-left";
-import { getCountdownStart } from "./outcomes";
+import { ConnectionAddress } from "../holder-connection";
+import { ACTIONS, getCountdownStart } from "./outcomes";
 
 type Answer = NonNullable<BulkReport["answer"]>;
 
 /** The server's warnings, and what its advice says to check first. */
 export function listCautions({ warnings = [], check }: Answer): readonly string[] {
-  return [...warnings.map(({ text }) => text), ...(check == null ? [] : [`Check first: ${check}`])];
+  return [...warnings.map(({ text }) => text), ...(check == null ? [] : [check])];
 }
 
+/** A warning already gives the state of a connection that has not closed. */
 export function ConnectionLine({ answer: { connection } }: { readonly answer: Answer }): ReactNode {
   const zone = useZone();
+  if (connection === undefined) return null;
   return (
-    connection && (
-      <p className="wrap-anywhere text-[13.5px]">
-        {summarizeConnection(connection, (at) => formatMoment(at, zone, null))}
-      </p>
-    )
+    <p className="wrap-anywhere text-[13.5px]">
+      {connection.status === "closed" ? (
+        summarizeConnection(connection, (at) => formatMoment(at, zone, null))
+      ) : (
+        <>
+          Connection: <ConnectionAddress connection={connection} />
+        </>
+      )}
+    </p>
   );
 }
 
@@ -46,26 +53,30 @@ export function findSharedCautions(reports: readonly BulkReport[]): ReadonlyMap<
   return new Map(shared.slice(0, SHARED_MAX).map(([text, own]) => [text, `${text} (${nameLocks(own)})`]));
 }
 
-export function Cautions({ cautions }: { readonly cautions: readonly string[] }) {
-  if (cautions.length === 0) return null;
+type Props = { readonly verb: TakeAwayVerb; readonly reports: readonly BulkReport[] };
+
+/** A dialog's one warning: the worst that can happen, and below it what to know and check. */
+export function ActionWarning({ verb, reports }: Props): ReactNode {
+  if (reports.length === 0) return null;
+  const only = reports.length === 1 ? reports[0]?.answer : null;
+  const lead = only?.warnings?.find(({ kind }) => kind === "may_not_be_lock")?.text ?? ACTIONS[verb].risk;
+  const cautions = only ? listCautions(only) : [...findSharedCautions(reports).values()];
   return (
-    <ul aria-label="Warnings" className="grid gap-1.5 text-[13.5px]">
-      {cautions.map((text) => (
-        <li key={text} className="grid grid-cols-[auto_1fr] items-start gap-2 rounded-lg bg-risk-soft px-3 py-2">
-          <TriangleAlert aria-hidden className="mt-0.5 size-4 text-risk" />
-          <span className="wrap-anywhere">
+    <div className="grid grid-cols-[auto_1fr] gap-2 rounded-lg bg-risk-soft px-3 py-2 text-[13.5px]">
+      <TriangleAlert aria-hidden className="mt-0.5 size-4 text-risk" />
+      <ul aria-label="Warnings" className="wrap-anywhere grid gap-1">
+        {[...new Set([lead, ...cautions])].map((text) => (
+          <li key={text} className="first:font-semibold">
             <TextWithDurations>{text}</TextWithDurations>
-          </span>
-        </li>
-      ))}
-    </ul>
+          </li>
+        ))}
+      </ul>
+    </div>
   );
 }
 
-type OverlapProps = { readonly verb: TakeAwayVerb; readonly reports: readonly BulkReport[] };
-
 /** How long the previous holders may consider their locks valid, and when a single lock becomes available. */
-export function OverlapWarning({ verb, reports }: OverlapProps): ReactNode {
+export function RemainingValidity({ reports }: Pick<Props, "reports">): ReactNode {
   if (reports.length === 0) return null;
   const findEnd = ({ answer, takenAt }: BulkReport): number =>
     answer?.oldHolderMayActForMs === 0 ? 0 : takenAt + (answer?.oldHolderMayActForMs ?? Number.POSITIVE_INFINITY);
@@ -74,9 +85,8 @@ export function OverlapWarning({ verb, reports }: OverlapProps): ReactNode {
   const takenAt = getCountdownStart(latest);
   if (answer === null) return null;
   const { oldHolderMayActForMs } = answer;
-  const mayOverlap = verb === "force-expire" && oldHolderMayActForMs !== 0;
   return (
-    <p className={`rounded-lg px-3 py-2 text-[13.5px] ${mayOverlap ? "bg-risk-soft" : "bg-track"}`}>
+    <p className="text-[13.5px]">
       {oldHolderMayActForMs === 0 ? (
         "No holder has validity left."
       ) : (
@@ -90,7 +100,7 @@ export function OverlapWarning({ verb, reports }: OverlapProps): ReactNode {
               never="with no known end"
             />
           </b>
-          {mayOverlap ? " and overlap with the next holder, unless the resource checks fencing tokens." : "."}
+          .
         </>
       )}
       {reports.length === 1 && <Availability answer={answer} takenAt={takenAt} />}

@@ -2,7 +2,7 @@ import type { BulkReport } from "@/lib/web";
 import { Paged } from "../../ui/paged";
 import { ResourceName } from "../../ui/resource-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
-import { Cautions, ConnectionLine, listCautions } from "./cautions";
+import { ConnectionLine, listCautions } from "./cautions";
 import { detailOf, isApplied, OUTCOME_LOOKS } from "./outcomes";
 
 type Props = {
@@ -61,9 +61,15 @@ function Row({ report, isPreview, stated }: { readonly report: BulkReport } & Re
         </span>
         {detail !== "" && <span className="block text-[13px] text-mute">{detail}</span>}
         {isPreview && answer !== null && <ConnectionLine answer={answer} />}
-        {isPreview && answer !== null && (
-          <Cautions cautions={listCautions(answer).filter((text) => !stated.includes(text))} />
-        )}
+        {isPreview &&
+          answer !== null &&
+          listCautions(answer)
+            .filter((text) => !stated.includes(text))
+            .map((text) => (
+              <p key={text} className="wrap-anywhere text-[13px] text-risk">
+                {text}
+              </p>
+            ))}
       </Cell>
     </tr>
   );

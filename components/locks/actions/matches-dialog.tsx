@@ -20,7 +20,7 @@ import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
 import { useBlockedReason } from "../use-blocked-reason";
 import { BulkPreview } from "./action-form";
 import { ActionResult } from "./action-result";
-import { OverlapWarning } from "./cautions";
+import { ActionWarning, RemainingValidity } from "./cautions";
 import { ACTIONS } from "./outcomes";
 import { Progress } from "./progress";
 
@@ -41,7 +41,7 @@ function MatchesDialog({ verb, filter }: { readonly verb: TakeAwayVerb; readonly
         {step.kind === "failed" && <Problem text={step.problem} className="pb-5" />}
         {step.kind === "preview" && <MatchesForm verb={verb} {...step} />}
         {step.kind === "running" && <Progress label={running} {...step} />}
-        {step.kind === "done" && <ActionResult verb={verb} reports={step.reports} preview={step.preview} />}
+        {step.kind === "done" && <ActionResult reports={step.reports} preview={step.preview} />}
       </div>
     </Dialog>
   );
@@ -105,7 +105,8 @@ function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
           {text}
         </p>
       ))}
-      <OverlapWarning verb={verb} reports={reports} />
+      <ActionWarning verb={verb} reports={reports} />
+      <RemainingValidity reports={reports} />
       {reports.length > 0 && <BulkPreview verb={verb} preview={reports} />}
     </ReasonedForm>
   );

@@ -6,7 +6,8 @@ export const ACTIONS = {
     label: "Force-expire",
     running: "Force-expiring…",
     look: "danger",
-    description: "Deletes the keys now, even if a holder is still working.",
+    description: "Deletes the keys now.",
+    risk: "If the old process is still running, two workers may do this job at once.",
     reasons: ["holder crashed", "wrong TTL", "left over from a deploy"],
   },
   revoke: {
@@ -14,6 +15,7 @@ export const ACTIONS = {
     running: "Revoking…",
     look: "primary",
     description: "Stops renewals and keeps the TTL. Other clients are blocked until it ends.",
+    risk: "A revoke stops no process, so two workers may still do this job at once.",
     reasons: ["job is hung", "holder crashed", "left over from a deploy"],
   },
 } as const;
@@ -45,7 +47,7 @@ export const OUTCOME_LOOKS: Readonly<Record<BulkOutcome, OutcomeLook>> = {
   changed: { did: "changed", will: "changed", color: "text-risk", isWorthRetry: false },
   skipped: { did: "skipped", will: "skipped", color: "text-mute", isWorthRetry: false },
   gone: { did: "already free", will: "already free", color: "text-mute", isWorthRetry: false },
-  unreachable: { did: "unreachable", will: "unreachable", color: "text-unk", isWorthRetry: true },
+  unreachable: { did: "not reached", will: "not reached", color: "text-unk", isWorthRetry: true },
   refused: { did: "refused", will: "refused", color: "text-bad", isWorthRetry: false },
   failed: { did: "failed", will: "failed", color: "text-bad", isWorthRetry: true },
   unknown: { did: "unknown", will: "unknown", color: "text-unk", isWorthRetry: true },
@@ -97,7 +99,7 @@ export function detailOf(report: BulkReport): string {
     revoked.length > 0 &&
       `${isDry ? "replace token" : "token replaced"} on ${countOf(revoked.length, "node")}, TTL kept`,
     changed.length > 0 && `other token on ${changed.join(", ")}: skipped`,
-    silent.length > 0 && `${silent.join(", ")} unreachable: key may remain`,
+    silent.length > 0 && `${silent.join(", ")} down: key may remain`,
     ...listStillBlocked(report.answer).map(({ kind }) => STILL_BLOCKED_LABELS[kind]),
     ...describeRefusals(report.answer.nodes),
   ];

@@ -12,6 +12,7 @@ import { ActionMenu } from "../action-menu";
 import { listQuickActions } from "../quick-actions";
 import { useTraceAction } from "../trace/lock-trace";
 import { useBlockedReason } from "../use-blocked-reason";
+import { hasButtons } from "./lock-advice";
 
 /** The manual controls. Force-expire is in the menu while the advice has buttons of its own. The tray has the actions for locks held by this tab. */
 export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
@@ -27,7 +28,7 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
     ...action,
     disabledReason: blocked ?? action.disabledReason,
   }));
-  const buttons = actions.filter(({ kind }) => kind === "force-expire" && !advice.buttons?.length);
+  const buttons = actions.filter(({ kind }) => kind === "force-expire" && !hasButtons(advice));
   const trace = useTraceAction(lock);
   const isSilenced = matchSilencedLocks(useAlerts().data?.mutes ?? [])(lock.resource);
   const silence = {

@@ -23,6 +23,10 @@ export function AdviceSteps({ advice }: { readonly advice: Advice }): ReactNode 
   );
 }
 
+export function hasButtons({ buttons = [], command }: Advice): boolean {
+  return buttons.length > 0 || command !== undefined;
+}
+
 /** The server puts commands between backticks. */
 export function AdviceText({ text }: { readonly text: string }): ReactNode {
   return text.split(/`([^`]+)`/).map((part, index) =>

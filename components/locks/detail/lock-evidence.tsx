@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import { type LockDetail, PURPOSES } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { TextWithDurations } from "../../ui/time-left";
+import { hasButtons } from "./lock-advice";
 
 type Props = { readonly lock: Timed<LockDetail> };
 
@@ -11,7 +12,7 @@ export function splitFacts({
   advice,
   purpose,
 }: LockDetail): Record<"shown" | "folded", string[]> {
-  const folded = advice.buttons?.length ? facts.filter((fact) => fact !== PURPOSES[purpose].impact) : [];
+  const folded = hasButtons(advice) ? facts.filter((fact) => fact !== PURPOSES[purpose].impact) : [];
   return { shown: facts.filter((fact) => !folded.includes(fact)), folded };
 }
 

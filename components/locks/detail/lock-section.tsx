@@ -36,6 +36,19 @@ const STATUS_COLORS = {
   other: "[--status:var(--mute)]",
 } as const;
 
+const SIDE_BY_SIDE = {
+  panel: "@4xl:grid-cols-[minmax(0,1fr)_32rem]",
+  nodes: "py-4",
+  holder: "py-4 @max-4xl:border-t @4xl:border-l",
+} as const;
+
+/** One server's bar fills only a line, so the facts about the holder get two columns below it. */
+const STACKED = {
+  panel: "",
+  nodes: "gap-x-8 py-2.5 @4xl:grid-cols-2",
+  holder: "border-t py-3 @4xl:[&>dl]:grid-cols-[repeat(2,auto_minmax(0,1fr))]",
+} as const;
+
 /** The page of one lock, also if it is free. */
 export function LockSection({ id, resource }: { readonly id: string; readonly resource: string }): ReactNode {
   const state = useLock(id);
@@ -83,6 +96,7 @@ export function LockSection({ id, resource }: { readonly id: string; readonly re
 
 function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
   const { id, verdict, severity, timeline, trace, blocking, takenAt } = lock;
+  const layout = lock.nodes.length === 1 ? STACKED : SIDE_BY_SIDE;
   const isFree = verdict === "free";
   // A name that was never seen may be misspelled or lack its prefix.
   const isUnseen = isFree && severity === null && timeline.every(({ fingerprint }) => fingerprint === null);
@@ -94,14 +108,14 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
           {isUnseen ? <KeySearch text={lock.resource} /> : <LockCertainty lock={lock} />}
         </div>
       )}
-      <div className="grid min-w-0 grid-cols-1 rounded-xl border border-line bg-panel @4xl:grid-cols-[minmax(0,1fr)_32rem]">
-        <div className="grid grid-cols-1 content-start gap-2 px-5 py-4">
+      <div className={clsx("grid min-w-0 grid-cols-1 rounded-xl border border-line bg-panel", layout.panel)}>
+        <div className={clsx("grid grid-cols-1 content-start gap-2 px-5", layout.nodes)}>
           <LockValidity lock={lock} />
           <NodeStates lock={lock} />
         </div>
         <section
           aria-label="Holder"
-          className="grid grid-cols-1 content-start gap-1.5 border-line px-5 py-4 @max-4xl:border-t @4xl:border-l"
+          className={clsx("grid grid-cols-1 content-start gap-1.5 border-line px-5", layout.holder)}
         >
           <LockHolder lock={lock} />
         </section>

@@ -94,13 +94,13 @@ function deadZone(lock: LockDetail): string | null {
   if (held === null || verdict === "free") return null;
   const silent = silentNodes(lock);
   if (verdict === "possibly_held")
-    return `${lock.holderValidityMs ? "Holder not confirmed" : "Holder unknown"}${silent.length === 0 ? "" : `: no response from ${silent.join(", ")}`}. Treat the lock as held.`;
+    return `${lock.holderValidityMs ? "Holder not confirmed" : "Holder unknown"}${silent.length === 0 ? "" : `: ${describeDown(silent)}`}. Treat the lock as held.`;
   const free = freeForOthersMs(lock);
   const barred = lock.obstacles.filter(({ canAcquire }, index) => {
     return canAcquire === false && lock.nodes[index]?.reading === "free";
   });
   const because = [
-    ...(silent.length > 0 ? [`no response from ${silent.join(", ")}`] : []),
+    ...(silent.length > 0 ? [describeDown(silent)] : []),
     ...(barred.length > 0 ? [`${barred.map(({ node }) => node).join(", ")} would refuse`] : []),
     ...(lock.noExpiry ? ["a key has no TTL"] : []),
     ...(isUneven(lock) ? ["TTLs differ"] : []),
@@ -112,6 +112,10 @@ function deadZone(lock: LockDetail): string | null {
   const after = `for ${formatDuration(free - held)} after validity ends`;
   // After one of its keys has expired, a node that does not answer may still complete the majority.
   return silent.length > 0 ? `May still be held ${after}${reason}.` : `Blocked ${after}${reason}.`;
+}
+
+function describeDown(nodes: readonly string[]): string {
+  return `${nodes.join(", ")} ${nodes.length === 1 ? "is" : "are"} down or cannot be read`;
 }
 
 function isUneven(lock: LockDetail): boolean {

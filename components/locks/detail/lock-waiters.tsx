@@ -20,7 +20,7 @@ export function LockWaiters({ waiters, refusals, takenAt = null }: Props) {
   if (clients.length > 0) {
     const list = <WaitingClients clients={clients} takenAt={takenAt} />;
     const total = Math.max(count ?? 0, clients.length);
-    const label = `${atMost ? "at most " : ""}${countOf(total, "call")}`;
+    const label = `${atMost ? "at most " : ""}${countOf(total, "waiter")}`;
     return (
       <div title={note}>
         {total > Math.min(UNFOLDED_MAX, clients.length) ? <Fold label={label}>{list}</Fold> : list}
@@ -68,7 +68,7 @@ function WaitingClients({ clients, takenAt }: WaitingProps) {
       {(page) => (
         <ul aria-label="Waiting clients">
           {page.map((client, index) => (
-            // biome-ignore lint/suspicious/noArrayIndexKey: one client can wait in several calls, and calls have no ID
+            // biome-ignore lint/suspicious/noArrayIndexKey: one client can have several waiters, which have no ID
             <li key={`${client.id} ${index}`} className="flex items-baseline justify-between gap-3">
               <span className="flex min-w-0 flex-wrap items-baseline gap-x-2">
                 <ClientIdentity client={client} />

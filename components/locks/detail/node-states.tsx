@@ -15,6 +15,7 @@ const READING_WORDS = { token: null, free: "no key", unknown: "unknown", foreign
 /** A bar for each node with its key's TTL, and why nodes would refuse an acquire. */
 export function NodeStates({ lock }: Props): ReactNode {
   const { nodes, holder, takenAt } = lock;
+  const down = useCluster().data?.nodes.flatMap(({ id, state }) => (state === "down" ? id : []));
   const tokens = tokensOf(nodes, holder?.fingerprint ?? null);
   const fullMs = Math.max(lock.fullMs ?? 0, ...nodes.map(({ remainingMs }) => remainingMs ?? 0));
   return (
@@ -25,7 +26,7 @@ export function NodeStates({ lock }: Props): ReactNode {
           const hasKey = reading.reading === "token" || reading.reading === "foreign";
           const rank = tokens.indexOf(fingerprint ?? "");
           const notes = [
-            READING_WORDS[reading.reading],
+            reading.reading === "unknown" && down?.includes(node) ? "down" : READING_WORDS[reading.reading],
             tokens.length > 1 && fingerprint,
             quarantined && "quarantined",
             notCounted && `not counted: ${notCounted}`,

@@ -1,25 +1,38 @@
 import type { ReactNode } from "react";
-import { type AdviceButton, escapeGlob, type LockDetail, suggestPattern } from "@/lib/contract";
+import { type Advice, type AdviceButton, escapeGlob, type LockDetail, suggestPattern } from "@/lib/contract";
 import { useCauses } from "@/lib/web";
 import { getSeriesPattern } from "../../overview/cause-words";
 import { HoldTimeButton, IntentButton, MarkButtons } from "../../rules/rule-buttons";
 import { toRulePattern } from "../../rules/rule-form";
 import { Button } from "../../ui/button";
+import { CopyButton } from "../../ui/copy-button";
 import { ADVISED_ACTIONS, listQuickActions } from "../quick-actions";
 import { useTraceAction } from "../trace/lock-trace";
 import { useBlockedReason } from "../use-blocked-reason";
 
 type Props = { readonly lock: LockDetail };
 
-/** The buttons of the steps in a lock's advice. @param omitsActions because an issue's own button acts on the holders */
-export function StepButtons({ lock, omitsActions = false }: Props & { readonly omitsActions?: boolean }): ReactNode {
+type ButtonsProps = Props & {
+  /** The advice on display, where it is that of an issue. */
+  readonly shown?: Advice | null;
+  /** An issue's own button, in place of the actions on this lock's holder. */
+  readonly action?: ReactNode;
+};
+
+/** The buttons of the steps in a lock's advice, in their order. */
+export function StepButtons({ lock, shown = lock.advice, action }: ButtonsProps): ReactNode {
+  const kinds = lock.advice.buttons?.filter((kind) => action === undefined || !(kind in ADVISED_ACTIONS)) ?? [];
+  const toButton = (kind: AdviceButton): ReactNode => <StepButton key={kind} kind={kind} lock={lock} />;
   return (
     <div className="flex flex-wrap items-center gap-2 empty:hidden">
-      {lock.advice.buttons
-        ?.filter((kind) => !(omitsActions && kind in ADVISED_ACTIONS))
-        .map((kind) => (
-          <StepButton key={kind} kind={kind} lock={lock} />
-        ))}
+      {shown?.command !== undefined && (
+        <CopyButton text={shown.command} what="command" isPrimary>
+          Copy command
+        </CopyButton>
+      )}
+      {kinds.filter((kind) => kind === "find_holder").map(toButton)}
+      {action}
+      {kinds.filter((kind) => kind !== "find_holder").map(toButton)}
     </div>
   );
 }
@@ -34,7 +47,8 @@ function StepButton({ kind, lock }: Props & { readonly kind: AdviceButton }): Re
     case "force_expire": {
       const action = listQuickActions(lock).find((each) => each.kind === ADVISED_ACTIONS[kind]);
       if (action === undefined) return null;
-      const look = kind === lock.advice.action ? "primary" : "plain";
+      // A revoke is the last resort.
+      const look = kind === lock.advice.action && kind !== "revoke" ? "primary" : "plain";
       return (
         <Button look={look} disabledReason={blocked ?? action.disabledReason} onClick={action.open}>
           {action.label}…

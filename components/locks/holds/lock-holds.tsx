@@ -13,7 +13,7 @@ import { Fold } from "../detail/fold";
 import { findHoldsAt, getDrawnRange } from "./hold-lanes";
 import { HoldRows } from "./hold-list";
 import { HoldsChart } from "./holds-chart";
-import { OverlapAnswers } from "./overlap-answers";
+import { hasEvidence, OverlapAnswers } from "./overlap-answers";
 
 const ZOOM_MS_MIN = 2000;
 const LAST_HOLDS = 5;
@@ -23,7 +23,7 @@ type Props = { readonly id: string };
 
 /** What the holds reveal: saturation, and why a job may have run twice. */
 export function HoldFindings({ id }: Props): ReactNode {
-  const { saturation, overlaps = [], succession } = useHolds(id, useRangeRequest()).data ?? {};
+  const { saturation, overlaps = [] } = useHolds(id, useRangeRequest()).data ?? {};
   return (
     <div className="w-full">
       {saturation !== undefined && (
@@ -33,7 +33,7 @@ export function HoldFindings({ id }: Props): ReactNode {
           wait longer. Shorten the work under the lock, or split the resource.
         </p>
       )}
-      <OverlapAnswers overlaps={succession ? [succession] : overlaps} />
+      {overlaps.some(hasEvidence) && <OverlapAnswers overlaps={overlaps} />}
     </div>
   );
 }
@@ -106,7 +106,7 @@ function Holds({ list, range, isCut }: HoldsProps): ReactNode {
   );
 }
 
-function HoldsAsText({ list: { holds, readAt } }: { readonly list: HoldList }): ReactNode {
+function HoldsAsText({ list: { holds, readAt, overlaps = [], succession } }: { readonly list: HoldList }): ReactNode {
   if (holds.length === 0) return null;
   const expired = holds.filter(({ end }) => end === "expired").length;
   return (
@@ -114,6 +114,7 @@ function HoldsAsText({ list: { holds, readAt } }: { readonly list: HoldList }): 
       <Paged items={holds} what="holds">
         {(page) => <HoldRows label="Holds, newest first" holds={page} readAt={readAt} />}
       </Paged>
+      {!overlaps.some(hasEvidence) && <OverlapAnswers overlaps={succession ? [succession] : overlaps} />}
     </Fold>
   );
 }

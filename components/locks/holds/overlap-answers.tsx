@@ -3,13 +3,17 @@ import { labelCause, OVERLAP_TITLES, type OverlapAnswer } from "@/lib/contract";
 import { ClockTime, TimeAgo } from "../../ui/clock-time";
 import { Facts } from "../detail/facts";
 
-/** Why a job may have run twice. A mere possibility, or the normal result of a force-expire, is folded: healthy locks have those too. */
+/** Healthy locks also have mere possibilities, and so does every force-expire. */
+export function hasEvidence({ certainty, cause }: OverlapAnswer): boolean {
+  return certainty === "fact" || certainty === "rerun" || (certainty === "possible" && cause.kind !== "forced");
+}
+
+/** Why a job may have run twice. Without evidence, it is folded. */
 export function OverlapAnswers({ overlaps }: { readonly overlaps: readonly OverlapAnswer[] }): ReactNode {
   const [latest, ...others] = overlaps;
   if (latest === undefined) return null;
-  const { certainty, cause, second } = latest;
-  const isNotable =
-    certainty === "fact" || certainty === "rerun" || (certainty === "possible" && cause.kind !== "forced");
+  const { certainty, second } = latest;
+  const isNotable = hasEvidence(latest);
   return (
     <details open={isNotable} className="wrap-anywhere border-line border-t px-4 py-2 text-[13px]">
       <summary className="min-h-6 text-mute">

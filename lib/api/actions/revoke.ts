@@ -24,7 +24,7 @@ const NOT_SWAPPABLE = "This lock cannot be revoked: its key has no replaceable t
 
 const NOT_NOTIFIED: Warning = {
   kind: "holder_not_notified",
-  text: "The console cannot notify this holder. It may keep working past the TTL, alongside the next client: some libraries retry a failed renewal before they abort. To rule that out, stop its process.",
+  text: "The console cannot notify this holder. It may keep working past the TTL: some libraries retry a failed renewal before they abort.",
 };
 
 const NO_TTL: Warning = {

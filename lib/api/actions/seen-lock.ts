@@ -76,19 +76,19 @@ const MAY_DEDUPLICATE =
 
 const UNCHECKED_RELEASE: Warning = {
   kind: "unchecked_release",
-  text: "By default, this library does not compare the token when it extends or releases a lock. If the old job is still running, it can overwrite or delete its successor's lock. Stop its process first.",
+  text: "By default, this library does not compare the token when it extends or releases a lock. The old job can therefore overwrite or delete its successor's lock.",
 };
 
-const CHECK_AFTER_CLOSE = "Has the holder's work stopped? Its closed connection does not prove that.";
+const CHECK_QUEUE = "Check that the job is no longer queued, delayed, retrying or running.";
 
 const CONNECTION_WARNINGS: Readonly<Record<"open" | "unknown", Warning>> = {
   open: {
     kind: "connection_open",
-    text: "The holder's connection is open, so it is probably still running. This action does not stop it: stop its process first.",
+    text: "The holder is still connected: stop its process first.",
   },
   unknown: {
     kind: "connection_unknown",
-    text: "The state of the holder's connection is unknown. It may still be running.",
+    text: "The state of the holder's connection is unknown: treat it as connected.",
   },
 };
 
@@ -129,9 +129,14 @@ function warnOfLaterHolds(
 }
 
 /** What to verify before any action whose advice names nothing. The console never knows that a holder has stopped. */
-function chooseCheck(client: HolderClient | null | undefined, connection: HolderConnection | undefined): string {
+function chooseCheck(
+  client: HolderClient | null | undefined,
+  connection: HolderConnection | undefined,
+  { purpose }: LockDetail,
+): string {
+  if (purpose === "unique") return CHECK_QUEUE;
   if (client?.status === "disconnected") return processExited(describeClient(client));
-  if (connection?.status === "closed") return CHECK_AFTER_CLOSE;
+  if (connection?.status === "closed") return processExited("the holder's process");
   return workStopped(client ? describeClient(client) : "the holder");
 }
 
@@ -286,7 +291,9 @@ export async function readSeenLock(
   warnings.push(...warnOfLaterHolds(scope, isWatched, expiresAt));
   if (identity?.recognition.ignoresToken) warnings.push(UNCHECKED_RELEASE);
   const connection = (detail.holder?.fingerprint === fingerprint && detail.holder.connection) || undefined;
-  if (connection && connection.status !== "closed") warnings.push(CONNECTION_WARNINGS[connection.status]);
+  // The process that took a unique lock has only queued the job.
+  if (connection && connection.status !== "closed" && detail.purpose !== "unique")
+    warnings.push(CONNECTION_WARNINGS[connection.status]);
   // Last, and with the newest assessment too, since a slow node can delay each step above.
   if (chosen.statuses !== undefined || chosen.skipConnected)
     for (const lock of [detail, ...context.cluster.inventory.findListed([resource])])
@@ -309,7 +316,7 @@ export async function readSeenLock(
     hasUniqueToken: scope !== "constant" && doubt === null,
     cautions: {
       warnings,
-      check: detail.advice.check ?? chooseCheck(holder?.client, connection),
+      check: detail.advice.check ?? chooseCheck(holder?.client, connection, detail),
       expiry: scope === "constant" ? formatExpiry(expiresAt) : undefined,
       holdId,
       mayRepeat: (scope !== "engine" && scope !== "unique") || undefined,

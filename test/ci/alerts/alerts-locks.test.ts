@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import type { LocalCall } from "@/lib/api/run-endpoint";
-import { createHold, formatAdvice, resourceIdOf } from "@/lib/contract";
+import { createHold, formatSteps, resourceIdOf } from "@/lib/contract";
 import { createMasters } from "@/lib/masters";
 import { AlertWorld } from "../../support/console/alert-world";
 import { inventoryOver } from "../../support/locks/inventory-over";
@@ -33,7 +33,7 @@ test("a stuck lock sends its advice and a message when it ends; a long TTL sends
   await world.everywhere((client) => client.set("order:99", TOKEN, "PX", 7_200_000));
   await world.everywhere((client) => client.set("order:stuck", OTHER, "PX", 60_000));
   await world.untilMessages(1);
-  expect(world.messages).toMatchObject([{ nextStep: formatAdvice((await read(call, "order:stuck")).advice) }]);
+  expect(world.messages).toMatchObject([{ nextStep: formatSteps((await read(call, "order:stuck")).advice) }]);
   await world.everywhere((client) => client.del("order:stuck"));
   await world.untilMessages(2);
   expect(world.messages).toMatchObject([

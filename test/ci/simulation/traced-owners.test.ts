@@ -39,7 +39,7 @@ test("waiters that set the TTL although they are refused renew nothing, and the 
   expect([issuesAt(40), issuesAt(329)]).toEqual([["warning stuck"], ["critical stuck"]]);
   expect(pages).toMatchObject([{ status: "stuck", renewals: 0 }]);
   expect(pages[0]?.diagnosis.facts.join(" ")).toContain("it will not expire");
-  expect(pages[0]?.advice.reason).not.toMatch(/wait for its TTL|has renewed/);
+  expect(pages[0]?.advice.reason).not.toMatch(/wait for its TTL|frees itself|a leader\./);
 });
 
 test.for([
@@ -107,7 +107,7 @@ test.for([
   expect(page?.holder?.connection?.status).toBe("closed");
   expect(page?.evidence.some(({ kind }) => kind === "connection_closed")).toBe(isUnexpected);
   // The warning for its age states any other close.
-  if (page?.severity) expect(page.diagnosis.headline).toContain("connection closed");
+  if (page?.severity) expect(page.diagnosis.headline).toContain("holder disconnected");
 });
 
 test("a thread's hold is open while any connection of its process is, and their common close needs no learning", async () => {
@@ -220,7 +220,7 @@ test("a lock that is always released from another host is a unique job, whose we
   web.close(20);
   const { pages, issuesAt } = await script.play(120, { read: [LOCK, 119] });
   expect([pages[0]?.purpose, issuesAt(119)]).toEqual(["unique", []]);
-  expect(pages[0]?.advice.reason).not.toMatch(/its process/i);
+  expect(pages[0]?.advice.reason).not.toMatch(/(its|the|holder's) process|stop it/i);
 });
 
 test("the next renewal names the holder of a job that began before the console, although its token is packed", async () => {

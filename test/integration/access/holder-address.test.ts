@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { formatSteps } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { metrics, openApi } from "@/lib/server";
 import { callApi } from "../../support/console/api";
@@ -15,7 +16,7 @@ import { startRedisServers, type TestServers } from "../../support/servers/redis
 import { startWebhookReceiver, type WebhookReceiver } from "../../support/servers/webhook-receiver";
 
 const [HOST, NAME, LOCK] = [DISGUISED_HOST, "qzx-worker", "lock:report"];
-const IDENTITY = /192\.0\.2\.7|qzx-worker/;
+const IDENTITY = /192\.0\.2\.7|qzx-worker|[sd]port =/;
 let started: TestServers;
 let proxy: AddressProxy;
 let receiver: WebhookReceiver;
@@ -97,6 +98,12 @@ test("operators and webhooks learn where a holder is, and viewers only whether i
   await expect.poll(readStatus).toBe("open");
   await expect.poll(() => JSON.stringify(receiver.received)).toContain(HOST);
   await expect.poll(() => read(viewer, "alerts")).toContain("Connection open");
+  const { advice } = await call(operator, `locks/${LOCK}`);
+  expect(advice.command).toBe(`ss -tnp 'sport = :${socket.localPort} and dport = :${proxy.port}'`);
+  expect(JSON.stringify(receiver.received)).toContain(advice.command);
+  await expect
+    .poll(async () => (await call(operator, "alerts")).alerts)
+    .toMatchObject([{ title: `Stuck lock: ${LOCK} (holder still connected)`, nextStep: formatSteps(advice) }]);
   await call(admin, `locks/${LOCK}/trace`, { durationMs: 100 });
 
   const [{ id }] = (await call(viewer, "causes")).causes;
@@ -126,7 +133,7 @@ test("operators and webhooks learn where a holder is, and viewers only whether i
   socket.destroy();
   await expect.poll(readStatus).toBe("closed");
   await expectNoIdentity(viewer, id);
-  expect((await expire({ dryRun: true })).answer.check).toContain("stopped?");
+  expect((await expire({ dryRun: true })).answer.check).toContain("has exited");
   expect((await expire({ skipConnected: true })).error.code).toBe("status_changed");
   expect((await expire({ skipConnected: true, includeClosed: true })).answer.outcome).toBe("expired");
   await expectNoIdentity(viewer, id);

@@ -74,3 +74,10 @@ test("resolved JSON drops the advice and keeps the field", () => {
     "No action is needed for this alert.",
   );
 });
+
+test("every form keeps a command as it must be pasted", () => {
+  const nextStep = "(1) Find the process: `ss -tnp 'sport = :38236 and dport = :6379'`. (2) Stop it.";
+  for (const form of Object.values(FORMS))
+    expect(JSON.stringify(form({ ...MESSAGE, nextStep }, FRAME))).toContain(nextStep);
+  expect(FORMS.slack({ ...MESSAGE, nextStep }, FRAME)).toHaveProperty("text", expect.stringContaining(nextStep));
+});

@@ -78,7 +78,7 @@ describe("force-expire", () => {
       const seen = stub((request) =>
         answerTo(request, {
           warnings,
-          check: "Has it stopped?",
+          check: "Check that it has stopped.",
           expiry: "1798000000000",
           holdId: "seen",
           mayRepeat: true,
@@ -86,7 +86,9 @@ describe("force-expire", () => {
       );
       show(<Dialog />);
       const list = await screen.findByRole("list", { name: "Warnings" });
-      expect(list.textContent).toBe("Not a unique token.Check first: Has it stopped?");
+      expect(list.textContent).toBe(
+        "If the old process is still running, two workers may do this job at once.Not a unique token.Check that it has stopped.",
+      );
       if (expiry === "any") await userEvent.click(screen.getByLabelText(/^Ignore the expiry/));
       await userEvent.click(screen.getByRole("button", { name: "holder crashed" }));
       await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
@@ -106,7 +108,7 @@ describe("force-expire", () => {
     await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
     const table = await screen.findByRole("table", { name: "Result per node" });
     expect(within(table).getAllByText("key deleted")).toHaveLength(3);
-    expect(screen.getByText(/Unreachable: e/)).toBeTruthy();
+    expect(screen.getByText(/Down: e/)).toBeTruthy();
     expect(seen.filter(({ method }) => method === "POST").at(-1)?.body).toEqual({
       fingerprint: "1c77d0ab",
       reason: "worker crashed",

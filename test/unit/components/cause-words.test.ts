@@ -16,10 +16,12 @@ test.each<[Partial<Cause>, string]>([
     { waiting, severity: "warning", blocking: true, evidence: ["clients_refused"] },
     "text-risk | blocking | 10 seen failing to acquire · orders:42 | ",
   ],
+  [{ holderState: "disconnected", evidence: [] }, "text-bad | holder disconnected | orders:42 | "],
+  [{ holderState: "renewing", evidence: [] }, "text-bad | holder keeps renewing | orders:42 | "],
   [{ severity: "warning", evidence: ["stopped_renewing"] }, "text-risk | stuck | orders:42 | renewals stopped"],
   [
     { kind: "client", severity: "warning", service, locks: 20, names: "orders:*" },
-    "text-risk | clients | orders:* | 20 locks held by 20 unreachable processes of billing",
+    "text-risk | clients | orders:* | 20 locks held by 20 disconnected or unresponsive processes of billing",
   ],
 ])("the card of %j reads %s", (over, expected) => {
   const cause = causeOf({ evidence: ["queue_stalled"], ...over });

@@ -80,6 +80,23 @@ describe("the holds on a lock's page", () => {
     return () => Object.fromEntries(requests.findLast(({ path }) => path.endsWith("/holds"))?.query ?? []);
   }
 
+  it.each([
+    ["fact", true],
+    ["unobserved", false],
+  ] as const)("explain a second run unasked only with evidence: %s", async (certainty, isShown) => {
+    const hold = { fingerprint: null, holder: "billing", from: NOW, until: NOW, releasedAt: null };
+    const cause = { kind: "expired", text: "", nextStep: "" };
+    open(
+      holdListOf([holdOf(20, 10)], {
+        overlaps: [{ certainty, summary: "", first: hold, second: hold, overlapMs: null, cause }],
+      }),
+    );
+    const fold = await screen.findByRole("button", { name: /^\d+ holds?/ });
+    expect(screen.queryByText(/r[au]n twice/) !== null).toBe(isShown);
+    await userEvent.click(fold);
+    expect(screen.getAllByText(/r[au]n twice/)).toHaveLength(1);
+  });
+
   it("say that the lock is saturated, even if all were too short to be listed", async () => {
     open(holdListOf([], { saturation: { busyShare: 0.9, holds: 700, observedMs: 30_000 } }));
     await screen.findByText(/held about 90% of the last 30s, in 700 holds/);

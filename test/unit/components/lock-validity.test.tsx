@@ -19,7 +19,7 @@ describe("the two clocks of a lock", () => {
     const lock = lockView("possibly_held", specs, { heldForAtLeastMs: 0, freeFromMs: 20_000 });
     const text = textOf(lockDetail(lock, { nextChance: { inMs: 20_000, text: "" } }));
     expect(text).not.toContain("Not held");
-    expect(text).toContain("Holder unknown: no response from c. Treat the lock as held.");
+    expect(text).toContain("Holder unknown: c is down or cannot be read. Treat the lock as held.");
   });
 
   it("do not promise either that it is over for a holder whose last key may be on a silent node", () => {
@@ -27,7 +27,7 @@ describe("the two clocks of a lock", () => {
     const lock = lockView("held", specs, { heldForAtLeastMs: 4900, freeFromMs: 20_000 });
     const text = textOf(lockDetail(lock, { nextChance: { inMs: 20_000, text: "" } }));
     expect(text).not.toContain("Not held");
-    expect(text).toContain("May still be held for 15.1s after validity ends: no response from d");
+    expect(text).toContain("May still be held for 15.1s after validity ends: d is down or cannot be read");
   });
 
   it("say that nobody holds a leftover, and why nobody can acquire it", () => {
@@ -36,7 +36,7 @@ describe("the two clocks of a lock", () => {
       freeFromMs: 9000,
     });
     const text = textOf(lockDetail(lock, { nextChance: { inMs: 9000, text: "" } }));
-    expect(text).toContain("Not held, but blocked: no response from e");
+    expect(text).toContain("Not held, but blocked: e is down or cannot be read");
   });
 
   it.each([

@@ -245,6 +245,23 @@ describe("the Overview", () => {
     expect(screen.queryByRole("button", { name: "Force-expire…" })).toBeNull();
   });
 
+  it("copies the command of the steps", async () => {
+    const [user, command] = [userEvent.setup(), "ps -fp 7"];
+    await open({ now: [first] }, { advice: { action: "investigate", reason: "", check: null, command } });
+    await user.click(await screen.findByRole("button", { name: "Copy command" }));
+    expect(await navigator.clipboard.readText()).toBe(command);
+  });
+
+  it("shows the worst lock of an issue, but does not change it under the pointer", async () => {
+    const causes: { now: Cause[] } = { now: [{ ...first, locks: 2, items: [...first.items, ...second.items] }] };
+    await open(causes);
+    await userEvent.hover(await screen.findByRole("article", { name: "first" }));
+    causes.now = [{ ...first, locks: 3, items: [...second.items, ...first.items] }];
+    await screen.findByRole("link", { name: "Show 3 in Locks" });
+    await userEvent.unhover(screen.getByRole("article", { name: "first" }));
+    await screen.findByRole("article", { name: "second" });
+  });
+
   it("keeps the lock beside its buttons when a more urgent cause appears", async () => {
     const causes = { now: [first] };
     await open(causes);
@@ -292,15 +309,15 @@ describe("the Overview", () => {
     expect(screen.queryByRole("region", { name: "Outcome" }) !== null).toBe(hasWorked);
   });
 
-  it("gives an issue its age, or the time since it last happened and until it clears", async () => {
+  it("gives an issue an age that does not restart when it happens again, and the time until it clears", async () => {
     const { readAt } = causeList([]);
     const past = { lastAt: readAt - 150_000, clearsInMs: 750_000 };
     const now: Cause[] = [
-      { ...second, kind: "crash_loop", past },
+      { ...second, kind: "crash_loop", past, since: readAt - 570_000 },
       { ...first, since: readAt - 450_000 },
     ];
     await open({ now });
-    await expect.poll(() => screen.getByRole("list", { name: "Issues" }).textContent).toMatch(/2m.*second.*7m.*first/);
+    await expect.poll(() => screen.getByRole("list", { name: "Issues" }).textContent).toMatch(/9m.*second.*7m.*first/);
     expect(screen.getByRole("article").textContent).toContain("Clears in 12m");
   });
 
@@ -384,8 +401,8 @@ describe("a lock's page", () => {
 
   it.each<[Advice["action"], string | null, string[]]>([
     ["investigate", null, []],
-    ["revoke", "Has its work stopped?", ["Revoke…"]],
-    ["force_expire", "Has it exited?", ["Force-expire…"]],
+    ["revoke", "Check that its work has stopped.", []],
+    ["force_expire", "Check that it has exited.", ["Force-expire…"]],
   ])("shows the advice %s and highlights no other action", async (action, check, highlighted) => {
     serveLock({
       noExpiry: true,

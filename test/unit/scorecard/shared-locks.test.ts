@@ -71,7 +71,7 @@ test.each([1, 3])(
           issue?.id,
           issue?.since,
           alert?.id,
-          alert?.text.replace(/^Held (at least )?\w+/, ""),
+          alert?.text.replace(/^Held for (at least )?\w+/, ""),
           inventory.record.takeIssuePeriods([KEY]),
         ]),
       );

@@ -7,6 +7,7 @@ import { measureHolderValidityMs } from "../../holds/validity";
 import { listActions } from "./actions";
 import { findRow } from "./assess";
 import { type Assessment, type Condition, has, isHeld, isSilent, type LockFacts, measureTimeLeft } from "./facts";
+import { listHolderSteps } from "./holder-steps";
 import { hasBaseline } from "./limits";
 import { offerRules } from "./offer-rules";
 import {
@@ -15,12 +16,9 @@ import {
   EXPIRES_SOON_MS,
   explainFairQueue,
   investigate,
-  listNextSteps,
   nameHolder,
-  nameHost,
   none,
   restate,
-  revoke,
   type SafeAdvice,
   toText,
   wait,
@@ -88,14 +86,15 @@ function chooseAdvice(facts: LockFacts, { conditions, issue }: Assessment): Safe
       "No key with this name. Some libraries keep a lock elsewhere: if a client is blocked, trace the keys that it is refused.",
     );
   if (facts.isRevoked && !facts.verdict.noExpiry)
-    return wait("The lock was revoked. The old holder may consider it valid until it expires.");
+    return wait("The lock was revoked. Wait until it expires: the old holder may consider it valid until then.");
   if (facts.rule?.kind === "not_locks") return none("A rule marks this key as not a lock.");
   // A key of unknown age may be an orphan, and a command cannot watch it until that shows.
   const mayBeOrphan = facts.verdict.noExpiry && (!facts.hold.isStartExact || facts.certainty === "possible");
   const worst = worstRaised ?? (mayBeOrphan ? active.find(({ kind }) => kind === "no_expiry") : undefined);
-  if (worst === undefined) return has(active, "leftover") ? adviseOn({ kind: "leftover" }) : adviseWithoutIssue(facts);
+  if (worst === undefined)
+    return has(active, "leftover") ? adviseOn({ kind: "leftover" }) : adviseWithoutIssue(facts, conditions);
   if (expiresSoon(facts) && !facts.hasReturned && !isRenewing(facts, conditions))
-    return wait("The lock is about to expire, and no recent renewal was seen.");
+    return wait("Wait: the lock is about to expire, and no recent renewal was seen.");
   if (facts.certainty === "possible" && facts.nodes().some(({ type }) => type !== null))
     return investigate("This key may not be a lock.", "Find out which application writes it.");
   if (!facts.areRulesLoaded)
@@ -103,8 +102,13 @@ function chooseAdvice(facts: LockFacts, { conditions, issue }: Assessment): Safe
       "Rules are not loaded, and one may allow this hold or mark the key as not a lock.",
       `Check whether ${nameHolder(facts)} is making progress.`,
     );
-  if (has(raised, "connection_closed") && !facts.hasReturned) return adviseOn({ kind: "connection_closed" });
-  const advice = escalate(facts, conditions) ?? adviseOn(worst);
+  if (has(raised, "connection_closed") && !facts.hasReturned && facts.purpose !== "unique")
+    return adviseOn({ kind: "connection_closed" });
+  // Whatever became of the process that took a unique lock, the job is in the queue.
+  const isAboutQueue = facts.purpose === "unique" && ["stuck", "client", "deadlock"].includes(findRow(worst).issue);
+  const advice = isAboutQueue
+    ? investigate("", ...listHolderSteps(facts, conditions))
+    : (escalate(facts, conditions) ?? adviseOn(worst));
   if (worstRaised === undefined) return addDoubt(advice, `${describeAgeDoubt(facts)}, so it may be in normal use.`);
   return facts.confirmedBy === "cycles"
     ? addDoubt(advice, "It behaves like a lock, but so can a cache's version key.")
@@ -116,7 +120,7 @@ function addDoubt(advice: SafeAdvice, doubt: string): SafeAdvice {
   return { ...advice, reason: `${doubt} ${advice.reason}`, summary };
 }
 
-/** Against a running holder that blocks others: first ask, then revoke. */
+/** Against a running holder that blocks others: ask it, stop it, and only then revoke. */
 function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvice | null {
   const isOverdue = conditions.some(
     ({ kind, status, explainedBy }) => kind === "held_long" && status === "stuck" && explainedBy === null,
@@ -127,38 +131,47 @@ function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvic
   const isDeadlock = has(conditions, "deadlock");
   const actions = listActions(facts);
   const askedMsAgo = facts.holder?.client.status === "responsive" ? facts.holder.releaseRequestedMsAgo : null;
+  const steps = listHolderSteps(facts, conditions);
   if (askedMsAgo === null && actions.request_release.allowed) {
-    const text = isDeadlock
-      ? `Releasing one lock breaks a cycle: ask ${nameHolder(facts)} to stop its work and release.`
-      : "Unless this is a slow job that should finish, ask the holder to stop and release.";
-    return restate(
-      isDeadlock ? "Possible deadlock." : "The holder responds, but has kept other clients waiting for a long time.",
-      addStep({ action: "request_release", reason: "", check: null }, { text, buttons: ["request_release"] }),
-    );
+    const text = `Request a release from ${nameHolder(facts)}: releasing one lock breaks the cycle.`;
+    const advice = isDeadlock
+      ? restate("Possible deadlock.", investigate("", { text, buttons: ["request_release"] }))
+      : restate("The holder responds, but has kept others waiting for a long time.", investigate("", ...steps));
+    return { ...advice, action: "request_release" };
   }
   if (askedMsAgo !== null && askedMsAgo < CLEANUP_MS)
     return wait("A release was requested. Give the holder time to clean up.");
   // A revoke only ends renewals: a lock that nobody renews is not free any sooner.
   if (!actions.revoke.allowed || !isRenewing(facts, conditions)) return null;
+  if (facts.connection?.status === "closed") return null;
   const check = workStopped(nameHolder(facts));
-  if (askedMsAgo !== null)
-    return revoke("The holder keeps renewing after a release request while other clients wait.", check);
+  const stopOrRevoke = (summary: string): SafeAdvice => ({
+    ...investigate(summary, ...steps, {
+      text: `If you cannot stop it: ${check} Then revoke the lock.`,
+      buttons: ["revoke"],
+    }),
+    action: "revoke",
+    check,
+  });
+  if (askedMsAgo !== null) return stopOrRevoke("The holder has ignored a release request.");
   if (isDeadlock)
-    return revoke(
-      "Possible deadlock, and the holder cannot be asked to release. Ending one lock breaks a cycle.",
-      check,
+    return restate(
+      "Possible deadlock.",
+      stopOrRevoke("The holder cannot be asked to release. Ending one hold breaks the cycle."),
     );
-  return isOverdue ? revoke("The lock has been renewed for unusually long while other clients wait.", check) : null;
+  return isOverdue
+    ? restate("The lock has been renewed for unusually long while others wait.", stopOrRevoke(""))
+    : null;
 }
 
-function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
+function adviseWithoutIssue(facts: LockFacts, conditions: readonly Condition[]): SafeAdvice {
   const { holder } = facts;
   const { meaning, ignores, age, firstStep } = PURPOSES[facts.purpose];
   if (facts.isInOutage)
     return wait("Too few nodes accept writes for the holder to renew or release the lock. Restore the nodes first.");
   if (ignores.includes("holder_disconnected")) return none(meaning);
   if (isSilent(facts) && expiresSoon(facts))
-    return wait("The holder cannot be reached. The lock expires soon unless it is renewed.");
+    return wait(`The holder is ${holder?.client.status}. Wait: the lock expires soon unless it is renewed.`);
   const isUnverified =
     holder?.client.status === "unknown" && facts.nodes().some(({ reading }) => reading === "unknown");
   if (isSilent(facts) || (isUnverified && !expiresSoon(facts)))
@@ -168,9 +181,8 @@ function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
     );
   if (facts.connection?.status === "closed" && !ignores.includes("connection_closed"))
     return investigate(
-      "The holder's connection closed. That also happens to holders that are still working.",
-      `If clients are blocked, check whether the work on ${nameHost(facts)} is still running.`,
-      describeRemoval(facts),
+      "The holder disconnected, which also happens to holders that are still working. Act only if others are blocked.",
+      ...listHolderSteps(facts, conditions),
     );
   if (ignores.includes("held_long")) return none(meaning);
   if (!facts.areRulesLoaded) return none("Rules are not loaded, so the expected hold time is unknown.");
@@ -191,7 +203,7 @@ function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
   const steps =
     facts.certainty === "possible" || holder?.client.status === "responsive"
       ? ""
-      : ` If clients are blocked, check whether ${nameHolder(facts)} is running. ${listNextSteps(facts).map(toText).join(" ")}`;
+      : ` Act only if others are blocked. ${listHolderSteps(facts, conditions).map(toText).join(" ")}`;
   const doubt = isAgeKnown ? "" : ` ${describeAgeDoubt(facts)}.`;
   return none(
     `No baseline yet: too few holds were observed to tell whether this one is unusually long.${doubt}${steps}`,
@@ -202,7 +214,7 @@ function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
 function adviseOnRestoring(facts: LockFacts): string {
   const empty = facts.nodes().flatMap(({ node, reading }) => (reading === "free" ? node : []));
   if (empty.length === 0 || !measureHolderValidityMs(facts)) return "Restore the nodes first.";
-  return `Its holder may still rely on it, but has no key on ${empty.join(", ")}, so a second client may acquire it when the other nodes return. Stop the holder or let its validity end, then restore the nodes.`;
+  return `Its holder may still rely on it, but has no key on ${empty.join(", ")}, so a second client may acquire it when the other nodes return. ${facts.purpose === "unique" ? "Let" : "Stop the holder or let"} its validity end, then restore the nodes.`;
 }
 
 function isUndecided(facts: LockFacts): boolean {

@@ -1,20 +1,25 @@
 import { EVIDENCE_KINDS, type Evidence, identifyConnection, type LockStatusKind, PURPOSES } from "@/lib/contract";
 import { isCause } from "../../holds/loss-words";
-import { ABANDONED, CONDITIONS, type ConditionRow, type Found } from "./conditions";
+import { ABANDONED, CONDITIONS, type ConditionRow } from "./conditions";
 import {
   type Assessment,
   type Condition,
   type Explanation,
+  type Found,
   has,
   type LockFacts,
   type LockIssue,
   type Rating,
 } from "./facts";
+import { findHolderState } from "./holder-steps";
 
 const NEVER = Number.POSITIVE_INFINITY;
 const NO_CONDITIONS: readonly Condition[] = [];
 /** Shared, since nearly all of a hundred thousand locks get it. */
 const HEALTHY: Assessment = { status: "held", conditions: NO_CONDITIONS, issue: null, reassessAt: NEVER };
+
+/** The issues in which one holder keeps its lock for too long. */
+export const HOLDER_ISSUES: readonly LockIssue["kind"][] = ["stuck", "client", "no_expiry"];
 
 const ROWS = new Map(CONDITIONS.map((row) => [row.kind, row]));
 
@@ -133,6 +138,7 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
     family: facts.hold.family,
     groupKey: findGroupKey({ kind, severity, isForceExpireUnfinished, isOfConnection }, facts),
     isOfConnection,
+    holderState: HOLDER_ISSUES.includes(kind) && !isForceExpireUnfinished ? findHolderState(facts, active) : null,
     since:
       lost?.record.seenAt ??
       (kind === "no_leader" ? facts.vacancy?.last.seenAt : null) ??

@@ -20,17 +20,17 @@ import { measureHolderValidityMs } from "../../holds/validity";
 import { ABSENT_MS } from "../../observe/clients/directory";
 import { describeRivals, ONE_LIST } from "../incidents/report";
 import {
-  type Condition,
   type ConditionKind,
   type Explanation,
+  type Found,
   has,
   isHeld,
-  isSilent,
   type LockFacts,
   measureTimeLeft,
   measureValueAgeMs,
   type Rating,
 } from "./facts";
+import { describeExitCheck, describeSearch, listHolderSteps } from "./holder-steps";
 import {
   findBaseline,
   findHoldLimitMs,
@@ -46,16 +46,11 @@ import {
   adviseOnNodes,
   CHECK_UNIT,
   describeRemoval,
-  describeSearch,
   forceExpire,
   hasLastingKey,
-  IF_HUNG,
   investigate,
-  listNextSteps,
   nameHolder,
-  nameHost,
   none,
-  processExited,
   restate,
   type SafeAdvice,
   workStopped,
@@ -93,9 +88,6 @@ const SUSPECT_JUMP_FACTOR = 50;
 /** How soon to look again while unread changes could disprove a condition. */
 const UNPROVEN_MS = 250;
 
-/** The conditions that the rows above have found. */
-export type Found = readonly Pick<Condition, "kind" | "explainedBy">[];
-
 export interface ConditionRow {
   readonly kind: ConditionKind;
   /** When it applies, and what a computed rating depends on, for docs/conditions.md. */
@@ -112,9 +104,12 @@ export interface ConditionRow {
   /** It is about earlier holds, so it also applies while the lock is free. */
   readonly isOfSeries?: true;
   evidence?(facts: LockFacts, found: Found): Evidence | null;
-  /** Without times or counts, so that it also fits a group of locks and stays true in a notification. */
+  /** Without running times or counts, so that it also fits a group of locks and stays true in a notification. */
   advice(facts: LockFacts, found: Found): SafeAdvice;
 }
+
+const MAY_STILL_WORK = "A disconnected process may still be working.";
+const FIND_DUPLICATE = "Look in the queue for a duplicate of the job, and remove it if the job must not run twice.";
 
 const HOLDER_ABSENT: readonly ConditionKind[] = ["holder_disconnected", "holder_unresponsive"];
 export const ABANDONED: readonly ConditionKind[] = [...HOLDER_ABSENT, "stopped_renewing"];
@@ -150,10 +145,12 @@ export const CONDITIONS: readonly ConditionRow[] = [
     rating: ({ rivals }) => ({ status: null, severity: rivals?.second.client ? "critical" : "warning" }),
     issue: "two_holders",
     evidence: ({ rivals }) => (rivals ? { kind: "two_holders", text: describeRivals(rivals), numbers: {} } : null),
-    advice: () =>
+    advice: ({ purpose }) =>
       investigate(
         "",
-        "Check whether two processes are doing the same work, and stop one. Removing a key does not stop its holder.",
+        purpose === "unique"
+          ? FIND_DUPLICATE
+          : "Check whether two processes are doing the same work, and stop one. Removing a key does not stop its holder.",
         ONE_LIST,
       ),
   },
@@ -168,11 +165,12 @@ export const CONDITIONS: readonly ConditionRow[] = [
       text: "An operator took this token away, and it holds the lock again.",
       numbers: {},
     }),
-    advice: (facts) =>
+    advice: (facts, found) =>
       investigate(
         "The holder is running and writes its key back, so a revoke or force-expire does not last.",
-        { text: "Stop that process, then remove the lock or wait for its TTL.", buttons: ["force_expire"] },
-        describeSearch(facts),
+        describeSearch(facts, found),
+        "Stop that process.",
+        describeRemoval(facts),
       ),
   },
   {
@@ -190,18 +188,16 @@ export const CONDITIONS: readonly ConditionRow[] = [
       const text = `No TTL on ${endless.join(", ")}: the key never expires.`;
       return { kind: "no_expiry", text, numbers: { nodes: endless.length, of: nodeCount } };
     },
-    advice: (facts) =>
+    advice: (facts, found) =>
       facts.isRevoked
         ? forceExpire(
             "The lock was revoked and has no TTL, so it blocks every client until it is force-expired.",
             workStopped("the old holder"),
           )
         : (adviseOnMinority(facts) ??
-          adviseByPurpose(facts) ??
           investigate(
-            "The key has no TTL, so it stays if its holder dies.",
-            "Check whether a process is still working under it.",
-            ...listNextSteps(facts),
+            PURPOSES[facts.purpose].firstStep !== null ? "" : "The key has no TTL, so it stays if its holder dies.",
+            ...listHolderSteps(facts, found),
           )),
   },
   {
@@ -224,7 +220,9 @@ export const CONDITIONS: readonly ConditionRow[] = [
     advice: (facts) =>
       investigate(
         `The lock was lost before its holder was seen to release it. ${describeRisk(facts)}`,
-        "Check whether the first holder is still working, and stop it if the work must not run twice.",
+        facts.purpose === "unique"
+          ? FIND_DUPLICATE
+          : "Check whether the first holder is still working, and stop it if the work must not run twice.",
         LOSS_WORDS[facts.lost?.loss.cause ?? "deleted"].cure,
       ),
   },
@@ -332,18 +330,8 @@ export const CONDITIONS: readonly ConditionRow[] = [
     }),
     advice: (facts, found) =>
       has(found, "queue_stalled") && (facts.holder?.statusForMs ?? 0) >= GONE_MS
-        ? restate(
-            "The holder is disconnected and other clients wait.",
-            forceExpire("A partitioned process may still be working.", processExited(nameHolder(facts))),
-          )
-        : restate(
-            "The holder is disconnected.",
-            investigate(
-              "A lost connection does not prove that it has stopped.",
-              `Check whether ${nameHolder(facts)} is still running.`,
-              describeRemoval(facts),
-            ),
-          ),
+        ? restate("The holder is disconnected and others wait.", forceExpire(MAY_STILL_WORK, describeExitCheck(facts)))
+        : restate("The holder is disconnected.", investigate(MAY_STILL_WORK, ...listHolderSteps(facts, found))),
   },
   {
     kind: "holder_unresponsive",
@@ -363,6 +351,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
         investigate(
           "It may resume at any time.",
           `Check whether ${nameHolder(facts)} is paused, busy or partitioned, then resume or stop it.`,
+          describeRemoval(facts),
         ),
       ),
   },
@@ -381,7 +370,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     issue: "stuck",
     evidence: ({ connection, now, refusals }) => ({
       kind: "connection_closed",
-      text: "Its holder's connection closed while it was in use.",
+      text: "Its holder disconnected while the connection was in use.",
       numbers: {
         forMs: Math.round(now - (connection?.closedAt ?? now)),
         othersFromHost: connection?.othersFromHost ?? 0,
@@ -390,11 +379,8 @@ export const CONDITIONS: readonly ConditionRow[] = [
     }),
     advice: (facts) =>
       restate(
-        "The holder's connection closed.",
-        forceExpire(
-          "Its process may have exited, but pools and proxies also close the connections of working holders.",
-          `Has the work on ${nameHost(facts)} stopped?`,
-        ),
+        "The holder is disconnected.",
+        forceExpire("Pools and proxies also close the connections of working holders.", describeExitCheck(facts)),
       ),
   },
   {
@@ -431,12 +417,12 @@ export const CONDITIONS: readonly ConditionRow[] = [
       const text = `Not renewed for over ${formatDuration(limitMs)}. ${reference}: up to ${formatDuration(everyMs)}.`;
       return { kind: "stopped_renewing", text, numbers: { forMs, limitMs, everyMs, renewals } };
     },
-    advice: (facts) =>
+    advice: (facts, found) =>
       restate(
         "Renewals have stopped.",
         investigate(
           "The holder may have exited, or be paused or partitioned and still working.",
-          ...listNextSteps(facts),
+          ...listHolderSteps(facts, found),
         ),
       ),
   },
@@ -490,16 +476,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       const numbers = { waiters: count, stalledMs: longestMs, limitMs: findWaitLimitMs(facts, found) };
       return { kind: "queue_stalled", text, numbers };
     },
-    advice: (facts) =>
-      adviseOnTraffic(facts) ??
-      adviseOnUnidentified(facts) ??
-      restate(
-        "Clients are waiting and the queue is not moving.",
-        investigate(
-          `Check whether ${nameHolder(facts)} is ${isSilent(facts) ? "still running: it cannot be reached" : "making progress"}.`,
-          ...listNextSteps(facts),
-        ),
-      ),
+    advice: (facts, found) => restate("Others are waiting, and the queue is not moving.", adviseOnHolder(facts, found)),
   },
   {
     kind: "clients_refused",
@@ -516,10 +493,10 @@ export const CONDITIONS: readonly ConditionRow[] = [
       const text = `${waiters === 1 ? "1 connection" : `${waiters} connections`} kept failing to take this lock during a trace of ${formatDuration(durationMs)}.`;
       return { kind: "clients_refused", text, numbers: { waiters, waitedMs, durationMs } };
     },
-    advice: (facts) =>
+    advice: (facts, found) =>
       investigate(
-        `Clients were refused during a trace.${facts.hold.renewals === 0 ? " Unless the key is meant to refuse duplicates, its" : " The"} holder may be slow, hung or gone: check whether it is making progress.`,
-        ...listNextSteps(facts),
+        `Clients were refused during a trace.${facts.hold.renewals === 0 ? " Unless the key is meant to refuse duplicates, its" : " The"} holder may be slow, hung or gone.`,
+        ...listHolderSteps(facts, found),
       ),
   },
   {
@@ -574,7 +551,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
         : `Renewed for over ${formatDuration(ENDLESS_MS)}. A hung job keeps renewing, and so does a leader.`,
       numbers: { heldMs: Math.round(heldMs ?? 0), renewals },
     }),
-    advice: adviseOnSlowHolder,
+    advice: (facts, found) => restate("The lock has been renewed for minutes.", adviseOnHolder(facts, found)),
   },
   {
     kind: "long_expiry",
@@ -605,7 +582,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
         ? investigate(
             "With a TTL of over a year, the lock stays if its holder dies.",
             "Check the unit of the TTL in the client's code. The holder may still be working.",
-            describeRemoval(facts),
+            describeRemoval(facts, "Only if its work has stopped"),
           )
         : restate(
             "The TTL is unusually long.",
@@ -832,13 +809,6 @@ function describeOverdue({ hold, layout }: LockFacts): Omit<Evidence, "kind"> {
   return { text, numbers: { longestMs, usualP99Ms: holdMs.p99, usualP50Ms: holdMs.p50, holds } };
 }
 
-function adviseByPurpose(facts: LockFacts): SafeAdvice | null {
-  const { firstStep } = PURPOSES[facts.purpose];
-  // Removing a shared lock would also take it from its healthy holders.
-  if (firstStep !== null && facts.purpose === "shared") return investigate("", firstStep);
-  return firstStep === null ? null : investigate("", firstStep, describeRemoval(facts, "Only if its work is gone"));
-}
-
 function lastsOverYear({ certainty, isRevoked, verdict }: LockFacts): boolean {
   return (
     certainty === "confirmed" &&
@@ -859,7 +829,7 @@ function describeJump({ now, hold }: LockFacts, { fromMs, toMs }: NonNullable<Lo
 function describeRisk(facts: LockFacts): string {
   if (isKeptOut(facts)) return "The quarantine keeps out clients that use the restart guard, but no others.";
   if (facts.verdict.kind === "possibly_held")
-    return "A second client may acquire it when the unreachable nodes return, so deal with the holder before you restore them.";
+    return "A second client may acquire it when the nodes that are down return, so deal with the holder before you restore them.";
   return isHeld(facts) ? "A second client holds it now." : "A second client may acquire it and do the same work.";
 }
 
@@ -974,36 +944,25 @@ function adviseOnMinority({ verdict, layout, nodes, lost, isMinorityInUse }: Loc
   if (!blocks || verdict.votes === 0 || layout?.locksOn === "one_server" || !isCertain || lost) return null;
   return forceExpire(
     "No token has a quorum, but the keys block other clients.",
-    "Has every client stopped relying on these keys? If a node lost data, one may still be working.",
+    "Check that every client has stopped relying on these keys. If a node lost data, one may still be working.",
   );
 }
 
-function adviseOnUnidentified(facts: LockFacts): SafeAdvice | null {
-  if (facts.holder !== null || facts.hold.renewals === 0) return null;
-  if (!keepsRenewing(facts.hold)) {
-    const once = facts.hold.renewals === 1 ? " once" : "";
-    const jump = facts.hold.ttlJump ? ", and its TTL jumped: check the unit that the client passes" : "";
-    return investigate(
-      `The lock was renewed${once}${jump}. Its holder may have exited since, or still be working.`,
-      ...listNextSteps(facts),
-    );
-  }
-  return investigate(
-    `${facts.connection ? "The" : "An unidentified"} holder has renewed the lock repeatedly${findBaseline(facts.hold) ? "" : ", and may be a leader"}.`,
-    describeSearch(facts),
-    "Check whether it is making progress.",
-    IF_HUNG,
-  );
+/** What the renewals of a holder that does not report itself leave open; empty if nothing. */
+function describeRenewalDoubt({ holder, hold, purpose, connection }: LockFacts): string {
+  if (holder !== null || hold.renewals === 0 || purpose !== "mutex") return "";
+  if (keepsRenewing(hold))
+    return hasBaseline(hold) || connection?.status === "closed" ? "" : "Its holder may be a leader.";
+  const once = hold.renewals === 1 ? " once" : "";
+  const jump = hold.ttlJump ? ", and its TTL jumped: check the unit that the client passes" : "";
+  return `The lock was renewed${once}${jump}. Its holder may have exited since, or still be working.`;
 }
 
-function adviseOnSlowHolder(facts: LockFacts): SafeAdvice {
-  return (
-    adviseByPurpose(facts) ??
-    adviseOnTraffic(facts) ??
-    adviseOnUnidentified(facts) ??
-    restate(
-      "The lock was expected to be released sooner.",
-      investigate("This may be a slow job: check whether the holder is making progress.", ...listNextSteps(facts)),
-    )
-  );
+function adviseOnHolder(facts: LockFacts, found: Found): SafeAdvice {
+  const byTraffic = PURPOSES[facts.purpose].firstStep === null ? adviseOnTraffic(facts, found) : null;
+  return byTraffic ?? investigate(describeRenewalDoubt(facts), ...listHolderSteps(facts, found));
+}
+
+function adviseOnSlowHolder(facts: LockFacts, found: Found): SafeAdvice {
+  return restate("The lock was expected to be released sooner.", adviseOnHolder(facts, found));
 }

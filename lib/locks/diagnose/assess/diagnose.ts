@@ -5,6 +5,7 @@ import {
   countOf,
   type Diagnosis,
   describeReconnect,
+  escapeInvisible,
   formatDuration,
   PURPOSES,
   readableKey,
@@ -18,6 +19,7 @@ import {
   type LockFacts,
   measureValueAgeMs,
 } from "./facts";
+import { findHolderState } from "./holder-steps";
 import { findBaseline } from "./limits";
 import { describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "./owner-advice";
 import { measureStatedAgeMs } from "./stated-age";
@@ -40,15 +42,16 @@ const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: str
   ],
   different_masters: (_, evidence) => ["Its clients use different lists of masters", evidence],
   no_leader: ({ vacancy }, evidence) => [`No leader was seen for ${formatAge(vacancy?.freeMs)}`, evidence],
-  holder_disconnected: ({ holder }) => [
-    `Its holder has been disconnected for ${atLeast(formatAge(holder?.statusForMs))}`,
-  ],
+  holder_disconnected: (facts) => [describeDisconnect(facts)],
   holder_unresponsive: ({ holder }) => [
     `Its holder is connected, but has not responded for ${atLeast(formatAge(holder?.statusForMs))}`,
   ],
   connection_closed(facts) {
     const reconnect = facts.connection && describeReconnect(facts.connection);
-    return [describeClose(facts), reconnect ? `It was in use, and ${reconnect}.` : "It was in use until then."];
+    return [
+      describeDisconnect(facts),
+      reconnect ? `Its connection was in use, and ${reconnect}.` : "Its connection was in use until then.",
+    ];
   },
   deadlock: ({ deadlock }) =>
     deadlock === null
@@ -89,20 +92,17 @@ export function diagnose(
     .sort((a, b) => rank(a) - rank(b));
   const sentences = conditions.flatMap((condition) => describeCondition(condition, facts, assessment));
   sentences.push(...describeStated(facts, conditions), ...describeTraffic(facts, conditions));
-  // Clients of this engine report each call, and one of them can wait in several.
-  const waiters = `${countOf(count, facts.holder !== null && count > 1 ? "call" : "client")} ${count === 1 ? "is" : "are"} waiting`;
+  const waiters = `${count.toLocaleString("en-US")} ${count === 1 ? "is" : "are"} waiting`;
   const restarts = describeRestarts(facts);
   if (assessment.issue === null)
     return { headline: null, facts: [...sentences, ...(count > 0 ? [`${waiters}.`] : []), ...restarts] };
   const [first = "", ...others] = sentences;
-  // A close that raises no issue by itself still tells a holder that may be gone from one that hangs.
-  const isAboutHolder = [...ABOUT_AGE, "queue_stalled"].includes(conditions[0]?.kind ?? "");
-  const isClosed =
-    facts.connection?.status === "closed" && !PURPOSES[facts.purpose].ignores.includes("connection_closed");
-  const closed = isAboutHolder && isClosed ? `. ${describeClose(facts)}` : "";
+  const isAboutHolder = [...ABOUT_AGE, "queue_stalled", "clients_refused"].includes(conditions[0]?.kind ?? "");
+  const holder = isAboutHolder ? describeHolderState(facts, conditions) : null;
   const addsWaiters = count > 0 && !ABOUT_WAITERS.some((kind) => kind === conditions[0]?.kind);
   return {
-    headline: first.replace(/\.$/, "") + (addsWaiters ? `, and ${waiters}` : "") + closed,
+    headline:
+      first.replace(/\.$/, "") + (holder === null ? "" : `. ${holder}`) + (addsWaiters ? `, and ${waiters}` : ""),
     facts: [...others, ...restarts],
   };
 }
@@ -151,11 +151,21 @@ function describeLongHold(facts: LockFacts): Statement {
 function describeAge(facts: LockFacts): string {
   const statedMs = measureStatedAgeMs(facts);
   if (statedMs !== null) return `Held for about ${formatAge(statedMs)}, according to its value`;
-  return `Held ${atLeast(formatAge(measureValueAgeMs(facts)), !facts.hold.isStartExact)}`;
+  return `Held for ${atLeast(formatAge(measureValueAgeMs(facts)), !facts.hold.isStartExact)}`;
 }
 
-function describeClose({ connection, now }: LockFacts): string {
-  return `Its holder's connection closed ${formatAge(now - (connection?.closedAt ?? now))} ago`;
+/** An age or a wait alone does not tell a holder that has gone from one that hangs. */
+function describeHolderState(facts: LockFacts, conditions: readonly Condition[]): string | null {
+  const state = findHolderState(facts, conditions);
+  if (state === "disconnected") return describeDisconnect(facts);
+  if (state === "connected") return "Its holder is still connected";
+  return state === "renewing" && conditions[0]?.kind !== "renewed_long" ? "Its holder keeps renewing it" : null;
+}
+
+function describeDisconnect({ holder, hold, connection, now }: LockFacts): string {
+  if (holder === null) return `Its holder disconnected ${formatAge(now - (connection?.closedAt ?? now))} ago`;
+  // A console that missed the start of the hold may have missed the disconnect too.
+  return `${escapeInvisible(holder.client.name)} disconnected ${atLeast(formatAge(holder.statusForMs), !hold.isStartExact)} ago`;
 }
 
 /** What a trace shows of the writes that keep a lock with an issue from expiring. */

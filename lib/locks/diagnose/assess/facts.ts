@@ -2,6 +2,7 @@ import type {
   Certainty,
   Evidence,
   HolderClient,
+  HolderState,
   IssueKind,
   LockState,
   LockStatusKind,
@@ -87,7 +88,7 @@ export interface LockFacts {
   readonly refusals?: Refusals | null | undefined;
   /** Its holder keeps locking and unlocking this reentrant lock, and its count never returns to zero. */
   readonly isCycling?: boolean | undefined;
-  /** Texts may name the connection's host and the neighbor's job. Only set for the detail of one lock. */
+  /** Texts may name the connection's host and the neighbor's job. Only set for one lock's detail or alert. */
   readonly showsAddresses?: boolean;
   /** Only for display. */
   readonly neighbor?: NeighborFacts | undefined;
@@ -136,6 +137,9 @@ export interface Condition extends Rating {
   readonly explainedBy: Explanation | null;
 }
 
+/** The conditions that apply to a lock, before they are rated. */
+export type Found = readonly Pick<Condition, "kind" | "explainedBy">[];
+
 export interface Assessment {
   readonly status: LockStatusKind;
   /** Worst first: the critical ones, then the others, each in the order of the table. */
@@ -158,6 +162,8 @@ export interface LockIssue {
   readonly isForceExpireUnfinished: boolean;
   /** It is about closed connections, whatever the family. */
   readonly isOfConnection: boolean;
+  /** Null unless the issue is about the current holder. */
+  readonly holderState: HolderState | null;
   /** For an issue about earlier holds. */
   readonly past: Occurrence | null;
   /** For the kind `lost`: who lost the lock on which nodes, and when the issue ends. */
@@ -169,10 +175,7 @@ export interface LockIssue {
 }
 
 /** Whether a condition applies and nothing explains it. */
-export function has(
-  conditions: readonly Pick<Condition, "kind" | "explainedBy">[],
-  ...kinds: readonly ConditionKind[]
-): boolean {
+export function has(conditions: Found, ...kinds: readonly ConditionKind[]): boolean {
   return conditions.some(({ kind, explainedBy }) => explainedBy === null && kinds.includes(kind));
 }
 

@@ -1,8 +1,9 @@
 // Advice that follows from what the owner of a lock, or its waiters, were seen to send.
 
 import type { Deadlock } from "../waits/wait-graph";
-import type { LockFacts } from "./facts";
-import { describeRemoval, describeSearch, investigate, nameHolder, nameHost, type SafeAdvice } from "./phrases";
+import type { Found, LockFacts } from "./facts";
+import { listHolderSteps } from "./holder-steps";
+import { investigate, nameHost, type SafeAdvice } from "./phrases";
 
 const THREADS_NAMED_MAX = 4;
 
@@ -20,13 +21,10 @@ export function describeDeadlockDoubt({ threads }: Deadlock): string {
     : "A tryLock with a longer timeout would look the same.";
 }
 
-export function adviseOnDeadlock(facts: LockFacts): SafeAdvice {
+export function adviseOnDeadlock(facts: LockFacts, found: Found): SafeAdvice {
   const { threads = [] } = facts.deadlock ?? {};
   if (threads.length === 0)
-    return investigate("Possible deadlock that a release request cannot end.", {
-      text: `If ${nameHolder(facts)} makes no progress, stop it. Its lock then expires or can be force-expired.`,
-      buttons: ["force_expire"],
-    });
+    return investigate("Possible deadlock that a release request cannot end.", ...listHolderSteps(facts, found));
   const named = threads
     .slice(0, THREADS_NAMED_MAX)
     .map(({ label, host }) => (facts.showsAddresses ? `${label} on ${host}` : label));
@@ -39,7 +37,7 @@ export function adviseOnDeadlock(facts: LockFacts): SafeAdvice {
 }
 
 /** For a lock that is held for too long, where the writes to its key have another cause than a holder that keeps renewing it. */
-export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
+export function adviseOnTraffic(facts: LockFacts, found: Found): SafeAdvice | null {
   if (facts.isCycling)
     return investigate(
       "The likely cause is a missing unlock(): its thread keeps locking and unlocking, but the hold count never returns to zero.",
@@ -53,8 +51,7 @@ export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
   if (facts.refusals?.extendsTtl)
     return investigate(
       "The clients that are refused keep extending the TTL, so the lock will not expire while they try.",
-      describeSearch(facts),
-      describeRemoval(facts),
+      ...listHolderSteps(facts, found),
       "Acquire with one command, SET with NX and PX, in place of SETNX and EXPIRE.",
     );
   if (facts.hold.certainSince === undefined) return null;

@@ -5,9 +5,9 @@ import {
   type AdviceButton,
   countOf,
   describeClient,
+  escapeInvisible,
   formatDuration,
   hostOf,
-  PURPOSES,
   readableKey,
 } from "@/lib/contract";
 import { findForceExpire, listForced } from "../../holds/forced-tokens";
@@ -21,10 +21,11 @@ export const EXPIRES_SOON_MS = 10_000;
 export type SafeAdvice = Advice &
   ({ readonly action: Exclude<Advice["action"], "revoke" | "force_expire"> } | { readonly check: string });
 
-/** A step of advice that can be carried out in the console. */
+/** A step of advice that can be carried out in the console or in a shell. */
 export interface Step {
   readonly text: string;
   readonly buttons: readonly AdviceButton[];
+  readonly command?: string;
 }
 
 export const none = (reason: string): SafeAdvice => ({ action: "none", reason, check: null });
@@ -34,13 +35,8 @@ export const forceExpire = (reason: string, check: string): SafeAdvice => ({
   reason,
   check,
   summary: reason,
-  steps: [check, "If the answer is yes, force-expire."],
+  steps: [check, "Force-expire the lock."],
   buttons: ["force_expire"],
-});
-export const revoke = (reason: string, check: string): SafeAdvice => ({
-  ...{ action: "revoke", reason, check, summary: reason },
-  steps: [check, "If the answer is yes, revoke. The lock is free once its TTL has run out."],
-  buttons: ["revoke"],
 });
 
 /** @param summary may be empty where the steps explain themselves */
@@ -61,6 +57,7 @@ export function addStep(advice: SafeAdvice, step: string | Step): SafeAdvice {
     summary,
     steps: [...steps, toText(step)],
     buttons: typeof step === "string" ? buttons : [...buttons, ...step.buttons],
+    ...(typeof step !== "string" && step.command !== undefined && { command: step.command }),
   };
 }
 
@@ -71,7 +68,7 @@ export function toText(step: string | Step): string {
 /** How to remove a lock whose work has ended. It never names an action that the console refuses. */
 export function describeRemoval(
   { layout, verdict, refusals }: LockFacts,
-  condition = "If it has exited and the lock is not meant to outlive it",
+  condition = "Once it has exited, and no other process continues its work",
 ): Step {
   const { howToClear, tip } = layout?.usage ?? {};
   if (layout?.refusal !== undefined && howToClear === undefined)
@@ -86,60 +83,29 @@ export function describeRemoval(
   };
 }
 
-export const IF_HUNG = "If it hangs, stop its process: the lock then expires.";
-
 export const CHECK_UNIT =
   "The TTL is over a year. Check its unit, and whether the client passes a timestamp instead of a duration.";
 
 export function workStopped(holder: string): string {
-  return `Has the work of ${holder} stopped, or are its writes protected by a fencing token?`;
+  return `Check that the work of ${holder} has stopped, or that a fencing token protects its writes.`;
 }
 
 export function processExited(holder: string): string {
-  return `Has ${holder} exited, and is the lock meant to end with it (not handed over or left to expire)?`;
+  return `Check that ${holder} has exited, and that no other process continues its work.`;
 }
 
 export function nameHolder({ holder }: LockFacts): string {
-  return holder === null ? "the holder" : describeClient(holder.client);
+  return holder === null ? "the holder" : withoutCode(describeClient(holder.client));
 }
 
 export function nameHost({ connection, showsAddresses }: LockFacts): string {
   if (!connection || !showsAddresses) return "the holder's host";
-  return `${hostOf(connection.address)}${connection.name === null ? "" : ` (${connection.name})`}`;
+  return `${hostOf(connection.address)}${connection.name === null ? "" : ` (${withoutCode(connection.name)})`}`;
 }
 
-/** How to check on a holder, and what follows from the answer. */
-export function listNextSteps(facts: LockFacts): (string | Step)[] {
-  const { holder } = facts;
-  if (holder?.client.status === "responsive") return ["Its process is running, so look at its logs."];
-  if (holder !== null) return ["Look at the logs of its process.", describeRemoval(facts)];
-  // The process that took such a lock has only queued the job.
-  if (facts.purpose === "unique")
-    return [PURPOSES.unique.firstStep ?? "", describeRemoval(facts, "Only if its work is gone")];
-  const ifConnected = facts.connection?.status === "open" ? ["If it hangs, stop its process."] : [];
-  return [
-    describeSearch(facts),
-    ...(facts.hold.renewals > 0 && !facts.hold.ttlJump ? [IF_HUNG] : ifConnected),
-    describeRemoval(facts),
-  ];
-}
-
-/** How to find the process of a holder that does not identify itself. */
-export function describeSearch(facts: LockFacts): string | Step {
-  const { hold, trace, connection } = facts;
-  if (connection?.status === "open")
-    return `Its connection is open, so it is probably still running: look for its process on ${nameHost(facts)}.`;
-  if (connection?.status === "closed")
-    return `Its connection closed, which does not prove that it has stopped: look for its process on ${nameHost(facts)}.`;
-  if (connection !== undefined) return `Look for its process on ${nameHost(facts)}.`;
-  if (trace?.clients?.some(({ role }) => role === "holder")) return "The last trace of the lock names its connection.";
-  const hasStopped = hold.unrenewed !== null && hold.unrenewed.forMs >= hold.unrenewed.limitMs;
-  const isRenewing = hold.renewals > 0 && !hold.ttlJump && !hasStopped;
-  const byTrace = isRenewing ? "with a Trace (admin role) that spans a renewal, or " : "";
-  return {
-    text: `Find its process ${byTrace}by searching your application's logs for the lock name or its job.`,
-    buttons: isRenewing ? ["find_holder"] : [],
-  };
+/** For text that a client chose: between backticks, it would be shown as a command to run. */
+export function withoutCode(text: string): string {
+  return escapeInvisible(text).replaceAll("`", "'");
 }
 
 export function hasLastingKey({ nodes }: LockFacts): boolean {
@@ -155,7 +121,7 @@ export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvi
   const differ = areTtlsUneven || new Set(read.map(({ fingerprint, type }) => fingerprint ?? type)).size > 1;
   if (read.length < nodes.length)
     return investigate(
-      "Some nodes did not respond or could not be read.",
+      "Some nodes are down or cannot be read.",
       `Restore them first.${differ ? " The other nodes do not all report the same key and TTL." : ""}`,
     );
   // A single server counts unless it is a replica without a link to its primary.

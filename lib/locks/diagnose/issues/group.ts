@@ -14,10 +14,11 @@ import {
   type Waiting,
 } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
+import { HOLDER_ISSUES } from "../assess/assess";
 import { ABANDONED } from "../assess/conditions";
 import { has, type LockIssue } from "../assess/facts";
-import { investigate } from "../assess/phrases";
-import { orderOf } from "../rows/lock-rows";
+import { EXPIRES_SOON_MS, investigate } from "../assess/phrases";
+import { orderOf, rankSeverity } from "../rows/lock-rows";
 import type { LockRow } from "../rows/row";
 import { joinRows, type RowGroup } from "../rows/row-groups";
 import { encodeConnection, NAMED_MAX, selectFirst } from "../rows/traits";
@@ -46,6 +47,8 @@ export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
   /** @param itemsMax number of locks to name */
   describe(itemsMax: number): Cause;
   diagnose(resource: string): Diagnosis;
+  /** The advice for one lock, with its holder's address. */
+  adviseOperator(resource: string): Advice;
 }
 
 export interface Grouping {
@@ -53,7 +56,7 @@ export interface Grouping {
   readonly now: number;
   readonly ages: IssueAges;
   toEpoch(at: number): number;
-  adviseLock(lock: LockRow): Advice;
+  adviseLock(lock: LockRow, showsAddresses?: boolean): Advice;
   diagnose(lock: LockRow): Diagnosis;
   countWaiting(lock: LockRow): Waiting | null;
   findLostVotes(nodes: readonly string[], itemsMax: number): Cause["lostVotes"];
@@ -104,6 +107,7 @@ export function listIssues(
   const ranked = [...groups.values()].map((group) => ({ group, impact: rateImpact(group) })).sort(byUrgency);
   return ranked.map(({ group }) => {
     const locks = listLocks(group);
+    const findLock = (name: string): LockRow => locks.find(({ resource }) => resource === name) as LockRow;
     return {
       id: idOf(group),
       kind: group.kind,
@@ -112,7 +116,8 @@ export function listIssues(
       warnings: joinRows(group.parts.filter(({ first }) => first.severity === "warning")).length,
       lacksConnections: group.sample.every(({ connection }) => connection === undefined),
       describe: (itemsMax) => describeGroup(group, locks, itemsMax, grouping),
-      diagnose: (name) => grouping.diagnose(locks.find(({ resource }) => resource === name) as LockRow),
+      diagnose: (name) => grouping.diagnose(findLock(name)),
+      adviseOperator: (name) => grouping.adviseLock(findLock(name), true),
     };
   });
 }
@@ -177,9 +182,11 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     kind === "client" && firstClient && !client ? { name: firstClient.name, processes: clients.size } : undefined;
   // A check names one process, so it cannot cover a service.
   const order = service ? undefined : LEADING_ACTIONS[kind];
-  const leading = order && pickByAdvice(locks, order, adviseLock);
+  const worstFirst = HOLDER_ISSUES.includes(kind) ? locks.toSorted((a, b) => compareHarm(a, b, now)) : locks;
+  const leading = order && pickByAdvice(worstFirst, order, adviseLock);
+  const example = leading ?? worstFirst[0];
   const named = itemsMax > NAMED_MAX ? selectFirst(all, itemsMax, BY_ATTENTION) : locks;
-  const first = (leading ? [leading, ...named.filter((lock) => lock !== leading)] : named).slice(0, itemsMax);
+  const first = (example ? [example, ...named.filter((lock) => lock !== example)] : named).slice(0, itemsMax);
   const counts = Object.fromEntries(VERDICTS.map((verdict) => [verdict, 0])) as Cause["counts"];
   for (const part of group.parts) counts[part.first.verdict] += part.rows.length;
   const evidence = new Set<Evidence["kind"]>();
@@ -207,6 +214,7 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     holder,
     client,
     connection: toApiConnection(connection, false, grouping.toEpoch(now) - now) ?? undefined,
+    holderState: trouble === null ? findCommonHolderState(locks) : undefined,
     service,
     nodes: group.nodes,
     trouble,
@@ -219,9 +227,9 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
         ? `is:stuck process:${client?.id ?? quote(service?.name ?? "")}`
         : describeSearch(group, counts),
     advice: service
-      ? adviseOnService(adviseGroup(locks, all, adviseLock, false))
+      ? adviseOnService(adviseGroup(worstFirst, all, adviseLock, false))
       : trouble === null
-        ? ((leading && adviseLock(leading)) ?? adviseGroup(locks, all, adviseLock, isShared))
+        ? ((leading && adviseLock(leading)) ?? adviseGroup(worstFirst, all, adviseLock, isShared))
         : null,
     evidence: EVIDENCE_KINDS.filter((each) => evidence.has(each)),
     purpose: locks.every(({ purpose }) => purpose === locks[0]?.purpose) ? locks[0]?.purpose : undefined,
@@ -229,6 +237,24 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
     items: first.map(({ resource, fingerprint }) => ({ id: resourceIdOf(resource), resource, fingerprint })),
   };
+}
+
+/** Worst first: by severity, then a lock that is not about to expire, then by its waiters and by the time that it has left. */
+function compareHarm(a: LockRow, b: LockRow, now: number): number {
+  const findEnd = ({ assessment, freeAt }: LockRow): number =>
+    assessment.issue?.holderState === "renewing" ? Number.MAX_SAFE_INTEGER : Math.min(freeAt, Number.MAX_SAFE_INTEGER);
+  const expiresSoon = (lock: LockRow): number => Number(findEnd(lock) - now <= EXPIRES_SOON_MS);
+  return (
+    rankSeverity(a) - rankSeverity(b) ||
+    expiresSoon(a) - expiresSoon(b) ||
+    (b.shownWaiters ?? 0) - (a.shownWaiters ?? 0) ||
+    findEnd(b) - findEnd(a)
+  );
+}
+
+function findCommonHolderState(locks: readonly LockRow[]): Cause["holderState"] {
+  const state = locks[0]?.assessment.issue?.holderState;
+  return state && locks.every(({ assessment }) => assessment.issue?.holderState === state) ? state : undefined;
 }
 
 function describePast(locks: readonly LockRow[], { now, toEpoch }: Grouping): Cause["past"] {
@@ -277,21 +303,22 @@ function adviseGroup(
   adviseLock: Grouping["adviseLock"],
   isShared: boolean,
 ): Advice | null {
-  if (locks[0] === undefined) return null;
-  const advice = adviseLock(locks[0]);
+  const [worst] = sample;
+  if (worst === undefined) return null;
+  const advice = adviseLock(worst);
   // Such advice says whether the holder is connected, which must not be taken for the state of the others.
-  const mayMislead = locks[0].connection != null && findCommonConnection(sample) === undefined;
+  const mayMislead = worst.connection != null && findCommonConnection(sample) === undefined;
   if (advice.action === "investigate") return mayMislead ? EACH_LOCK : advice;
   if (advice.check !== null && locks.length > 1 && !isShared) return OWN_HOLDERS;
   if (locks.length > BULK_ITEMS_MAX) return EACH_LOCK;
   const isSame = ({ reason, check }: Advice): boolean => reason === advice.reason && check === advice.check;
-  return locks.slice(1).every((lock) => isSame(adviseLock(lock))) ? advice : EACH_LOCK;
+  return locks.every((lock) => lock === worst || isSame(adviseLock(lock))) ? advice : EACH_LOCK;
 }
 
 function adviseOnService(advice: Advice | null): Advice {
   if (advice?.action === "wait") return advice;
   return investigate(
-    "Several processes of one service cannot be reached, as after a deployment. Their locks expire by themselves.",
+    "Several processes of one service are disconnected or unresponsive, as after a deployment. Their locks expire by themselves.",
     "If no deployment or restart explains it, check whether the processes are still running.",
   );
 }

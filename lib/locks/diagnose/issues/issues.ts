@@ -30,17 +30,17 @@ export class Causes {
     const store = this.#store;
     const nodes = cluster.nodes.map(({ id }) => id);
     store.assessFreeLocks(nodes, context);
-    const inspect = ({ resource, states }: LockRow): [LockFacts, Assessment] => {
+    const inspect = ({ resource, states }: LockRow, showsAddresses = false): [LockFacts, Assessment] => {
       // An issue is described on demand, when its lock may have left the list.
       const { facts, assessment } = store.inspect(resource, context, store.rows.all.get(resource)?.states ?? states);
-      return [facts, assessment];
+      return [showsAddresses ? { ...facts, showsAddresses } : facts, assessment];
     };
     const group = (): Issue[] =>
       listIssues(store.rows.groups.list(), cluster, {
         now,
         ages: this.#ages,
         toEpoch: (at) => toEpoch(at, context),
-        adviseLock: (lock) => advise(...inspect(lock)),
+        adviseLock: (lock, showsAddresses) => advise(...inspect(lock, showsAddresses)),
         diagnose: (lock) => diagnose(...inspect(lock)),
         findLostVotes: (troubled, itemsMax) => describeLostVotes(troubled, store.rows.groups.list(), itemsMax),
         countWaiting: ({ resource, waiting, fingerprint, firstSeenAt, states, client }) =>

@@ -28,6 +28,7 @@ export function encodeTraits(row: LockRow): string {
     traits.push(
       issue.kind,
       issue.severity,
+      issue.holderState,
       issue.followsNodes,
       issue.loss?.nodes,
       row.shownWaiters === null,

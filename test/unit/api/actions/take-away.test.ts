@@ -271,5 +271,7 @@ test("every lock of a crashed client has the same check, whether or not others w
   const holder = lock.holder && { ...lock.holder, client: { ...client, status: "disconnected" as const } };
   vi.spyOn(inventory.lookup, "detail").mockResolvedValue({ ...lock, holder });
   expect(lock.advice.check).toBeNull();
-  expect((await expire({ dryRun: true })).check).toMatch(/^Has worker.* exited, and is the lock meant to end with it/);
+  expect((await expire({ dryRun: true })).check).toMatch(
+    /^Check that worker.* has exited, and that no other process continues its work/,
+  );
 });

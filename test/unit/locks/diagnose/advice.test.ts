@@ -1,10 +1,20 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { Advice, ClientStatus, LockHolding, LockStatusKind, Rule } from "@/lib/contract";
+import {
+  type Advice,
+  type ClientStatus,
+  formatSteps,
+  type LockHolding,
+  type LockStatusKind,
+  type RecordedConnection,
+  type Rule,
+} from "@/lib/contract";
 import { listActions } from "@/lib/locks/diagnose/assess/actions";
 import { advise } from "@/lib/locks/diagnose/assess/advice";
 import { assess, describeEvidence } from "@/lib/locks/diagnose/assess/assess";
+import { diagnose } from "@/lib/locks/diagnose/assess/diagnose";
 import type { HolderFacts } from "@/lib/locks/observe/clients/directory";
+import type { Recognition } from "@/lib/masters/layouts";
 import { runs } from "../../../support/soak";
 import { type FactChanges, factsOf, OVERDUE } from "./facts-rig";
 import { onAll } from "./lock-store-rig";
@@ -137,10 +147,16 @@ test("advice is safe whatever the facts", () => {
       const hasToken = facts.verdict.fingerprint !== null && facts.nodes().some(({ reading }) => reading === "token");
       const all = { ...facts, isForceExpireUnfinished: isUnfinished && hasToken && facts.rule === null };
       const assessment = assess(all);
-      const { action, check } = advise(all, assessment);
+      const advice = advise(all, assessment);
+      const { action, check } = advice;
+      expect(formatSteps(advice)).not.toContain("?");
+      expect(formatSteps(advice)).toContain(check ?? "");
+      expect(advice.steps?.[0] ?? "").not.toMatch(/revoke|force-expire the/i);
+      const unique = { ...all, purpose: "unique" } as const;
+      expect(formatSteps(advise(unique, assess(unique)))).not.toMatch(/\b(stop|restart|request a release)\b/i);
       if (facts.certainty === "possible") expect(assessment.issue).toBeNull();
       const isDestructive = action === "revoke" || action === "force_expire";
-      expect(check).toEqual(isDestructive ? expect.stringContaining("?") : null);
+      expect(check).toEqual(isDestructive ? expect.stringMatching(/^Check that /) : null);
       if (!isDestructive) return;
       expect(facts).toMatchObject({ certainty: "confirmed", areRulesLoaded: true, rule: null });
       expect(listActions(all)[action].allowed).toBe(true);
@@ -152,8 +168,8 @@ test("advice is safe whatever the facts", () => {
 });
 
 test("nodes that did not respond are told apart from nodes that disagree", () => {
-  expect(adviceFor("A A A ? ?").reason).toBe("Some nodes did not respond or could not be read. Restore them first.");
-  expect(adviceFor("A A A B ?").reason).toMatch(/did not respond.*other nodes do not all report the same key/);
+  expect(adviceFor("A A A ? ?").reason).toBe("Some nodes are down or cannot be read. Restore them first.");
+  expect(adviceFor("A A A B ?").reason).toMatch(/are down.*other nodes do not all report the same key/);
   expect(adviceFor("A A A - -").reason).toMatch(/^The nodes do not all report the same key/);
 });
 
@@ -164,6 +180,97 @@ test("nodes that agree are not said to disagree when some of their votes do not 
   expect(adviceFor("A A A - -", { nodes: () => nodes }).reason).toMatch(
     /^The nodes agree, but not all of their votes count/,
   );
+});
+
+const OPEN: RecordedConnection = {
+  node: "a",
+  server: "10.0.0.1:6379 run",
+  address: "10.4.1.17:38236",
+  id: "7",
+  name: "billing",
+  library: null,
+  usedAt: 0,
+  status: "open",
+  closedAt: null,
+};
+const TRACED = {
+  ...HUNG,
+  hold: { ...HUNG.hold, fullMs: 9990, isStartExact: true },
+  connection: OPEN,
+  showsAddresses: true,
+};
+const SS = "ss -tnp 'sport = :38236 and dport = :6379'";
+
+function headlineFor(changes: FactChanges): string | null {
+  const facts = factsOf(expand(HELD), changes);
+  return diagnose(facts, assess(facts)).headline;
+}
+
+test("a holder that has gone is checked, and its lock force-expired", () => {
+  const gone = { ...WAITING, hold: { isStartExact: true }, holder: holderWith("disconnected") };
+  expect(headlineFor(gone)).toBe("worker disconnected 1m ago, and 2 are waiting");
+  expect(headlineFor({ ...gone, hold: { isStartExact: false } })).toContain("at least 1m ago");
+  expect(adviceFor(HELD, gone)).toMatchObject({
+    steps: [
+      "Check that PID 7 on web-1 has exited, and that no other process continues its work.",
+      "Force-expire the lock.",
+    ],
+    buttons: ["force_expire"],
+  });
+});
+
+test("a holder that hangs is found and stopped, and its lock then frees itself", () => {
+  expect(headlineFor(TRACED)).toBe("Held for 1m, expected at most 1s. Its holder keeps renewing it, and 2 are waiting");
+  const { steps, command, buttons } = adviceFor(HELD, TRACED);
+  expect(command).toBe(SS);
+  expect(steps?.[0]).toContain(`Find the process. On 10.4.1.17 (billing): \`${SS}\``);
+  expect(steps?.[1]).toBe("If it runs this job and makes no progress, stop it. The lock then frees itself within 10s.");
+  expect(buttons).not.toContain("force_expire");
+});
+
+const REDISSON = {
+  id: "redisson-lock",
+  holderLabel: "client 1f, thread 45",
+  holderProcess: "client 1f",
+} as Recognition;
+
+test.each<[string, FactChanges, RegExp, string | undefined]>([
+  ["does not renew", { hold: { ...TRACED.hold, renewals: 0 } }, /stop it\. \(3\) Once it has exited.*force-expire/, SS],
+  ["is a Java thread", { layout: REDISSON }, /thread 45\) with `jstack PID`.*stop it/, SS],
+  ["is unknown", { connection: undefined }, /^\(1\) Find the process: trace .* logs/, undefined],
+  [
+    "uses this engine",
+    { connection: undefined, holder: holderWith("responsive") },
+    /PID 7 on web-1.*\(2\).*request a release.*\(3\).*stop it/,
+    undefined,
+  ],
+  [
+    "cannot be asked",
+    { connection: undefined, holder: holderWith("responsive", { canRequestRelease: false }) },
+    /PID 7 on web-1.*\(2\).*stop it/,
+    "ps -fp 7",
+  ],
+  [
+    "closed an idle connection",
+    { connection: { ...OPEN, status: "closed", closedAt: 0, cause: "idle" } },
+    /^\(1\) Check that .* has exited.*\(2\) If so, force-expire/,
+    undefined,
+  ],
+  ["took a unique lock", { purpose: "unique" }, /^\(1\) Look for the job in the queue(?!.*stop)/, undefined],
+])("an overdue holder that %s has its own steps", (_, changes, steps, command) => {
+  const advice = adviceFor(HELD, { ...TRACED, ...changes });
+  expect([formatSteps(advice), advice.command]).toEqual([expect.stringMatching(steps), command]);
+});
+
+test("a viewer's advice has no address, port or connection name", () => {
+  expect(JSON.stringify(adviceFor(HELD, { ...TRACED, showsAddresses: false }))).not.toMatch(
+    /10\.\d|38236|6379|billing/,
+  );
+});
+
+test("a connection's name neither enters the command nor looks like one", () => {
+  const advice = adviceFor(HELD, { ...TRACED, connection: { ...OPEN, address: "[::1]:38236", name: "';`id`$(id)" } });
+  expect([advice.command, formatSteps(advice).match(/`[^`]*`/g)]).toEqual([SS, [`\`${SS}\``]]);
 });
 
 const USUAL = {

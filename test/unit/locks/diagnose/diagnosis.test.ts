@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { lockRule } from "@/lib/alerts/lock-rules";
-import { labelAdvice, noteRenewing } from "@/lib/contract";
+import { formatSteps, labelAdvice, noteRenewing } from "@/lib/contract";
 import { readCluster, readIssues } from "@/test/support/scorecard/observe";
 import { Simulation } from "@/test/support/scorecard/simulation";
 import { LOCK } from "@/test/support/scorecard/world";
@@ -23,7 +23,7 @@ test("a leaked lock with a long TTL opens with its age, and its TTL is a second 
   simulation.at(35, () => worker.acquire(LOCK, { ttl: 3600 }));
   await simulation.advanceTo(40 + 9 * 60);
   const { diagnosis, advice, severity } = await read();
-  expect(diagnosis.headline).toMatch(/^Held 9m, normally [56]\d\dms$/);
+  expect(diagnosis.headline).toMatch(/^Held for 9m, normally [56]\d\dms$/);
   expect(diagnosis.facts.join(" ")).toContain("Its TTL is 1h, normally 10s");
   expect([severity, advice.reason]).toEqual(["warning", expect.stringContaining("expected to be released sooner")]);
   expect(advice.buttons).toContain("force_expire");
@@ -34,7 +34,7 @@ test("a holder that keeps renewing gets the buttons of its steps, and no force-e
   simulation.worker("scheduler").acquire(LOCK, RENEWING);
   await simulation.advanceTo(310);
   const { diagnosis, advice } = await read();
-  expect(diagnosis.headline).toMatch(/^Held 5m and renewed at least \d+ times$/);
+  expect(diagnosis.headline).toMatch(/^Held for 5m and renewed at least \d+ times$/);
   expect(advice.buttons).toEqual(["find_holder", "leader", "hold_time"]);
 });
 
@@ -44,7 +44,7 @@ test("an alert opens with the headline and facts of the lock's page", async () =
   simulation.at(2, () => simulation.worker("mail").wait(LOCK));
   await simulation.advanceTo(70);
   const { headline, facts } = (await read()).diagnosis;
-  expect(headline).toBe("Held 1m, expected at most 20s, and 1 client is waiting");
+  expect(headline).toBe("Held for 1m, expected at most 20s. Its holder keeps renewing it, and 1 is waiting");
   const cluster = readCluster(simulation, inventory);
   const issues = (await inventory.causes(cluster, false)).all();
   const [alert] = lockRule("stuck").find(
@@ -52,6 +52,23 @@ test("an alert opens with the headline and facts of the lock's page", async () =
     { alerts: [], mutes: [], maintenance: [], seenHere: new Set() },
   );
   expect(alert?.text.split(" Held by ")[0]).toBe(`${headline}. ${facts.join(" ")}`);
+  expect(alert).toMatchObject({
+    title: `Stuck lock: ${LOCK} (holder keeps renewing)`,
+    nextStep: formatSteps((await read()).advice),
+  });
+});
+
+test("the example of an issue is its worst lock, not one that is about to expire", async () => {
+  const { simulation, inventory } = await start({ rules: { "lock:orders:*": 5 } });
+  for (const [index, ttl] of [65, 600, 300].entries())
+    simulation.worker("shop").acquire(`lock:orders:10${index}`, { ttl });
+  await simulation.advanceTo(60);
+  const [issue] = await readIssues(simulation, inventory);
+  expect([issue?.locks, issue?.items[0]?.resource, issue?.advice?.action]).toEqual([
+    3,
+    "lock:orders:101",
+    "investigate",
+  ]);
 });
 
 test("a leader's lock that ends while no console runs becomes critical after 15 minutes", async () => {
@@ -106,7 +123,7 @@ test("the age of a hold from before the console is a lower bound", async () => {
   onTestFinished(() => inventory.stop());
   await simulation.advanceTo(170);
   expect((await simulation.clock.until(inventory.lookup.detail(LOCK))).diagnosis.headline).toMatch(
-    /^Held at least 1m,/,
+    /^Held for at least 1m,/,
   );
 });
 

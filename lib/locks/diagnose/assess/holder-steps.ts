@@ -1,0 +1,105 @@
+// What to do about a holder. One that has gone leaves a lock to remove, and one that hangs leaves a process to stop.
+
+import { formatDuration, type HolderState, PURPOSES } from "@/lib/contract";
+import { listActions } from "./actions";
+import { type Found, has, isHeld, type LockFacts } from "./facts";
+import { keepsRenewing } from "./limits";
+import { describeRemoval, nameHolder, nameHost, processExited, type Step, withoutCode } from "./phrases";
+
+/** With a longer TTL, a force-expire saves time after the holder was stopped. */
+const SHORT_TTL_MS = 60_000;
+const JAVA_LAYOUT = /^(redisson|shedlock|spring)/;
+const JAVA_CLIENT = /lettuce|jedis|redisson/i;
+
+/** Null if it is unknown, or if no one process does the lock's work. */
+export function findHolderState(facts: LockFacts, found: Found): HolderState | null {
+  const { holder, connection, hold, purpose, verdict, refusals } = facts;
+  if (!isHeld(facts) || facts.isRevoked || purpose === "unique" || purpose === "shared") return null;
+  const status = holder?.client.status ?? connection?.status;
+  if (status === "disconnected" || status === "closed") return purpose === "expire" ? null : "disconnected";
+  if (status === "unresponsive") return "unresponsive";
+  if (has(found, "stopped_renewing")) return "stopped_renewing";
+  // Refused clients, and new holds with the same value, reset the TTL too.
+  const mayBeOtherWrites = refusals?.extendsTtl || hold.certainSince !== undefined;
+  if (keepsRenewing(hold) && !verdict.noExpiry && !mayBeOtherWrites) return "renewing";
+  return status === "responsive" || status === "open" ? "connected" : null;
+}
+
+/** From finding the holder to a free lock. */
+export function listHolderSteps(facts: LockFacts, found: Found): (string | Step)[] {
+  const { holder, connection, purpose, hold } = facts;
+  const { firstStep } = PURPOSES[purpose];
+  // Removing a shared lock would also take it from its healthy holders.
+  if (firstStep !== null && purpose === "shared") return [firstStep];
+  // The process that took a unique lock has only queued the job.
+  if (firstStep !== null && (purpose === "unique" || (holder === null && connection === undefined)))
+    return [firstStep, describeRemoval(facts, "Only if its work is gone")];
+  const state = findHolderState(facts, found);
+  if (state === "disconnected") return [describeExitCheck(facts), describeRemoval(facts, "If so")];
+  const request: Step[] =
+    listActions(facts).request_release.allowed && holder?.releaseRequestedMsAgo === null
+      ? [
+          {
+            text: "If it makes no progress, request a release, which interrupts its job.",
+            buttons: ["request_release"],
+          },
+        ]
+      : [];
+  // Its process is a console.
+  if (facts.isManual) return ["Ask the operator who acquired it in the console to release it.", ...request];
+  const steps =
+    request.length > 0 ? [`Find the process: ${nameHolder(facts)}.`, ...request] : [describeSearch(facts, found)];
+  const stop =
+    request.length > 0
+      ? "If it ignores the request, stop it."
+      : `${describeThreadDump(facts)}If it runs this job and makes no progress, stop it.`;
+  if (state !== "renewing" || hold.fullMs === null) return [...steps, stop, describeRemoval(facts)];
+  const ttl = formatDuration(1000 * Math.max(1, Math.ceil(Math.round(hold.fullMs / 100) / 10)));
+  const rerun = purpose === "job" ? ", and the queue gives the job to another worker" : "";
+  steps.push(`${stop} The lock then frees itself within ${ttl}${rerun}.`);
+  return hold.fullMs > SHORT_TTL_MS ? [...steps, describeRemoval(facts)] : steps;
+}
+
+export function describeExitCheck(facts: LockFacts): string {
+  const client = facts.holder?.client;
+  if (client) return processExited(`PID ${client.pid} on ${withoutCode(client.host)}`);
+  return processExited(facts.showsAddresses ? `the holder's process on ${nameHost(facts)}` : "the holder's process");
+}
+
+/** How to find the holder's process. Commands take only numbers, so no text that a client chose reaches a shell. */
+export function describeSearch(facts: LockFacts, found: Found): string | Step {
+  const { hold, holder, trace, connection } = facts;
+  if (holder !== null) {
+    const command = `ps -fp ${holder.client.pid}`;
+    return { text: `Find the process, ${nameHolder(facts)}. On its host: \`${command}\`.`, buttons: [], command };
+  }
+  if (connection !== undefined) {
+    const [sourcePort, serverPort] = [connection.address, connection.server.split(" ")[0]].map(readPort);
+    // The port of a closed connection may belong to another process by now.
+    if (connection.closedAt !== null || sourcePort === undefined)
+      return `Find the process on ${nameHost(facts)}: search its logs for the lock.`;
+    if (!facts.showsAddresses) return "Find the process. The lock's page shows operators its host and the command.";
+    const command = `ss -tnp 'sport = :${sourcePort}${serverPort === undefined ? "" : ` and dport = :${serverPort}`}'`;
+    const text = `Find the process. On ${nameHost(facts)}: \`${command}\`. If that does not show the application, as behind a proxy or NAT, search the logs for the lock instead.`;
+    return { text, buttons: [], command };
+  }
+  if (trace?.clients?.some(({ role }) => role === "holder"))
+    return "Find the process by the connection that the lock's last trace names.";
+  const isRenewed = hold.renewals > 0 && !hold.ttlJump && !has(found, "stopped_renewing");
+  return {
+    text: `Find the process: ${isRenewed ? "trace its next renewal (admin role), or " : ""}search your application's logs for the lock or its job.`,
+    buttons: isRenewed ? ["find_holder"] : [],
+  };
+}
+
+function readPort(address: string | undefined): string | undefined {
+  return address?.match(/:(\d+)$/)?.[1];
+}
+
+/** A JVM has many threads, and only one of them holds the lock. Empty for other holders. */
+function describeThreadDump({ layout, connection, showsAddresses }: LockFacts): string {
+  if (!JAVA_LAYOUT.test(layout?.id ?? "") && !(showsAddresses && JAVA_CLIENT.test(connection?.library ?? "")))
+    return "";
+  const thread = layout?.id.startsWith("redisson-") && layout.holderProcess ? ` (${layout.holderLabel})` : "";
+  return `Look at its thread${thread} with \`jstack PID\`. `;
+}
