@@ -27,7 +27,7 @@ export function ConnectionStatus({ connection: { status, closedAt, note } }: Pro
     <>
       <Badge tone={TONES[status]}>
         <span>
-          {status}
+          {status === "closed" ? "disconnected" : status}
           {closedAt !== null && (
             <>
               {" "}

@@ -1,10 +1,10 @@
 import { type FocusEvent, type PointerEvent, type ReactNode, useEffect, useId, useLayoutEffect, useState } from "react";
 import { createPortal } from "react-dom";
 import type { LockState } from "@/lib/contract";
-import { useIsSingleNode } from "@/lib/web";
-import { useDownNodes } from "../nodes/use-down-nodes";
+import { useCluster, useIsSingleNode } from "@/lib/web";
+import { isNodeDown } from "../nodes/node-looks";
 import { useEscape } from "../ui/use-escape";
-import { arithmeticOf, marginSentence, meaningOf } from "./verdicts";
+import { arithmeticOf, describeUnreadNodes, marginSentence, meaningOf } from "./verdicts";
 
 /** Delay until the tooltip opens, and until it closes, so that the pointer can move onto it. Milliseconds. */
 const OPEN_MS = 250;
@@ -104,12 +104,18 @@ function place(element: HTMLElement, anchor: Element): void {
 /** What the verdict means, and the votes behind it. */
 function VerdictSum({ lock }: { readonly lock: LockState }) {
   const isSingleNode = useIsSingleNode();
-  const down = useDownNodes();
+  const down =
+    useCluster()
+      .data?.nodes.filter(isNodeDown)
+      .map(({ id }) => id) ?? [];
+  const unread = isSingleNode ? [] : describeUnreadNodes(lock, down);
   const margin = marginSentence(lock);
   return (
     <>
       <span className="block">{meaningOf(lock, isSingleNode)}</span>
-      <span className="mt-1 block font-mono text-[12.5px]">{arithmeticOf(lock, isSingleNode, down)}</span>
+      <span className="mt-1 block font-mono text-[12.5px]">
+        {[arithmeticOf(lock, isSingleNode), ...unread].join("; ")}
+      </span>
       {margin !== null && (
         <span className="mt-1 block text-mute">
           Margin {lock.margin}: {margin}

@@ -126,19 +126,22 @@ const READING_WORDS = {
   foreign: "Unrecognized key on",
 } as const;
 
-/** The votes behind a verdict, for example "Token on 3 of 5 nodes, quorum 3". @param down IDs of the nodes that are down */
-export function arithmeticOf(lock: LockState, isSingleNode: boolean, down: readonly string[] = []): string {
+/** The votes behind a verdict, for example "Token on 3 of 5 nodes, quorum 3". */
+export function arithmeticOf(lock: LockState, isSingleNode: boolean): string {
   const { verdict, votes, holder, nodes } = lock;
   const n = nodes.length;
   const silent = silentNodes(lock);
   if (isSingleNode) return nodes.map(({ node, reading }) => `${READING_WORDS[reading]} node ${node}`).join(". ");
-  const said = [...groupedBy(silent, (node) => (down.includes(node) ? "down" : "not read"))]
-    .map(([state, ids]) => `; ${ids.join(", ")} ${state}`)
-    .join("");
-  if (verdict === "free") return `No key on ${n - silent.length} of ${n} nodes${said}`;
-  if (isHeldByOneKey(lock)) return `Key on ${votes} of ${n} nodes${said}`;
+  if (verdict === "free") return `No key on ${n - silent.length} of ${n} nodes`;
+  if (isHeldByOneKey(lock)) return `Key on ${votes} of ${n} nodes`;
   const what = holder === null ? "Same token on at most" : "Token on";
-  return `${what} ${votes} of ${n} nodes, quorum ${quorumOf(n)}${said}`;
+  return `${what} ${votes} of ${n} nodes, quorum ${quorumOf(n)}`;
+}
+
+/** For example "a, b down" and "c not read". @param down IDs of the nodes that are down */
+export function describeUnreadNodes(lock: LockState, down: readonly string[]): readonly string[] {
+  const byState = groupedBy(silentNodes(lock), (node) => (down.includes(node) ? "down" : "not read"));
+  return Array.from(byState, ([state, nodes]) => `${nodes.join(", ")} ${state}`);
 }
 
 /** What the safety margin means; null if there is none. */

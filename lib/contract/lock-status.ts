@@ -20,7 +20,8 @@ export const LOCK_STATUS_TABLE = {
   },
   stuck: {
     label: "stuck",
-    meaning: "Overdue, possibly deadlocked, or its holder is disconnected. The holder may still be working.",
+    meaning:
+      "Overdue, possibly deadlocked, or its holder is disconnected or unresponsive. The holder may still be working.",
     action: "Follow the steps on the lock's page. Force-expire it only after its work has stopped.",
   },
   blocking: {

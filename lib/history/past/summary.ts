@@ -124,7 +124,9 @@ function serverSentences(events: readonly ServerEvent[], words: Words): readonly
 function nodeSentences(failures: Happened["nodeFailures"], words: Words, { to }: Range): readonly string[] {
   const open = failures.filter(({ until, state }) => until === null && state !== "degraded");
   if (open.length === 0) return [];
-  const names = open.map(({ node, state }) => `${node} (${state.replaceAll("_", " ")})`);
+  const names = open.map(
+    ({ node, state }) => `${node} (${state === "unreachable" ? "down" : state.replaceAll("_", " ")})`,
+  );
   return [`${countOf(open.length, "node")} still unavailable at ${words.time(to)}: ${listNames(names)}.`];
 }
 

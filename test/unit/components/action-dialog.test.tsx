@@ -56,7 +56,7 @@ describe("force-expire", () => {
     stub((request) => answerTo(request, { outcome: "none", nodes: [node] }));
     show(<Dialog />);
     await screen.findByText("Refused by a: NOPERM.");
-    expect(screen.queryByText(/unreachable/i)).toBeNull();
+    expect(screen.queryByText(/unreachable|down:/i)).toBeNull();
   });
 
   it("says which of several tokens is the current holder's, and acts on the chosen one", async () => {

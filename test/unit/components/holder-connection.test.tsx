@@ -59,7 +59,7 @@ it("a lock's page names the holder, its closed connection and the waiters' hosts
     refusals: { count: 90, hosts: ["10.4.1.22"] },
   });
   expect((await screen.findByLabelText("Holder")).textContent).toMatch(
-    /10.4.1.17:51844 billing, ioredisConnectionclosed at .* a note.*3 observed, from 10.4.1.22/,
+    /10.4.1.17:51844 billing, ioredisConnectiondisconnected at .* a note.*3 observed, from 10.4.1.22/,
   );
 });
 
