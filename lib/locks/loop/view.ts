@@ -37,8 +37,12 @@ export class View {
   /** The wall clock minus the monotonic one. */
   get epochOffsetMs(): number {
     const { clock, wallClock } = this.#parts.options;
-    const offsetMs = wallClock() - clock.now();
-    if (Math.abs(offsetMs - this.#epochOffsetMs) > CLOCK_STEP_MS) this.#epochOffsetMs = offsetMs;
+    const read = (): number => wallClock() - clock.now();
+    const isStep = (offsetMs: number): boolean => Math.abs(offsetMs - this.#epochOffsetMs) > CLOCK_STEP_MS;
+    if (!isStep(read())) return this.#epochOffsetMs;
+    // A pause of the process between the two clocks makes a reading too small, which would move every time in memory.
+    const offsetMs = Math.max(read(), read());
+    if (isStep(offsetMs)) this.#epochOffsetMs = offsetMs;
     return this.#epochOffsetMs;
   }
 
