@@ -19,10 +19,12 @@ async function prepare(options: MirrorWorldOptions = {}) {
   const [master] = masters as [(typeof masters)[number]];
   const scan = master.scan.bind(master);
   /** The scan that reads every value waits while it is held. */
-  const background = { isHeld: true };
+  const background = { isHeld: true, hasBegun: false };
   master.scan = async (request) => {
-    if (request.match === "*" && request.isKnown && !request.readsAhead)
+    if (request.match === "*" && request.isKnown && !request.readsAhead) {
+      background.hasBegun = true;
       await until(() => !background.isHeld, "the background scan to be allowed", 600_000);
+    }
     return scan(request);
   };
   onTestFinished(() => {
@@ -60,14 +62,18 @@ test("a start reads few values, gives no all-clear, and leaves a lock with a cac
 });
 
 test("a flush of another database starts no scan, and one of this database empties the list", async () => {
-  const { inventory, client, start, listNames } = await prepare();
+  const { inventory, client, background, start, listNames } = await prepare();
   await start();
   await client.config("RESETSTAT");
   await client.multi().select(1).flushdb().select(0).exec();
   await client.set("shop:lock:export:8", randomUUID(), "PX", 600_000);
   await expect.poll(listNames).toEqual(["shop:lock:export:7", "shop:lock:export:8"]);
   expect([inventory.progress.scan().complete, (await commandCounts(client)).get("scan")]).toEqual([1, undefined]);
+  await until(() => background.hasBegun, "the background scan to begin");
   await client.flushdb();
+  await expect.poll(() => inventory.progress.scan().nodes[0]?.reason).toContain("flushed");
+  // The rescan follows the step that is under way.
+  background.isHeld = false;
   await expect.poll(listNames).toEqual([]);
 });
 
