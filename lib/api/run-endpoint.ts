@@ -22,6 +22,12 @@ import { isDatabaseFailure } from "@/lib/database";
 
 type Context = ConsoleContext & { readonly cluster?: ClusterServices };
 
+interface PermissionContext {
+  readonly console: { readonly config: { readonly readOnly: boolean } };
+  readonly cluster?: Pick<ClusterServices, "config">;
+  readonly caller: Caller;
+}
+
 /** A request before validation. */
 interface RawInput extends Pick<Input, "headers" | "signal"> {
   readonly params: unknown;
@@ -63,17 +69,17 @@ export async function runEndpoint<C extends Context>(
   }
 }
 
-/** Runs an endpoint by name in this process. @throws AppError */
-export type LocalCall = <Name extends keyof Calls>(
+/** Runs an endpoint by name. @throws AppError */
+export type Call = <Name extends keyof Calls>(
   name: Name,
   sent: Partial<Pick<Calls[Name], "params" | "query" | "body">> & { readonly signal?: AbortSignal },
 ) => Promise<Calls[Name]["answer"]>;
 
 /** @param source what error messages call the input, such as "command" */
-export function createLocalCall(context: ActionContext, source: string): LocalCall {
+export function createLocalCall(context: ActionContext, source: string): Call {
   return async (name, { params, query = {}, body, signal = new AbortController().signal }) => {
     const raw = { params, query, readBody: () => body, headers: new Headers(), signal, source };
-    return runEndpoint(findEndpoint(name), raw, context) as ReturnType<LocalCall>;
+    return runEndpoint(findEndpoint(name), raw, context) as ReturnType<Call>;
   };
 }
 
@@ -97,7 +103,7 @@ export function createCaller(person: Person, unnamed = "operator (no login)"): C
  *
  * @throws AppError read_only, forbidden
  */
-export function checkPermission(rule: Endpoint, { console, cluster, caller: { person } }: Context): void {
+export function checkPermission(rule: Endpoint, { console, cluster, caller: { person } }: PermissionContext): void {
   const needed = neededRole(rule);
   if (needed === "anyone") return;
   if (rule.isOfConsole !== true) {

@@ -23,12 +23,14 @@ export async function warnOfHolders(
   return warnings.length > 0;
 }
 
-async function findWarning({ store, inventory }: Session, resource: string, waitMs: number): Promise<string | null> {
-  const { readHoldsOf } = await import("@/lib/history");
-  const now = Date.now();
-  const holds = await readHoldsOf(store, resource, { from: 0, to: now, limit: LATEST_HOLDS });
-  // Spares most acquires a reading of the nodes.
-  if (holds.every((hold) => findValidUntil(hold) <= now)) return null;
-  const risk = noteAcquireRisk(await inventory.lookup.detail(resource, undefined, Promise.resolve(holds)), waitMs);
+async function findWarning(session: Session, resource: string, waitMs: number): Promise<string | null> {
+  if (session.direct !== null) {
+    const { readHoldsOf } = await import("@/lib/history");
+    const now = Date.now();
+    const holds = await readHoldsOf(session.direct.cluster.store, resource, { from: 0, to: now, limit: LATEST_HOLDS });
+    // Spares most acquires a reading of the nodes.
+    if (holds.every((hold) => findValidUntil(hold) <= now)) return null;
+  }
+  const risk = noteAcquireRisk(await session.readLock(resource), waitMs);
   return risk && `Warning: ${formatName(resource)}: ${formatValidityNote(risk)}. Both of you could work at once.`;
 }

@@ -29,8 +29,13 @@ export function formatHolding({ label, acquiredAt, intent, releaseRequestedAt }:
     .join(", ");
 }
 
-/** Lines about the process that holds a lock and those that wait for it. */
-export function describeClients(lock: Omit<LockDetail, "advice">): readonly string[] {
+/** Who holds a lock, as far as that is known, and what the holder waits for. */
+export function describeHolderProcess(lock: LockDetail): readonly string[] {
+  const connection = lock.holder?.connection;
+  return [...describeHolderClient(lock), ...(connection ? [summarizeConnection(connection)] : [])];
+}
+
+function describeHolderClient(lock: LockDetail): string[] {
   const lines: string[] = [];
   if (lock.holder?.client) lines.push(`Held by ${formatClient(lock.holder.client)}`);
   const holding = lock.holding && formatHolding(lock.holding, lock.readAt);
@@ -40,6 +45,13 @@ export function describeClients(lock: Omit<LockDetail, "advice">): readonly stri
     lines.push(`${"  ".repeat(depth)}waits for ${formatName(resource)}, ${holder}${BLOCKER_NOTES[state]}`);
   }
   if (lock.blocking?.truncated) lines.push("  Further blockers are not shown.");
+  if (lock.identityNote) lines.push(lock.identityNote);
+  return lines;
+}
+
+/** Lines about the process that holds a lock and those that wait for it. */
+export function describeClients(lock: LockDetail): readonly string[] {
+  const lines = describeHolderClient(lock);
   const waiters = (lock.waiters.clients ?? []).map(({ name, host, pid, waitingMs, label }) => [
     name,
     host,
@@ -48,7 +60,6 @@ export function describeClients(lock: Omit<LockDetail, "advice">): readonly stri
     label ?? "",
   ]);
   if (waiters.length > 0) lines.push(...table([["WAITER", "HOST", "PID", "WAITING", "LABEL"], ...waiters]));
-  if (lock.identityNote) lines.push(lock.identityNote);
   return lines.map(plain);
 }
 
@@ -77,7 +88,7 @@ export function describeConnections({
   if (unknownHolder) lines.push([unknownHolder.text, ...unknownHolder.offers.map((offer) => OFFERS[offer])].join(" "));
   if (waiting && waiting.count > (waiters.clients?.length ?? 0)) {
     const hosts = refusals?.hosts.length ? ` Hosts that retry: ${refusals.hosts.join(", ")}.` : "";
-    lines.push(`Waiting: ${countOf(waiting.count, "client")}.${hosts}`);
+    lines.push(`Waiters: ${waiting.count}.${hosts}`);
   }
   if (refusals?.count) lines.push(`Clients were refused at least ${countOf(refusals.count, "time")} during this hold.`);
   return lines.map(plain);

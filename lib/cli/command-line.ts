@@ -4,9 +4,11 @@ import { join } from "node:path";
 import { type Config, readSavedConnections, readSettings, setFlags, setLauncherDefaults } from "@/lib/config";
 import { AppError } from "@/lib/contract";
 import type { Host } from "@/lib/server/http";
-import { EXIT, type Output, UsageError, type Values } from "./command";
+import { type Arguments, type Command, EXIT, type Output, UsageError, type Values } from "./command";
 import { systemDataFolder } from "./data-folder";
 import { type CommandRequest, parseArguments } from "./parser";
+import { ConsoleError } from "./remote/failures";
+import { selectConsole } from "./select-console";
 import { plain } from "./text";
 
 /** Refusals after which the state of the lock is not known. */
@@ -51,7 +53,7 @@ async function dispatch(args: readonly string[], host: Host): Promise<number> {
       return EXIT.done;
     case "serve": {
       setFlags(request.settings);
-      const config = checkSettings({});
+      const config = checkSettings();
       if (config === null) return EXIT.startFailed;
       const { serve } = await import("@/lib/server/http");
       return serve(config, host);
@@ -70,17 +72,28 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
   if (name !== "config" && !readSettings().sources.has("REDLOCK_LOG_LEVEL"))
     setFlags({ ...settings, REDLOCK_LOG_LEVEL: "error" });
   const stop = new AbortController();
+  let url: string | null = null;
   if (!SETUP_COMMANDS.includes(name)) {
-    if (checkSettings(values) === null) return EXIT.usage;
+    const config = checkSettings();
+    if (config === null) return EXIT.usage;
+    url = selectConsole({ name, command, values }, readSettings());
+    if (url === null) checkDirectFlags(config, values);
     for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
   }
   const found = { words, values, rest, output: outputOf(values.json === true), signal: stop.signal };
   if ("runLocally" in command) return command.runLocally(found);
-  const { openSession } = await import("./session");
-  const session = await openSession(command, found, name);
-  const hasDatabase = session.store.isAvailable;
+  if (url === null) return runDirectly(command, found, name);
+  const { openRemoteSession } = await import("./remote/session");
+  return command.run(found, await openRemoteSession(url, command, found, name));
+}
+
+async function runDirectly(command: Command, found: Arguments, name: string): Promise<number> {
+  const { openDirectSession } = await import("./direct-session");
+  const session = await openDirectSession(command, found, name);
+  const { store, rules } = session.direct.cluster;
+  const hasDatabase = store.isAvailable;
   // The session's warning about the rules has already printed this cause.
-  const printed = session.context.cluster.rules.isLoaded ? "" : (session.store.failure?.message ?? "");
+  const printed = rules.isLoaded ? "" : (store.failure?.message ?? "");
   try {
     return await command.run(found, session);
   } catch (error) {
@@ -89,29 +102,33 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
     // Not `refused`: a script would take that for "another host has the lock" and skip its job.
     return EXIT.usage;
   } finally {
-    await session.shutdown();
+    await session.direct.console.shutdown();
   }
 }
 
 /** Prints warnings and errors about the settings. @returns null if they are invalid */
-function checkSettings(values: Values): Config | null {
+function checkSettings(): Config | null {
+  const { config, errors, warnings } = readSettings();
+  warnings.forEach(warn);
+  if (errors.length === 0) return config;
+  console.error(errors.join("\n"));
+  return null;
+}
+
+function warn(warning: string): void {
+  console.error(`Warning: ${plain(warning)}`);
+}
+
+function checkDirectFlags(config: Config, values: Values): void {
   const { cluster } = values;
   const nodesFlag = ["nodes", "nodes-file"].find((flag) => flag in values);
-  const { config, errors, warnings } = readSettings();
-  const warn = (warning: string): void => console.error(`Warning: ${plain(warning)}`);
-  warnings.forEach(warn);
   if (nodesFlag !== undefined && cluster !== undefined) warn(`--${nodesFlag} overrides --cluster.`);
   if ("data-dir" in values && config.databaseUrl !== null)
     warn("REDLOCK_DATABASE_URL is set, so --data-dir does not select the database.");
-  if (errors.length > 0) {
-    console.error(errors.join("\n"));
-    return null;
-  }
   // Without REDLOCK_CLUSTERS or a saved connection, the only cluster is called main, as in the HTTP API.
   const isOther = config.clusters === null && nodesFlag === undefined && cluster !== undefined && cluster !== "main";
   if (isOther && (config.nodes !== null || readSavedConnections(config.dataDir).length === 0))
     throw new UsageError("Unknown --cluster: REDLOCK_CLUSTERS is not set, so the only cluster is main.");
-  return config;
 }
 
 function outputOf(isJson: boolean): Output {
@@ -129,6 +146,10 @@ function report(error: unknown, name: string): number {
   if (error instanceof UsageError) {
     console.error(`${error.message}\nSee redlock-console ${name} --help.`);
     return EXIT.usage;
+  }
+  if (error instanceof ConsoleError) {
+    console.error(plain(error.message));
+    return error.exitCode;
   }
   if (AppError.is(error)) {
     console.error(plain(error.message));

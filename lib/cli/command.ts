@@ -58,6 +58,8 @@ interface CommandWords {
   readonly takes?: string;
   readonly summary: string;
   readonly options?: CommandOptions;
+  /** What the command must reach itself, so that it cannot ask a running console. */
+  readonly needsDirect?: "nodes" | "database";
 }
 
 /** A subcommand that works on the masters. */

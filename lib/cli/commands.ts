@@ -12,19 +12,20 @@ import { password } from "./commands/password";
 import { requestRelease } from "./commands/request-release";
 import { rules } from "./commands/rules";
 import { run } from "./commands/run";
-import { show, why } from "./commands/show";
+import { show } from "./commands/show";
 import { stats } from "./commands/stats";
 import { backup, restore } from "./commands/store";
 import { forceExpire, revoke } from "./commands/take-away";
 import { trace } from "./commands/trace";
 import { watch } from "./commands/watch";
+import { why } from "./commands/why";
 
 /** Every subcommand, in the order of the help. */
 export const COMMANDS: Readonly<Record<string, Command | LocalCommand>> = {
   list,
-  find,
-  show,
   why,
+  show,
+  find,
   watch,
   holds,
   holder,

@@ -1,3 +1,3 @@
-// lib/cli: the command line, for the day the console is down: the same actions, verdicts and record, straight on the masters.
+// lib/cli: the command line. A command asks a running console, or runs the same endpoints directly on the masters.
 
 export { main } from "./command-line";

@@ -1,10 +1,12 @@
-// A command reads the masters once and continues from the stored holds, as a console does after a restart. This says what that may miss.
+// A direct command reads the masters once and continues from the stored holds, as a console does after a restart. These functions add what a
+// running console would have observed, or say what is missing. In a session with a running console, they do nothing.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   countOf,
   EVIDENCE_KINDS,
   type Evidence,
+  type HoldList,
   type HoldRecord,
   type LockDetail,
   type LockState,
@@ -14,16 +16,20 @@ import {
   searchWords,
   spelledValues,
 } from "@/lib/contract";
-import { ABSENT_MS } from "@/lib/locks";
-import type { Output } from "./command";
+import { ABSENT_MS, addAlsoHeld, type Inventory } from "@/lib/locks";
+import { checkTracking } from "@/lib/masters";
+import type { Arguments, Output } from "./command";
+import { reportGaps } from "./gaps";
 import type { Session } from "./session";
 
 /** Every other kind needs observation over time. */
 const INSTANT_EVIDENCE: readonly Evidence["kind"][] = ["no_expiry", "minority"];
-export const READING_LIMITS = "A command knows a lock's age and past only as far as a console has recorded them.";
+export const READING_LIMITS =
+  "A direct command knows a lock's past only as far as a console has recorded it. To ask a running console, use --url.";
 
 /** The search words and sort order that one reading cannot answer, as the user wrote them. */
-export function findHistoryTerms(search: string, sort = ""): readonly string[] {
+export function findHistoryTerms({ direct }: Session, search: string, sort = ""): readonly string[] {
+  if (direct === null) return [];
   const words = searchWords(search)
     .filter(needsHistory)
     .map(({ text }) => text);
@@ -38,35 +44,110 @@ function needsHistory({ qualifier, value }: SearchWord): boolean {
   return EVIDENCE_KINDS.some((kind) => kind.startsWith(prefix) && !INSTANT_EVIDENCE.includes(kind));
 }
 
-/** Where to get the full answer. @param path below `/api/v1` */
-export function referToConsole(path: string): string {
-  return `For complete results, use a running console: its pages, or GET /api/v1${path}`;
-}
-
 /** Advice from one reading must not contradict an issue that took a console longer to see. @param latest the lock's latest stored hold */
 export function deferToRecordedIssue(lock: LockDetail, latest: HoldRecord | undefined): LockDetail {
   if (latest?.end !== null || latest.fingerprint !== lock.holder?.fingerprint) return lock;
   const { evidence = [] } = latest.conditions.find(({ until }) => until === null) ?? {};
   const isSeen = evidence.every((kind) => lock.evidence.some((each) => each.kind === kind));
   if (isSeen || !["none", "wait", "investigate"].includes(lock.advice.action)) return lock;
-  const reason = `When a console last recorded this lock, it had an issue that one reading cannot confirm (${evidence.join(", ")}). Follow the advice on the lock's page.`;
+  const reason = `When a console last recorded this lock, it had an issue that one reading cannot confirm (${evidence.join(", ")}). Ask that console with --url, or open the lock's page.`;
   return { ...lock, advice: { action: "investigate", reason, check: null } };
 }
 
 /** Adds what a console's trace saw of the holders of possible locks. */
 export async function addTracedHolders<Lock extends LockState>(
   locks: readonly Lock[],
-  { store, context }: Session,
+  { direct }: Session,
 ): Promise<Lock[]> {
+  if (direct === null) return [...locks];
   const { addPossibleHolders } = await import("@/lib/history");
-  return addPossibleHolders(store, locks, (resource) => maySeeKey(context.caller.person, resource));
+  return addPossibleHolders(direct.cluster.store, locks, (resource) => maySeeKey(direct.caller.person, resource));
 }
 
+/** Reads one lock with its blockers, and with what a console has recorded of its holder. */
+export async function observeLock(
+  resource: string,
+  session: Session,
+  { output, signal }: Pick<Arguments, "output" | "signal">,
+): Promise<LockDetail> {
+  let lock = await session.readLock(resource);
+  if (session.direct === null) return lock;
+  const { inventory, rules, store } = session.direct.cluster;
+  if (isHolderWaiting(lock, inventory)) {
+    await readAllKeys(session, output, signal);
+    await inventory.listClients();
+    await reportGaps(session, output);
+    lock = await session.readLock(resource);
+  }
+  const [traced = lock] = await addTracedHolders([lock], session);
+  if (traced.holder?.connection) lock = { ...traced, unknownHolder: undefined };
+  const { readHoldsOf } = await import("@/lib/history");
+  const range = { from: 0, to: Date.now(), limit: 1 };
+  const [latest] = store.isAvailable ? await readHoldsOf(store, resource, range).catch(() => []) : [];
+  const { person } = session.direct.caller;
+  return addAlsoHeld(deferToRecordedIssue(lock, latest), person, { namesakes: inventory.namesakes, rules });
+}
+
+/** Only then can the lock be part of a chain or a deadlock, which is worth reading all locks. */
+function isHolderWaiting({ holder, resource }: LockDetail, { clients }: Inventory): boolean {
+  const others = [...clients.listAwaited()].filter((name) => name !== resource);
+  return others.some((name) => clients.listWaiters(name).some(({ id }) => id === holder?.client?.id));
+}
+
+export async function readRecordedSaturation(
+  { resource, readAt }: LockDetail,
+  { direct }: Session,
+): Promise<HoldList["saturation"]> {
+  if (!direct?.cluster.store.isAvailable) return undefined;
+  const { readSaturation } = await import("@/lib/history");
+  const { store, inventory } = direct.cluster;
+  return readSaturation(store, resource, readAt, inventory.familyOf).catch(() => undefined);
+}
+
+/** Why this process may not know the engine's clients. */
+export function listClientNotes({ direct }: Session): readonly string[] {
+  return direct?.cluster.inventory.clients.listNotes() ?? [];
+}
+
+/** Only a tracking connection shows whether its buffer is bounded. Its prefix is not meant to match any key. */
+export async function probeTracking({ direct }: Session): Promise<void> {
+  const reachable = (direct?.cluster.masters ?? []).filter(
+    (master) => master.status().state !== "down" && !master.status().isBehindProxy,
+  );
+  await Promise.all(reachable.map((master) => checkTracking(master, ["redlock-console:probe"])));
+}
+
+const READ_MS_MAX = 60_000;
 const WATCH_MS_MAX = 15_000;
 const WATCH_STEP_MS = 500;
 
+/** Scans all keys, unless that has been done. */
+export async function readAllKeys({ direct }: Session, output: Output, signal: AbortSignal): Promise<void> {
+  if (direct === null) return;
+  const { inventory, status } = direct.cluster;
+  await inventory.start();
+  const hasFault = (node: string): boolean => status().nodes.some(({ id, faults }) => id === node && faults.length > 0);
+  const until = performance.now() + READ_MS_MAX;
+  while (performance.now() < until && !signal.aborted) {
+    const { nodes, unjudged = 0, failure } = inventory.progress.scan();
+    const running = nodes
+      // With any other problem the scan has ended or cannot begin, and waiting would not find the missing keys.
+      .filter(({ state, problem }) =>
+        problem === undefined ? state !== "complete" : state === "running" && problem === "unreachable",
+      )
+      // The other shards of a Redis Cluster have been scanned, and the missing one may never return.
+      .filter(({ node, problem, progress }) => !(problem === "unreachable" && progress === null && hasFault(node)));
+    if (running.length === 0 && (unjudged === 0 || failure !== undefined)) return;
+    const shown = running.map(({ node, progress }) => `${node} ${Math.round(100 * (progress ?? 0))}%`);
+    output.note(running.length > 0 ? `Scanning keys: ${shown.join(", ")}` : `Evaluating locks: ${unjudged} left`);
+    await sleep(WATCH_STEP_MS);
+  }
+}
+
 /** Waits until each holder has replied, or has been absent for long enough that its locks are stuck. */
-export async function watchHolders({ inventory }: Session, output: Output, signal: AbortSignal): Promise<void> {
+export async function watchHolders({ direct }: Session, output: Output, signal: AbortSignal): Promise<void> {
+  if (direct === null) return;
+  const { inventory } = direct.cluster;
   const deadline = performance.now() + WATCH_MS_MAX;
   for (let step = 0; !signal.aborted; step += 1) {
     const { readAt } = await inventory.listClients();

@@ -2,7 +2,7 @@
 
 import { getCliProgram, getInvocation } from "@/lib/config";
 import { type CommandWord, formatCommand, lockWord } from "@/lib/contract";
-import type { Arguments, Command } from "./command";
+import { type Arguments, type Command, UsageError } from "./command";
 import { resourceOf } from "./resource";
 import { plain } from "./text";
 
@@ -13,10 +13,40 @@ interface Typed extends Pick<Command, "takes">, Pick<Arguments, "words" | "value
 
 interface Cluster {
   readonly id: string;
-  readonly nodes: readonly string[] | null;
+  /** Null for the embedded nodes. */
+  readonly nodes?: readonly string[] | null;
 }
 
-export function nameCluster({ id, nodes }: Cluster): string {
+export function isRead({ isRead }: Pick<Command, "isRead">, words: readonly string[]): boolean {
+  return isRead === true || isRead?.(words) === true;
+}
+
+/**
+ * The cluster that a command is about. Where there are several, only a read may leave it out, and then says which one it uses.
+ *
+ * @param clusters those that the person may use
+ * @throws UsageError
+ */
+export function selectCluster(
+  clusters: readonly Cluster[],
+  command: Pick<Command, "isRead" | "takes">,
+  { words, values, output }: Pick<Arguments, "words" | "values" | "output">,
+  name: string,
+): { readonly id: string; readonly defaultCluster: string | null } {
+  const [first, second] = clusters;
+  if (first === undefined) throw new UsageError("REDLOCK_TOKEN has no permission for any configured cluster.");
+  const available = `Available: ${plain(clusters.map(({ id }) => id).join(", "))}.`;
+  const { id } = clusters.find((each) => each.id === (values.cluster ?? first.id)) ?? {};
+  if (id === undefined) throw new UsageError(`Unknown cluster. ${available}`);
+  if (values.cluster !== undefined || second === undefined) return { id, defaultCluster: null };
+  if (!isRead(command, words)) throw new UsageError(`Select a cluster with --cluster. ${available}`);
+  // Part of the answer, since standard error is often not read.
+  const write = values.json === true ? output.note : output.print;
+  for (const line of describeOtherClusters(clusters, { name, takes: command.takes, words, values })) write(line);
+  return { id, defaultCluster: nameCluster(first) };
+}
+
+function nameCluster({ id, nodes }: Cluster): string {
   return nodes === null ? "the embedded nodes" : `cluster ${id}`;
 }
 

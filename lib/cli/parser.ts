@@ -32,13 +32,15 @@ const COMMON_OPTIONS: CommandOptions = {
 };
 const SETTINGS = new Map(FLAGS.map((flag) => [flag.name, flag]));
 const SWITCHES = new Set(FLAGS.filter(({ value }) => value === undefined).map(({ name }) => name));
-const SETTINGS_IN_COMMAND_HELP = ["nodes", "data-dir", "database-url", "env-file", "token"];
+const SETTINGS_IN_COMMAND_HELP = ["url", "nodes", "data-dir", "database-url", "env-file", "token"];
+
+const HELP_COLUMNS = 100;
 
 const HELP_FOOTER = `
 Every setting is a flag of every command; redlock-console --help lists them.
 Flags override environment variables, which override .env files.
 
-Exit codes of commands: ${EXIT.done} done, ${EXIT.refused} refused or free, ${EXIT.usage} usage or settings error, ${EXIT.unknown} unknown or incomplete.
+Exit codes: ${EXIT.done} done, ${EXIT.refused} refused or free, ${EXIT.usage} usage or settings error, ${EXIT.unknown} unknown or incomplete.
 run returns the program's code, ${EXIT.notStarted} if it did not acquire the lock, or ${EXIT.lost} if it lost it.`;
 
 /** Commander with stricter option values, and with errors that never repeat a value, which may be a secret. */
@@ -94,7 +96,8 @@ function createProgram(): Commander {
   const program = new Program("redlock-console")
     .usage("[COMMAND] [OPTIONS]")
     .description(
-      "Without a command, starts the console. If no nodes are configured, it also starts five local Redis servers.",
+      "Without a command, starts the console. If no nodes are configured, it also starts five local Redis servers. " +
+        "To ask a running console, add --url URL to a command, and set REDLOCK_TOKEN.",
     )
     .enablePositionalOptions()
     .allowExcessArguments()
@@ -102,7 +105,9 @@ function createProgram(): Commander {
     .exitOverride()
     .configureOutput({ outputError: () => undefined })
     .configureHelp({
-      subcommandTerm: (command) => `${command.name()} ${command.usage()}`,
+      helpWidth: HELP_COLUMNS,
+      subcommandTerm: (command) =>
+        `${command.name()} ${/^\[?[A-Z]+…?]?$/.exec(command.usage().replace("[OPTIONS]", ""))?.[0] ?? ""}`,
       optionTerm: ({ flags }) => flags.replace(" [=", "[="),
     })
     .option("-v, --version", "print the version");
@@ -172,7 +177,7 @@ function createRequest(parser: Commander, values: Arguments["values"], rest: rea
   }
   if (values.help || name === "help") {
     const topic = name === "help" ? program.commands.find((command) => command.name() === words[0]) : parser;
-    return { kind: "print", text: (topic ?? program).helpInformation() + HELP_FOOTER };
+    return { kind: "print", text: formatHelp(topic ?? program) };
   }
   if (values.version) return { kind: "version" };
   if (name === "completion") return { kind: "print", text: completionScript(program, words[0]) };
@@ -182,7 +187,7 @@ function createRequest(parser: Commander, values: Arguments["values"], rest: rea
   const flags = FLAGS.filter((flag) => values[flag.name] !== undefined && !command?.options?.[flag.name]);
   const settings = Object.fromEntries(flags.map((flag) => [flag.variable, String(values[flag.name])]));
   if (command === undefined) {
-    const misplaced = Object.keys(COMMON_OPTIONS).find((option) => option in values);
+    const misplaced = [...Object.keys(COMMON_OPTIONS), "url"].find((option) => option in values);
     if (misplaced !== undefined) throw new UsageError(`--${misplaced} needs a command.`);
     if (rest.length > 0) throw new UsageError("Only run takes arguments after --.");
     return { kind: "serve", settings };
@@ -190,6 +195,13 @@ function createRequest(parser: Commander, values: Arguments["values"], rest: rea
   if (!acceptsCount(command, words.length) || (rest.length > 0 && name !== "run"))
     throw new UsageError(`Usage: ${name} ${command.takes ?? ""}`);
   return { kind: "command", name, command, words, values, rest, settings };
+}
+
+/** Commander lists the commands last, below all settings. */
+function formatHelp(parser: Commander): string {
+  const [usage, description, ...lists] = parser.helpInformation().trimEnd().split("\n\n");
+  const commands = parser.commands.length > 0 ? lists.splice(-1) : [];
+  return `${[usage, description, ...commands, ...lists].join("\n\n")}\n${HELP_FOOTER}`;
 }
 
 function acceptsCount({ takes }: Pick<Command, "takes">, count: number): boolean {

@@ -1,8 +1,6 @@
 // The part of `why` that looks back: the recorded holds of a name, or of the names that contain it.
 
-import { getCliProgram } from "@/lib/config";
 import {
-  formatCommand,
   type HoldList,
   LATEST_HOLDS,
   type LockDetail,
@@ -14,6 +12,7 @@ import {
 } from "@/lib/contract";
 import type { Arguments, Output } from "./command";
 import { printHolds } from "./commands/holds";
+import { formatNextCommand } from "./next-command";
 import { formatName } from "./resource";
 import type { Session } from "./session";
 import { plain } from "./text";
@@ -35,14 +34,9 @@ export interface Past {
 export async function readPast(resource: string, range: Range, maySearch: boolean, session: Session): Promise<Past> {
   const own = await readLock(resource, range, session);
   if (own.holds.length > 0 || !maySearch) return { locks: [own], otherNames: [], notes: [] };
-  const { findHoldsNamed } = await import("@/lib/history");
-  const maySee = session.inventory.names.createKeyFilter(session.context.caller.person);
-  const part = resource.toLowerCase();
-  const fits = (name: string): boolean => name.toLowerCase().includes(part) && maySee(name);
-  const { holds, gaps } = await findHoldsNamed(session.store, resource, fits, range);
-  const names = [...new Set(holds.map((hold) => hold.resource))];
+  const { names, notes } = await session.findRecordedNames(resource, range);
   const locks = await Promise.all(names.slice(0, EXPLAINED_MAX).map((name) => readLock(name, range, session)));
-  return { locks: locks.length > 0 ? locks : [own], otherNames: names.slice(EXPLAINED_MAX), notes: gaps };
+  return { locks: locks.length > 0 ? locks : [own], otherNames: names.slice(EXPLAINED_MAX), notes };
 }
 
 async function readLock(resource: string, range: Range, session: Session): Promise<Past["locks"][number]> {
@@ -82,17 +76,17 @@ export function printPast({ locks, otherNames, notes }: Past, asked: string, out
 
 /** Names the rule that would record a name's holds, or let it alert. */
 export function printRuleOffer(
-  { resource, confirmedBy, rule }: LockDetail,
+  { resource, family, confirmedBy, rule }: LockDetail,
   { locks }: Past,
-  { inventory }: Session,
+  { direct }: Session,
   { values, output }: Pick<Arguments, "values" | "output">,
 ): void {
-  const isCycled = confirmedBy === "cycles" || (confirmedBy === null && inventory.names.isConfirmedByCycles(resource));
+  const isCycled =
+    confirmedBy === "cycles" || (confirmedBy === null && direct?.cluster.inventory.names.isConfirmedByCycles(resource));
   const isRecorded = confirmedBy !== null || locks.some(({ holds }) => holds.length > 0);
   if (rule != null || (isRecorded && !isCycled)) return;
-  const pattern = suggestPattern(resource, inventory.familyOf(resource));
-  const cluster = typeof values.cluster === "string" ? values.cluster : null;
-  const command = formatCommand(getCliProgram(), ["rules", "add", pattern], cluster);
+  const pattern = suggestPattern(resource, family ?? locks[0]?.pattern ?? resource);
+  const command = formatNextCommand(["rules", "add", pattern], values);
   output.print(
     isCycled
       ? `Only its behavior confirms this lock. To enable alerts, run this, or add --not-locks if it is no lock: ${plain(command)}`

@@ -1,6 +1,8 @@
 import { AppError, codedIdOf, readableKey, resourceOfId } from "@/lib/contract";
 import { canonicalKey } from "@/lib/engine/core";
 
+const SEARCHED_LENGTH_MAX = 200;
+
 /**
  * The lock that a word names. A word that begins with `~` is an id, as in the addresses of the pages: for names that no terminal can type.
  *
@@ -21,4 +23,14 @@ export function formatName(resource: string): string {
 /** Whether a word may be the printed form of a different key. */
 export function hasEscapes(word: string): boolean {
   return /\\(x[0-9a-f]{2}|u[0-9a-f]{4}|u\{[0-9a-f]+\})/i.test(word);
+}
+
+/** A search that matches at least the names that contain a text. A quoted term cannot have a quote, and its length is limited. */
+export function quoteName(text: string): string {
+  const [longest = ""] = text.split('"').sort((a, b) => b.length - a.length);
+  return `"${longest.slice(0, SEARCHED_LENGTH_MAX)}"`;
+}
+
+export function containsText(name: string, text: string): boolean {
+  return name.toLowerCase().includes(text.toLowerCase());
 }

@@ -1,14 +1,15 @@
 // A name from an application's log often lacks the prefix or the database of its key, so "free" alone would mislead.
 
-import { getCliProgram } from "@/lib/config";
-import { AppError, type FoundKey, formatCommand, type KeySearchGap, nameInSearch, readableKey } from "@/lib/contract";
+import { AppError, type FoundKey, type KeySearchGap, nameInSearch, readableKey } from "@/lib/contract";
 import type { Arguments, Output } from "./command";
-import { formatName } from "./resource";
+import { formatNextCommand } from "./next-command";
+import { containsText, formatName, quoteName } from "./resource";
 import type { Session } from "./session";
 import { plain, table } from "./text";
 
 const TIMEOUT_MS = 2000;
 const SHOWN_KEYS_MAX = 10;
+const OTHER_KEYS = "Other keys contain this name. The lock that you mean may be one of them:";
 
 export const EXACT_OPTION = {
   exact: { type: "boolean", help: "do not scan for similar key names if the key does not exist" },
@@ -20,13 +21,12 @@ type LabeledKey = FoundKey & { readonly label: (typeof KEY_LABELS)[number] };
 
 /** Reads the keys in the console's database, and sorts locks first. */
 export async function labelFoundKeys(keys: readonly FoundKey[], session: Session): Promise<LabeledKey[]> {
-  const locks = await session.inventory.lookup.readLocks(
-    keys.flatMap((key) => (key.howToOpen === null ? key.resource : [])),
-  );
+  const read = await session.readLocks(keys.flatMap((key) => (key.howToOpen === null ? key.resource : [])));
+  const locks = new Map(read.map((lock) => [lock.resource, lock]));
   const classify = ({ resource, howToOpen }: FoundKey): LabeledKey["label"] => {
     const lock = howToOpen === null ? locks.get(resource) : undefined;
     if (lock === undefined) return "not read";
-    if (session.context.cluster.rules.match(resource)?.kind === "not_locks") return "";
+    if (lock.rule?.kind === "not_locks") return "";
     if (lock.certainty === "confirmed") return "confirmed lock";
     if (lock.resemblance !== undefined) return "possible lock";
     return lock.verdict === "possibly_held" ? "not read" : "";
@@ -61,12 +61,13 @@ export async function findSimilarKeys(
   session: Session,
 ): Promise<{ readonly similarKeys?: SimilarKeys; readonly lines: readonly string[] }> {
   if (values.exact === true) return { lines: [] };
+  if (session.direct === null) return findListedLocks(resource, values, session);
   try {
     const result = await session.call("GET /keys", { query: { contains: resource, timeoutMs: TIMEOUT_MS }, signal });
     const keys = result.keys.filter((key) => key.resource !== resource || key.howToOpen !== null);
     const labeled = await labelFoundKeys(keys, session);
     const lines = [...formatFoundKeys(labeled.slice(0, SHOWN_KEYS_MAX))];
-    if (keys.length > 0) lines.unshift("Other keys contain this name. The lock that you mean may be one of them:");
+    if (keys.length > 0) lines.unshift(OTHER_KEYS);
     for (const { kind, message } of result.gaps)
       if (kind !== "result_limit") lines.push(`Search for similar keys incomplete: ${plain(message)}`);
     if (keys.length > SHOWN_KEYS_MAX || result.nextCursor !== null)
@@ -81,15 +82,38 @@ export async function findSimilarKeys(
   }
 }
 
+/** A running console answers from its list, without a scan. */
+async function findListedLocks(
+  text: string,
+  values: Arguments["values"],
+  session: Session,
+): ReturnType<typeof findSimilarKeys> {
+  const { locks } = await session.call("GET /locks", { query: { q: quoteName(text), limit: SHOWN_KEYS_MAX } });
+  const { nodes: all } = await session.readCluster();
+  const keys = locks
+    .filter(({ resource }) => resource !== text && containsText(resource, text))
+    .map(({ id, resource, nodes: readings }): FoundKey => {
+      const nodes = readings.flatMap(({ node, type }) => (type === null ? [] : node));
+      const database = all.find((node) => node.id === nodes[0])?.database ?? 0;
+      return { id, resource, nodes, database, howToOpen: null };
+    });
+  const found = keys.length === 0 ? [] : [OTHER_KEYS, ...formatFoundKeys(await labelFoundKeys(keys, session))];
+  const message = `Only listed locks were searched for similar names. To scan all keys, run: ${formatFind(text, values)}`;
+  return {
+    similarKeys: { keys, complete: false, gaps: [{ kind: "not_searched", message }] },
+    lines: [...found, message],
+  };
+}
+
 /** Before an action. It only informs: the action never moves to another key. */
 export async function noteSimilarKeys(
   resource: string,
   given: Pick<Arguments, "values" | "signal" | "output">,
   session: Session,
 ): Promise<{ readonly isAbsent: boolean }> {
-  const answers = await Promise.all(session.context.cluster.masters.map((master) => master.read([resource])));
-  const readings = answers.flatMap((answer) => (answer.kind === "readings" ? answer.readings : []));
-  if (readings.length === 0 || readings.some(({ type }) => type !== "none")) return { isAbsent: false };
+  const [lock] = await session.readLocks([resource]);
+  const readings = lock?.nodes.filter(({ reading }) => reading !== "unknown") ?? [];
+  if (readings.length === 0 || readings.some(({ type }) => type !== null)) return { isAbsent: false };
   const { lines } = await findSimilarKeys(resource, given, session);
   for (const line of lines) given.output.note(line);
   return { isAbsent: true };
@@ -102,11 +126,11 @@ export function offerKeySearch(search: string, output: Output, values: Arguments
   output.note(offerTrace(values));
 }
 
-export function offerTrace({ cluster }: Arguments["values"]): string {
-  return `To see which keys clients are refused right now, run: ${formatCommand(getCliProgram(), ["trace"], typeof cluster === "string" ? cluster : null)}`;
+export function offerTrace(values: Arguments["values"]): string {
+  return `To see which keys clients are refused right now, run: ${formatNextCommand(["trace"], values)}`;
 }
 
-function formatFind(text: string, { cluster }: Arguments["values"]): string {
+function formatFind(text: string, values: Arguments["values"]): string {
   const word = readableKey(text) === text ? text.replace(/^-+/, "") : "TEXT";
-  return formatCommand(getCliProgram(), ["find", word || "TEXT"], typeof cluster === "string" ? cluster : null);
+  return formatNextCommand(["find", word || "TEXT"], values);
 }

@@ -10,6 +10,7 @@ export async function tokenOf(given: string | boolean | undefined): Promise<stri
   const token = given === "-" ? (await text(process.stdin)).trim() : given;
   if (typeof token === "string" && token !== "") return token;
   throw new UsageError(
-    "The token printed by acquire is required: --token TOKEN, or --token - to read it from standard input.",
+    "The token printed by acquire is required: --token TOKEN, or --token - to read it from standard input. " +
+      "To free a lock that another process holds, check it with why NAME, then use force-expire NAME.",
   );
 }

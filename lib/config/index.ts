@@ -11,5 +11,5 @@ export {
   type SavedConnection,
   writeTlsFiles,
 } from "./saved-connections";
-export { getCliProgram, getInvocation, readSettings, setFlags, setLauncherDefaults } from "./sources";
+export { getCliProgram, getInvocation, readSettings, type Settings, setFlags, setLauncherDefaults } from "./sources";
 export { readTraceSettings } from "./trace-settings";

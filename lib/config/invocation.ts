@@ -6,9 +6,9 @@ import { mayHoldPassword } from "./pasted-nodes";
 import type { Variables } from "./setting";
 import { SETTINGS } from "./table";
 
-/** Flags that do not affect what a command does to a lock. */
+/** Flags that do not affect what a direct command does to a lock. */
 const UNNEEDED =
-  /^(port|lab|metrics-open|allowed-hosts|base-path|public-url|trusted-proxies|alerts|\w+-proxy|log-\w+|oidc-client-secret)(-file)?$/;
+  /^(url|port|lab|metrics-open|allowed-hosts|base-path|public-url|trusted-proxies|alerts|\w+-proxy|log-\w+|oidc-client-secret)(-file)?$/;
 
 export interface Invocation {
   /** `value` is null if it must not be shown. */

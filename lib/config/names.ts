@@ -27,7 +27,7 @@ export const FLAGS: readonly SettingFlag[] = SETTINGS.flatMap(({ variable, value
 
 export function flagName(variable: string): string {
   return variable
-    .replace(/^REDLOCK_/, "")
+    .replace(/^REDLOCK_(CONSOLE_)?/, "")
     .toLowerCase()
     .replaceAll("_", "-");
 }

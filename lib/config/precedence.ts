@@ -4,7 +4,12 @@ import { bareText } from "./quotes";
 
 const MASTERS = ["REDLOCK_NODES", "REDLOCK_NODES_FILE", "REDLOCK_CLUSTERS", "REDLOCK_CLUSTERS_FILE"];
 /** The settings that select masters or a database. Those in one group are alternatives. */
-const GROUPS = [MASTERS, ["REDLOCK_DATABASE_URL", "REDLOCK_DATABASE_URL_FILE"], ["REDLOCK_DATA_DIR"]];
+const GROUPS = [
+  MASTERS,
+  ["REDLOCK_DATABASE_URL", "REDLOCK_DATABASE_URL_FILE"],
+  ["REDLOCK_DATA_DIR"],
+  ["REDLOCK_CONSOLE_URL"],
+];
 const TARGET_SETTINGS = GROUPS.flat();
 export const COMMAND_LINE = "the command line";
 

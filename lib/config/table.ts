@@ -107,6 +107,11 @@ export const CONSOLE_SETTINGS = {
     secret: true,
     show: showRoles,
   }),
+  consoleUrl: optional("REDLOCK_CONSOLE_URL", schema.publicUrl, {
+    value: "URL",
+    help: "running console that commands ask, with any base path",
+    defaultText: "commands connect directly",
+  }),
   token: optional("REDLOCK_TOKEN", schema.text, {
     value: "TOKEN",
     help: "your API token, for the command line",
@@ -162,13 +167,13 @@ export const CONSOLE_SETTINGS = {
   }),
   httpProxy: optional("HTTP_PROXY", schema.text, {
     value: "URL",
-    help: "proxy for http:// webhooks and single sign-on",
+    help: "proxy for http:// webhooks, single sign-on and --url",
     shared: true,
     secret: true,
   }),
   httpsProxy: optional("HTTPS_PROXY", schema.text, {
     value: "URL",
-    help: "proxy for https:// webhooks and single sign-on",
+    help: "proxy for https:// webhooks, single sign-on and --url",
     defaultText: "HTTP_PROXY",
     shared: true,
     secret: true,

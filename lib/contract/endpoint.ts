@@ -84,6 +84,14 @@ export function endpoint<
   return { name, method, path, ...definition };
 }
 
+/** The HTTP request for an endpoint. @param params percent-encoded, as the `id` of every lock is */
+export function formatRequest(name: string, params: object = {}, query: object = {}): { method: string; path: string } {
+  const [method = "", template = ""] = name.split(" ");
+  const path = Object.entries(params).reduce((url, [key, value]) => url.replace(`{${key}}`, () => value), template);
+  const search = new URLSearchParams(Object.entries(query).filter(([, value]) => value !== undefined)).toString();
+  return { method, path: `/api/v1${path}${search === "" ? "" : `?${search}`}` };
+}
+
 /** The role that a request needs. */
 export function neededRole({ method, role }: Pick<Endpoint, "method" | "role">): Role | "anyone" {
   return role ?? (method === "GET" ? "viewer" : "admin");

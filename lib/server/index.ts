@@ -11,4 +11,5 @@ export { behindLogin, liveness, metrics, readiness } from "./http/health";
 export { clustersOfPages, loginPage, mayConnect, type PageProps, pageApi, titled } from "./http/page";
 export { singleSignOn } from "./http/single-sign-on";
 export { boot, getCluster, getConsole } from "./instance";
+export { createOutboundFetch } from "./outbound-fetch";
 export { storePlaceOf } from "./record";

@@ -1,4 +1,4 @@
-// Requests to webhooks and the identity provider. Node's own `fetch` ignores HTTP_PROXY, HTTPS_PROXY and NO_PROXY.
+// Requests to webhooks, the identity provider and, from a command, a running console. Node's own `fetch` ignores HTTP_PROXY, HTTPS_PROXY and NO_PROXY.
 
 import type { Dispatcher, RequestInit as ProxiedRequestInit } from "undici";
 

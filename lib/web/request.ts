@@ -1,5 +1,5 @@
 import type { Calls as ClusterCalls } from "@/lib/api/actions";
-import type { Credentials, ErrorBody, LoginWays, Me } from "@/lib/contract";
+import { type Credentials, type ErrorBody, formatRequest, type LoginWays, type Me } from "@/lib/contract";
 import { addressOf, withCluster } from "./address";
 import { ApiError, knownCode } from "./api-error";
 import { keys } from "./keys";
@@ -54,12 +54,8 @@ export function call<Name extends keyof Calls>(name: Name, sent: Sent<Name>): Pr
     cluster = null,
     ...options
   } = sent as Options & { readonly params?: object; readonly query?: object };
-  const [method, path = ""] = name.split(" ");
-  const filled = Object.entries(params ?? {}).reduce((url, [key, value]) => url.replace(`{${key}}`, () => value), path);
-  const fields = Object.entries(query ?? {}).filter(([, value]) => value !== undefined);
-  const search = new URLSearchParams(fields).toString();
-  const url = withCluster(`/api/v1${filled}${search === "" ? "" : `?${search}`}`, cluster);
-  return request(url, { method, ...options }) as Promise<Calls[Name]["answer"]>;
+  const { method, path } = formatRequest(name, params, query);
+  return request(withCluster(path, cluster), { method, ...options }) as Promise<Calls[Name]["answer"]>;
 }
 
 /** The readiness probe, which is outside the API. @throws ApiError when the console is not ready */

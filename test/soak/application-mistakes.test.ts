@@ -22,7 +22,7 @@ const get = async (path: string) => (await (await callApi(path)).json()).data;
 const open = async (name: string): Promise<LockDetail> =>
   lockDetailSchema.parse(await get(`locks/${resourceIdOf(name)}`));
 const why = async (name: string, url = server.url): Promise<string> =>
-  (await commands.run(["why", name], { REDLOCK_NODES: url, REDLOCK_DATA_DIR: dataDir })).out;
+  (await commands.run(["why", name, "--verbose"], { REDLOCK_NODES: url, REDLOCK_DATA_DIR: dataDir })).out;
 const set = (key: string, { database = 0, ttlMs = "600000", value = randomBytes(16).toString("hex") } = {}) =>
   server.client.multi().select(database).set(key, value, "PX", ttlMs).select(0).exec();
 const hint = (name: string) => expect.poll(async () => (await open(name)).alsoHeld, { timeout: 5000 });

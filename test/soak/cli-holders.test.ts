@@ -48,7 +48,9 @@ test("commands name holder and waiter, and a release request lets the waiter in"
   const work = redlock.using(["invoice"], 60_000, { label: "job\u001b7" }, (signal) => once(signal, "abort"));
   const holder = await findResponsiveHolder("invoice");
   const next = redlock.acquire(["invoice"], 60_000, { waitMs: 60_000 });
-  expect((await commands.run(["why", "invoice"])).out).toMatch(/Held by billing.*job\\x1b7.*WAITER.*billing/s);
+  expect((await commands.run(["why", "invoice", "--verbose"])).out).toMatch(
+    /Held by billing.*job\\x1b7.*WAITER.*billing/s,
+  );
   expect((await commands.run(["list", "process:billing"])).out).toMatch(/invoice .*billing.*responsive +1/);
   const { clients } = await json("clients");
   expect(clients).toMatchObject([{ name: "billing", pid: process.pid, holds: 1, waits: 1 }]);

@@ -1,6 +1,6 @@
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import type { LocalCall } from "@/lib/api/run-endpoint";
+import type { Call } from "@/lib/api/run-endpoint";
 import { AlertWorld } from "../support/console/alert-world";
 import { startPostgres, type TestPostgres } from "../support/servers/postgres";
 import { until } from "../support/until";
@@ -58,7 +58,7 @@ async function failAtCommit(databaseUrl: string, table: string, isReplyLost: boo
 const UNTIL = Date.now() + 3_600_000;
 const WRITES: Record<
   string,
-  { table: string; write(call: LocalCall): Promise<unknown[]>; list(call: LocalCall): Promise<unknown[]> }
+  { table: string; write(call: Call): Promise<unknown[]>; list(call: Call): Promise<unknown[]> }
 > = {
   note: {
     table: "notes",
@@ -85,7 +85,7 @@ describe.each(Object.entries(WRITES))("a %s", (_, { table, write, list }) => {
   });
   afterAll(() => postgres.stop());
 
-  async function start(isReplyLost: boolean): Promise<{ database: FailingDatabase; call: LocalCall }> {
+  async function start(isReplyLost: boolean): Promise<{ database: FailingDatabase; call: Call }> {
     const database = await failAtCommit(await postgres.newDatabase(), table, isReplyLost);
     const world = await AlertWorld.start();
     return { database, call: (await world.startConsole("a", { REDLOCK_DATABASE_URL: database.url })).call };

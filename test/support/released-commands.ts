@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import { makeCommandLine } from "./console/command-line";
+import { makeRoutedCommandLine, type Route } from "./console/command-routes";
 import { listFields, type Release, readRecording } from "./released";
 
 interface Call {
@@ -12,15 +12,30 @@ interface Call {
   flags?: string[];
 }
 
+/** These run directly on every route, as do the calls with settings of their own. */
+const ONLY_DIRECT = /^(run|backup|restore) |--emergency|--nodes/;
+/** These fields say that nobody watched the lock, which a running console did. */
+const UNOBSERVED = /\/isAgeLowerBound$|\/warnings\/\*/;
+
 /** Replays the recorded calls in order. `$TOKEN` is the last lock token printed, `$HOLDER` the last holder. */
-export async function replayCommands(release: Release): Promise<void> {
-  const commands = await makeCommandLine();
+export async function replayCommands(release: Release, route: Route = "directly"): Promise<void> {
+  const commands = await makeRoutedCommandLine(route);
+  const direct = {
+    REDLOCK_CONSOLE_URL: undefined,
+    REDLOCK_TOKEN: undefined,
+    REDLOCK_NODES: commands.nodes.join(),
+    REDLOCK_DATA_DIR: commands.dataDir,
+  };
   let token = "";
   let holder = "";
   const fill = (text: string) =>
     text.replace("$TOKEN", token).replace("$HOLDER", holder).replace("$NODES", commands.nodes.join(","));
   try {
-    for (const { line, env, code, input, fields, flags = [] } of readRecording<Call[]>(release, "commands")) {
+    for (const { line, env: recorded, code, input, fields, flags = [] } of readRecording<Call[]>(release, "commands")) {
+      const isDirect = route === "directly" || ONLY_DIRECT.test(line) || Object.keys(recorded).length > 0;
+      // The recorded exit code says that no console was observing.
+      if (route !== "directly" && line.startsWith("stats ")) continue;
+      const env = isDirect ? { ...direct, ...recorded } : {};
       const words = line.split(" ").map(fill);
       const started = input === undefined ? undefined : commands.start(words, env);
       started?.child.stdin.end(fill(input ?? ""));
@@ -33,7 +48,7 @@ export async function replayCommands(release: Release): Promise<void> {
       const current = listFields(JSON.parse(result.out));
       expect
         .soft(
-          fields.filter((field) => !current.includes(field)),
+          fields.filter((field) => !current.includes(field) && (isDirect || !UNOBSERVED.test(field))),
           line,
         )
         .toEqual([]);

@@ -1,9 +1,10 @@
 import type { ClientDetail, ClientList } from "@/lib/contract";
 import { formatClient, formatHolding } from "../client-text";
 import { type Command, EXIT, type Output } from "../command";
+import { reportGaps } from "../gaps";
+import { readAllKeys } from "../observation";
 import { formatName } from "../resource";
 import { plain, printTable, time } from "../text";
-import { readingDone, reportGaps } from "./list";
 
 export const clients: Command = {
   isRead: true,
@@ -11,14 +12,14 @@ export const clients: Command = {
   takes: "[ID]",
   summary: "List client processes with their status, or show what one holds and waits for.",
   async run({ words: [id], output, signal }, session) {
-    await readingDone(session, output, signal);
+    await readAllKeys(session, output, signal);
     const answer =
       id === undefined
         ? await session.call("GET /clients", {})
-        : await session.call("GET /clients/{id}", { params: { id } });
+        : await session.call("GET /clients/{id}", { params: { id: encodeURIComponent(id) } });
     output.answer(answer, () => ("clients" in answer ? printClients(answer, output) : printClient(answer, output)));
     for (const note of answer.notes) output.note(plain(note));
-    return reportGaps(session, output) || answer.notes.length > 0 ? EXIT.unknown : EXIT.done;
+    return (await reportGaps(session, output)) || answer.notes.length > 0 ? EXIT.unknown : EXIT.done;
   },
 };
 

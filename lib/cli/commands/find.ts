@@ -25,7 +25,7 @@ export const find: Command = {
     output.answer(result, () => formatFoundKeys(labeled).forEach(output.print));
     for (const { message } of gaps) output.note(`Incomplete: ${plain(message)}`);
     if (nextCursor !== null && !signal.aborted) output.note("Use a longer --timeout to scan all keys.");
-    const { patterns } = session.context.caller.person;
+    const { patterns } = session.rights;
     if (patterns !== null) output.note(`Your access is limited to ${plain(patterns.join(", "))}.`);
     if (!complete) return EXIT.unknown;
     if (keys.length === 0) output.note("No matching keys. The search is literal, and ignores case.");

@@ -1,10 +1,10 @@
 import { text } from "node:stream/consumers";
 import { describeHoldEnd, formatLockStatus } from "@/lib/contract";
 import { type Command, EXIT, UsageError } from "../command";
+import { readAllKeys } from "../observation";
 import { formatName } from "../resource";
 import { plain, printTable } from "../text";
 import { formatMoment } from "../time-range";
-import { readingDone } from "./list";
 
 export const holder: Command = {
   isRead: true,
@@ -14,7 +14,7 @@ export const holder: Command = {
   async run({ words: [given = ""], output, signal }, session) {
     const token = (given === "-" ? await text(process.stdin) : given).trim();
     if (token === "") throw new UsageError("The token or client ID is empty.");
-    await readingDone(session, output, signal);
+    await readAllKeys(session, output, signal);
     const q = /\s/.test(token) ? `holder:"${token}"` : `holder:${token}`;
     const found = await session.call("POST /holds/search", { body: { q } });
     const rows = [

@@ -9,6 +9,7 @@ const PROGRESS_FILES = 500;
 
 export const importAudit: LocalCommand = {
   takes: "FOLDER",
+  needsDirect: "database",
   summary: "Add the entries of a pending-audit folder to the audit log. Safe to repeat.",
   async runLocally({ words: [given = ""], output, signal }) {
     const { describeDatabase, Store } = await import("@/lib/database");

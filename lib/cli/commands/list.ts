@@ -13,15 +13,12 @@ import {
 } from "@/lib/contract";
 import { formatClient, formatConnection } from "../client-text";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
-import { addTracedHolders, findHistoryTerms, READING_LIMITS, referToConsole } from "../observation";
+import { reportGaps } from "../gaps";
+import { addTracedHolders, findHistoryTerms, listClientNotes, READING_LIMITS, readAllKeys } from "../observation";
 import { formatName } from "../resource";
 import type { Session } from "../session";
 import { offerKeySearch } from "../similar-keys";
 import { plain, printTable, time } from "../text";
-
-/** How long a list waits for all keys to be read, milliseconds. */
-const READ_MS_MAX = 60_000;
-const STEP_MS = 500;
 
 /** The options that narrow a search. */
 export const SEARCH_OPTIONS = {
@@ -48,23 +45,20 @@ export const list: Command = {
   async run({ words, values, output, signal }, session) {
     const limit = Number(values.limit ?? Number.POSITIVE_INFINITY);
     const certainty = parseCertainty(values.certainty);
-    await readingDone(session, output, signal);
+    await readAllKeys(session, output, signal);
     const q = [certainty, ...words].join(" ").trim();
     const query = { q, ...readSearchOptions(values), sort: String(values.sort ?? "verdict") };
     const read = await readLockPages((range) => session.call("GET /locks", { query: { ...query, ...range } }), limit);
     const found = { ...read, locks: await addTracedHolders(read.locks, session) };
-    const terms = findHistoryTerms(`${q} ${query.exclude ?? ""}`, query.sort);
+    const terms = findHistoryTerms(session, `${q} ${query.exclude ?? ""}`, query.sort);
     output.answer(found, () => printLocks(found, session, output, terms.length > 0));
     const hasToken = searchWords(query.q).some(looksLikeToken);
     if (hasToken)
       output.note("For the recorded holds of a token or client ID, use the holder command. For key names, use find.");
     else if (found.total === 0) offerKeySearch(query.q, output, values);
-    for (const note of session.inventory.clients.listNotes()) output.note(plain(note));
-    if (terms.length > 0) {
-      output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
-      output.note(referToConsole(hasToken ? "/locks" : `/locks?${new URLSearchParams(query)}`));
-    }
-    return reportGaps(session, output) || terms.length > 0 ? EXIT.unknown : EXIT.done;
+    for (const note of listClientNotes(session)) output.note(plain(note));
+    if (terms.length > 0) output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
+    return (await reportGaps(session, output)) || terms.length > 0 ? EXIT.unknown : EXIT.done;
   },
 };
 
@@ -73,26 +67,6 @@ function parseCertainty(value: unknown): string {
   if (value === undefined) return "";
   if (value === "confirmed" || value === "possible") return `is:${value}`;
   throw new UsageError("--certainty must be confirmed or possible.");
-}
-
-export async function readingDone(session: Session, output: Output, signal: AbortSignal): Promise<void> {
-  const hasFault = (node: string): boolean =>
-    session.cluster().nodes.some(({ id, faults }) => id === node && faults.length > 0);
-  const until = performance.now() + READ_MS_MAX;
-  while (performance.now() < until && !signal.aborted) {
-    const { nodes, unjudged = 0, failure } = session.inventory.progress.scan();
-    const running = nodes
-      // With any other problem the scan has ended or cannot begin, and waiting would not find the missing keys.
-      .filter(({ state, problem }) =>
-        problem === undefined ? state !== "complete" : state === "running" && problem === "unreachable",
-      )
-      // The other shards of a Redis Cluster have been scanned, and the missing one may never return.
-      .filter(({ node, problem, progress }) => !(problem === "unreachable" && progress === null && hasFault(node)));
-    if (running.length === 0 && (unjudged === 0 || failure !== undefined)) return;
-    const shown = running.map(({ node, progress }) => `${node} ${Math.round(100 * (progress ?? 0))}%`);
-    output.note(running.length > 0 ? `Scanning keys: ${shown.join(", ")}` : `Evaluating locks: ${unjudged} left`);
-    await new Promise((resolve) => setTimeout(resolve, STEP_MS));
-  }
 }
 
 function printLocks({ locks, total }: LockList, session: Session, output: Output, isIncomplete: boolean): void {
@@ -113,9 +87,9 @@ function printLocks({ locks, total }: LockList, session: Session, output: Output
   }
 }
 
-function printGroup(heading: string, locks: readonly LockState[], { inventory }: Session, output: Output): void {
+function printGroup(heading: string, locks: readonly LockState[], { direct }: Session, output: Output): void {
   const countWaiters = ({ resource, waiting }: LockState): number =>
-    Math.max(inventory.clients.listWaiters(resource).length, waiting?.count ?? 0);
+    Math.max(direct?.cluster.inventory.clients.listWaiters(resource).length ?? 0, waiting?.count ?? 0);
   const hasConnections = locks.some(({ holder }) => holder?.connection);
   const hasClients = locks.some((lock) => lock.holder?.client || countWaiters(lock) > 0);
   const rows = locks.map((lock) => [
@@ -143,19 +117,6 @@ function printGroup(heading: string, locks: readonly LockState[], { inventory }:
     ...(hasConnections ? ["CONNECTION"] : []),
   ];
   printTable([...header, ...(hasClients ? ["PROCESS", "WAITERS"] : []), evidence], rows, output);
-}
-
-/** Says which keys could not be read. @returns whether there are any */
-export function reportGaps(session: Session, output: Output): boolean {
-  const { complete, problems } = session.cluster().reading;
-  for (const { node, message } of problems) output.note(`${node === null ? "" : `${node}: `}${plain(message)}`);
-  for (const master of session.context.cluster.masters) {
-    // A replica can be read, so it has no reading problem.
-    const { wrongServer, replica } = master.status();
-    if (wrongServer && replica) output.note(`${master.id}: ${plain(wrongServer)}.`);
-  }
-  if (!complete) output.note("The list is incomplete: a lock that is not in it may still be held.");
-  return !complete;
 }
 
 export function nodesText({ votes, nodes }: LockState): string {

@@ -1,6 +1,6 @@
 import { assessAvailability, type Cluster, describeShardOutage, describeUnknownRoles } from "@/lib/contract";
-import { checkTracking } from "@/lib/masters";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
+import { probeTracking } from "../observation";
 import { plain, printTable } from "../text";
 
 const reasonOption = { type: "string", takes: "TEXT", help: "reason, for the audit log" } as const;
@@ -9,14 +9,10 @@ export const nodes: Command = {
   isRead: true,
   summary: "Show the nodes and whether they can grant locks.",
   async run({ output }, session) {
-    // Only a tracking connection shows whether its buffer is bounded. Its prefix is not meant to match any key.
-    const reachable = session.context.cluster.masters.filter(
-      (master) => master.status().state !== "down" && !master.status().isBehindProxy,
-    );
-    await Promise.all(reachable.map((master) => checkTracking(master, ["redlock-console:probe"])));
-    const cluster = session.cluster();
+    await probeTracking(session);
+    const cluster = await session.readCluster();
     const { nodes: all, voting, quorum } = cluster;
-    const identifyHolders = session.context.cluster.config.identifyHolders === true;
+    const identifyHolders = session.direct?.cluster.config.identifyHolders === true;
     output.answer(cluster, () => {
       const rows = all.map(({ id, address, state, condition, version, replicaOf, shards }) => [
         id,
@@ -26,17 +22,19 @@ export const nodes: Command = {
         version ?? "",
       ]);
       printTable(["NODE", "ADDRESS", "STATE", "CONDITION", "VERSION"], rows, output);
-      for (const { id, faults, notes = [], shards = [] } of all) {
+      for (const { id, faults, notes = [], shards = [], identification } of all) {
         for (const { address, slots, replicas, problem } of shards) {
           const unread = problem === null ? "" : ", unread";
           output.print(`${id}: shard ${plain(address)}, slots: ${slots}, replicas: ${replicas}${unread}`);
         }
         for (const text of [...faults, ...notes]) output.note(`${id}: ${plain(text)}`);
+        if (identification?.reason)
+          output.note(`${id}: Identify holders is ${identification.state}: ${plain(identification.reason)}.`);
       }
       output.print(summarize(cluster));
       if (identifyHolders)
         output.note(
-          "Identify holders is turned on. Only a running console traces: its pages and GET /api/v1/cluster say whether a node is paused or refuses.",
+          "Identify holders is turned on. Only a running console traces: ask it with --url whether a node is paused or refuses.",
         );
     });
     return voting < quorum ? EXIT.refused : EXIT.done;
@@ -71,11 +69,12 @@ export const undrain: Command = {
     "Let a drained node vote again after a quarantine. Only the console that drained it can skip the quarantine.",
   async run({ words: [node = ""], output, signal }, session) {
     const sent = { params: { node: encodeURIComponent(node) }, signal };
-    const findNode = (): Cluster["nodes"][number] | undefined => session.cluster().nodes.find(({ id }) => id === node);
-    const wasDrained = findNode()?.undrainable === true;
+    const findNode = async (): Promise<Cluster["nodes"][number] | undefined> =>
+      (await session.readCluster()).nodes.find(({ id }) => id === node);
+    const wasDrained = (await findNode())?.undrainable === true;
     const answer = await session.call("DELETE /cluster/nodes/{node}/drain", sent);
     // The outcome is also `refused` when the drain has ended and a quarantine has begun.
-    const isQuarantineBegun = wasDrained && (findNode()?.quarantinedForMs ?? 0) > 0;
+    const isQuarantineBegun = wasDrained && ((await findNode())?.quarantinedForMs ?? 0) > 0;
     if (answer.reason === null || !isQuarantineBegun) return printDone(answer, output);
     const text = `undrained, but ${plain(answer.reason)}. It votes again when the quarantine ends.`;
     output.answer(answer, () => output.print(text));

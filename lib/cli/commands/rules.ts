@@ -1,10 +1,10 @@
-import { getCliProgram } from "@/lib/config";
-import { formatCommand, RULE_INTENTS, type Rule, type RuleList, readableKey } from "@/lib/contract";
+import { RULE_INTENTS, type Rule, type RuleList, readableKey } from "@/lib/contract";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
+import { formatNextCommand } from "../next-command";
+import { readAllKeys } from "../observation";
 import type { Session } from "../session";
 import { findSimilarKeys } from "../similar-keys";
 import { durationOf, plain, printTable, time } from "../text";
-import { readingDone } from "./list";
 
 export const rules: Command = {
   isRead: ([verb = "list"]) => verb === "list",
@@ -28,7 +28,7 @@ export const rules: Command = {
     const rule = (await session.call("GET /rules", {})).rules.find(
       (each) => each.pattern === pattern || each.id === pattern,
     );
-    return printRules(await session.call("DELETE /rules/{rule}", { params: { rule: rule?.id ?? "" } }), output);
+    return printRules(await session.call("DELETE /rules/{rule}", { params: { rule: rule?.id ?? "none" } }), output);
   },
 };
 
@@ -42,8 +42,7 @@ async function addRule(pattern: string, { values, output, signal }: Arguments, s
   if (intent === undefined && values.intent !== undefined)
     throw new UsageError(`--intent must be one of: ${RULE_INTENTS.join(", ")}.`);
   if (values.yes !== true) {
-    await session.inventory.start();
-    await readingDone(session, output, signal);
+    await readAllKeys(session, output, signal);
     const {
       confirmed,
       possible,
@@ -65,13 +64,12 @@ async function addRule(pattern: string, { values, output, signal }: Arguments, s
       throw new UsageError(`${plain(warnings.join(" "))} Nothing was saved. Add --yes to save the rule anyway.`);
   }
   if (signal.aborted) return EXIT.refused;
-  const replaced = session.context.cluster.rules.all.find((rule) => rule.pattern === pattern);
+  const replaced = (await session.call("GET /rules", {})).rules.find((rule) => rule.pattern === pattern);
   const list = await session.call("POST /rules", { body: { pattern, kind, expectedHoldMs, runbookUrl, intent } });
   const saved = list.rules.find((rule) => rule.pattern === pattern);
   if (saved !== undefined) {
     const effect = kind === "locks" ? "are now confirmed locks" : "are no longer listed";
-    const cluster = typeof values.cluster === "string" ? values.cluster : null;
-    const undo = formatCommand(getCliProgram(), ["rules", ...buildUndoWords(saved, replaced)], cluster);
+    const undo = formatNextCommand(["rules", ...buildUndoWords(saved, replaced)], values);
     output.note(`Rule saved: matching keys ${effect}. To undo, run with the same settings and flags: ${plain(undo)}`);
   }
   return printRules(list, output);

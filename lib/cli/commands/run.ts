@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Lock } from "@/lib/engine/core";
+import type { Lock, RedlockEngine } from "@/lib/engine/core";
 import { warnOfHolders } from "../acquire-warning";
 import { type Command, EXIT, UsageError, type Values } from "../command";
 import { formatName, resourceOf } from "../resource";
-import type { Session } from "../session";
+import { requireDirect } from "../session";
 import { durationOf, plain } from "../text";
 import { ProgramRunner } from "./run-program";
 
@@ -14,6 +14,7 @@ const EXTEND_INTERVAL_MS_MAX = 500;
 
 export const run: Command = {
   takes: "--lock NAME -- COMMAND…",
+  needsDirect: "nodes",
   summary: "Run a program while holding a lock, and stop all its processes when the lock is lost.",
   options: {
     lock: { type: "string", takes: "NAME", help: "name of the lock" },
@@ -29,6 +30,7 @@ export const run: Command = {
     if (typeof values.lock !== "string" || !program) {
       throw new UsageError("A lock and a program are required: run --lock nightly-report -- ./report.sh");
     }
+    const context = requireDirect(session);
     const resource = resourceOf(values.lock);
     session.check("POST /locks", [resource]);
     const ttlMs = durationOf("ttl", values.ttl, TTL_MS);
@@ -47,8 +49,8 @@ export const run: Command = {
     };
     try {
       if (!(await runner.ready)) return refuse("The watchdog process failed to start.", EXIT.refused);
-      const onAcquired = (lock: Lock): void => void keepExtending(session.engine, lock, ttlMs, runner);
-      const outcome = await acquireForRun(session.context, {
+      const onAcquired = (lock: Lock): void => void keepExtending(context.cluster.engine, lock, ttlMs, runner);
+      const outcome = await acquireForRun(context, {
         resource,
         ttlMs,
         waitMs,
@@ -64,12 +66,7 @@ export const run: Command = {
       }
       const exitCode = signal.aborted ? refuse("Interrupted.") : await runner.run(outcome.lock, program, args);
       const details = { command: "run", program, exitCode };
-      const released = await releaseOwnLock(
-        session.context,
-        outcome.lock,
-        `run ${program}: exit code ${exitCode}`,
-        details,
-      );
+      const released = await releaseOwnLock(context, outcome.lock, `run ${program}: exit code ${exitCode}`, details);
       if (released === "unknown") output.note("The release was not confirmed. The lock expires within its TTL.");
       return exitCode;
     } finally {
@@ -79,12 +76,7 @@ export const run: Command = {
 };
 
 /** Ends when the lock is released or lost. */
-async function keepExtending(
-  engine: Session["engine"],
-  lock: Lock,
-  ttlMs: number,
-  runner: ProgramRunner,
-): Promise<void> {
+async function keepExtending(engine: RedlockEngine, lock: Lock, ttlMs: number, runner: ProgramRunner): Promise<void> {
   const intervalMs = Math.min(EXTEND_INTERVAL_MS_MAX, lock.remaining() / 5);
   runner.updateDeadline(lock);
   for (;;) {

@@ -8,6 +8,7 @@ const PROGRESS_INTERVAL_MS = 2000;
 
 export const backup: LocalCommand = {
   takes: "FILE",
+  needsDirect: "database",
   summary: "Back up the database to a new, verified file. Safe while a console is running.",
   async runLocally(given) {
     const [path = ""] = given.words;
@@ -24,6 +25,7 @@ export const backup: LocalCommand = {
 
 export const restore: LocalCommand = {
   takes: "FILE",
+  needsDirect: "database",
   summary: "Add the contents of a backup to the database. Existing rows are kept.",
   async runLocally(given) {
     const [path = ""] = given.words;

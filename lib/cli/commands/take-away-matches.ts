@@ -1,4 +1,4 @@
-import { type Calls, formatWithFlags } from "@/lib/api/actions";
+import type { Calls } from "@/lib/api/actions";
 import {
   applyPlan,
   BULK_ITEMS_MAX,
@@ -25,12 +25,20 @@ import {
   tallyConnections,
 } from "@/lib/contract";
 import { type Arguments, EXIT, type Output, UsageError, type Values } from "../command";
-import { describeUnknownHolders, findHistoryTerms, READING_LIMITS, watchHolders } from "../observation";
+import { reportGaps } from "../gaps";
+import {
+  describeUnknownHolders,
+  findHistoryTerms,
+  listClientNotes,
+  READING_LIMITS,
+  readAllKeys,
+  watchHolders,
+} from "../observation";
 import { ask } from "../question";
 import { formatName } from "../resource";
 import type { Session } from "../session";
 import { plain, printTable } from "../text";
-import { readingDone, readSearchOptions, reportGaps, SEARCH_OPTIONS } from "./list";
+import { readSearchOptions, SEARCH_OPTIONS } from "./list";
 import { reasonOf } from "./nodes";
 import { applyPreviewId, formatPreviewId, PREVIEW_ID } from "./preview-id";
 
@@ -73,11 +81,10 @@ export async function takeAwayMatches(verb: Verb, given: Arguments, session: Ses
   session.check(`POST /locks/bulk/${verb}`, []);
   const send = createSender(verb, given, session);
 
-  await session.inventory.start();
-  await readingDone(session, output, signal);
+  await readAllKeys(session, output, signal);
   await watchHolders(session, output, signal);
   // The locks of the absent holders are assessed again.
-  await readingDone(session, output, signal);
+  await readAllKeys(session, output, signal);
   const search = { q: String(values.search ?? ""), ...readSearchOptions(values) };
   const found = await previewMatches(search, { list: (query) => session.call("GET /locks", { query }), send, signal });
   const choice = values["include-connected"] ? "connected" : values["include-closed"] ? "closed" : null;
@@ -104,18 +111,18 @@ export async function takeAwayMatches(verb: Verb, given: Arguments, session: Ses
   // Standard output has only the result.
   if (reason === null) output.answer(preview, () => printPlan(verb, plan, notes, output));
   else printPlan(verb, plan, notes, { ...output, print: output.note });
-  const terms = findHistoryTerms([search.q, ...splitExclusions(search.exclude ?? "")].join(" "));
+  const terms = findHistoryTerms(session, [search.q, ...splitExclusions(search.exclude ?? "")].join(" "));
   const limits = [
     describeUnknownHolders(found.rechecked),
-    ...session.inventory.clients.listNotes(),
+    ...listClientNotes(session),
     terms.length > 0 && `Incomplete for ${terms.join(", ")}.`,
-    (terms.length > 0 || statuses.some(({ isIncluded }) => !isIncluded)) && READING_LIMITS,
+    session.direct !== null && (terms.length > 0 || statuses.some(({ isIncluded }) => !isIncluded)) && READING_LIMITS,
   ];
   for (const text of limits) if (text) output.note(plain(text));
   const answers = targets.flatMap(({ resource }) => found.dryRuns.get(resource)?.answer ?? []);
   printCautions(verb, answers, output);
   for (const text of warnings) output.note(`Warning: ${plain(text)}`);
-  const isIncomplete = reportGaps(session, output) || beyondLimit > 0;
+  const isIncomplete = (await reportGaps(session, output)) || beyondLimit > 0;
   if (reason === null) {
     if (targets.length > 0) printNextCommand(verb, { targets, previewId, mayRepeat }, given, session);
     return isIncomplete ? EXIT.unknown : EXIT.done;
@@ -144,7 +151,7 @@ function printNextCommand(
   verb: Verb,
   { targets, previewId, mayRepeat }: Previewed,
   { values, output }: Arguments,
-  { context }: Session,
+  session: Session,
 ): void {
   const unchecked = targets.filter((target) => !mayRepeat(target) || target.holdId?.includes("never"));
   if (unchecked.length > 0)
@@ -162,7 +169,7 @@ function printNextCommand(
     const value = options[name];
     return typeof value === "string" ? [[`--${name}`, value]] : value ? [`--${name}`] : [];
   });
-  output.note(`To confirm this preview, run: ${formatWithFlags([verb, ...words], context)}`);
+  output.note(`To confirm this preview, run: ${session.formatCommand([verb, ...words])}`);
 }
 
 function createSender(verb: Verb, { output, signal }: Arguments, session: Session): SendBulk<Result> {

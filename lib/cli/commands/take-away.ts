@@ -93,9 +93,9 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
       const mustAsk = !isDryRun && values.yes !== true;
       if (mustAsk || isDryRun) {
         let preview = await act(true);
-        if (mustAsk && preview.mayRepeat && holdId === undefined) {
+        if (mustAsk && preview.mayRepeat && holdId === undefined && session.direct !== null) {
           // Only watching the key while the user decides tells a renewal from a new hold.
-          await session.inventory.start();
+          await session.direct.cluster.inventory.start();
           preview = await act(true);
         }
         if (isDryRun) {
@@ -145,7 +145,7 @@ export async function holderOf(
 ): Promise<string> {
   if (typeof holder === "string") return holder;
   if (yes === true) throw new UsageError("--yes requires --holder ID (printed by show).");
-  const lock = await session.inventory.lookup.detail(resource, undefined, undefined, session.context.caller.person);
+  const lock = await session.readLock(resource);
   const found = lock.holder?.fingerprint ?? lock.nodes.find(({ reading }) => reading === "token")?.fingerprint;
   if (found == null) throw new UsageError(`${formatName(resource)} has no holder on any node that responded.`);
   output.note(

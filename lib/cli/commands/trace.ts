@@ -13,9 +13,9 @@ import {
 } from "@/lib/contract";
 import { formatClient } from "../client-text";
 import { type Command, EXIT, UsageError } from "../command";
+import { readAllKeys } from "../observation";
 import { formatName, resourceOf } from "../resource";
 import { durationOf, plain, table, time } from "../text";
-import { readingDone } from "./list";
 import { isConfirmed } from "./take-away";
 
 const CLIENTS_SHOWN = 3;
@@ -38,8 +38,8 @@ export const trace: Command = {
     if (resource !== null && values.node !== undefined) throw new UsageError("--node applies only without NAME.");
     const untilHolder = values["until-holder"] === true;
     if (untilHolder && resource === null) throw new UsageError("--until-holder needs a NAME.");
-    const suggestedMs = resource === null ? TRACE_MS_DEFAULT : session.inventory.lookup.suggestTraceMs(resource);
-    const durationMs = durationOf("duration", values.duration, untilHolder ? TRACE_MS_MAX : suggestedMs);
+    const { traceMs = TRACE_MS_DEFAULT } = resource === null ? {} : await session.readLock(resource);
+    const durationMs = durationOf("duration", values.duration, untilHolder ? TRACE_MS_MAX : traceMs);
     if (resource === null) session.check("POST /trace", []);
     else session.check("POST /locks/{id}/trace", [resource]);
     output.note(TRACE_COST);
@@ -50,11 +50,8 @@ export const trace: Command = {
       if (!(await isConfirmed(warnings.length > 0 ? "Start the trace anyway?" : "Start the trace?", signal)))
         return EXIT.refused;
     }
-    if (untilHolder) {
-      // A trace names the connection only of a hold that the inventory follows.
-      await session.inventory.start();
-      await readingDone(session, output, signal);
-    }
+    // A trace names the connection only of a hold that the inventory follows.
+    if (untilHolder) await readAllKeys(session, output, signal);
     output.note(`Tracing for ${untilHolder ? "up to " : ""}${time(durationMs)}.`);
     const node = typeof values.node === "string" ? values.node : undefined;
     const answer = await (resource === null
@@ -64,16 +61,13 @@ export const trace: Command = {
           body: { durationMs, untilHolder },
           signal,
         }));
-    const lock =
-      untilHolder && resource !== null
-        ? await session.inventory.lookup.detail(resource, undefined, undefined, session.context.caller.person)
-        : null;
+    const lock = untilHolder && resource !== null ? await session.readLock(resource) : null;
     const connection = lock === null ? undefined : (lock.holder?.connection ?? null);
     output.answer({ ...answer, connection }, () => {
       for (const line of "refused" in answer ? formatRefused(answer) : formatTrace(answer)) output.print(line);
       if (lock !== null) output.print(plain(describeFinding(lock)));
     });
-    if (session.cluster().n > 1) output.note(`Traced node: ${answer.node}`);
+    if ((await session.readCluster()).n > 1) output.note(`Traced node: ${answer.node}`);
     for (const note of answer.notes) if (!warnings.includes(note)) output.note(plain(note));
     if (lock !== null) return connection || lock.holder?.client ? EXIT.done : EXIT.unknown;
     return answer.endedBy === "duration" ? EXIT.done : EXIT.unknown;

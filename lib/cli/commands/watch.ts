@@ -1,12 +1,11 @@
-import { once } from "node:events";
 import { formatLockStatus, type LockState, noteRenewing, resourceOfId } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
-import { findHistoryTerms, READING_LIMITS, referToConsole } from "../observation";
+import { hasGaps, printGaps } from "../gaps";
+import { findHistoryTerms, READING_LIMITS, readAllKeys } from "../observation";
 import { formatName } from "../resource";
+import type { LockListener } from "../session";
 import { plain } from "../text";
-import { holderText, nodesText, readingDone, readSearchOptions, reportGaps, SEARCH_OPTIONS } from "./list";
-
-const CHECK_INTERVAL_MS = 1000;
+import { holderText, nodesText, readSearchOptions, SEARCH_OPTIONS } from "./list";
 
 export const watch: Command = {
   isRead: true,
@@ -15,37 +14,36 @@ export const watch: Command = {
   options: SEARCH_OPTIONS,
   readsAll: true,
   async run({ words, values, output, signal }, session) {
-    const { inventory } = session;
     const search = { q: words.join(" "), ...readSearchOptions(values) };
-    const terms = findHistoryTerms(`${search.q} ${search.exclude ?? ""}`);
-    await readingDone(session, output, signal);
-    const all = { sort: "resource", offset: 0, limit: Number.MAX_SAFE_INTEGER, watch: [] };
-    const feed = inventory.follow({ ...all, ...search, reader: session.context.caller.person });
-    const { locks } = feed.first();
-    if (terms.length > 0) {
-      output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
-      output.note(referToConsole(`/locks?${new URLSearchParams(search)}`));
-    } else output.note(`${locks.length} ${locks.length === 1 ? "lock" : "locks"} now.`);
-    output.note("Watching for changes. Press Ctrl-C to stop.");
-    let hasGaps = reportGaps(session, output);
-    const printChanges = (): void => {
-      const difference = feed.next();
-      if (difference === null) return;
-      for (const lock of difference.changed) printChange(output, lock);
-      for (const id of difference.removed) printGone(output, { id, readAt: difference.readAt });
+    const terms = findHistoryTerms(session, `${search.q} ${search.exclude ?? ""}`);
+    await readAllKeys(session, output, signal);
+    let isIncomplete: boolean | undefined;
+    let isTruncated = false;
+    const listener: LockListener = {
+      onStart(count) {
+        if (terms.length > 0) output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
+        else output.note(`${count} ${count === 1 ? "lock" : "locks"} now.`);
+        output.note("Watching for changes. Press Ctrl-C to stop.");
+      },
+      onLocks({ changed, removed, readAt, page }) {
+        for (const lock of changed) printChange(output, lock);
+        for (const id of removed) printGone(output, { id, readAt });
+        if (isTruncated || page === undefined || page.total <= page.ids.length) return;
+        isTruncated = true;
+        output.note(
+          `Only the first ${page.ids.length} of ${page.total} matches are watched. Narrow the search, or omit it.`,
+        );
+      },
+      onCluster(cluster) {
+        const wasIncomplete = isIncomplete;
+        isIncomplete = hasGaps(cluster, session);
+        if (isIncomplete === wasIncomplete) return;
+        printGaps(cluster, session, output);
+        if (wasIncomplete) output.note("All nodes are readable again.");
+      },
     };
-    const unsubscribe = inventory.subscribe(printChanges);
-    // No key changes when a lock grows old enough to match, or when a node without locks fails.
-    const timer = setInterval(() => {
-      printChanges();
-      if (hasGaps === !session.cluster().reading.complete) return;
-      hasGaps = reportGaps(session, output);
-      if (!hasGaps) output.note("All nodes are readable again.");
-    }, CHECK_INTERVAL_MS);
-    if (!signal.aborted) await once(signal, "abort");
-    clearInterval(timer);
-    unsubscribe();
-    return hasGaps || terms.length > 0 ? EXIT.unknown : EXIT.done;
+    await session.follow(search, listener, signal);
+    return isIncomplete || isTruncated || terms.length > 0 ? EXIT.unknown : EXIT.done;
   },
 };
 

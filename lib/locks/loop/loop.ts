@@ -7,6 +7,7 @@ export class Loop {
   readonly #parts: Parts;
   readonly #unsubscribes: (() => void)[] = [];
   #cancelTurn = (): void => undefined;
+  #started: Promise<void> | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -15,7 +16,12 @@ export class Loop {
   }
 
   /** Resolves when the first scans have ended, or when it is time to show the locks found so far. */
-  async start(): Promise<void> {
+  start(): Promise<void> {
+    this.#started ??= this.#start();
+    return this.#started;
+  }
+
+  async #start(): Promise<void> {
     const { mirror, reader, poller, phase, failures } = this.#parts;
     for (const watch of mirror.watches)
       this.#unsubscribes.push(

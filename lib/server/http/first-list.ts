@@ -1,4 +1,4 @@
-import type { LocalCall } from "@/lib/api/run-endpoint";
+import type { Call } from "@/lib/api/run-endpoint";
 import { DEFAULT_SORT, type ListFilter, type LockList, listQuery, locksQuerySchema, PRESETS } from "@/lib/contract";
 
 /** Rows that are sent with a page: more than one screen shows. */
@@ -15,7 +15,7 @@ interface FirstList {
  *
  * @param asked `q`, `family`, `show` and `sort` from the page's URL; invalid values are ignored
  */
-export async function firstList(call: LocalCall, asked: Readonly<Record<string, unknown>>): Promise<FirstList> {
+export async function firstList(call: Call, asked: Readonly<Record<string, unknown>>): Promise<FirstList> {
   const list = listQuery(filterOf(asked));
   const query = { ...Object.fromEntries(new URLSearchParams(list)), limit: ROWS };
   return { list: await call("GET /locks", { query }), place: { list, offset: 0, limit: ROWS } };

@@ -1,7 +1,7 @@
 import type { Metadata } from "next";
 import { headers } from "next/headers";
 import { notFound, redirect } from "next/navigation";
-import { createCaller, createLocalCall, type LocalCall } from "@/lib/api/run-endpoint";
+import { type Call, createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import { type ClusterSummary, type LoginWays, mayUse, type Person } from "@/lib/contract";
 import { getConsole } from "../instance";
 
@@ -18,7 +18,7 @@ export interface PageProps {
  *
  * A browser always names a cluster where there are several: see lib/server/http/cluster-pages.ts.
  */
-export async function pageApi({ searchParams }: PageProps): Promise<LocalCall> {
+export async function pageApi({ searchParams }: PageProps): Promise<Call> {
   const person = await personOfPage();
   if (person === null) redirect(`/login?next=${encodeURIComponent((await headers()).get(PAGE_HEADER) ?? "/")}`);
   const { cluster: id } = await searchParams;

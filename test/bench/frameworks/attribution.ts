@@ -1,6 +1,6 @@
 // Compares what the console has recorded with what the applications have logged.
 
-import type { LocalCall } from "@/lib/api/run-endpoint";
+import type { Call } from "@/lib/api/run-endpoint";
 import { type DoubleHolder, type Hold, isExpectedOverlap, isPossibleOverlap, resourceIdOf } from "@/lib/contract";
 import { type Entry, type LoggedHold, listLoggedHolds } from "./log";
 
@@ -10,7 +10,7 @@ const INCIDENT_ERROR_MS = 1500;
 const SAME_START_MS = 25;
 const BURST_HOLDS = 155;
 
-export async function readHolds(call: LocalCall, key: string): Promise<Hold[]> {
+export async function readHolds(call: Call, key: string): Promise<Hold[]> {
   const { holds } = await call("GET /locks/{id}/holds", { params: { id: resourceIdOf(key) }, query: { limit: 1000 } });
   return holds;
 }

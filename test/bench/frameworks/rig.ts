@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createCaller, createLocalCall, type LocalCall } from "@/lib/api/run-endpoint";
+import { type Call, createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import { readEnvironment } from "@/lib/config";
 import { openSingleCluster, type Runtime } from "@/lib/server/console";
 import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
@@ -19,7 +19,7 @@ export interface Rig {
   readonly folder: string;
   readonly servers: readonly TestServer[];
   readonly runtime: Runtime;
-  readonly call: LocalCall;
+  readonly call: Call;
   readonly webhook: WebhookReceiver;
 }
 
@@ -51,7 +51,7 @@ export async function startRig({ masters, identifiesHolders, serverArgs }: RigOp
   return { folder, servers, runtime, call, webhook };
 }
 
-export async function isIdentifying(call: LocalCall): Promise<boolean> {
+export async function isIdentifying(call: Call): Promise<boolean> {
   const { nodes } = await call("GET /cluster", {});
   return nodes.every(({ identification }) => identification?.state === "on");
 }

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
-import type { LocalCall } from "@/lib/api/run-endpoint";
+import type { Call } from "@/lib/api/run-endpoint";
 import { createHold, formatSteps, resourceIdOf } from "@/lib/contract";
 import { createMasters } from "@/lib/masters";
 import { AlertWorld } from "../../support/console/alert-world";
@@ -12,12 +12,12 @@ import { until } from "../../support/until";
 const [TOKEN, OTHER] = ["0123456789abcdef".repeat(2), "f".repeat(32)];
 const EVENTUALLY = { timeout: 30_000, interval: 100 };
 
-const read = (call: LocalCall, name: string) => call("GET /locks/{id}", { params: { id: resourceIdOf(name) } });
-const untilListed = (call: LocalCall, count: number, q = ""): Promise<void> =>
+const read = (call: Call, name: string) => call("GET /locks/{id}", { params: { id: resourceIdOf(name) } });
+const untilListed = (call: Call, count: number, q = ""): Promise<void> =>
   until(async () => (await call("GET /locks", { query: { q } })).total === count, `${count} listed locks`);
 
 /** The locks of unresolved alerts. */
-async function listFiring(call: LocalCall): Promise<string[]> {
+async function listFiring(call: Call): Promise<string[]> {
   return (await call("GET /alerts", {})).alerts
     .flatMap(({ endedAt, resources }) => (endedAt === null && resources) || [])
     .sort();
@@ -60,7 +60,7 @@ test("a lock alert resolves when its key is read as free, whatever the list lack
   await redis.mset("sync:lock", randomUUID(), "mail:lock", randomUUID(), "lock-note", "some text", "private", "1");
   for (const name of ["sync:lock", "mail:lock"]) await redis.expire(name, 600);
   let stop = async (): Promise<void> => {};
-  async function restart(problem: string | undefined, patterns = ""): Promise<LocalCall> {
+  async function restart(problem: string | undefined, patterns = ""): Promise<Call> {
     await stop();
     const started = await world.startConsole("a", {
       REDLOCK_NODES: `redis://ops:secret@127.0.0.1:${world.servers[0]?.port}`,

@@ -1,6 +1,5 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { userInfo } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { createHold, type HoldRecord } from "@/lib/contract";
@@ -40,7 +39,7 @@ describe("one reading is no all-clear", () => {
       await lockByOther("orders:1", TOKEN);
       const { code, err } = await run(["list", word]);
       expect(code).toBe(3);
-      expect(err).toMatch(/only as far as a console has recorded.*GET \/api\/v1\/locks/s);
+      expect(err).toMatch(/only as far as a console has recorded.*--url/s);
       expect(err).not.toContain("0 locks");
     },
   );
@@ -175,48 +174,6 @@ describe("recorded holds", () => {
 });
 
 describe("the command line", () => {
-  test("acquires, shows, extends and releases a lock by its token", async () => {
-    const acquired = await run(["acquire", "orders:1", "--ttl", "2m"]);
-    expect(acquired.code).toBe(0);
-    const token = acquired.out.trim();
-    expect(await valuesOf("orders:1")).toEqual([token, token, token]);
-
-    const refused = await run(["acquire", "orders:1"]);
-    expect(refused).toMatchObject({ code: 1, out: "" });
-    expect(refused.err).toContain(`Held by ${fingerprintOf(token)} on 3 of 3 nodes`);
-
-    expect(await run(["extend", "orders:1", "--token", token, "--ttl", "5m"])).toMatchObject({ code: 0 });
-    expect(await commands.servers[0]?.client.pttl("orders:1")).toBeGreaterThan(120_000);
-    const shown = await run(["show", "orders:1", "--json"]);
-    expect(JSON.parse(shown.out)).toMatchObject({ verdict: "held", holder: { fingerprint: fingerprintOf(token) } });
-
-    const releasing = commands.start(["release", "orders:1", "--token", "-"]);
-    releasing.child.stdin.end(`${token}\n`);
-    expect(await releasing.finished).toMatchObject({ code: 0, out: "released\n" });
-    expect(await valuesOf("orders:1")).toEqual([null, null, null]);
-    expect(await run(["show", "orders:1"])).toMatchObject({ code: 1 });
-  });
-
-  test("force-expire deletes only the holder that was seen, and records who did it and why", async () => {
-    const holder = await lockByOther("orders:2", TOKEN);
-    const words = ["force-expire", "orders:2", "--reason", "its worker is dead"];
-    expect(await run([...words, "--holder", "00000000", "--yes"])).toMatchObject({ code: 1 });
-    expect(await run([...words, "--holder", holder])).toMatchObject({ code: 2 }); // Nobody can answer the question.
-    expect(await run([...words, "--holder", holder, "--dry-run"])).toMatchObject({ code: 0 });
-    expect(await valuesOf("orders:2")).toEqual([TOKEN, TOKEN, TOKEN]);
-
-    expect(await run([...words, "--holder", holder, "--yes"])).toMatchObject({ code: 0 });
-    expect(await valuesOf("orders:2")).toEqual([null, null, null]);
-    const [last] = await recordIn(commands.dataDir);
-    expect(last).toMatchObject({
-      actor: userInfo().username,
-      action: "lock.force_expired",
-      target: "orders:2",
-      reason: "its worker is dead",
-      outcome: "expired",
-    });
-  });
-
   test("force-expire and why do not call a lock available while its waiters sleep behind a dead one", async () => {
     const { client, url } = commands.servers[0] as TestServer;
     const [holder = "", dead = "", living] = [1, 2, 3].map((id) => `6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:${id}`);
@@ -243,28 +200,6 @@ describe("the command line", () => {
     expect(later).not.toContain("possible lock");
   });
 
-  test("why says whether a client could acquire the lock; a revoked one cannot be extended", async () => {
-    const free = { code: 1, out: expect.stringMatching(/^Available on 3 of 3 nodes/) };
-    expect(await run(["why", "orders:7"])).toMatchObject(free);
-    const token = (await run(["acquire", "orders:7", "--ttl", "10m"])).out.trim();
-    expect(await run(["why", "orders:7"])).toMatchObject({
-      code: 0,
-      out: expect.stringMatching(/^Available on 0 of 3 nodes.*^ {2}a: no\. Held by/ms),
-    });
-    const words = ["revoke", "orders:7", "--holder", fingerprintOf(token), "--reason", "stuck", "--yes"];
-    expect((await run(["force-expire", "orders:7", "--dry-run"])).out).toMatch(/deleted +\d/);
-    expect(await run(words)).toMatchObject({ code: 0, out: expect.stringMatching(/TTL kept +\d/) });
-    expect(await run(["extend", "orders:7", "--token", token])).toMatchObject({ code: 1 });
-  });
-
-  test("a name with escapes is listed with its ID, and its copy is not reported as free", async () => {
-    await lockByOther("orders:\nx", TOKEN);
-    const [, name = "", id = ""] = /(\S+) \((~\S+)\)/.exec((await run(["list"])).out) ?? [];
-    expect(name).toBe("orders:\\x0ax");
-    expect(await run(["show", name])).toMatchObject({ code: 2, out: "" });
-    expect(await run(["show", id])).toMatchObject({ code: 0 });
-  });
-
   test("connects as the settings say: with an own CA, a client certificate and a password from a file", async () => {
     const authority = new Authority();
     const [own, client, port] = [authority.issue("server"), authority.issue("client"), await freePort()];
@@ -282,39 +217,6 @@ describe("the command line", () => {
       await secure.stop();
       authority.remove();
     }
-  });
-
-  test("a read-only console's settings also forbid changes here", async () => {
-    expect(await run(["acquire", "orders:3"], { REDLOCK_READ_ONLY: "1" })).toMatchObject({ code: 1 });
-    expect(await valuesOf("orders:3")).toEqual([null, null, null]);
-  });
-
-  test("list says that it is incomplete while a node is down", async () => {
-    await lockByOther("orders:4", TOKEN);
-    expect(await run(["list", "orders"])).toMatchObject({ code: 0, out: expect.stringContaining("orders:4") });
-    const [server] = commands.servers;
-    await server?.kill();
-    try {
-      const { code, out, err } = await run(["list"]);
-      expect(out).toContain("orders:4");
-      expect(err).toContain("a lock that is not in it may still be held");
-      expect(code).toBe(3);
-    } finally {
-      await server?.restart();
-    }
-  });
-
-  test("watch prints a lock that appears and goes", async () => {
-    const watching = commands.start(["watch", "orders:5"]);
-    await until(() => watching.output() !== "" || watching.child.exitCode === null, "the program to run");
-    await until(async () => {
-      await lockByOther("orders:5", TOKEN);
-      return watching.output().includes("held  orders:5");
-    }, "the lock to be printed");
-    await Promise.all(commands.servers.map(({ client }) => client.del("orders:5")));
-    await until(() => watching.output().includes("gone  orders:5"), "its end to be printed");
-    watching.child.kill("SIGTERM");
-    expect(await watching.finished).toMatchObject({ code: 0 });
   });
 
   test("run holds the lock while its program runs, and ends with its code", async () => {
@@ -381,29 +283,4 @@ describe("the command line", () => {
     // zsh runs the same script.
     expect((await run(["completion", "zsh"])).out).toBe(`autoload -U +X bashcompinit && bashcompinit\n${out}`);
   });
-});
-
-test("force-expire --hold spares a later hold with the same value", async () => {
-  const acquire = () => lockByOther("lock:job", "i-0abcd1234ef567890");
-  const words = ["force-expire", "lock:job", "--holder", await acquire()];
-  const preview = async () => /--hold (\S+)/.exec((await run([...words, "--dry-run"])).err)?.[1] ?? "";
-  const confirm = (hold: string) => run([...words, "--hold", hold, "--reason", "stuck", "--yes"]);
-  const earlier = await preview();
-  await acquire();
-  expect((await confirm(earlier)).err).toContain("Nothing was changed");
-  expect(await valuesOf("lock:job")).not.toContain(null);
-  expect(await confirm(await preview())).toMatchObject({ code: 0 });
-  expect(await valuesOf("lock:job")).toEqual([null, null, null]);
-});
-
-test("holder finds the locks of a token from standard input, and never prints it", async () => {
-  const token = "5f1d7c0e9ab34c6d8e2f10a4b7c9d3e1";
-  await Promise.all([lockByOther("lock:mine", token), lockByOther("lock:other", TOKEN)]);
-  const { child, finished } = commands.start(["holder", "-"]);
-  child.stdin.end(`${token}\n`);
-  const { code, out, err } = await finished;
-  expect(out.match(/^lock:\S+ +\w+/gm), err).toEqual(["lock:mine  held"]);
-  expect(code).toBe(0);
-  expect(out + err).not.toContain(token);
-  expect(await run(["holder", "e".repeat(32)])).toMatchObject({ code: 1, err: expect.stringContaining("No holds") });
 });

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
 import type { Calls } from "@/lib/api/actions";
-import { createCaller, createLocalCall, type LocalCall } from "@/lib/api/run-endpoint";
+import { type Call, createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import { getCluster, getConsole } from "@/lib/server";
 import { apiConsole, TOKEN } from "../../support/console/api-console";
 import { settled } from "../../support/console/settled";
@@ -11,7 +11,7 @@ const { detail, list, ownConsole, recorded, server } = apiConsole(1);
 beforeEach(ownConsole);
 const runbookUrl = "https://wiki.example.com/jobs";
 
-async function actAsAdmin(patterns: string[] | null = null, clusters: string[] | null = null): Promise<LocalCall> {
+async function actAsAdmin(patterns: string[] | null = null, clusters: string[] | null = null): Promise<Call> {
   const caller = createCaller({ name: "ann", role: "admin", patterns, clusters });
   return createLocalCall({ console: await getConsole(), cluster: await getCluster(), caller }, "request");
 }
@@ -132,7 +132,7 @@ test("a preview does not let a viewer search key names", async () => {
   await server("a").client.set("profile:ann", "some text");
   const caller = createCaller({ name: "vic", role: "viewer", patterns: null, clusters: null });
   const asViewer = createLocalCall({ console: await getConsole(), cluster: await getCluster(), caller }, "request");
-  const preview = async (call: LocalCall): Promise<string> =>
+  const preview = async (call: Call): Promise<string> =>
     JSON.stringify(await call("GET /rules/preview", { query: { pattern: "profile:*", kind: "locks" } }));
   expect(await preview(await actAsAdmin())).toContain("profile:ann");
   const response = await preview(asViewer);

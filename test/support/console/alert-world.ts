@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Redis } from "ioredis";
 import { expect, onTestFinished } from "vitest";
 import { EVERY_MS } from "@/lib/alerts/alerts";
-import { createLocalCall, type LocalCall } from "@/lib/api/run-endpoint";
+import { type Call, createLocalCall } from "@/lib/api/run-endpoint";
 import { readEnvironment } from "@/lib/config";
 import type { AlertCause } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
@@ -26,7 +26,7 @@ const HURRIED_CLOCK: Clock = {
 interface StartedConsole {
   readonly runtime: Runtime;
   readonly cluster: Runtime["cluster"];
-  readonly call: LocalCall;
+  readonly call: Call;
   readonly dataDir: string;
   stop(): Promise<void>;
 }
@@ -91,6 +91,6 @@ export class AlertWorld {
 }
 
 /** On one server, a lock without a TTL alerts only when it is overdue. This rule makes it so at once. */
-export function expectBriefHolds(call: LocalCall, pattern = "lock:*"): Promise<unknown> {
+export function expectBriefHolds(call: Call, pattern = "lock:*"): Promise<unknown> {
   return call("POST /rules", { body: { pattern, kind: "locks", expectedHoldMs: 100 } });
 }

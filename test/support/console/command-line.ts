@@ -20,7 +20,7 @@ interface StartedCommand {
   output(): string;
 }
 
-type Settings = Readonly<Record<string, string>>;
+type Settings = Readonly<Record<string, string | undefined>>;
 
 /** The commands as a user types them, with one data folder; and three redis-servers. */
 export interface CommandLine {

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import { createCaller, createLocalCall, type LocalCall } from "@/lib/api/run-endpoint";
+import { type Call, createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import { readEnvironment } from "@/lib/config";
 import type { Stats } from "@/lib/contract";
 import { systemClock } from "@/lib/engine/redis";
@@ -32,7 +32,7 @@ export interface RealSetup extends Pick<ClientTask, "library" | "seed" | "rate">
   readonly nodesDown: number;
   readonly isPageOpen: boolean;
   /** What an operator does meanwhile. */
-  readonly operate?: (call: LocalCall) => Promise<void>;
+  readonly operate?: (call: Call) => Promise<void>;
 }
 
 export interface RealResult {

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { list } from "@/lib/cli/commands/list";
-import { sessionOf } from "@/lib/cli/session";
+import { sessionOf } from "@/lib/cli/direct-session";
 import type { Runtime } from "@/lib/server";
 import { fakeMasters } from "../../support/fakes/fake-master";
 import { clusterOf, lockView } from "../../support/fakes/view-fixtures";
@@ -8,8 +8,8 @@ import { contextOver } from "../api/actions/context-over";
 
 test.each([{ sort: "colour" }, { limit: "many" }])("list refuses %j as the API does", async (values) => {
   const session = sessionOf(contextOver(fakeMasters(3)) as Runtime, null);
-  onTestFinished(() => session.inventory.stop());
-  await session.inventory.start();
+  onTestFinished(() => session.direct.cluster.inventory.stop());
+  await session.direct.cluster.inventory.start();
   const nowhere = { isTerminal: false, print: () => undefined, answer: () => undefined, note: () => undefined };
   const given = { words: [], values, rest: [], output: nowhere, signal: new AbortController().signal };
   const message = expect.stringContaining(`${Object.keys(values)[0]}: `);
@@ -18,8 +18,8 @@ test.each([{ sort: "colour" }, { limit: "many" }])("list refuses %j as the API d
 
 test("list gives no time of availability for a holder that keeps renewing", async () => {
   const session = sessionOf(contextOver(fakeMasters(3)) as Runtime, null);
-  onTestFinished(() => session.inventory.stop());
-  await session.inventory.start();
+  onTestFinished(() => session.direct.cluster.inventory.stop());
+  await session.direct.cluster.inventory.start();
   const locks = [40, 0].map((renewals) =>
     lockView("held", [["8f3a91c2", 9300]], { renewals, heldForAtLeastMs: 9200, freeFromMs: 9300 }),
   );
@@ -33,7 +33,7 @@ test("list gives no time of availability for a holder that keeps renewing", asyn
   };
   await list.run(
     { words: [], values: {}, rest: [], output, signal: new AbortController().signal },
-    { ...session, call, cluster: () => clusterOf() },
+    { ...session, call, readCluster: async () => clusterOf() },
   );
   expect(lines.map((line) => line.trim().split(/ {2,}/)[5])).toEqual(["AVAILABLE IN", "Keeps renewing", "9.3s"]);
 });

@@ -1,12 +1,14 @@
 import { expect, test } from "vitest";
+import { COMMANDS } from "@/lib/cli/commands";
 import { parseArguments } from "@/lib/cli/parser";
 import { FLAGS } from "@/lib/config";
 
 const parse = (line: string) => parseArguments(line.split(" "));
 
-test("every setting is a flag without a command, before it and after it", () => {
-  const flags = FLAGS.map(({ name, value }) => (value ? `--${name} 1` : `--${name}`)).join(" ");
-  const settings = Object.fromEntries(FLAGS.map(({ variable }) => [variable, "1"]));
+test("every setting of the console is a flag without a command, before it and after it", () => {
+  const own = FLAGS.filter(({ name }) => name !== "url");
+  const flags = own.map(({ name, value }) => (value ? `--${name} 1` : `--${name}`)).join(" ");
+  const settings = Object.fromEntries(own.map(({ variable }) => [variable, "1"]));
   expect(parse(flags)).toEqual({ kind: "serve", settings });
   for (const line of [`${flags} backup file`, `backup ${flags} file`])
     expect(parse(line)).toMatchObject({ name: "backup", words: ["file"], settings });
@@ -43,6 +45,7 @@ test.each([
   ["--read-only no", 1, "Use = to pass a value"],
   ["--port 4000 redis://:SECRET@a", 1, "Unknown command"],
   ["--cluster a", 1, "needs a command"],
+  ["--url http://127.0.0.1", 1, "needs a command"],
   ["-- x", 1, "Only run"],
   ["lst", 2, "Did you mean list"],
   ["--nodes= show a", 2, "--nodes is empty"],
@@ -60,4 +63,13 @@ test.each([
 test("the help names the variable of every setting", () => {
   const help = JSON.stringify(parse("--help"));
   expect(FLAGS.filter(({ variable }) => !help.includes(`(${variable})`))).toEqual([]);
+});
+
+test("the help starts with the commands, and every help fits 100 columns", () => {
+  const read = (line: string) => (parse(line) as { text: string }).text;
+  expect(read("--help").match(/^\w+:$/gm)).toEqual(["Commands:", "Options:", "Settings:"]);
+  const lines = ["--help", ...Object.keys(COMMANDS).map((name) => `help ${name}`)].flatMap((line) =>
+    read(line).split("\n"),
+  );
+  expect(lines.filter(({ length }) => length > 100)).toEqual([]);
 });

@@ -10,6 +10,7 @@ describe("the environment", () => {
     expect(config).toEqual({
       nodes: null,
       clusters: null,
+      consoleUrl: null,
       httpProxy: null,
       httpsProxy: null,
       noProxy: null,

@@ -1,0 +1,136 @@
+import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
+import type { ReadableStream } from "node:stream/web";
+import * as z from "zod";
+import { type Config, isLoopback } from "@/lib/config";
+import { errorBodySchema, formatRequest, type NamedEvent, STREAM_PING_MS, type StreamEvents } from "@/lib/contract";
+import { createOutboundFetch } from "@/lib/server";
+import { ConsoleError, explainOtherResponse, explainRefusal, explainTransportError } from "./failures";
+
+const READ_TIMEOUT_MS = 15_000;
+const CHANGE_TIMEOUT_MS = 30_000;
+const BULK_ITEM_MS = 200;
+const SILENT_MS_MAX = 3 * STREAM_PING_MS;
+const MAY_HAVE_CHANGED = "The change may have been made, and was not repeated. Check the result before you try again.";
+
+const envelopeSchema = z.union([
+  z.object({ data: z.looseObject({}) }),
+  z.object({ error: errorBodySchema.shape.error.loose() }),
+]);
+
+interface Sent {
+  readonly params?: unknown;
+  readonly query?: object;
+  readonly body?: unknown;
+}
+
+/** The fields of a body that say how long its request may take, and whether it changes anything. */
+interface BodyFacts {
+  readonly waitMs?: number;
+  readonly durationMs?: number;
+  readonly items?: readonly unknown[];
+  readonly dryRun?: boolean;
+}
+
+/** Sends each request to a running console once, and follows no redirect. */
+export class ConsoleClient {
+  readonly #url: string;
+  readonly #token: string | null;
+  readonly #fetch: (url: string, init: RequestInit) => Promise<Response>;
+  readonly #interrupt: AbortSignal;
+  #hasChanged = false;
+
+  constructor(url: string, config: Config, interrupt: AbortSignal) {
+    // The error of `fetch` would repeat the token.
+    if (/[^ -~]/.test(config.token ?? ""))
+      throw new ConsoleError("usage", "REDLOCK_TOKEN has a line break or another invalid character. Copy it again.");
+    this.#url = url;
+    this.#token = config.token;
+    this.#fetch = isLoopback(new URL(url).hostname) ? fetch : createOutboundFetch(config);
+    this.#interrupt = interrupt;
+  }
+
+  /** @param name method and path, as `GET /locks/{id}` @returns the answer's `data` @throws AppError, ConsoleError */
+  async request(name: string, sent: Sent = {}): Promise<unknown> {
+    const { waitMs = 0, durationMs = 0, items = [], dryRun = false } = (sent.body ?? {}) as BodyFacts;
+    const isChange = !name.startsWith("GET ") && name !== "POST /holds/search" && !dryRun;
+    const workMs = waitMs + durationMs + BULK_ITEM_MS * items.length;
+    const deadline = startDeadline((isChange ? CHANGE_TIMEOUT_MS : READ_TIMEOUT_MS) + workMs);
+    let isRefused = false;
+    try {
+      const response = await this.#send(name, sent, deadline.signal);
+      isRefused = response.status >= 400 && response.status < 500;
+      const envelope = await this.#readEnvelope(response);
+      if ("error" in envelope) {
+        isRefused = true;
+        throw explainRefusal(envelope, this.#url, this.#token !== null);
+      }
+      this.#hasChanged ||= isChange;
+      return envelope.data;
+    } catch (error) {
+      const { message } = error as Error;
+      if (isChange && !isRefused) throw new ConsoleError("unknown", `${message} ${MAY_HAVE_CHANGED}`);
+      if (this.#hasChanged) throw new ConsoleError("unknown", `${message} This command's earlier changes remain.`);
+      throw error;
+    } finally {
+      clearTimeout(deadline.timer);
+    }
+  }
+
+  /** The events of `GET /events`. The stream only ends with an error, also when the command is interrupted. */
+  async *readEvents(query: object): AsyncGenerator<NamedEvent<StreamEvents>> {
+    const deadline = startDeadline(SILENT_MS_MAX);
+    const response = await this.#send("GET /events", { query }, deadline.signal);
+    if (!response.headers.get("content-type")?.startsWith("text/event-stream")) {
+      const envelope = await this.#readEnvelope(response);
+      throw "error" in envelope
+        ? explainRefusal(envelope, this.#url, this.#token !== null)
+        : explainOtherResponse(response, this.#url);
+    }
+    let name = "";
+    try {
+      for await (const line of createInterface({ input: Readable.fromWeb(response.body as ReadableStream) })) {
+        deadline.timer.refresh();
+        if (line.startsWith("event: ")) name = line.slice("event: ".length);
+        if (line.startsWith("data: "))
+          yield { name, data: JSON.parse(line.slice("data: ".length)) } as NamedEvent<StreamEvents>;
+      }
+    } catch (error) {
+      throw explainTransportError(error, this.#url);
+    } finally {
+      clearTimeout(deadline.timer);
+    }
+    throw new ConsoleError("unknown", `${this.#url} ended the stream, so later changes are not shown.`);
+  }
+
+  #send(name: string, { params, query, body }: Sent, deadline: AbortSignal): Promise<Response> {
+    const { method, path } = formatRequest(name, params ?? {}, query);
+    return this.#fetch(this.#url + path, {
+      method,
+      headers: {
+        ...(this.#token !== null && { authorization: `Bearer ${this.#token}` }),
+        ...(body !== undefined && { "content-type": "application/json" }),
+      },
+      body: JSON.stringify(body),
+      redirect: "manual",
+      signal: AbortSignal.any([deadline, this.#interrupt]),
+    }).catch((error: unknown) => Promise.reject(explainTransportError(error, this.#url)));
+  }
+
+  async #readEnvelope(response: Response): Promise<z.infer<typeof envelopeSchema>> {
+    if (!response.headers.get("content-type")?.includes("json")) throw explainOtherResponse(response, this.#url);
+    const json: unknown = await response.json().catch((error: unknown) => {
+      if (!(error instanceof SyntaxError)) throw explainTransportError(error, this.#url);
+    });
+    const envelope = envelopeSchema.safeParse(json).data;
+    if (envelope === undefined || "data" in envelope !== response.ok) throw explainOtherResponse(response, this.#url);
+    return envelope;
+  }
+}
+
+/** Unlike `AbortSignal.timeout`, it can be restarted, and Node.js 20 does not collect it inside `AbortSignal.any`. */
+function startDeadline(ms: number): { readonly signal: AbortSignal; readonly timer: NodeJS.Timeout } {
+  const controller = new AbortController();
+  const timer = setTimeout(() => controller.abort(new DOMException("Timed out", "TimeoutError")), ms).unref();
+  return { signal: controller.signal, timer };
+}

@@ -1,0 +1,84 @@
+import * as z from "zod";
+import { type Call, checkNames, checkPermission, createCaller, findEndpoint } from "@/lib/api/run-endpoint";
+import { readSettings } from "@/lib/config";
+import { AppError, type LockDetail, meSchema, resourceIdOf, sendInBatches } from "@/lib/contract";
+import type { Arguments, Command } from "../command";
+import { formatNextCommand } from "../next-command";
+import { selectCluster } from "../other-clusters";
+import { containsText, quoteName } from "../resource";
+import type { LockListener, Session } from "../session";
+import { ConsoleClient } from "./client";
+import { CHECK_URL, ConsoleError } from "./failures";
+
+const PARALLEL_READS = 8;
+
+/** A newer console may send more fields. */
+const identitySchema = z.tuple([meSchema.loose(), z.object({ clusters: z.array(z.object({ id: z.string() })) })]);
+
+/** Opens a session that asks the console at `url`. @throws ConsoleError, UsageError */
+export async function openRemoteSession(
+  url: string,
+  command: Command,
+  given: Arguments,
+  commandName: string,
+): Promise<Session> {
+  const { config } = readSettings();
+  const client = new ConsoleClient(url, config, given.signal);
+  const [person, { clusters }] = await readIdentity(client, url);
+  const { id, defaultCluster } = selectCluster(clusters, command, given, commandName);
+  const caller = createCaller(person);
+  const check: Session["check"] = (name, locks) => {
+    const cluster = { config: { id, readOnly: config.readOnly } };
+    checkPermission(findEndpoint(name), { console: cluster, cluster, caller });
+    checkNames(findEndpoint(name), locks, caller);
+  };
+  const call: Call = async (name, sent) => {
+    // The console checks everything else, but does not know this process's settings.
+    if (config.readOnly) check(name, []);
+    return client.request(name, { ...sent, query: { ...sent.query, cluster: id } }) as ReturnType<Call>;
+  };
+  const readLock = (resource: string): Promise<LockDetail> =>
+    call("GET /locks/{id}", { params: { id: resourceIdOf(resource) } });
+  return {
+    direct: null,
+    rights: person,
+    defaultCluster,
+    call,
+    check,
+    readCluster: () => call("GET /cluster", {}),
+    readLock,
+    readLocks: (resources) => sendInBatches(resources, PARALLEL_READS, (batch) => Promise.all(batch.map(readLock)), {}),
+    async findRecordedNames(text, range) {
+      const { holds, complete, notes } = await call("POST /holds/search", { body: { q: quoteName(text), ...range } });
+      const names = holds.map(({ resource }) => resource).filter((name) => containsText(name, text));
+      return { names: [...new Set(names)], notes: complete ? [] : notes };
+    },
+    follow: (search, listener, signal) =>
+      follow(client, { ...search, sort: "resource", cluster: id }, listener).catch((error: unknown) => {
+        if (!signal.aborted) throw error;
+      }),
+    formatCommand: (words) =>
+      formatNextCommand(words, { ...given.values, ...(clusters.length > 1 && { cluster: id }) }),
+  };
+}
+
+/** These reads also show a wrong URL or token before any change is sent. */
+async function readIdentity(client: ConsoleClient, url: string): Promise<z.infer<typeof identitySchema>> {
+  try {
+    return identitySchema.parse([await client.request("GET /me"), await client.request("GET /clusters")]);
+  } catch (error) {
+    const isOtherApi = error instanceof z.ZodError || (AppError.is(error) && error.status < 500);
+    throw isOtherApi ? new ConsoleError("usage", `No console's API is at ${url}/api/v1. ${CHECK_URL}`) : error;
+  }
+}
+
+async function follow(client: ConsoleClient, query: object, listener: LockListener): Promise<void> {
+  for await (const { name, data } of client.readEvents(query)) {
+    if (name === "locks") listener.onLocks(data);
+    if (name === "cluster") listener.onCluster(data);
+    if (name !== "snapshot") continue;
+    listener.onStart(data.page?.total ?? data.total);
+    listener.onCluster(data.cluster);
+    listener.onLocks({ readAt: data.readAt, changed: [], removed: [], page: data.page });
+  }
+}

@@ -1,0 +1,34 @@
+import type { Settings } from "@/lib/config";
+import { UsageError } from "./command";
+import type { CommandRequest } from "./parser";
+
+const NODE_FLAGS = ["nodes", "nodes-file", "clusters", "clusters-file"];
+
+/**
+ * Decides whether a command asks a running console.
+ *
+ * @returns the console's URL, or null to connect directly
+ * @throws UsageError where the command might otherwise use other nodes or another database than the user means
+ */
+export function selectConsole(
+  { name, command, values }: Pick<CommandRequest, "name" | "command" | "values">,
+  { config, sources }: Pick<Settings, "config" | "sources">,
+): string | null {
+  if (config.consoleUrl === null) return null;
+  const needed = values.emergency === true ? "nodes" : command.needsDirect;
+  if (needed === undefined) {
+    const nodeFlag = NODE_FLAGS.find((flag) => flag in values);
+    if (nodeFlag === undefined) return config.consoleUrl;
+    if ("url" in values) throw new UsageError(`Give either --url or --${nodeFlag}.`);
+    return null;
+  }
+  const problem = `${values.emergency === true ? "--emergency" : name} needs direct access to the ${needed}`;
+  if ("url" in values) throw new UsageError(`${problem}, so it cannot use --url.`);
+  const isConfigured =
+    needed === "nodes"
+      ? config.nodes !== null || config.clusters !== null
+      : config.databaseUrl !== null || sources.has("REDLOCK_DATA_DIR");
+  if (isConfigured) return null;
+  const flags = needed === "nodes" ? "--nodes" : "--data-dir or --database-url";
+  throw new UsageError(`${problem}, so it cannot use REDLOCK_CONSOLE_URL. Set ${flags}, or unset that variable.`);
+}

@@ -1,0 +1,150 @@
+// Commands with a URL that leads to no working console. The nodes are configured too, and must stay untouched.
+
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer, type RequestListener, type Server } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
+import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
+import { Authority } from "../../support/servers/certificates";
+import { freePort } from "../../support/servers/redis-server";
+import { until } from "../../support/until";
+
+let cli: CommandLine;
+beforeAll(async () => {
+  cli = await makeCommandLine();
+});
+afterAll(() => cli.remove());
+afterEach(async () => expect(await cli.servers[0]?.client.exists("job")).toBe(0));
+
+const HTML = { "content-type": "text/html" };
+const JSON_TYPE = { "content-type": "application/json" };
+const ANSWERS: Record<string, object> = {
+  "/api/v1/me": { name: "ann", role: "admin", permissions: [], patterns: null, clusters: null },
+  "/api/v1/clusters": { clusters: [{ id: "main" }] },
+};
+
+async function listen(server: Server): Promise<number> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  return (server.address() as AddressInfo).port;
+}
+
+async function serve(listener: RequestListener) {
+  const methods: unknown[] = [];
+  const server = createServer(listener).on("request", ({ method }) => methods.push(method));
+  return { url: `http://127.0.0.1:${await listen(server)}`, methods };
+}
+
+/** Answers the reads that open a session, and leaves the rest to `listener`. */
+const afterOpening =
+  (listener: RequestListener): RequestListener =>
+  (request, response) => {
+    const data = ANSWERS[request.url ?? ""];
+    if (data === undefined) listener(request, response);
+    else response.writeHead(200, JSON_TYPE).end(JSON.stringify({ data }));
+  };
+
+test.each<[string, RequestListener, number, RegExp]>([
+  ["a login page", (_, response) => response.writeHead(200, HTML).end("<form>"), 2, /a web page.*login/],
+  [
+    "a redirect",
+    (_, response) => response.writeHead(302, { location: "/sso?state=x" }).end(),
+    2,
+    /redirects to \/sso,/,
+  ],
+  ["another API", (_, response) => response.writeHead(200, JSON_TYPE).end("[]"), 2, /not with the console's API/],
+  ["a proxy's error", (_, response) => response.writeHead(502, HTML).end(), 3, /502. The console may be down/],
+  ["silence", () => undefined, 3, /timed out/],
+])("%s gets a clear error after one request", async (_, listener, code, message) => {
+  const { url, methods } = await serve(listener);
+  expect(await cli.run(["acquire", "job", "--url", url])).toEqual({
+    code,
+    out: "",
+    err: expect.stringMatching(message),
+  });
+  expect(methods).toEqual(["GET"]);
+});
+
+test("a closed port, an invalid URL and an invalid token exit with 2, and no secret is repeated", async () => {
+  const url = `http://127.0.0.1:${await freePort()}`;
+  for (const [env, message] of [
+    [{ REDLOCK_CONSOLE_URL: url }, "Cannot connect"],
+    [{ REDLOCK_CONSOLE_URL: url.replace("//", "//ann:SECRET@") }, "REDLOCK_CONSOLE_URL must be"],
+    [{ REDLOCK_CONSOLE_URL: url, REDLOCK_TOKEN: "SECRET\nx" }, "line break"],
+  ] as const) {
+    const { code, err } = await cli.run(["acquire", "job"], env);
+    expect([code, err]).toEqual([2, expect.stringContaining(message)]);
+    expect(err).not.toContain("SECRET");
+  }
+});
+
+test("an unknown CA is named, and the advice makes it trusted", async () => {
+  const authority = new Authority();
+  onTestFinished(() => authority.remove());
+  const { cert, key } = authority.issue("console");
+  const rules = afterOpening((_, response) =>
+    response.writeHead(200, JSON_TYPE).end('{"data":{"rules":[],"warning":null}}'),
+  );
+  const port = await listen(createTlsServer({ cert: readFileSync(cert), key: readFileSync(key) }, rules));
+  const words = ["rules", "--url", `https://127.0.0.1:${port}`];
+  expect(await cli.run(words)).toMatchObject({
+    code: 2,
+    err: expect.stringMatching(/certificate.*NODE_EXTRA_CA_CERTS/),
+  });
+  expect(await cli.start(words, { NODE_EXTRA_CA_CERTS: authority.cert }).finished).toMatchObject({ code: 0 });
+});
+
+const UNKNOWN_CHANGE = { code: 3, out: "", err: expect.stringContaining("may have been made") };
+
+test.each<[string, RequestListener]>([
+  ["a closed connection", ({ socket }) => socket.destroy()],
+  ["half a reply", ({ socket }, response) => response.writeHead(200, JSON_TYPE).write("{", () => socket.destroy())],
+  ["a proxy's timeout", (_, response) => response.writeHead(504, HTML).end()],
+  ["a redirect", (_, response) => response.writeHead(307, { location: "/other" }).end()],
+])("a change that gets %s exits with 3, and is sent once", async (_, listener) => {
+  const { url, methods } = await serve(afterOpening(listener));
+  expect(await cli.run(["acquire", "job", "--url", url])).toEqual(UNKNOWN_CHANGE);
+  expect(methods.filter((method) => method === "POST")).toHaveLength(1);
+});
+
+test("a change that is interrupted exits with 3", async () => {
+  const { url, methods } = await serve(afterOpening(() => undefined));
+  const { child, finished } = cli.start(["release", "job", "--token", "x", "--url", url]);
+  await until(() => methods.includes("POST"), "the change");
+  child.kill("SIGINT");
+  expect(await finished).toEqual(UNKNOWN_CHANGE);
+});
+
+test.each(["end", "destroy"] as const)("watch exits with 3 after the stream's %s", async (ending) => {
+  const { url } = await serve(
+    afterOpening((_, response) =>
+      response.writeHead(200, { "content-type": "text/event-stream" }).write(":\n\n", () => response[ending]()),
+    ),
+  );
+  expect(await cli.run(["watch", "--url", url])).toEqual({ code: 3, out: "", err: expect.stringContaining(url) });
+});
+
+test.each([
+  ["run --lock job -- true", "REDLOCK_NODES", 0],
+  ["force-expire job --emergency --holder 00000000 --reason test --yes", "REDLOCK_NODES", 1],
+  ["backup copy.db", "REDLOCK_DATA_DIR", 0],
+])("%s refuses --url, and ignores the variable only with %s", async (line, setting, code) => {
+  const { url, methods } = await serve(() => undefined);
+  const words = line.split(" ");
+  const refusal = { code: 2, err: expect.stringContaining("needs direct access") };
+  await cli.run(["nodes"]);
+  expect(await cli.run(["--url", url, ...words])).toMatchObject(refusal);
+  expect(await cli.run(words, { REDLOCK_CONSOLE_URL: url, [setting]: undefined })).toMatchObject(refusal);
+  expect(await cli.start(words, { REDLOCK_CONSOLE_URL: url }).finished).toMatchObject({ code });
+  expect(methods).toEqual([]);
+});
+
+test("--nodes overrides the variable, and conflicts with --url", async () => {
+  const { url, methods } = await serve(() => undefined);
+  const words = ["nodes", "--nodes", cli.nodes.join()];
+  expect(await cli.run(words, { REDLOCK_CONSOLE_URL: url })).toMatchObject({ code: 0 });
+  expect(await cli.run([...words, "--url", url])).toMatchObject({ code: 2 });
+  expect(methods).toEqual([]);
+});
