@@ -117,7 +117,7 @@ describe("recorded holds", () => {
 
     const listStuck = async () => (await run(["list", "is:stuck"])).out.match(/flagged:\d/g);
     expect(await listStuck()).toEqual(["flagged:1"]);
-    expect((await run(["why", "flagged:1"])).out).toContain("Advice: Investigate. Renewals have stopped");
+    expect((await run(["why", "flagged:1"])).out).toMatch(/^Not renewed for .*^Advice: Investigate/ms);
     await Promise.all(commands.servers.map(({ client }) => client.pexpire("flagged:1", ttlMs)));
     expect(await listStuck()).toBeNull();
     await lockByOther("flagged:1", "9876543210".repeat(4));
@@ -192,7 +192,7 @@ describe("the command line", () => {
     expect((await run(["show", "settle", ...nodes])).out).toContain("settle: blocked by its queue\n");
     expect(err).toMatch(/Warning: The fair lock queue.*Warning: Waiters may not have been woken/s);
     expect((await run(["why", "settle", ...nodes])).out).toMatch(
-      /: no\. The fair lock queue.*^Advice: Wait.*redisson_lock_queue:\{settle\}.* in 1\dm/ms,
+      /^The fair lock queue.*^Advice: Wait.*redisson_lock_queue:\{settle\}.* in 1\dm/ms,
     );
     await client.del("redisson_lock_queue:{settle}");
     const later = (await run(["why", "settle", ...nodes])).out;
