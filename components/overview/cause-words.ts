@@ -141,13 +141,10 @@ export function causeFacts(cause: Cause): string {
     return `${count} held by ${service.processes.toLocaleString("en-US")} ${cause.holderState ?? "disconnected or unresponsive"} processes of ${readableKey(service.name)}`;
   if (isAboutConnections(cause) && locks > 1)
     return `${count}, ${cause.connection ? "holder" : "several holders"} disconnected`;
-  const status = cause.connection
-    ? [
-        cause.connection.status === "closed"
-          ? HOLDER_STATE_LABELS.disconnected
-          : CONNECTION_LABELS[cause.connection.status].toLowerCase(),
-      ]
-    : [];
+  const status =
+    cause.connection && !evidence.includes("connection_closed")
+      ? [CONNECTION_LABELS[cause.connection.status].toLowerCase()]
+      : [];
   const impact = cause.purpose && evidence.includes("held_long") ? PURPOSES[cause.purpose].impact : null;
   if (impact !== null) return cause.connection ? `${impact} ${CONNECTION_LABELS[cause.connection.status]}.` : impact;
   const isBlocking = describeImpact(cause) !== null;

@@ -101,9 +101,10 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
   }
   // Advice for one lock of several must be that of the lock beside it.
   const isOwnAdvice = cause.locks === 1 || getAdvisedLock(cause) !== undefined;
-  // Only a lock's own advice has the address of the connection that they all share.
-  const hasOneHolder = cause.connection !== undefined && cause.holderState !== undefined && items === cause.items;
-  const advice = isOwnAdvice || hasOneHolder ? (lock?.advice ?? cause.advice) : cause.advice;
+  // Steps that name a process must name the holder of the lock on display.
+  const namesProcess =
+    (cause.kind === "stuck" || cause.kind === "no_expiry") && Boolean(lock?.holder?.client ?? lock?.holder?.connection);
+  const advice = isOwnAdvice || namesProcess ? (lock?.advice ?? cause.advice) : cause.advice;
   // Lost locks may have no key to remove, or that of an innocent new holder.
   const hasAction = cause.kind !== "lost" && !isAboutSeries(cause);
   // Of several lost locks, none is named beside the figures.
@@ -173,7 +174,7 @@ function isAboutHolder(cause: Cause): boolean {
 
 /** The figures of one lock would not be true of a group. */
 function usesDiagnosis(cause: Cause): boolean {
-  return isAboutSeries(cause) || (cause.locks === 1 && !isAboutHolder(cause));
+  return isAboutSeries(cause) || cause.locks === 1;
 }
 
 type FiguresProps = {

@@ -136,7 +136,9 @@ function describeCritical(issue: Issue, itemsMax: number): Cause {
   const cause = issue.describe(itemsMax);
   const { locks } = issue;
   if (locks.length === cause.locks) return cause;
-  const items = locks
+  // The advice is about the issue's first item.
+  const example = locks.find(({ resource }) => resource === cause.items[0]?.resource);
+  const items = [...new Set([example ?? [], locks.slice(0, itemsMax)].flat())]
     .slice(0, itemsMax)
     .map(({ resource, fingerprint }) => ({ id: resourceIdOf(resource), resource, fingerprint }));
   const only = locks.length === 1 ? locks[0]?.resource : undefined;

@@ -31,7 +31,7 @@ export interface PossibleHolder {
 
 export const CONNECTION_LABELS: Readonly<Record<HolderConnection["status"], string>> = {
   open: "Connection open",
-  closed: "Connection closed",
+  closed: "Disconnected",
   unknown: "Connection state unknown",
 };
 

@@ -114,10 +114,10 @@ function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
 
 const HOLDER_TEXTS: Readonly<Record<HolderChoice, Record<"name" | "label" | "hint" | "suffix", string>>> = {
   closed: {
-    name: "Closed connections",
-    label: "Include closed connections",
+    name: "Disconnected holders",
+    label: "Include disconnected holders",
     hint: "Pools and proxies also close the connections of holders that are still working, and these missed no renewal.",
-    suffix: "connection closed",
+    suffix: "disconnected",
   },
   connected: {
     name: "Connected holders",

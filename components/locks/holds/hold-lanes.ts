@@ -16,7 +16,7 @@ import { getHost } from "../holder-connection";
  */
 export type MarkKind = "waiting" | "held" | "current" | "expired" | "late" | "valid" | "overlap" | "possible_overlap";
 /** Ends other than a release or an expiry, and the loss of the holder. */
-export type PinKind = Exclude<NonNullable<Hold["end"]>, "released" | "expired"> | "disconnected" | "connection_closed";
+export type PinKind = Exclude<NonNullable<Hold["end"]>, "released" | "expired"> | "disconnected";
 
 export interface HolderLane {
   readonly key: string;
@@ -67,7 +67,7 @@ export function buildLanes({ holds, readAt }: Pick<HoldList, "holds" | "readAt">
       until: endedAt ?? readAt,
     });
     if (holderLostAt !== null) pins.push({ kind: "disconnected", at: holderLostAt });
-    if (hold.connection?.closedAt) pins.push({ kind: "connection_closed", at: hold.connection.closedAt });
+    if (hold.connection?.closedAt) pins.push({ kind: "disconnected", at: hold.connection.closedAt });
     const pin = findPinKind(hold);
     if (endedAt !== null && pin !== null) pins.push({ kind: pin, at: endedAt, word: describeHoldEnd(hold) });
     const until = findReliedUntil(hold, readAt);

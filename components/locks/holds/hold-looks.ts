@@ -33,7 +33,6 @@ export const PIN_LOOKS: Readonly<Record<PinKind, PinLook>> = {
   revoked: { word: "revoked", icon: ShieldBan, color: "text-ink" },
   lost: { word: "lost", icon: ServerCrash, color: "text-bad" },
   unknown: { word: "end unknown", icon: CircleQuestionMark, color: "text-unk" },
-  connection_closed: { word: "connection closed", icon: Unplug, color: "text-risk" },
   disconnected: { word: "holder disconnected", icon: Unplug, color: "text-bad" },
 };
 

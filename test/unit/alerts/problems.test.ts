@@ -340,10 +340,10 @@ test("an alert states the connection, and only webhooks and operators get its ho
     now: NOW,
   });
   const state = readState(JSON.stringify({ ...readState(null), alerts, messages: withNews([], news, NOW) }));
-  expect(state.messages[0]?.text).toMatch(/Connection closed at .* Holder's host: 192.0.2.7\.$/);
+  expect(state.messages[0]?.text).toMatch(/Disconnected at .* Holder's host: 192.0.2.7\.$/);
   for (const isOperator of [false, true]) {
     const text = JSON.stringify(alertListOf(state, new Map(), { now: NOW, browsers: "" }, () => isOperator));
-    expect(text).toContain("Connection closed");
+    expect(text).toContain("Disconnected");
     expect(text.includes("192.0.2.7")).toBe(isOperator);
   }
 });

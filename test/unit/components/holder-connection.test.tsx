@@ -119,7 +119,7 @@ it("a node from settings explains a pause and names the setting", async () => {
 
 it("rows, lanes and exports name the host", () => {
   const lock = heldOver(CLOSED);
-  expect(show(<HolderName lock={lock} />).container.textContent).toBe("10.4.1.17 billing connection closed");
+  expect(show(<HolderName lock={lock} />).container.textContent).toBe("10.4.1.17 billing disconnected");
   const holds = [1, 2].map((port) => holdOf(port + 1, port, { connection: { ...CLOSED, address: `[::1]:${port}` } }));
   expect(buildLanes(holdListOf(holds)).map(({ name }) => name)).toEqual(["::1"]);
   const list = { locks: [lock], scan: scanOf(5), at: 0, isWhole: true, filter: { q: "", show: "", sort: "" } };

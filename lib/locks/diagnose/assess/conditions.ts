@@ -380,7 +380,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     advice: (facts) =>
       restate(
         "The holder is disconnected.",
-        forceExpire("Pools and proxies also close the connections of working holders.", describeExitCheck(facts)),
+        forceExpire("It may still be working: pools and proxies close connections too.", describeExitCheck(facts)),
       ),
   },
   {
