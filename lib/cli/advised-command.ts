@@ -1,4 +1,12 @@
-import { type AdviceButton, AppError, type CommandWord, DRY_RUN, type LockDetail, lockWord } from "@/lib/contract";
+import {
+  type AdviceButton,
+  AppError,
+  type CommandWord,
+  DRY_RUN,
+  type LockDetail,
+  lockWord,
+  noteRenewing,
+} from "@/lib/contract";
 import type { Session } from "./session";
 
 interface AdvisedCommand {
@@ -14,11 +22,6 @@ const COMMANDS: Partial<Record<AdviceButton, { label: string; verb: string; opti
     verb: "force-expire",
     options: [["--reason", "its holder has stopped"]],
   },
-  revoke: {
-    label: "Only after the check above, preview and confirm the revoke",
-    verb: "revoke",
-    options: [["--reason", "its holder makes no progress"]],
-  },
   request_release: {
     label: "To request a release",
     verb: "request-release",
@@ -33,7 +36,9 @@ export async function findAdvisedCommand(lock: LockDetail, session: Session): Pr
   const { command, buttons: [button] = [] } = lock.advice;
   if (command !== undefined) return { label: "To find the process, run this on its host", command };
   const row = button && COMMANDS[button];
-  if (row === undefined) return null;
+  // The steps for a running holder begin with stopping it.
+  if (row === undefined || (button === "force_expire" && lock.advice.action !== "force_expire" && seemsRunning(lock)))
+    return null;
   const hold = row.verb === "trace" ? [] : await identifyHold(lock, row.verb, session);
   return {
     label: row.label,
@@ -41,11 +46,16 @@ export async function findAdvisedCommand(lock: LockDetail, session: Session): Pr
   };
 }
 
+function seemsRunning(lock: LockDetail): boolean {
+  const status = lock.holder?.client?.status ?? lock.holder?.connection?.status;
+  return status === "open" || status === "responsive" || status === "unresponsive" || noteRenewing(lock) !== null;
+}
+
 /** The options that spare a later holder, since the operator checks this one before pasting the command. */
 async function identifyHold({ id, holder }: LockDetail, verb: string, session: Session): Promise<CommandWord[]> {
   if (holder === null) return [];
   const { fingerprint } = holder;
-  if (verb !== "force-expire" && verb !== "revoke") return ["--holder", fingerprint];
+  if (verb !== "force-expire") return ["--holder", fingerprint];
   const preview = await session
     .call(`POST /locks/{id}/${verb}`, { params: { id }, body: { fingerprint, ...DRY_RUN } })
     // The pasted command reports the same refusal.

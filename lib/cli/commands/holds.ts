@@ -75,14 +75,14 @@ function listEvents({
   conclusions = [],
 }: Hold): string[] {
   const lateMs = releasedAt === null || endedAt === null ? null : releasedAt - endedAt;
+  const disconnectedAt = holderLostAt ?? connection?.closedAt;
   const longestWaitMs = Math.max(0, ...waits.map(({ from, until }) => until - from));
   // "lost" is evidence about an earlier hold, whose own row shows it.
   const evidence = new Set(conditions.flatMap(({ evidence }) => evidence).filter((kind) => kind !== "lost"));
   return [
     lateMs !== null && lateMs > 0 && `released ${time(lateMs)} late`,
-    holderLostAt !== null && `holder disconnected at ${formatMoment(holderLostAt)}`,
-    connection?.closedAt != null && `connection closed at ${formatMoment(connection.closedAt)}`,
-    longestWaitMs > 0 && `a client waited ${atLeast(time(longestWaitMs))}`,
+    disconnectedAt != null && `holder disconnected at ${formatMoment(disconnectedAt)}`,
+    longestWaitMs > 0 && `longest wait ${atLeast(time(longestWaitMs))}`,
     evidence.size > 0 && [...evidence].join(),
     ...conclusions.map(({ kind }) => `trace: ${CONCLUSION_LABELS[kind]}`),
     ...actions.map(({ action, actor }) => `${action.replaceAll("_", "-")} by ${actor}`),

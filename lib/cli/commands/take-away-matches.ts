@@ -52,7 +52,7 @@ export const MATCHES_OPTIONS = {
   include: { type: "string", takes: "STATUSES", help: "statuses to include besides stuck, such as suspect,no_expiry" },
   "include-closed": {
     type: "boolean",
-    help: "with Identify holders on: also include holds whose connection closed without a missed renewal",
+    help: "with Identify holders on: also include holders that disconnected without a missed renewal",
   },
   "include-connected": {
     type: "boolean",
@@ -240,7 +240,7 @@ function printPlan(verb: Verb, plan: MatchesPlan, notes: readonly string[], outp
         !plan[kind].isIncluded && `--include-${kind}`,
       ];
       const choice = isIncluded ? "yes" : `no (${missing.filter(Boolean).join(" ")})`;
-      const label = `${LOCK_STATUS_LABELS[status]}, connection ${kind === "closed" ? "closed" : "open or unknown"}`;
+      const label = `${LOCK_STATUS_LABELS[status]}, holder ${kind === "closed" ? "disconnected" : "connected or unknown"}`;
       for (const { family, count } of families) rows.push([family, label, String(count), choice]);
     }
   printTable(["FAMILY", "STATUS", "HOLDS", "INCLUDED"], rows, output);
@@ -258,7 +258,7 @@ function printCautions(verb: Verb, answers: readonly NonNullable<Result["answer"
   for (const text of tallyConnections(answers.map(({ connection }) => connection))) output.note(text);
   const texts = answers.flatMap(({ warnings = [], check }) => [
     ...warnings.map(({ text }) => `Warning: ${text}`),
-    ...(check == null ? [] : [`Check first: ${check}`]),
+    ...(check == null ? [] : [check]),
   ]);
   for (const [text, { length }] of groupedBy(texts, (text) => text))
     output.note(`${plain(text)} (${countOf(length, "hold")})`);

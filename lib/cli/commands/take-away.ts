@@ -201,7 +201,7 @@ function printAnswer(
 
 function printCautions({ warnings = [], check, dryRun }: ForceExpireAnswer | RevokeAnswer, output: Output): void {
   for (const { text } of warnings) output.note(`Warning: ${plain(text)}`);
-  if (dryRun && check != null) output.note(`Check first: ${plain(check)}`);
+  if (dryRun && check != null) output.note(plain(check));
 }
 
 export async function isConfirmed(question: string, signal: AbortSignal): Promise<boolean> {
