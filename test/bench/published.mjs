@@ -3,36 +3,19 @@
 import { headlineOf } from "./headline.mjs";
 import { markdownOf } from "./markdown.mjs";
 
-const LEFT_OUT_OF_MIRROR = /SCAN alone|\b10000 locks|, one node$|idle/;
-const LEFT_OUT_OF_PAGE = /server|wheel|standing/;
 /** The keys of times, rates, shares and sizes. Other numbers are counts or settings, which are exact. */
 const MEASURED = /(Ms| ms|Seconds|Percent|Mb)$|(^p|P)er[A-Z]|^ratio$|^timesBareSet$/;
 
 const PUBLISHED = {
   throughput: (rows) =>
     headlineOf(rows.filter(({ masters, concurrency }) => masters === 5 && [1, 100].includes(concurrency))),
-  lone: (rows) => markdownOf(omitColumns(guarded(rows), /^timesBareSet$/)),
   degraded: (rows) => markdownOf(pivot(guarded(rows), "fault", acquiresOf)),
   contention: contentionOf,
   cost: (rows) => markdownOf(omitColumns(rows, /^(commands|ratio|samples|countedWith)$/)),
-  accuracy: (rows) => markdownOf(pickColumns(rows, ["family", "trueHolds", "holds", "trueP50Ms", "p50Ms"])),
-  frameworks: (rows) =>
-    markdownOf(pickColumns(rows, ["framework", "fault", "issueAfterSeconds", "criticalAfterSeconds"])),
   holders: (rows) =>
     markdownOf(omitColumns(rows, /^(holds|reportedAsPossible|commandsPerSecond|heapAtStartMb|heapHalfwayMb)$/)),
   values: (rows) => markdownOf(rows.filter(({ value }) => value !== "plain")),
   cache: (rows) => markdownOf(omitColumns(rows, /^(expiries|reruns)$/)),
-  holds: (rows) =>
-    markdownOf(
-      omitColumns(
-        rows.filter(({ reading }) => /all data|oldest/.test(reading)),
-        /^(withAnHourMs|ratio)$/,
-      ),
-    ),
-  // The larger size, all nodes, and under load.
-  mirror: (rows) => markdownOf(rows.filter((row) => !LEFT_OUT_OF_MIRROR.test(`${row.method} ${row.what}`))),
-  page: (rows) =>
-    markdownOf(rows.filter(({ what }) => !LEFT_OUT_OF_PAGE.test(what)).map(({ locks: _, ...row }) => row)),
 };
 
 /** @param {string} name of the benchmark @param {readonly object[]} rows @returns {string} in Markdown */
@@ -45,13 +28,6 @@ function roundMeasurements(row) {
   const round = (key, value) =>
     typeof value === "number" && MEASURED.test(key) ? Number(value.toPrecision(2)) : value;
   return Object.fromEntries(Object.entries(row).map(([key, value]) => [key, round(key, value)]));
-}
-
-/** These columns of the rows that have them all. @param {readonly object[]} rows @param {readonly string[]} keys */
-function pickColumns(rows, keys) {
-  return rows
-    .filter((row) => keys.every((key) => key in row))
-    .map((row) => Object.fromEntries(keys.map((key) => [key, row[key]])));
 }
 
 /** @param {readonly object[]} rows @param {RegExp} keys */

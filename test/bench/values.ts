@@ -37,7 +37,7 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
         const ms = median(times);
         rows.push({
           value: kind,
-          "size, MB": kilobytes / 1000,
+          sizeMb: kilobytes / 1000,
           "console CPU, ms": rounded(ms),
           "times the row above": previousMs && rounded(ms / previousMs),
         });
