@@ -90,7 +90,7 @@ export function printRuleOffer(
   output.print(
     isCycled
       ? `Only its behavior confirms this lock. To enable alerts, run this, or add --not-locks if it is no lock: ${plain(command)}`
-      : `Holds are not recorded until a lock is confirmed. If this is a lock's full name, confirm it with: ${plain(command)}`,
+      : `Holds are not recorded until a lock is confirmed. If this is a lock's full name, an admin can confirm it with: ${plain(command)}`,
   );
 }
 

@@ -129,6 +129,12 @@ export function seenForMs(lock: LockState): number {
   return lock.firstSeenAt === null ? 0 : Math.max(0, lock.readAt - lock.firstSeenAt);
 }
 
+/** Whether a word looks like a filter, but has a value that no filter takes. */
+export function isInvalidFilter({ qualifier, value }: SearchWord): boolean {
+  if (qualifier === "is:") return !/^(confirmed|possible|stuck|problem)$/i.test(value);
+  return /^(ttl|age)[<>]$/.test(qualifier) && durationOf(value) === null;
+}
+
 function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test {
   if (isQuoted) return nameTest(word);
   const limitMs = durationOf(value);

@@ -135,6 +135,8 @@ function chooseCheck(
   { purpose }: LockDetail,
 ): string {
   if (purpose === "unique") return CHECK_QUEUE;
+  // Such a lock outlives the process that acquired it, which may be a console or a command.
+  if (purpose === "expire") return workStopped("whoever uses this lock");
   if (client?.status === "disconnected") return processExited(describeClient(client));
   if (connection?.status === "closed") return processExited("the holder's process");
   return workStopped(client ? describeClient(client) : "the holder");

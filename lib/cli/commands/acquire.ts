@@ -78,6 +78,8 @@ export const release: Command = {
     const answer = await session.call("POST /locks/{id}/release", { params, body, signal: given.signal });
     const { outcome } = answer;
     printOutcome(outcome, answer, given.output);
+    if (outcome === "lost" || outcome === "expired")
+      given.output.note("This token did not hold the lock: it is the wrong one, or its hold had already ended.");
     return outcome === "released" ? EXIT.done : outcome === "unknown" ? EXIT.unknown : EXIT.refused;
   },
 };

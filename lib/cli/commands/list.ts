@@ -2,6 +2,7 @@ import {
   formatLockStatus,
   formatValidityNote,
   isAssumedHeld,
+  isInvalidFilter,
   type LockList,
   type LockState,
   looksLikeToken,
@@ -34,7 +35,7 @@ export function readSearchOptions({ exclude, family }: Values): { exclude?: stri
 export const list: Command = {
   isRead: true,
   takes: "[SEARCH…]",
-  summary: "List locks. SEARCH uses the console's search syntax, such as 'lock:import:*' or no-expiry.",
+  summary: "List locks. SEARCH uses the console's search syntax, such as is:problem or 'lock:import:*'.",
   options: {
     ...SEARCH_OPTIONS,
     limit: { type: "string", takes: "N", help: "maximum number of locks (default: all)" },
@@ -52,6 +53,7 @@ export const list: Command = {
     const found = { ...read, locks: await addTracedHolders(read.locks, session) };
     const terms = findHistoryTerms(session, `${q} ${query.exclude ?? ""}`, query.sort);
     output.answer(found, () => printLocks(found, session, output, terms.length > 0));
+    warnOfInvalidFilters(q, output);
     const hasToken = searchWords(query.q).some(looksLikeToken);
     if (hasToken)
       output.note("For the recorded holds of a token or client ID, use the holder command. For key names, use find.");
@@ -61,6 +63,11 @@ export const list: Command = {
     return (await reportGaps(session, output)) || terms.length > 0 ? EXIT.unknown : EXIT.done;
   },
 };
+
+export function warnOfInvalidFilters(search: string, output: Output): void {
+  for (const { text } of searchWords(search).filter(isInvalidFilter))
+    output.note(`Warning: ${plain(text)} is not a filter like is:problem or age>5m, so it only matches names.`);
+}
 
 /** @returns the search word for `--certainty` */
 function parseCertainty(value: unknown): string {

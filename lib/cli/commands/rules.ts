@@ -12,7 +12,7 @@ export const rules: Command = {
   summary: "List, add or remove rules that mark matching names as locks or not locks.",
   options: {
     "not-locks": { type: "boolean", help: "add: the matching keys are not locks" },
-    "expected-hold": { type: "string", takes: "TIME", help: "add: a longer hold is stuck, such as 10m" },
+    "expected-hold": { type: "string", takes: "TIME", help: "add: a longer hold is a critical issue, such as 10m" },
     intent: { type: "string", takes: "PURPOSE", help: `add: what the locks are for: ${RULE_INTENTS.join(", ")}` },
     runbook: { type: "string", takes: "URL", help: "add: link shown with the locks, their issues and alerts" },
     yes: { type: "boolean", help: "add: save without checking which locks match" },

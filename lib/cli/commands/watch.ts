@@ -5,7 +5,7 @@ import { findHistoryTerms, READING_LIMITS, readAllKeys } from "../observation";
 import { formatName } from "../resource";
 import type { LockListener } from "../session";
 import { plain } from "../text";
-import { holderText, nodesText, readSearchOptions, SEARCH_OPTIONS } from "./list";
+import { holderText, nodesText, readSearchOptions, SEARCH_OPTIONS, warnOfInvalidFilters } from "./list";
 
 export const watch: Command = {
   isRead: true,
@@ -16,8 +16,10 @@ export const watch: Command = {
   async run({ words, values, output, signal }, session) {
     const search = { q: words.join(" "), ...readSearchOptions(values) };
     const terms = findHistoryTerms(session, `${search.q} ${search.exclude ?? ""}`);
+    warnOfInvalidFilters(search.q, output);
     await readAllKeys(session, output, signal);
-    let isIncomplete: boolean | undefined;
+    let isIncomplete = false;
+    let reportedGaps = "";
     let isTruncated = false;
     const listener: LockListener = {
       onStart(count) {
@@ -37,9 +39,10 @@ export const watch: Command = {
       onCluster(cluster) {
         const wasIncomplete = isIncomplete;
         isIncomplete = hasGaps(cluster, session);
-        if (isIncomplete === wasIncomplete) return;
-        printGaps(cluster, session, output);
-        if (wasIncomplete) output.note("All nodes are readable again.");
+        const gaps = [isIncomplete, ...cluster.reading.problems.map(({ node }) => node)].join();
+        if (gaps !== reportedGaps) printGaps(cluster, session, output);
+        reportedGaps = gaps;
+        if (wasIncomplete && !isIncomplete) output.note("All nodes are readable again.");
       },
     };
     await session.follow(search, listener, signal);

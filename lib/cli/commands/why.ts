@@ -29,7 +29,10 @@ export const why: Command = {
     const overlaps = own?.overlaps ?? [];
     const mayBeSaturated = !lock.stuck && lock.advice.action !== "investigate";
     const saturation = mayBeSaturated ? (own?.saturation ?? (await readRecordedSaturation(lock, session))) : undefined;
-    const { scope, similarKeys } = await printSimilarKeys(lock, given, session);
+    const { scope: searched, similarKeys } = await printSimilarKeys(lock, given, session);
+    // Recorded holds show that the name is a lock's full name.
+    const isRightName = Boolean(own?.holds.length) && !similarKeys?.keys.length && session.defaultCluster === null;
+    const scope = isRightName ? null : searched;
     const next = values.json === true ? null : await findAdvisedCommand(lock, session);
     const isRedisCluster = lock.n === 1 && (await session.readCluster()).nodes[0]?.shards !== undefined;
     const isVerbose = values.verbose === true;
@@ -41,7 +44,7 @@ export const why: Command = {
     noteLimits(lock, given, session);
     output.answer({ ...selectFields(lock), overlaps, recorded: past, saturation, similarKeys }, () => {
       print(describeDiagnosis(lock));
-      if (lock.status !== "free") print([`${formatName(lock.resource)}: ${formatLockStatus(lock)}`]);
+      if (lock.status !== "free" || isRightName) print([`${formatName(lock.resource)}: ${formatLockStatus(lock)}`]);
       if (isVerbose || !hasIssue || lock.verdict !== "held") print(describeAvailability(lock, scope, isRedisCluster));
       if (isVerbose || !hasIssue) print(describeState(lock));
       print(isVerbose ? [...describeClients(lock), ...describeConnections(lock)] : describeHolderProcess(lock));

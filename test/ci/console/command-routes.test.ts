@@ -144,6 +144,13 @@ describe.each(ROUTES)("commands that run %s", (route) => {
     expect(await valuesOf(name)).toEqual([null, null, null]);
   });
 
+  test("a mistyped filter gets a warning", async () => {
+    expect((await run(["list", "is:stuk", "ttl<soon", "ttl<5m"])).err.match(/\S+(?= is not a filter)/g)).toEqual([
+      "is:stuk",
+      "ttl<soon",
+    ]);
+  });
+
   test("rules are added with a preview, listed and removed", async () => {
     await lockByOther("report:1", TOKEN);
     expect(await run(["rules", "add", "report:*"])).toMatchObject({

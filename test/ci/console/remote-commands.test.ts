@@ -71,6 +71,15 @@ test("the command that why prints spares a later hold with the same value", asyn
   expect(await exists("lock:constant")).toBe(true);
 });
 
+test("a lock that was acquired through the console is not taken for the console's own work", async () => {
+  const token = (await cli.run(["acquire", "migration", "--ttl", "10m"])).out.trim();
+  await expect
+    .poll(async () => (await cli.run(["force-expire", "migration", "--dry-run"])).err)
+    .toContain("whoever uses this lock");
+  await cli.run(["release", "migration", "--token", token]);
+  expect((await cli.run(["why", "migration"])).out).toContain("migration: free");
+});
+
 test("the token's role and patterns apply", async () => {
   for (const env of [as("wall"), as("billing"), { REDLOCK_READ_ONLY: "1" }])
     expect(await cli.run(["acquire", "orders:1"], env)).toMatchObject({ code: 1, out: "" });
