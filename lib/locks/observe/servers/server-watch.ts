@@ -128,7 +128,7 @@ export class ServerWatch {
       const { replicatedUntil = NEVER, mayHaveUntil = NEVER, wasBehind } = this.#marks.takePromotion(status) ?? {};
       const confirmed = this.#confirm(kind, upset, wasBehind ? mayHaveUntil : ALWAYS);
       const { event } = confirmed;
-      if (!wasBehind) this.#unchecked = confirmed;
+      this.#unchecked = confirmed;
       const replacedAt = status.formerMaster?.replacedAt;
       const from = replicatedUntil === NEVER ? checkedAt - ANNOUNCE_MS : replicatedUntil;
       if (event !== null && replacedAt !== undefined && replacedAt !== this.#failover?.replacedAt)
