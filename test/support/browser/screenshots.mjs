@@ -127,9 +127,12 @@ try {
   });
   await wait(TREND_MS);
   await tab.setViewportSize({ width: 1280, height: 720 });
-  await photograph(tab, "advice-light", "/", (page) =>
-    page.getByRole("button", { name: /^Force-expire 12 locks/ }).waitFor(),
-  );
+  await photograph(tab, "advice-light", "/", async (page) => {
+    // For its first five minutes, the hung holder is only "blocking".
+    await page.locator("[data-cause]", { hasText: "Holder keeps renewing" }).waitFor();
+    await page.getByRole("button", { name: /^Force-expire 12 locks/ }).waitFor();
+    await wait(1500); // let the families follow
+  });
   await tab.setViewportSize({ width: 1280, height: 860 });
   await photograph(tab, "insights-light", "/insights", (page) => page.getByRole("table").waitFor());
   for (const node of ["a", "b"]) await send("POST", `/api/v1/cluster/nodes/${node}/faults`, { fault: "stop" });
