@@ -45,7 +45,6 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   const isBlind = mayHideLocks(cluster);
   const held = total && atLeast(total.held.toLocaleString("en-US"), missesLocks);
   const figures = [
-    // One client can wait in several calls.
     waiting > 0 && `${waiting.toLocaleString("en-US")} waiting`,
     isBlind ? "Held locks unknown" : total?.families === 0 ? "No confirmed locks" : held && `${held} held`,
     rate && !isBlind && `${atLeast(countOf(rate.count, "acquire"), missesLocks)} a ${rate.unit}`,

@@ -72,7 +72,7 @@ function quorumFamilies({ n, quorum, voting, nodes }: Cluster): Family[] {
   const { n: counted, available, canLose } = assessAvailability({ n, voting, nodes });
   return [
     gauge("redlock_spare_nodes", "Nodes that may fail before no client can lock; negative in an outage.", canLose),
-    gauge("redlock_unavailable_nodes", "Nodes that are unreachable or refuse all writes.", counted - available),
+    gauge("redlock_unavailable_nodes", "Nodes that are down or refuse all writes.", counted - available),
     gauge(
       "redlock_quorum_reachable",
       "1 while enough nodes vote for the console to acquire a lock.",

@@ -429,7 +429,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   {
     kind: "held_long",
     summary:
-      "It is held for longer than [expected](concepts.md#families-and-expectations). It is critical with a rule, waiting clients or an extreme length.",
+      "It is held for longer than [expected](concepts.md#families-and-expectations). It is critical with a rule, waiters or an extreme length.",
     detect: detectOverdue,
     worsensIn: (facts) => detectHeldFor(facts, findStuckLimitMs(facts.hold)),
     explainedBy: ["outage", "manual"],
