@@ -4,7 +4,6 @@ import {
   describeClient,
   formatSteps,
   groupedBy,
-  HOLDER_STATE_LABELS,
   hostOf,
   type LockState,
   maskIds,
@@ -151,9 +150,9 @@ function formatTitle(kind: Kind, cause: Cause): string {
   if (cause.kind === "crash_loop") return `Crash loop: holders of ${names} keep dying`;
   if (cause.kind === "no_leader") return `No leader: ${names}`;
   const title = WORDS[kind].title(names, cause.locks);
-  if (cause.kind === "client" && cause.client)
-    return `${title} (${shownName(cause.client.name)} is ${cause.client.status})`;
-  return cause.holderState === undefined ? title : `${title} (${HOLDER_STATE_LABELS[cause.holderState]})`;
+  return cause.kind === "client" && cause.client
+    ? `${title} (${shownName(cause.client.name)} is ${cause.client.status})`
+    : title;
 }
 
 function describeHolders({ kind, client, holder, items }: Cause, { lockOf }: Facts): string[] {

@@ -13,6 +13,8 @@ const COMPACT = "px-1.5! text-[12px]!";
 /** A possible lock may be other data, so its row invites no action. One's own lock needs no advice but Release. */
 function chooseButton(lock: LockState, isOwn: boolean): QuickAction["kind"] | null {
   if (isPossibleLock(lock) || (lock.verdict === "free" && lock.holder === null)) return null;
+  // The advice begins with stopping the holder, so its last resort stays in the menu.
+  if (lock.advisedAction === "revoke" && !isOwn) return null;
   return (isOwn ? undefined : ADVISED_ACTIONS[lock.advisedAction ?? "none"]) ?? "force-expire";
 }
 

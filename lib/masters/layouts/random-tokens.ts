@@ -62,7 +62,7 @@ export const hexTokens: readonly Layout[] = [
   }),
   randomToken({
     id: "redlock-hex",
-    label: "node-redlock or compatible",
+    label: "node-redlock, redis-py or compatible",
     confidence: "probable",
     value: /^[0-9a-f]{32}$/,
     waiters: (key) => ({

@@ -42,8 +42,8 @@ test("tells the locks of several clients from caches, with the line to set, and 
     rule: null,
     nodes: ["a", "b", "c"],
     looksLikeLock: "probable",
-    label: "node-redlock or compatible",
-    why: ["3 of 3 match: node-redlock or compatible (probable)."],
+    label: "node-redlock, redis-py or compatible",
+    why: ["3 of 3 match: node-redlock, redis-py or compatible (probable)."],
     examples: expect.arrayContaining(["orders:1", "orders:2", "orders:3"]),
   });
   expect(groupOf(answer, "invoices:*")).toMatchObject({ looksLikeLock: "probable", nodes: ["a", "b"], covered: 0 });

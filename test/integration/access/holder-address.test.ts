@@ -103,7 +103,7 @@ test("operators and webhooks learn where a holder is, and viewers only whether i
   expect(JSON.stringify(receiver.received)).toContain(advice.command);
   await expect
     .poll(async () => (await call(operator, "alerts")).alerts)
-    .toMatchObject([{ title: `Stuck lock: ${LOCK} (holder still connected)`, nextStep: formatSteps(advice) }]);
+    .toMatchObject([{ title: `Stuck lock: ${LOCK}`, nextStep: formatSteps(advice) }]);
   await call(admin, `locks/${LOCK}/trace`, { durationMs: 100 });
 
   const [{ id }] = (await call(viewer, "causes")).causes;

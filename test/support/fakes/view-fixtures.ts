@@ -58,7 +58,7 @@ export function lockView(
     id: resourceIdOf(resource),
     resource,
     readAt: READ_AT,
-    layout: { id: "redlock-hex", label: "node-redlock or compatible", confidence: "probable" },
+    layout: { id: "redlock-hex", label: "node-redlock, redis-py or compatible", confidence: "probable" },
     certainty: "confirmed",
     confirmedBy: "masters",
     verdict,

@@ -18,8 +18,8 @@ const LOCKS: DiscoveryAnswer["groups"][number] = {
   nodes: ["a", "b"],
   certainty: "confirmed",
   looksLikeLock: "probable",
-  label: "node-redlock or compatible",
-  why: ["12 of 12 look like node-redlock or compatible (probable)."],
+  label: "node-redlock, redis-py or compatible",
+  why: ["12 of 12 look like node-redlock, redis-py or compatible (probable)."],
   examples: ["jobs:1", "jobs:2", "jobs:3"],
 };
 const CACHE: DiscoveryAnswer["groups"][number] = {

@@ -187,7 +187,11 @@ describe("the list of locks", () => {
   });
 
   it("hides a column that is unknown in every row, and guesses the library once per family", async () => {
-    const layout = { id: "redlock-hex", label: "node-redlock or compatible", confidence: "probable" } as const;
+    const layout = {
+      id: "redlock-hex",
+      label: "node-redlock, redis-py or compatible",
+      confidence: "probable",
+    } as const;
     const locks = ["a:1", "a:2", "b:1"].map((id) => ({
       ...held,
       id,

@@ -10,7 +10,7 @@ afterEach(clearBrowser);
 it.each<[Partial<LockState>, string[]]>([
   [{}, ["Force-expire job"]],
   [{ advisedAction: "force_expire" }, ["Force-expire job"]],
-  [{ advisedAction: "revoke" }, ["Revoke job"]],
+  [{ advisedAction: "revoke" }, []],
   [{ certainty: "possible" }, []],
 ])("a row with %o has the buttons %o before its menu", (fields, buttons) => {
   stubApi({});

@@ -5,7 +5,7 @@ import { lockView } from "../locks/diagnose/lock-view";
 const lock = lockView("orders:42", {
   verdict: "at_risk",
   holder: { fingerprint: "8f3a91c2", label: "WEB-01, pid 4711" },
-  layout: { id: "redlock-hex", label: "node-redlock or compatible", confidence: "probable" },
+  layout: { id: "redlock-hex", label: "node-redlock, redis-py or compatible", confidence: "probable" },
   readAt: 10_000_000,
   firstSeenAt: 10_000_000 - 2 * 3_600_000,
   remaining: [4000, 4500, null, null, null],

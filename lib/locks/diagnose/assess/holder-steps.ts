@@ -63,7 +63,8 @@ export function listHolderSteps(facts: LockFacts, found: Found): (string | Step)
 export function describeExitCheck(facts: LockFacts): string {
   const client = facts.holder?.client;
   if (client) return processExited(`PID ${client.pid} on ${withoutCode(client.host)}`);
-  return processExited(facts.showsAddresses ? `the holder's process on ${nameHost(facts)}` : "the holder's process");
+  const holder = facts.showsAddresses ? `the holder's process on ${nameHost(facts)}` : "the holder's process";
+  return `${processExited(holder)} To identify it, look in your logs for the job that began and never finished.`;
 }
 
 /** How to find the holder's process. Commands take only numbers, so no text that a client chose reaches a shell. */

@@ -53,7 +53,7 @@ test("an alert opens with the headline and facts of the lock's page", async () =
   );
   expect(alert?.text.split(" Held by ")[0]).toBe(`${headline}. ${facts.join(" ")}`);
   expect(alert).toMatchObject({
-    title: `Stuck lock: ${LOCK} (holder keeps renewing)`,
+    title: `Stuck lock: ${LOCK}`,
     nextStep: formatSteps((await read()).advice),
   });
 });

@@ -55,7 +55,7 @@ test("says which groups look like locks, the surer the earlier, and why", () => 
   ]);
   const [, orders, deploy, session] = grouped(samples);
   expect(orders?.why).toEqual([
-    "9 of 10 match: node-redlock or compatible (probable).",
+    "9 of 10 match: node-redlock, redis-py or compatible (probable).",
     expect.stringContaining("Unconfirmed"),
   ]);
   expect(deploy?.why.join()).toContain("lock-like name");
