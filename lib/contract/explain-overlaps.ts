@@ -196,7 +196,7 @@ function findPossibleCause(first: Hold, second: Hold): OverlapAnswer["cause"] | 
   if (end === "expired" && gapMs <= ttlMs)
     return {
       kind: "expired",
-      text: `The first hold expired without a release ${when}. Its work may have outlasted the TTL.`,
+      text: `The first hold expired without a release ${when}. Its work may have outlasted the TTL, or its holder may have died.`,
       nextStep: "Check in your logs how long the work took. If it outlasted the TTL, raise the TTL or renew the lock.",
     };
   if (mayBeLostBy === null || second.startedAt >= (renewals > 0 ? endedAt : startedAt) + ttlMs) return null;

@@ -53,7 +53,9 @@ function printStats({ from, to, observed, patterns }: Stats, pattern: string | u
   const observedMs = observed.reduce((sum, { ms }) => sum + ms, 0);
   output.note(`Observed for ${time(observedMs)} between ${formatMoment(from)} and ${formatMoment(to)}.`);
   if (rows.length > 0)
-    output.note("BUSY is the share of that time for which the busiest lock was held. ~ marks an estimate.");
+    output.note(
+      "WAITING is as observed, and can be too low. BUSY is the share of that time for which the busiest lock was held. ~ marks an estimate.",
+    );
   if (rows.length > 0 || observed.length === 0) return;
   output.note(
     pattern === undefined

@@ -31,7 +31,7 @@ export function adviseOnDeadlock(facts: LockFacts, found: Found): SafeAdvice {
   return investigate(
     "Possible deadlock between threads, whose watchdog keeps their locks from expiring.",
     `Check with jstack that these threads wait in lock(): ${named.join("; ")}.`,
-    "If they do, restart one of the processes. Its locks then expire, and the other threads continue.",
+    "If they all do, restart one of the processes, and no other. The deadlock is shown until its locks expire, and the other threads then continue.",
     "To prevent it, take these locks in the same order everywhere.",
   );
 }
