@@ -8,7 +8,9 @@ import { readState } from "@/lib/alerts/state";
 import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import { readSettings } from "@/lib/config";
 import { readSavedConnections, writeTlsFiles } from "@/lib/config/saved-connections";
+import type { LockState } from "@/lib/contract";
 import { readValue, Store } from "@/lib/database";
+import { addPossibleHolders } from "@/lib/history";
 import { readRecentHolds } from "@/lib/history/holds/hold-rows";
 import { readLearned } from "@/lib/history/holds/learned";
 import { DemonstrationRoster } from "@/lib/lab/demonstration-roster";
@@ -17,17 +19,21 @@ import { findPsql, startPostgres } from "../../support/servers/postgres";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { takeOverWallClock } from "../../support/wall-clock";
 
-const SAMPLES = ["e468cdce", "79b0ec9b", "f283c8aa"].flatMap((release) =>
+const SAMPLES = ["e468cdce", "79b0ec9b", "f283c8aa", "bac308f9"].flatMap((release) =>
   ["sqlite", "postgres"].map((kind) => [release, kind]),
 );
 
-async function readRecords(cluster: string): Promise<object> {
+async function readRecords(cluster: string, possibleLock?: LockState): Promise<object> {
   const store = await Store.open(storePlaceOf(readSettings().config), { cluster, console: "test" });
+  const unnamed = possibleLock?.holder
+    ? [{ ...possibleLock, holder: { ...possibleLock.holder, connection: undefined } }]
+    : [];
   try {
     return {
       holds: await readRecentHolds(store),
       learned: await readLearned(store),
       alerts: readState(await readValue(store.database, `alerts ${cluster}`)),
+      possibleHolder: (await addPossibleHolders(store, unnamed, () => true))[0]?.holder.connection?.address,
     };
   } finally {
     await store.close();
@@ -62,7 +68,11 @@ test.each(SAMPLES)("saved connections and records of %s open whole from %s", asy
     vi.stubEnv("REDLOCK_DATABASE_URL", database);
   }
 
-  if (old.records) expect(await readRecords("shop")).toMatchObject(old.records);
+  if (old.records)
+    expect(await readRecords("shop", old.possibleLock)).toMatchObject({
+      ...old.records,
+      possibleHolder: old.possibleLock?.holder.connection.address,
+    });
 
   const admin = createCaller({ name: "ann", role: "admin", patterns: null, clusters: null });
   const open = async (only: string) => {
