@@ -104,7 +104,13 @@ function Empty({ stats }: { readonly stats: Stats }): ReactNode {
     <div className={CARD}>
       <EmptyState
         icon={<ChartColumn aria-hidden />}
-        title={stats.observed.length === 0 ? "Nothing recorded in this range" : "No holds in this range"}
+        title={
+          stats.deleted
+            ? "Statistics of this range were deleted"
+            : stats.observed.length === 0
+              ? "Nothing recorded in this range"
+              : "No holds in this range"
+        }
         actions={<ButtonLink href="/discovery">Open Discovery</ButtonLink>}
       >
         Insights counts the holds of confirmed locks while a console runs. If your locks are listed as possible locks,

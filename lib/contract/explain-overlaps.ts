@@ -30,6 +30,16 @@ const UNKNOWN_ORDER = {
   },
 } as const;
 
+const DELETED = {
+  certainty: "unobserved",
+  summary: "Holds of this range were deleted, so the record does not show whether two runs overlapped.",
+  cause: {
+    kind: "unknown",
+    text: "The runs in question may be among the deleted holds.",
+    nextStep: "Compare both runs in your logs, or choose a range after the deleted holds.",
+  },
+} as const;
+
 const CURES: Readonly<Record<LossCause, string>> = {
   restart: "Turn on persistence with appendonly yes and appendfsync always, or use the restart guard.",
   failover: "Use independent masters, or fencing tokens.",
@@ -73,11 +83,10 @@ export function explainOverlaps(
 }
 
 /** The two holds that followed each other most closely after a release. Without proof of their order, the answer says so. */
-export function explainSuccession({
-  holds,
-  gaps,
-  serverEvents = [],
-}: Pick<HoldList, "holds" | "gaps" | "serverEvents">): OverlapAnswer | undefined {
+export function explainSuccession(
+  { holds, gaps, serverEvents = [] }: Pick<HoldList, "holds" | "gaps" | "serverEvents">,
+  from: number = holds.at(-1)?.startedAt ?? 0,
+): OverlapAnswer | undefined {
   const measureGap = ([first, second]: Pair): number => Math.max(0, second.startedAt - (first.endedAt ?? 0));
   const [pair] = listPairs(holds)
     .filter(([{ end, mayBeLostBy, purpose }]) => end === "released" && mayBeLostBy === null && purpose !== "leader")
@@ -85,6 +94,7 @@ export function explainSuccession({
   if (pair === undefined) return undefined;
   const [first, second] = pair;
   const answer = { first: fromHold(first), second: fromHold(second), overlapMs: null };
+  if (gaps.some(({ deleted, until }) => deleted && until >= from)) return { ...answer, ...DELETED };
   const disruptions = serverEvents.flatMap(({ kind, at, until }) => (kind === "eviction" ? [] : { from: at, until }));
   if (!isProvenSequence(pair, [...gaps, ...disruptions])) return { ...answer, ...UNKNOWN_ORDER };
   const cause =

@@ -94,8 +94,8 @@ const eventSchema = z.discriminatedUnion("kind", [
     /** The holder of them all, where that is one identified client. */
     client: clientIdentitySchema.optional(),
   }),
-  /** No console was running. */
-  z.strictObject({ ...lasting, kind: z.literal("gap") }),
+  /** No console was running. With `deleted`, one may have been, but records of this time were deleted. */
+  z.strictObject({ ...lasting, kind: z.literal("gap"), deleted: z.literal(true).optional() }),
   /** Events that are not listed one by one, since there are too many. */
   z.strictObject({ ...lasting, kind: z.literal("more"), count }),
   serverEventSchema,

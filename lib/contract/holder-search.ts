@@ -9,11 +9,11 @@ import { createNameTest, type SearchWord, searchWords } from "./search-words";
 export const holderSearchSchema = lockListSchema.pick({ readAt: true, locks: true }).extend({
   /** Recorded holds other than those in `locks`: the best matches first, and otherwise the latest. */
   holds: z.array(holdSchema.extend({ id: z.string(), resource: z.string() })),
-  /** All present locks and stored holds were searched, and every match is listed. Not every hold is stored. */
+  /** All present locks and stored holds were searched, and every match is listed. False if holds were deleted early, or after `from`. Not every hold is stored. */
   complete: z.boolean(),
   /** Pass it as `to` to search older holds. */
   nextTo: epochMs.optional(),
-  /** Times of the last day, or of the requested range, that were not observed. */
+  /** Times of the last day, or of the requested range, that were not observed, and all searched times whose holds were deleted. */
   gaps: holdListSchema.shape.gaps.optional(),
   notes: z.array(z.string()),
 });

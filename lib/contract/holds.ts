@@ -129,7 +129,15 @@ export const holdListSchema = z.strictObject({
   /** The range has older holds than `limit` allowed. */
   hasMore: z.boolean(),
   /** Times of which holds may be missing, since the start of the range or of the oldest listed hold. Without a `reason`, no console was running. */
-  gaps: z.array(z.strictObject({ from: epochMs, until: epochMs, reason: z.string().optional() })),
+  gaps: z.array(
+    z.strictObject({
+      from: epochMs,
+      until: epochMs,
+      reason: z.string().optional(),
+      /** Stored holds of this time were deleted, or may have been. Such a gap can precede the oldest listed hold. */
+      deleted: z.literal(true).optional(),
+    }),
+  ),
   ...coverageFields,
 });
 
@@ -199,6 +207,8 @@ export const statsSchema = z.strictObject({
   stepMs: count,
   /** How long a console was observing in each step. A missing step was not observed. */
   observed: z.array(z.strictObject({ at: epochMs, ms: count })),
+  /** Statistics of this range were deleted, or may have been. `notes` says which. */
+  deleted: z.literal(true).optional(),
   /** Most waiting first, then most holds. */
   patterns: z.array(patternStatsSchema),
   ...coverageFields,

@@ -2,7 +2,7 @@ import { type Selectable, sql, type Transaction } from "kysely";
 import { addActions } from "./actions-table";
 import { addRows, ROWS_PER_STATEMENT } from "./add-rows";
 import type { StoreDatabase } from "./database";
-import { matchClusters, restoreValues } from "./restore-values";
+import { matchClusters, restoreDeletions, restoreValues } from "./restore-values";
 import type { Tables } from "./tables";
 
 type Table = keyof Tables;
@@ -62,6 +62,7 @@ export async function copyPostgres(from: StoreDatabase, to: Transaction<Tables>,
 /** Adds the rows of a SQLite database. Existing rows stay, but gain missing silences. @returns warnings about what was left out */
 export async function mergeSqlite(from: StoreDatabase, to: Transaction<Tables>, onRows: OnRows): Promise<string[]> {
   const rename = await matchClusters(from, to);
+  await restoreDeletions(from, to, rename);
   const warnings: string[] = [];
   for (const table of TABLES.filter((name) => RESTORE[name] !== "skip")) {
     for (let last = 0; ; ) {

@@ -1,15 +1,18 @@
 // Restores `store_values`. A console creates some of these rows at its first start, so an existing row need not have the backup's contents.
 
+import type { Transaction } from "kysely";
 import * as z from "zod";
 import { addRows } from "./add-rows";
 import { FIRST_CLUSTER, storedClusterName } from "./cluster-name";
 import type { StoreDatabase } from "./database";
+import { addDeletions, readDeletions } from "./deletions";
+import type { Tables } from "./tables";
 import { readValue, type ValueRow } from "./values";
 
 /** Converts a cluster's stored name in the backup to its stored name in the database. */
 type RenameCluster = (name: string) => string;
 
-const CLUSTER_ROW = /^(alerts|advice|holds|learned|rule) ([^/]+)(.*)$/;
+const CLUSTER_ROW = /^(alerts|advice|deleted|holds|learned|rule) ([^/]+)(.*)$/;
 
 const identifiedSchema = z.looseObject({ id: z.string() });
 /** The part of the alert state that a restore needs. Other fields pass through. */
@@ -27,9 +30,21 @@ export async function matchClusters(from: StoreDatabase, to: StoreDatabase): Pro
   return (name) => storedClusterName(ids.get(name) ?? name, target);
 }
 
+/** Call it before any row is restored: once they are mixed, the rows no longer show what an earlier version deleted on either side. */
+export async function restoreDeletions(
+  from: StoreDatabase,
+  to: Transaction<Tables>,
+  rename: RenameCluster,
+): Promise<void> {
+  for (const { cluster } of await from.selectFrom("runs").select("cluster").distinct().execute()) {
+    const both = [...(await readDeletions(from, cluster)), ...(await readDeletions(to, rename(cluster)))];
+    await addDeletions(to, rename(cluster), both);
+  }
+}
+
 /** Call it after the audit log is restored. @returns warnings about what was left out */
 export async function restoreValues(
-  to: StoreDatabase,
+  to: Transaction<Tables>,
   rows: readonly ValueRow[],
   rename: RenameCluster,
 ): Promise<string[]> {
@@ -40,6 +55,7 @@ export async function restoreValues(
     await addRows(to, "store_values", [{ name, value }]);
     if ((await readValue(to, name)) === value) continue;
     if (kind === "alerts") warnings.push(...(await mergeSilences(to, { name, value })));
+    if (kind === "deleted") await addDeletions(to, rename(cluster), JSON.parse(value));
     if (kind === "rule") {
       const { pattern } = z.object({ pattern: z.string() }).parse(JSON.parse(value));
       warnings.push(`The rule for ${JSON.stringify(pattern)} was not restored: the database has another rule for it.`);

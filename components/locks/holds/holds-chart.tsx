@@ -80,7 +80,12 @@ export function HoldsChart({ list, range }: Props): ReactNode {
           <div className={OVER_ALL_LANES}>
             <TimeAxis scale={scale} count={isNarrow ? 2 : 8} />
             {gaps.map((span) => (
-              <Bar key={span.from} scale={scale} span={span} className="hatch top-5 bottom-0 opacity-60" />
+              <Bar
+                key={`${span.from} ${span.reason}`}
+                scale={scale}
+                span={span}
+                className="hatch top-5 bottom-0 opacity-60"
+              />
             ))}
           </div>
         </div>

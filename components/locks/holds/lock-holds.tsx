@@ -17,6 +17,7 @@ import { hasEvidence, OverlapAnswers } from "./overlap-answers";
 
 const ZOOM_MS_MIN = 2000;
 const LAST_HOLDS = 5;
+const MAY_BE_DELETED = "Holds of this name may have been deleted.";
 
 /** `id` is percent-encoded, as in `LockState`. */
 type Props = { readonly id: string };
@@ -53,7 +54,10 @@ export function LockHolds({ id, children }: Props & { readonly children?: ReactN
       {state.kind !== "ready" ? (
         <PanelWaiting state={state} what="holds" />
       ) : isEmpty || range === null ? (
-        <p className="text-mute">No holds recorded for this name.</p>
+        <>
+          <p className="text-mute">{hasDeleted(state.data) ? MAY_BE_DELETED : "No holds recorded for this name."}</p>
+          <Gaps gaps={state.data.gaps.filter(({ deleted }) => deleted)} />
+        </>
       ) : (
         <Holds list={state.data} range={range} isCut={state.data.range !== null && state.data.hasMore} />
       )}
@@ -90,20 +94,32 @@ function Holds({ list, range, isCut }: HoldsProps): ReactNode {
       <div aria-live="polite" className="empty:hidden">
         {at !== null && at >= range.from && at <= range.to && <Moment list={list} at={at} />}
       </div>
-      {list.gaps
-        .filter(({ from, until, reason }) => reason && from <= range.to && until >= range.from)
-        .map(({ from, until, reason }) => (
-          <p key={from} className="text-[13px]">
-            <b className="font-semibold text-risk">
-              Gap from <ClockTime at={from} /> to <ClockTime at={until} />:
-            </b>{" "}
-            {reason}
-          </p>
-        ))}
-      {list.holds.length === 0 && <p className="text-[13px]">No holds recorded in this range.</p>}
+      <Gaps
+        gaps={list.gaps.filter(
+          ({ from, until, reason, deleted }) => deleted || (reason && from <= range.to && until >= range.from),
+        )}
+      />
+      {list.holds.length === 0 && (
+        <p className="text-[13px]">{hasDeleted(list) ? MAY_BE_DELETED : "No holds recorded in this range."}</p>
+      )}
       {isCut && <p className="text-[13px] text-mute">The range has older holds. Go earlier or zoom in to see them.</p>}
     </>
   );
+}
+
+function hasDeleted({ gaps }: HoldList): boolean {
+  return gaps.some(({ deleted }) => deleted);
+}
+
+function Gaps({ gaps }: Pick<HoldList, "gaps">): ReactNode {
+  return gaps.map(({ from, until, reason, deleted }) => (
+    <p key={`${from} ${reason}`} className="text-[13px]">
+      <b className={deleted ? "font-semibold" : "font-semibold text-risk"}>
+        Gap from <ClockTime at={from} /> to <ClockTime at={until} />:
+      </b>{" "}
+      {reason}
+    </p>
+  ));
 }
 
 function HoldsAsText({ list: { holds, readAt, overlaps = [], succession } }: { readonly list: HoldList }): ReactNode {

@@ -32,7 +32,13 @@ export function RecordedHoldsPanel({ q, family }: Pick<ListFilter, "q" | "family
         <PanelWaiting state={state} what="holds" />
       ) : (
         <div className="grid grid-cols-1 gap-2">
-          {state.data.holds.length === 0 && <p>No earlier hold has this in its name.</p>}
+          {state.data.holds.length === 0 && (
+            <p>
+              {state.data.gaps?.some(({ deleted }) => deleted)
+                ? "None of the remaining holds has this in its name. Others were deleted."
+                : "No earlier hold has this in its name."}
+            </p>
+          )}
           <RecordedHolds found={state.data} />
           {nextTo !== undefined && (
             <Button size="small" className="w-fit" onClick={() => setTo(nextTo)}>
@@ -48,7 +54,9 @@ export function RecordedHoldsPanel({ q, family }: Pick<ListFilter, "q" | "family
 /** The holds by lock, and what the record lacks. */
 export function RecordedHolds({ found }: { readonly found: HolderSearch }): ReactNode {
   const zone = useZone();
-  const { holds, notes, gaps = [], readAt } = found;
+  const { holds, notes, readAt } = found;
+  // The notes describe deletions.
+  const gaps = (found.gaps ?? []).filter(({ reason }) => reason === undefined);
   const toTime = (at: number): string => formatMoment(at, zone, readAt);
   const unobserved = gaps.slice(-GAPS_MAX).map(({ from, until }) => `${toTime(from)} to ${toTime(until)}`);
   return (

@@ -139,7 +139,7 @@ export const listHolds = endpoint("GET /locks/{id}/holds", {
       holds: inventory.conclusions.annotate(resource, list.holds),
       saturation: recorder.busy.findSaturation(resource),
       overlaps,
-      succession: overlaps.length === 0 ? explainSuccession(list) : undefined,
+      succession: overlaps.length === 0 ? explainSuccession(list, query.from) : undefined,
     };
   },
 });

@@ -82,14 +82,18 @@ export const searchHolds = endpoint("POST /holds/search", {
       missing.add("Only names were searched: a search by token or client ID requires the operator role.");
     if (total > locks.length) missing.add(`Only ${locks.length} of ${total} present locks are listed.`);
     if (mayLackLocks(scan)) missing.add("Not all keys have been read, so present locks may be missing.");
-    const notes = [...missing, SAMPLED];
+    const searched = byName ?? byHolder;
+    const notes = [...missing, ...(searched?.notes ?? []), SAMPLED];
     if (words.length > 1 && word !== undefined) notes.push("The other search terms only filter present locks.");
     if (person.patterns?.length) notes.push(`Your access is limited to ${person.patterns.join(", ")}.`);
     const until = Math.min(to ?? readAt, readAt);
-    const gaps = await findGaps(store, { from: from ?? until - DAY_MS, to: until }, readAt).catch((error: unknown) => {
-      if (!isDatabaseFailure(error)) throw error;
-      return undefined;
-    });
+    const unobserved = await findGaps(store, { from: from ?? until - DAY_MS, to: until }, readAt).catch(
+      (error: unknown) => {
+        if (!isDatabaseFailure(error)) throw error;
+        return undefined;
+      },
+    );
+    const gaps = unobserved && [...(searched?.deleted ?? []), ...unobserved];
     return { readAt, locks, holds, complete: missing.size === 0, nextTo: byName?.searchedAfter, gaps, notes };
   },
 });

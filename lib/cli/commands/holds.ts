@@ -52,7 +52,12 @@ export function printHolds({ holds, hasMore, gaps, readAt }: HoldList, output: O
   ]);
   const holder = ["HOLDER", "PROCESS", ...(hasConnections ? ["CONNECTION (LAST SEEN)"] : [])];
   printTable(["STARTED", "HELD", "END", ...holder, "RENEWALS", "EVENTS"], rows, output);
-  if (holds.length === 0) output.note("No holds to show for this name in this range.");
+  if (holds.length === 0)
+    output.note(
+      gaps.some(({ deleted }) => deleted)
+        ? "It is unknown whether this lock was held: its holds may have been deleted."
+        : "No holds to show for this name in this range.",
+    );
   if (hasMore) output.note("There are older holds: raise --limit, or set --to.");
   for (const { from, until, reason } of gaps) {
     const period = `from ${formatMoment(from)} to ${formatMoment(until)}`;

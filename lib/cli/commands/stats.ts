@@ -28,11 +28,15 @@ export const stats: Command = {
     const answer = { ...found, patterns: found.patterns.toSorted((a, b) => rank(b) - rank(a)) };
     output.answer(answer, () => printStats(answer, pattern, output));
     for (const note of answer.notes) output.note(plain(note));
-    return answer.patterns.length === 0 && answer.observed.length === 0 ? EXIT.unknown : EXIT.done;
+    return answer.patterns.length === 0 && (answer.observed.length === 0 || answer.deleted) ? EXIT.unknown : EXIT.done;
   },
 };
 
-function printStats({ from, to, observed, patterns }: Stats, pattern: string | undefined, output: Output): void {
+function printStats(
+  { from, to, observed, patterns, deleted }: Stats,
+  pattern: string | undefined,
+  output: Output,
+): void {
   const rows = patterns.map(formatRow);
   printTable(["FAMILY", "WAITING", "HOLDS", "EXPIRED", "P50", "P99", "TTL", "TOP HOLDER", "BUSY"], rows, output);
   for (const { holders, examples } of patterns) {
@@ -51,12 +55,14 @@ function printStats({ from, to, observed, patterns }: Stats, pattern: string | u
     }
   }
   const observedMs = observed.reduce((sum, { ms }) => sum + ms, 0);
-  output.note(`Observed for ${time(observedMs)} between ${formatMoment(from)} and ${formatMoment(to)}.`);
+  output.note(
+    `${deleted ? "Statistics remain" : "Observed"} for ${time(observedMs)} between ${formatMoment(from)} and ${formatMoment(to)}.`,
+  );
   if (rows.length > 0)
     output.note(
       "WAITING is as observed, and can be too low. BUSY is the share of that time for which the busiest lock was held. ~ marks an estimate.",
     );
-  if (rows.length > 0 || observed.length === 0) return;
+  if (rows.length > 0 || observed.length === 0 || deleted) return;
   output.note(
     pattern === undefined
       ? "No holds of confirmed locks were recorded."

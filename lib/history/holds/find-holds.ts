@@ -1,7 +1,8 @@
 import { setImmediate as yieldTurn } from "node:timers/promises";
 import { type Expression, type SqlBool, sql } from "kysely";
-import type { HolderMarks, HoldRecord, KeyFilter } from "@/lib/contract";
-import { isDatabaseFailure, type Store, type Tables } from "@/lib/database";
+import type { HolderMarks, HoldList, HoldRecord, KeyFilter } from "@/lib/contract";
+import { type Deletion, isDatabaseFailure, type Store, type Tables } from "@/lib/database";
+import { describeDeletion, readDeleted, toGap } from "../past/deleted";
 import { decodeHold } from "./hold-rows";
 
 /** No index has the holder or a part of a name, so only the latest rows are searched, this many in one query. */
@@ -14,6 +15,10 @@ interface Found {
   readonly holds: readonly HoldRecord[];
   /** Why stored holds may be missing. */
   readonly gaps: readonly string[];
+  /** The times whose holds were deleted. */
+  readonly deleted: HoldList["gaps"];
+  /** What a search without a start lacks as a matter of course. */
+  readonly notes: readonly string[];
   /** Set if the search stopped early: holds that ended by then were not searched. */
   readonly searchedAfter?: number;
 }
@@ -71,6 +76,7 @@ async function search(store: Store, asked: Search): Promise<Found> {
   const found = { best: [] as HoldRecord[], other: [] as HoldRecord[] };
   const chunkRows = Math.min(CHUNK_ROWS, searchedMax);
   let upper = to;
+  let deleted: Deletion[];
   try {
     for (let searched = 0; upper > from && searched < searchedMax && found.best.length <= FOUND_MAX; ) {
       const latest = store.database
@@ -90,16 +96,33 @@ async function search(store: Store, asked: Search): Promise<Found> {
       // SQLite runs in this thread.
       await yieldTurn();
     }
+    deleted = await readDeleted(store, { from, to }, ({ what }) => what === "holds");
   } catch (error) {
     if (!isDatabaseFailure(error)) throw error;
-    return { holds: [], gaps: ["The database cannot be read, so recorded holds were not searched."] };
+    return {
+      holds: [],
+      deleted: [],
+      notes: [],
+      gaps: ["The database cannot be read, so recorded holds were not searched."],
+    };
   }
   const holds = [...found.best, ...found.other];
   const isCut = found.best.length > FOUND_MAX;
   const searchedAfter = isCut ? holds[FOUND_MAX]?.seenAt : upper > from ? upper : undefined;
+  // Otherwise no search would be complete once a console has outlived its retention period.
+  const expiredUntil = deleted.find(({ cause }) => cause === "age")?.until ?? -1;
+  const isExpected = ({ until }: Deletion): boolean => asked.from === undefined && until <= expiredUntil && until < to;
+  const notes = deleted.filter(isExpected).map((each) => describeDeletion(each));
   const gaps = [
+    ...deleted.map((each) => !isExpected(each) && describeDeletion(each)),
     !isCut && upper > from && `Holds that ended by ${new Date(upper).toISOString()} were not searched.`,
     holds.length > FOUND_MAX && "Only the latest matching holds are listed.",
   ];
-  return { holds: holds.slice(0, FOUND_MAX), gaps: gaps.filter((gap) => gap !== false), searchedAfter };
+  return {
+    holds: holds.slice(0, FOUND_MAX),
+    gaps: gaps.filter((gap) => gap !== false),
+    deleted: deleted.map(toGap),
+    notes,
+    searchedAfter,
+  };
 }

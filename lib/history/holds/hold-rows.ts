@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import { sql, type Transaction } from "kysely";
 import * as z from "zod";
 import { createHold, groupedBy, type HoldRecord, isSameHold, shiftHold } from "@/lib/contract";
-import { addRows, type Store, type Tables } from "@/lib/database";
+import { addRows, lockValue, type Store, type Tables } from "@/lib/database";
 
 /** Two consoles date the start of one hold within this time, unless one of them found it later. */
 const START_TOLERANCE_MS = 2000;
@@ -58,15 +58,8 @@ function hashResource(resource: string): number {
 }
 
 /** Makes the consoles take turns until the end of the transaction. @returns the value of the row */
-export async function lockHolds(transaction: Transaction<Tables>, cluster: string): Promise<string> {
-  const name = `holds ${cluster}`;
-  const row = await transaction
-    .insertInto("store_values")
-    .values({ name, value: "null" })
-    .onConflict((conflict) => conflict.column("name").doUpdateSet({ name }))
-    .returning("value")
-    .executeTakeFirstOrThrow();
-  return row.value;
+export function lockHolds(transaction: Transaction<Tables>, cluster: string): Promise<string> {
+  return lockValue(transaction, `holds ${cluster}`);
 }
 
 /** Adds holds, or replaces what any console has stored of them, unless that knows more. Needs `lockHolds`. */

@@ -8,6 +8,7 @@ import {
   toApiHold,
 } from "@/lib/contract";
 import { isDatabaseFailure, type Store } from "@/lib/database";
+import { mayAffectLock, readDeleted, toGap } from "../past/deleted";
 import { readServerEvents } from "../past/server-events";
 import { type Range, runsIn } from "../past/timelines";
 import { type Period, readUncounted } from "./counted-time";
@@ -18,6 +19,7 @@ import { findRecordStart, readCoverage } from "./read-stats";
 const FIRST_WRITE_MS = 10_000;
 /** A failover is noticed within this time of the start of its gap. */
 const NOTICED_MS = 60_000;
+const NO_RECORD = "The record no longer shows whether a console was observing.";
 const SHARED_NOTE = "Shared holds are not listed or counted: the holders use one key, so short holds would be missed.";
 
 interface Asked {
@@ -62,7 +64,12 @@ export async function readHolds(
     const oldestAt = list.holds.at(-1)?.startedAt ?? to;
     const range = { from: list.hasMore ? oldestAt : (asked.from ?? oldestAt), to: Math.min(to, now) };
     const events = await readServerEvents(store, { ...range, to: range.to + NOTICED_MS }, () => false);
-    const gaps = [...(await findGaps(store, range, now)), ...listFailoverGaps(events, range)];
+    const deleted = await readDeleted(
+      store,
+      { from: list.hasMore ? oldestAt : from, to },
+      (each) => each.what === "holds" && mayAffectLock(each, resource, familyOf),
+    );
+    const gaps = [...deleted.map(toGap), ...(await findGaps(store, range, now)), ...listFailoverGaps(events, range)];
     const coverage = await readCoverage(store, range, { family: pattern, familyOf });
     return {
       ...list,
@@ -91,7 +98,11 @@ export async function findGaps(store: Store, range: Range, now: number): Promise
     if (since > from) gaps.push({ from, until: since });
     from = Math.max(from, until);
   }
-  return joinPeriods([...gaps, ...(await readUncounted(store))], range);
+  const unobserved = joinPeriods([...gaps, ...(await readUncounted(store))], range);
+  const deleted = await readDeleted(store, range, ({ what }) => what === "measurements");
+  return unobserved.map((gap) =>
+    deleted.some(({ from, until }) => from < gap.until && until > gap.from) ? { ...gap, reason: NO_RECORD } : gap,
+  );
 }
 
 function listFailoverGaps(events: readonly ServerEvent[], range: Range): HoldList["gaps"] {

@@ -12,6 +12,7 @@ import {
   type Stats,
 } from "@/lib/contract";
 import type { Store } from "@/lib/database";
+import { describeDeletion, readDeleted } from "../past/deleted";
 import type { Range } from "../past/timelines";
 import { findBusiest, findBusyShare, findReportedMs, isSaturated, sumBusyLocks } from "./busy-locks";
 import { type Figures, findHoldMs, findRangeEndMs, listDurations, selectVisibleFigures, sumFigures } from "./figures";
@@ -64,6 +65,17 @@ export async function readStats(
   const rest = ranked.flatMap((each) => (named.has(each) ? [] : each.own));
   const patterns = [...named].map(({ stats }) => stats);
   const start = range.isTrimmed ? (steps.find(({ observedMs }) => observedMs > 0)?.at ?? from) : from;
+  const deleted = await readDeleted(store, range, ({ what }) => what === "measurements");
+  const deletedHolds = await readDeleted(
+    store,
+    range,
+    // Asking for a hidden family must not reveal that it exists.
+    ({ what, pattern }) =>
+      what === "holds" && (pattern === undefined || patterns.some((each) => each.pattern === familyOf(pattern))),
+  );
+  const keptFrom = Math.max(start, ...deleted.map(({ until }) => until));
+  const { sampled, notes } = describeCoverage(steps, Math.min(to, now) - keptFrom);
+  const stillCounted = deleted.length === 0 ? " The statistics still count them." : "";
   return {
     from: start,
     to,
@@ -73,7 +85,13 @@ export async function readStats(
     ),
     patterns:
       rest.length === 0 ? patterns : [...patterns, summarize(OTHER_PATTERNS, rest, steps, now, only !== undefined)],
-    ...describeCoverage(steps, Math.min(to, now) - start),
+    ...(deleted.length > 0 && { deleted: true }),
+    sampled,
+    notes: [
+      ...deleted.map((each) => describeDeletion(each)),
+      ...notes,
+      ...deletedHolds.map((each) => describeDeletion(each) + stillCounted),
+    ],
   };
 }
 

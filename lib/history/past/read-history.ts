@@ -5,6 +5,7 @@ import type { ActionFilter } from "../audit/action-filter";
 import { BUCKET_MS } from "../recording/measurements";
 import { countReleaseRequests, freedIn } from "./actions";
 import { findDefaultStart } from "./default-range";
+import { readDeleted } from "./deleted";
 import { doubleHoldersIn } from "./double-holders";
 import { eventsIn } from "./events";
 import { gapsIn, nodeFailuresIn, outagesIn } from "./outages";
@@ -37,17 +38,22 @@ export async function readHistory(
   const { runs, quorum, nodes } = await lanesIn(store, asked, now);
   const lanes = { from, to, stepMs, quorum, nodes, locks: await locksIn(store, asked, stepMs) };
   const outages = outagesIn(lanes);
-  const gaps = gapsIn(lanes, now);
   const doubleHolders = (await doubleHoldersIn(store, { from, to })).filter(({ lock }) => maySee(lock.resource));
   const stuck = await stuckIn(store, runs, asked, outages, maySee, familyOf);
   const serverEvents = await readServerEvents(store, asked, maySee);
   const reruns = (await readReruns(store, asked, familyOf)).filter(({ lock }) => maySee(lock.resource));
+  const deleted = await readDeleted(store, asked);
+  const gaps = gapsIn(lanes, now).map((gap) =>
+    deleted.some((each) => each.what === "measurements" && each.from < (gap.until ?? to) && each.until > gap.at)
+      ? { ...gap, deleted: true }
+      : gap,
+  );
   const events = await eventsIn(store, asked, { lanes, stuck, outages, gaps, doubleHolders, serverEvents, reruns });
   const freed = await freedIn(store, { from, to });
   const releaseRequests = await countReleaseRequests(store, { from, to });
   const nodeFailures = nodeFailuresIn(lanes);
   const defaultFrom = await findDefaultStart(store, now);
-  const happened = { outages, gaps, doubleHolders, serverEvents, freed, stuck, releaseRequests, nodeFailures };
+  const happened = { outages, gaps, doubleHolders, serverEvents, freed, stuck, releaseRequests, nodeFailures, deleted };
   return {
     ...lanes,
     defaultFrom,

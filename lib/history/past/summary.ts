@@ -10,7 +10,9 @@ import {
   readableKey,
   type ServerEvent,
 } from "@/lib/contract";
+import type { Deletion } from "@/lib/database";
 import type { Freed, ReleaseRequests } from "./actions";
+import { describeDeletion } from "./deleted";
 import type { nodeFailuresIn, Outage } from "./outages";
 import type { Stuck } from "./stuck";
 import type { Range } from "./timelines";
@@ -39,6 +41,7 @@ interface Happened {
   readonly freed: readonly Freed[];
   readonly doubleHolders: readonly DoubleHolder[];
   readonly serverEvents: readonly ServerEvent[];
+  readonly deleted?: readonly Deletion[];
   readonly gaps: readonly { readonly at: number; readonly until: number | null }[];
 }
 
@@ -50,7 +53,7 @@ export function summaryOf(range: Range, happened: Happened, timeZone: string): s
 /** Incidents come first, because a page shows only the first few. */
 export function listSummaryItems(range: Range, happened: Happened, timeZone: string): string[] {
   const words = new Words(range, timeZone);
-  const { outages, freed, doubleHolders, serverEvents, gaps } = happened;
+  const { outages, freed, doubleHolders, serverEvents, gaps, deleted = [] } = happened;
   const losses = serverEvents.filter(({ lost }) => lost > 0);
   const possible = doubleHolders.filter((incident) => isPossibleOverlap(incident) && !isExpectedOverlap(incident));
   const isMeasured = !gaps.some(({ at, until }) => at === range.from && until === null);
@@ -74,12 +77,14 @@ export function listSummaryItems(range: Range, happened: Happened, timeZone: str
       serverEvents.filter(({ lost }) => lost === 0),
       words,
     ),
+    ...deleted.map((each) => describeDeletion(each, words.period({ at: each.from, until: each.until }))),
     ...gapSentences(gaps, words),
   ];
   const isCalm = outages.length + freed.length + doubleHolders.length + losses.length === 0;
   const calm = "No outages, force-expires or revokes.";
   const meanwhile = `In the recorded periods: ${calm.charAt(0).toLowerCase()}${calm.slice(1)}`;
-  return [...(isCalm && isMeasured ? [gaps.length === 0 ? calm : meanwhile] : []), ...said];
+  const isKept = deleted.every(({ what }) => what === "holds");
+  return [...(isCalm && isMeasured && isKept ? [gaps.length === 0 ? calm : meanwhile] : []), ...said];
 }
 
 function outageSentences(outages: readonly Outage[], words: Words, { to }: Range): readonly string[] {

@@ -1,21 +1,13 @@
+import { sql } from "kysely";
 import type { Store } from "@/lib/database";
+import { deleteOldRows } from "./delete-rows";
 
 /** Deletes old incidents, hold times and runs, with what those runs measured. @param before epoch milliseconds @throws WriteFailure */
 export async function trimHistory(store: Store, before: number): Promise<void> {
-  const { cluster } = store.owner;
-  await store.write(async (transaction) => {
-    for (const table of ["double_holders", "hold_times"] as const) {
-      await transaction.deleteFrom(table).where("cluster", "=", cluster).where("at", "<", before).execute();
-    }
-    await transaction.deleteFrom("runs").where("cluster", "=", cluster).where("until", "<", before).execute();
-    const runs = transaction.selectFrom("runs").select("console").where("cluster", "=", cluster);
-    for (const table of ["quorum", "node_states"] as const) {
-      await transaction
-        .deleteFrom(table)
-        .where("cluster", "=", cluster)
-        .where("at", "<", before)
-        .where("console", "not in", runs)
-        .execute();
-    }
-  });
+  for (const table of ["double_holders", "hold_times"] as const)
+    await deleteOldRows(store, { table, time: "at", before }, "age");
+  await deleteOldRows(store, { table: "runs", time: "until", before }, "age");
+  const condition = sql`console NOT IN (SELECT console FROM ${sql.table("runs")} WHERE cluster = ${store.owner.cluster})`;
+  for (const table of ["quorum", "node_states"] as const)
+    await deleteOldRows(store, { table, time: "at", before, condition }, "age");
 }

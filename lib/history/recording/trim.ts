@@ -1,6 +1,9 @@
 import { sql } from "kysely";
-import type { Store } from "@/lib/database";
+import { type Deletion, lockDeletions, type Store } from "@/lib/database";
+import { deleteOldestActions } from "../audit/trim-actions";
 import { MINUTES_KEPT_MS, STEPS_MS } from "../holds/stats-rows";
+import { deleteOldRows } from "./delete-rows";
+import { trimFamilies } from "./trim-families";
 
 /** What bounds the store. */
 export interface StoreLimits {
@@ -12,10 +15,6 @@ export interface StoreLimits {
 
 /** Measurements of the last hour are kept in any case, milliseconds. */
 const KEPT_MS = 60 * 60 * 1000;
-/** The part of the oldest actions that is deleted at once. */
-const ACTIONS_DELETED = 0.1;
-/** Actions or holds per transaction. */
-const DELETED_AT_ONCE = 10_000;
 /** How much of a table of PostgreSQL is read to estimate its size. */
 const SAMPLE_BYTES = 16 * 1024 * 1024;
 /** Those that grow. The index of the actions' resources is not counted. */
@@ -32,102 +31,70 @@ const TABLES = [
 ] as const;
 
 /**
- * Deletes measurements that are older than the limit. While the store is too large, half of the remaining time goes as well: first of the single
- * holds, then of the rest. Only then do the oldest actions go.
+ * Deletes what is older than the retention period. While the store is too large, more goes, in this order: the ordinary
+ * holds of the busiest families, their other holds, all holds, measurements, and the oldest actions.
  *
  * @returns number of deleted actions
  * @throws WriteFailure
  */
 export async function trimStore(store: Store, now: number, { retentionMs, maxBytes }: StoreLimits): Promise<number> {
-  await deleteHolds(store, now - retentionMs);
-  await deleteMeasurements(store, now - retentionMs, now - MINUTES_KEPT_MS);
+  // From now on, nothing has to be inferred about deletions.
+  await store.write((transaction) => lockDeletions(transaction, store.owner.cluster));
+  await deleteHolds([store], now - retentionMs, "age");
+  await deleteMeasurements(store, now - retentionMs, "age");
+  const [step] = STEPS_MS;
+  await deleteOldRows(store, { table: "hold_stats", time: "at", step, before: now - MINUTES_KEPT_MS - step }, null);
   if (maxBytes === null) return 0;
+
+  // The size in PostgreSQL is an estimate, so measuring again after it has fit could start the next stage by chance.
+  let excess = Number.POSITIVE_INFINITY;
+  const measureExcess = async (): Promise<number> => {
+    if (excess > 0) excess = (await usedBytes(store)) - maxBytes;
+    return excess;
+  };
+  const stores = await listSharingLimit(store);
+  await trimFamilies(stores, "ordinary", measureExcess);
+  await trimFamilies(stores, "any", measureExcess);
   for (const [deleteBefore, keptMsMin] of [
-    [deleteHoldsThatCount, 0],
-    [deleteMeasurements, KEPT_MS],
+    [(before: number) => deleteHolds(stores, before, "size"), 0],
+    [(before: number) => deleteMeasurements(store, before, "size"), KEPT_MS],
   ] as const) {
-    for (let keptMs = retentionMs; keptMs > keptMsMin && (await usedBytes(store)) > maxBytes; ) {
+    for (let keptMs = retentionMs; keptMs > keptMsMin && (await measureExcess()) > 0; ) {
       keptMs = keptMs < KEPT_MS ? keptMsMin : Math.max(keptMsMin, keptMs / 2);
-      await deleteBefore(store, Math.round(now - keptMs));
+      await deleteBefore(now - keptMs);
     }
   }
-  return (await usedBytes(store)) > maxBytes ? deleteOldestActions(store) : 0;
+  return (await measureExcess()) > 0 ? deleteOldestActions(store, now) : 0;
 }
 
 /** All clusters share the limit of a file, so the holds of one must not displace the actions of another. */
-async function deleteHoldsThatCount(store: Store, before: number): Promise<void> {
+async function listSharingLimit(store: Store): Promise<Store[]> {
   const others = store.isFile ? await store.database.selectFrom("runs").select("cluster").distinct().execute() : [];
-  for (const cluster of new Set([store.owner.cluster, ...others.map((run) => run.cluster)]))
-    await deleteHolds(store.forCluster(cluster), before);
+  return [...new Set([store.owner.cluster, ...others.map((run) => run.cluster)])].map((name) => store.forCluster(name));
 }
 
-async function deleteHolds(store: Store, before: number): Promise<void> {
-  const { cluster } = store.owner;
-  const old = store.database
-    .selectFrom("holds")
-    .select("until")
-    .where("cluster", "=", cluster)
-    .where("until", "<", before);
-  for (let isDone = false; !isDone; ) {
-    const last = await old.orderBy("until").offset(DELETED_AT_ONCE).limit(1).executeTakeFirst();
-    const until = last?.until ?? before - 1;
-    await store.write(async (transaction) => {
-      await transaction.deleteFrom("holds").where("cluster", "=", cluster).where("until", "<=", until).execute();
-    });
-    isDone = last === undefined;
+async function deleteHolds(stores: readonly Store[], before: number, cause: Deletion["cause"]): Promise<void> {
+  for (const store of stores)
+    await deleteOldRows(store, { table: "holds", time: "until", start: "started_at", before }, cause);
+}
+
+async function deleteMeasurements(store: Store, before: number, cause: Deletion["cause"]): Promise<void> {
+  for (const step of STEPS_MS)
+    await deleteOldRows(store, { table: "hold_stats", time: "at", step, before: before - step }, cause);
+  await deleteOldRows(store, { table: "lock_counts", time: "at", before }, cause);
+  await deleteOldRows(store, { table: "problem_holds", time: "until", start: "since", before }, cause);
+  await deleteOldRows(store, { table: "server_events", time: "until", before }, cause);
+  // The last row before the limit says how it was at the limit, as seen by its console.
+  for (const [table, nodes] of [
+    ["quorum", sql``],
+    ["node_states", sql`AND later.node = ${sql.ref("node_states.node")}`],
+  ] as const) {
+    const condition = sql`EXISTS (
+      SELECT 1 FROM ${sql.table(table)} AS later
+      WHERE later.cluster = ${store.owner.cluster} AND later.console = ${sql.ref(`${table}.console`)} ${nodes}
+      AND later.at > ${sql.ref(`${table}.at`)} AND later.at < ${Math.round(before)})`;
+    await deleteOldRows(store, { table, time: "at", before, condition }, cause);
   }
-}
-
-async function deleteMeasurements(store: Store, before: number, minutesBefore = before): Promise<void> {
-  const { cluster } = store.owner;
-  await store.write(async (transaction) => {
-    for (const step of STEPS_MS) {
-      const until = step === STEPS_MS[0] ? Math.max(before, minutesBefore) : before;
-      const stats = transaction.deleteFrom("hold_stats").where("cluster", "=", cluster);
-      await stats
-        .where("step", "=", step)
-        .where("at", "<", until - step)
-        .execute();
-    }
-    await transaction.deleteFrom("lock_counts").where("cluster", "=", cluster).where("at", "<", before).execute();
-    for (const table of ["problem_holds", "server_events"] as const)
-      await transaction.deleteFrom(table).where("cluster", "=", cluster).where("until", "<", before).execute();
-    // The last row before the limit says how it was at the limit, as seen by its console.
-    for (const [table, nodes] of [
-      ["quorum", sql``],
-      ["node_states", sql`AND later.node = ${sql.ref("node_states.node")}`],
-    ] as const) {
-      await sql`
-        DELETE FROM ${sql.table(table)} WHERE cluster = ${cluster} AND EXISTS (
-          SELECT 1 FROM ${sql.table(table)} AS later
-          WHERE later.cluster = ${cluster} AND later.console = ${sql.ref(`${table}.console`)} ${nodes}
-          AND later.at > ${sql.ref(`${table}.at`)} AND later.at < ${before})`.execute(transaction);
-    }
-  });
-}
-
-/** Deletes in parts: others wait for the end of a transaction, and a query may only take a few seconds. */
-async function deleteOldestActions(store: Store): Promise<number> {
-  const { cluster } = store.owner;
-  const { count } = await store.database
-    .selectFrom("actions")
-    .select(({ fn }) => fn.countAll<number>().as("count"))
-    .where("cluster", "=", cluster)
-    .executeTakeFirstOrThrow();
-  const number = Math.ceil(ACTIONS_DELETED * count);
-  for (let left = number; left > 0; left -= DELETED_AT_ONCE) {
-    await store.write(async (transaction) => {
-      const oldest = transaction
-        .selectFrom("actions")
-        .select("seq")
-        .where("cluster", "=", cluster)
-        .orderBy("at")
-        .orderBy("seq")
-        .limit(Math.min(left, DELETED_AT_ONCE));
-      await transaction.deleteFrom("actions").where("seq", "in", oldest).execute();
-    });
-  }
-  return number;
 }
 
 function usedBytes(store: Store): Promise<number> {

@@ -264,6 +264,8 @@ describeStores("holds", (newPlace) => {
     expect(await readHoldsOf(store, "orders:2", ALL)).toEqual([]);
     expect(await countHolds(store)).toEqual([700, 700]);
     expect(await trimStore(store, now, { retentionMs: 24 * HOUR_MS, maxBytes: 500_000 })).toBe(0);
+    expect((await readHoldsOf(store, "orders:1", ALL)).length).toBeLessThan(700);
+    expect(await trimStore(store, now, { retentionMs: 24 * HOUR_MS, maxBytes: 1 })).toBe(1);
     expect(await countHolds(store)).toEqual([700, 0]);
   });
 });

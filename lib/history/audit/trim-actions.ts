@@ -1,0 +1,59 @@
+import { randomUUID } from "node:crypto";
+import { sql } from "kysely";
+import { addEntries, type Store } from "@/lib/database";
+import { deleteAndRecord } from "../recording/delete-rows";
+
+/** The part of the entries that one check deletes. */
+const DELETED_SHARE = 0.1;
+/** Entries per statement. */
+const AT_ONCE = 5000;
+
+/** Deletes the oldest audit log entries. Each part leaves an entry about itself. @returns how many were deleted */
+export async function deleteOldestActions(store: Store, now: number): Promise<number> {
+  let deleted = 0;
+  for (let left = Math.ceil(DELETED_SHARE * (await countActions(store))); left > 0; left -= AT_ONCE) {
+    await deleteAndRecord(store, async (transaction) => {
+      const oldest = transaction
+        .selectFrom("actions")
+        .select("seq")
+        .where("cluster", "=", store.owner.cluster)
+        .orderBy("at")
+        .orderBy("seq")
+        .limit(Math.min(left, AT_ONCE));
+      const rows = await transaction.deleteFrom("actions").where("seq", "in", oldest).returning("at").execute();
+      if (rows.length === 0) return [];
+      const times = rows.map(({ at }) => at);
+      const period = { from: Math.min(...times), until: Math.max(...times) };
+      const entry = {
+        id: randomUUID(),
+        correlationId: randomUUID(),
+        at: Math.round(now),
+        phase: "outcome",
+        actor: "console",
+        action: "audit.trimmed",
+        target: "Audit log",
+        reason: `The database exceeded REDLOCK_STORE_MAX_MB. Entries deleted: ${rows.length}, up to ${new Date(period.until).toISOString()}.`,
+        outcome: "deleted",
+        details: { entries: rows.length, oldestAt: period.from, newestAt: period.until },
+      } as const;
+      await addEntries(transaction, [entry], store.owner);
+      deleted += rows.length;
+      return [{ what: "actions", cause: "size", ...period }];
+    });
+  }
+  return deleted;
+}
+
+/** In parts, because no index has the cluster. */
+async function countActions({ database, owner }: Store): Promise<number> {
+  for (let [sum, after] = [0, -1]; ; ) {
+    const { rows } = await sql<{ total: number; latest: number | null }>`
+      SELECT count(*) FILTER (WHERE cluster = ${owner.cluster}) AS total, max(seq) AS latest FROM (
+        SELECT seq, cluster FROM ${sql.table("actions")} WHERE seq > ${after} ORDER BY seq LIMIT ${sql.lit(AT_ONCE)}
+      ) AS part`.execute(database);
+    const { total = 0, latest = null } = rows[0] ?? {};
+    if (latest === null) return sum;
+    sum += total;
+    after = latest;
+  }
+}
