@@ -23,6 +23,7 @@ const ACTIONS: Readonly<Record<string, ActionWords>> = {
   "alerts.muted": { label: "Silence", success: ["muted", "Silenced"] },
   "alerts.unmuted": { label: "End silence", success: ["unmuted", "Silence ended"] },
   "alerts.tested": { label: "Test webhook", success: ["delivered", "Test notification delivered"] },
+  "audit.trimmed": { label: "Trim audit log", success: ["deleted", "Oldest entries deleted"] },
   "node.faulted": { label: "Stop or disrupt node" },
   "node.healed": { label: "Start or restore node", success: ["healed", "Restored"] },
   "node.drained": { label: "Drain node", success: ["drained", "Drained"] },

@@ -27,6 +27,8 @@ const LABELS: Readonly<Record<string, string>> = {
   ms: "Latency",
   mutedBy: "Created by",
   n: "Nodes",
+  newestAt: "Newest entry",
+  oldestAt: "Oldest entry",
   on: "Applies to",
   pid: "PID",
   replacement: "Replacement holder ID",
@@ -39,7 +41,7 @@ const LABELS: Readonly<Record<string, string>> = {
   waitMs: "Wait timeout",
 };
 
-const TIME_FIELDS: readonly string[] = ["time", "tokenExpiresAt", "until"];
+const TIME_FIELDS: readonly string[] = ["newestAt", "oldestAt", "time", "tokenExpiresAt", "until"];
 /** Fields whose values are API codes. All other text may be a user's and is shown unchanged. */
 const CODE_FIELDS: readonly string[] = ["act", "endedBy", "kind", "outcome", "result", "vote"];
 

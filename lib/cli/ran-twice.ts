@@ -50,7 +50,11 @@ async function readLock(resource: string, range: Range, session: Session): Promi
   // The run in question may be one that nobody observed, before the first recorded hold.
   const isShort =
     range.from === undefined && !list.hasMore && (list.holds.at(-1)?.startedAt ?? list.readAt) > dayBefore;
-  return { resource, ...(isShort ? await read({ ...range, from: dayBefore }) : list) };
+  if (!isShort) return { resource, ...list };
+  const day = await read({ ...range, from: dayBefore });
+  // It may also be an older one that was deleted.
+  const gaps = [...list.gaps.filter(({ deleted }) => deleted), ...day.gaps.filter(({ deleted }) => !deleted)];
+  return { resource, ...day, gaps };
 }
 
 export function printPast({ locks, otherNames, notes }: Past, asked: string, output: Output): void {

@@ -97,6 +97,12 @@ describe("the holds on a lock's page", () => {
     expect(screen.getAllByText(/r[au]n twice/)).toHaveLength(1);
   });
 
+  it.each([undefined, ago(30)])("are not called absent where they were deleted, at %s", async (at) => {
+    open(holdListOf([], { gaps: [{ from: ago(60), until: ago(9), reason: "Over the limit.", deleted: true }] }), at);
+    await screen.findByText(/Over the limit/);
+    expect(screen.queryByText(/no holds? recorded/i)).toBeNull();
+  });
+
   it("say that the lock is saturated, even if all were too short to be listed", async () => {
     open(holdListOf([], { saturation: { busyShare: 0.9, holds: 700, observedMs: 30_000 } }));
     await screen.findByText(/held about 90% of the last 30s, in 700 holds/);
