@@ -25,7 +25,7 @@ const SAMPLES = ["e468cdce", "79b0ec9b", "f283c8aa", "bac308f9"].flatMap((releas
 
 async function readRecords(cluster: string, possibleLock?: LockState): Promise<object> {
   const store = await Store.open(storePlaceOf(readSettings().config), { cluster, console: "test" });
-  const unnamed = possibleLock?.holder
+  const unnamed: LockState[] = possibleLock?.holder
     ? [{ ...possibleLock, holder: { ...possibleLock.holder, connection: undefined } }]
     : [];
   try {
@@ -33,7 +33,7 @@ async function readRecords(cluster: string, possibleLock?: LockState): Promise<o
       holds: await readRecentHolds(store),
       learned: await readLearned(store),
       alerts: readState(await readValue(store.database, `alerts ${cluster}`)),
-      possibleHolder: (await addPossibleHolders(store, unnamed, () => true))[0]?.holder.connection?.address,
+      possibleHolder: (await addPossibleHolders(store, unnamed, () => true))[0]?.holder?.connection?.address,
     };
   } finally {
     await store.close();
