@@ -1,5 +1,5 @@
 import { Gavel } from "lucide-react";
-import { type Followed, formatDuration, resourceIdOf, STILL_BLOCKED_LABELS } from "@/lib/contract";
+import { type Followed, formatDuration, RESTART_WAITERS, resourceIdOf, STILL_BLOCKED_LABELS } from "@/lib/contract";
 import { useLock } from "@/lib/web";
 import { OldHolderWarning } from "../locks/detail/holder-facts";
 import { TimeAgo } from "../ui/clock-time";
@@ -31,7 +31,7 @@ export function FollowedList({ followed, label = "Follow-up", isInline = false }
           {action.stillBlocked !== undefined && (
             <p className="font-semibold text-risk">
               Clients may still be blocked: {action.stillBlocked.map((kind) => STILL_BLOCKED_LABELS[kind]).join("; ")}.
-              {action.stillBlocked.includes("waiters_not_woken") && " Restart them to have them retry now."}
+              {action.stillBlocked.includes("waiters_not_woken") && ` ${RESTART_WAITERS}`}
             </p>
           )}
           {action.action === "lock.revoked" &&
@@ -54,7 +54,7 @@ function RevokedLock({ resource }: { readonly resource: string }) {
 /** "Acquired by another client after 4.0 s" */
 export function followedWords({ locks, taken, firstAfterMs, returned }: Followed): string {
   if (returned !== undefined)
-    return `The same value is back${locks > 1 ? ` in ${returned.toLocaleString("en-US")} of them` : ""}. Unless every client writes that value or a restart restored it, the old holder is running: stop its process`;
+    return `The same value is back${locks > 1 ? ` in ${returned.toLocaleString("en-US")} of them` : ""}. A new job may use that value too, a restart may have restored it, or the old holder is still running: check its log`;
   if (taken === 0) return "No new holder observed";
   const many = `${taken.toLocaleString("en-US")} of ${locks.toLocaleString("en-US")} acquired by other clients`;
   if (firstAfterMs === null) return locks === 1 ? "Acquired by another client" : many;

@@ -42,8 +42,8 @@ export function NodePanel({ cause, cluster, issues }: Props): ReactNode {
         )}
         {exposed.length > 0 && (
           <p className="text-bad">
-            Before you restore a node, stop the holders of these lost locks or let their validity end. Otherwise a
-            second client can acquire them.
+            Before you restore a node, check that the holders of these lost locks have stopped, or let their validity
+            end. Otherwise a second client can acquire them.
           </p>
         )}
         {[...new Set([...exposed, ...losses])].map((loss) => (

@@ -54,7 +54,7 @@ export const ADVICE_LABELS: Readonly<Record<Advice["action"], string>> = {
   wait: "Wait",
   investigate: "Investigate",
   request_release: "Request release",
-  revoke: "Stop the holder",
+  revoke: "Stop the holder if it hangs",
   force_expire: "Force-expire",
 };
 
@@ -106,6 +106,9 @@ export const STILL_BLOCKED_LABELS = {
   waiters_not_woken: "waiters may not have been woken",
   queue_blocked: "dead waiters block its queue",
 } as const;
+
+export const RESTART_WAITERS =
+  "Restart a waiter only if its log shows that it still waits, and it has no other work running.";
 
 export type StillBlockedKind = keyof typeof STILL_BLOCKED_LABELS;
 

@@ -6,6 +6,10 @@ function quoted(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
+function quoteIfNeeded(word: string): string {
+  return /^[\w:./-]+$/.test(word) ? word : quoted(word);
+}
+
 const READ_BY_TYPE: Readonly<Record<string, (key: string) => string>> = {
   string: (key) => `GET ${key}`,
   hash: (key) => `HGETALL ${key}`,
@@ -32,7 +36,7 @@ export function redisCliCommand(
   const isPlain = readableKey(resource) === resource;
   const target = [
     targetOf(address),
-    ...cliArguments.map((word) => (/^[\w./-]+$/.test(word) ? word : quoted(word))),
+    ...cliArguments.map(quoteIfNeeded),
     ...(shards === undefined ? [] : ["-c"]),
     ...(database === 0 ? [] : [`-n ${database}`]),
     ...(isPlain ? [] : ["--quoted-input"]),
@@ -55,6 +59,6 @@ function targetOf(address: string): string {
   if (address.startsWith("/")) return `-s ${quoted(address)}`;
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
-  const port = `-p ${address.slice(colon + 1)}`;
-  return host === "127.0.0.1" || host === "localhost" ? port : `-h ${host} ${port}`;
+  const port = `-p ${quoteIfNeeded(address.slice(colon + 1))}`;
+  return host === "127.0.0.1" || host === "localhost" ? port : `-h ${quoteIfNeeded(host)} ${port}`;
 }

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, endpoint, listStillBlocked } from "@/lib/contract";
+import { AppError, endpoint, listStillBlocked, RESTART_WAITERS } from "@/lib/contract";
 import { explainFairQueue, type FairQueue, readFairQueues } from "@/lib/locks";
 import type { ActionContext } from "./context";
 import { offerEmergencyCommand } from "./emergency";
@@ -124,7 +124,7 @@ export async function expireSeenLock(
 }
 
 function warnOfSleepers(places: readonly string[]): Warning {
-  const text = `Waiters may not have been woken on ${places.join(", ")}. They retry at their own timeout, which can take as long as the old TTL. Restart them to have them retry now. To wake them next time, grant the console's Redis user the library's channels and keys, such as &redisson_* for Redisson.`;
+  const text = `Waiters may not have been woken on ${places.join(", ")}. They retry at their own timeout, which can take as long as the old TTL. ${RESTART_WAITERS} To wake them next time, grant the console's Redis user the library's channels and keys, such as &redisson_* for Redisson.`;
   return { kind: "waiters_not_woken", text };
 }
 

@@ -1,4 +1,5 @@
-// Deletes a reentrant lock whose thread has missed an unlock and keeps serving. Above its resting count, the thread is working under the lock.
+// Deletes a reentrant lock whose count rises and falls, at its lowest count. Above that, its thread is certainly
+// inside the locked code. At the lowest count it may be too, if the calls are nested.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@/lib/contract";
@@ -10,7 +11,7 @@ import { readNode, type SeenLock, type SeenNode } from "./seen-lock";
 const WAIT_MS_MAX = 8000;
 const CHECK_EVERY_MS = 5;
 
-const IN_USE = `The lock's thread was working under it throughout the last ${WAIT_MS_MAX / 1000}s. Nothing was changed. Try again, or restart its process.`;
+const IN_USE = `The lock's thread was working under it throughout the last ${WAIT_MS_MAX / 1000}s. Nothing was changed. Check whether it makes progress before you try again.`;
 
 /** @throws AppError lock_changed if the count does not come to rest in time */
 export async function releaseAtRest(context: ActionContext, lock: SeenLock, node: SeenNode): Promise<ChangeAnswer> {

@@ -84,7 +84,7 @@ const CHECK_QUEUE = "Check that the job is no longer queued, delayed, retrying o
 const CONNECTION_WARNINGS: Readonly<Record<"open" | "unknown", Warning>> = {
   open: {
     kind: "connection_open",
-    text: "The holder is still connected: stop its process first.",
+    text: "The holder is still connected, and may be working. If it makes no progress, stop its process first.",
   },
   unknown: {
     kind: "connection_unknown",

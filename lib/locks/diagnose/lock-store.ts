@@ -464,7 +464,7 @@ export class LockStore {
       isWaitingTraced: !waiting?.count,
       connection:
         traced && holder === null && proof.observedBy !== "console" ? selectConnection(traced.connections) : undefined,
-      isCycling: context.holders?.isCycling(resource),
+      countChangedAt: context.holders?.findCountChange(resource),
       refusals: traced?.refusals,
       neighbor: this.neighbors.find(resource, fingerprint, firstSeenAt),
       deadlock: this.waits.findDeadlock(resource, fingerprint),

@@ -10,6 +10,8 @@ interface Words {
   readonly cure: string;
 }
 
+const MOVE_TOGETHER = "Move all clients at once: locks in two places do not exclude each other.";
+
 export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
   forced: {
     cause: (nodes) => `an operator removed the key on ${nodes}.`,
@@ -19,7 +21,7 @@ export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
   restarted: {
     cause: (nodes) => `${nodes} restarted and lost the key.`,
     fate: "lost in a restart",
-    cure: "A node that restarts empty must not grant locks for the longest TTL: persist locks (appendonly yes and appendfsync always), or turn on the restart guard in every application that takes them.",
+    cure: "A node that restarts empty must not grant locks for the longest TTL: persist locks (appendonly yes and appendfsync always; apply them with CONFIG SET first, or the next restart loses the data), or turn on the restart guard in every application that takes them.",
   },
   failover: {
     cause: (nodes) => `${nodes} had a failover before the key was replicated.`,
@@ -29,12 +31,12 @@ export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
   flushed: {
     cause: (nodes) => `the database was flushed (FLUSHDB or FLUSHALL) on ${nodes}.`,
     fate: "lost in a flush",
-    cure: "Clearing a cache often flushes its whole database. Keep locks in another database or server, and deny FLUSHALL to applications (ACL: -flushall).",
+    cure: `Clearing a cache often flushes its whole database. Keep locks in another database or server, and deny FLUSHALL to applications (ACL: -flushall). ${MOVE_TOGETHER}`,
   },
   evicted: {
     cause: (nodes) => `the key went without a release while ${nodes} evicted keys at the memory limit.`,
     fate: "evicted",
-    cure: "Keep locks on a server with maxmemory-policy noeviction, apart from the cache.",
+    cure: `Keep locks on a server with maxmemory-policy noeviction, apart from the cache. ${MOVE_TOGETHER}`,
   },
   deleted: {
     cause: (nodes) => `the key was deleted on ${nodes} before its holder released it.`,

@@ -62,8 +62,8 @@ export interface TraceView {
   /** Adds the trace's findings to a hold. Call it after each reading, before its assessment. */
   attribute(resource: string): void;
   listRefusing(): Iterable<string>;
-  /** Whether the holder of a reentrant lock keeps locking and unlocking it, without ever releasing it. */
-  isCycling(resource: string): boolean;
+  /** When the count of a reentrant lock last changed, if it rises and falls without reaching zero. */
+  findCountChange(resource: string): number | undefined;
   listAwaitedByThreads(): Iterable<string>;
   /** Null unless a thread holds the lock while others wait. */
   findThreads(resource: string): ThreadsOfLock | null;

@@ -57,6 +57,15 @@ export const jobQueueLocks: readonly Layout[] = [
   }),
   // With a TTL it throttles or debounces, and the end of its job does not delete it. A worker's token belongs to a job whose ID is `de`.
   stringLayout({ ...DEDUPLICATION, isLikely: ({ value }) => !WORKER_TOKEN.test(value), usage: { purpose: "expire" } }),
+  // The producer writes the task's ID, and the worker deletes the key. A task without a payload has no MD5 in its name.
+  stringLayout({
+    ...CERTAIN,
+    id: "asynq-unique",
+    label: "asynq unique task",
+    key: /^asynq:\{[^}]+\}:unique:.*:(?:[0-9a-f]{32})?$/,
+    isRevocable: false,
+    usage: { purpose: "unique" },
+  }),
   stringLayout({
     ...RESQUE_LEADER,
     value: /^([\w.-]{1,255}):(\d{1,10})$/,

@@ -5,9 +5,9 @@ import { type ReleaseStep, recipe, refused, TOO_MANY } from "./release";
 // Redisson: a hash with the lock's name, on one server or, as a RedLock, on a majority of several. Each Redisson client has its own id, and a RedLock
 // uses one client per server. So the owner is different on each node, but the thread is the same.
 
-// `<client>:<thread>`, of a transaction with its id behind.
-export const HOLDER = /^([0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}:(\d+)(?::[0-9a-f-]{32,36})?$/;
-const WRITER = /^([0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}:(\d+):write(?::[0-9a-f-]{32,36})?$/;
+// `<client>:<thread>`, of a transaction with its id behind. The thread is any Java `long`: asynchronous code chooses it.
+export const HOLDER = /^([0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}:(-?\d+)(?::[0-9a-f-]{32,36})?$/;
+const WRITER = /^([0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}:(-?\d+):write(?::[0-9a-f-]{32,36})?$/;
 /** How many nested entries of one reader are removed with it. */
 const REENTRIES_MAX = 64;
 
@@ -208,7 +208,7 @@ export function isUnlockKey(key: Bytes): boolean {
 
 /** The waiter that listens on this channel, and the two names that its fair lock may have; null for any other channel. */
 export function parseFairChannel(channel: Bytes): { readonly names: readonly Bytes[]; readonly thread: Thread } | null {
-  const [, name = "", token = ""] = /^redisson_lock__channel:(.{1,1000}):([0-9a-f-]{36}:\d+)$/.exec(channel) ?? [];
+  const [, name = "", token = ""] = /^redisson_lock__channel:(.{1,1000}):([0-9a-f-]{36}:-?\d+)$/.exec(channel) ?? [];
   const thread = parseThread(token);
   return thread && { names: [name.slice(1, -1), name], thread };
 }

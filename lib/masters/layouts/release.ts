@@ -84,10 +84,12 @@ export function refused(reason: string): Release {
 
 /** Why the console does not release permits of a semaphore. */
 export const SEMAPHORE_REASON =
-  "This is a semaphore: removing a permit admits another client while the old holder keeps working. Let it expire, or stop the holder.";
+  "This is a semaphore: removing a permit admits another client while the old holder keeps working. Let it expire, or stop the holder if it makes no progress.";
 
 /** Why the console does not release a lock if only some of its holders were read. */
-export const TOO_MANY = refused("The key has too many holders to compare. Stop them, or let it expire.");
+export const TOO_MANY = refused(
+  "The key has too many holders to compare. Let it expire, or stop a holder if it makes no progress.",
+);
 
 /** Why the console does not release a lock whose key outlives its last holder. */
 export const NOBODY_HOLDS = refused("The last holder has expired, so there is nothing to release.");

@@ -162,7 +162,7 @@ const sidekiq: Layout = {
       owner: jobs.length === 0 ? bytesOf(sighting.key) : jointOwner(jobs),
       release: () =>
         refused(
-          "Several keys of sidekiq-unique-jobs must change together. Delete the digest in the gem's web UI or with `SidekiqUniqueJobs::Digests`.",
+          "Several keys of sidekiq-unique-jobs must change together. If the job is gone, delete the digest in the gem's web UI or with `SidekiqUniqueJobs::Digests`.",
         ),
     };
   },

@@ -61,11 +61,11 @@ export const BUILT_IN_LAYOUTS: readonly Layout[] = [
 
 /** Covers every built-in layout that accepts a value of another length than a token has. */
 const RECOGNISED_BY_NAME =
-  /lock|mutex|semaphore|lease|leader|^syncguard:|:readers$|framework.(?:schedule|command)-|^arq:in-progress:|bull\}?:[^:]+:de:/i;
+  /lock|mutex|semaphore|lease|leader|^syncguard:|:readers$|framework.(?:schedule|command)-|^arq:in-progress:|^asynq:[^}]*\}:unique:|bull\}?:[^:]+:de:/i;
 
 /** The names of built-in layouts that have no telling word. */
 const LIBRARY_NAME =
-  /^syncguard:|^arq:in-progress:|^uniquejobs:|^qo_|:readers$|:permit:|:de:|framework.(?:schedule|command)-|laravel(?:_unique_job|-queue-overlap):/;
+  /^syncguard:|^arq:in-progress:|^asynq:[^}]*\}:unique:|^uniquejobs:|^qo_|:readers$|:permit:|:de:|framework.(?:schedule|command)-|laravel(?:_unique_job|-queue-overlap):/;
 
 /** The layouts in use. */
 export interface Layouts {

@@ -18,8 +18,8 @@ const UNLOCK = `
   if redis.call("hincrby", KEYS[1], ARGV[2], -1) > 0 then redis.call("pexpire", KEYS[1], ARGV[1]) else redis.call("del", KEYS[1]) end
   return 1`;
 
-function createThread(redis: Redis) {
-  const token = `${randomUUID()}:41`;
+function createThread(redis: Redis, id = "41") {
+  const token = `${randomUUID()}:${id}`;
   return {
     lock: async () => (await redis.eval(LOCK, 1, KEY, 30_000, token)) === null,
     renew: () => redis.eval(RENEW, 1, KEY, 30_000, token),
@@ -82,7 +82,49 @@ test("a force-expire spares a later hold of the same thread, although it followe
   expect(await world.redis.exists(KEY)).toBe(1);
 });
 
-test("after a missing unlock, a force-expire waits until the thread is between two jobs", async () => {
+test("nested calls in a long job get both explanations, and no step takes the lock from a working thread", async () => {
+  const { call, connect, read } = await start();
+  await call("POST /rules", { body: { pattern: KEY, kind: "locks", expectedHoldMs: 1000 } });
+  const thread = createThread(await connect());
+  await thread.lock();
+  for (let pair = 0; pair < 3; pair += 1) {
+    await thread.lock();
+    await thread.unlock();
+  }
+  await expect.poll(async () => (await read(KEY)).advice.summary).toMatch(/nested calls, or a missing unlock/);
+  const { advice, diagnosis } = await read(KEY);
+  expect(advice.buttons).not.toContain("force_expire");
+  expect(advice.steps?.filter((step) => /stop|restart|force-expire/i.test(step))).toEqual([
+    expect.stringMatching(/only if repeated dumps .* outside the locked code, or its logs show no progress/),
+  ]);
+  expect(diagnosis?.facts.join(" ")).toMatch(/last changed .+ ago/);
+});
+
+test.each(["-4611686018427387904", "9223372036854775807"])("the lock of thread %s can be force-expired", async (id) => {
+  const { call, connect, preview, readConnection } = await start();
+  const [hung, next] = [createThread(await connect(), id), createThread(await connect())];
+  await hung.lock();
+  await expect.poll(() => readConnection(KEY)).toMatchObject({ status: "open" });
+  expect((await call("GET /locks", { query: {} })).locks).toMatchObject([{ resource: KEY, certainty: "confirmed" }]);
+  const expire = await preview();
+  expect([await next.lock(), (await expire()).outcome, await next.lock()]).toEqual([false, "expired", true]);
+});
+
+test.each(["9e107d9d372bb6826bd81d3542a419d6", ""])(
+  "asynq's unique task '%s' is sought in its queue, not in its producer",
+  async (md5) => {
+    const key = `asynq:{default}:unique:email:send:${md5}`;
+    const { call, connect, read } = await start(key);
+    await call("POST /rules", { body: { pattern: "asynq:*", kind: "locks", expectedHoldMs: 1000 } });
+    await (await connect()).set(key, randomUUID(), "EX", 3600, "NX");
+    await expect.poll(async () => (await read(key)).advice.steps?.[0]).toContain("in the queue");
+    const { advice, purpose } = await read(key);
+    expect([purpose, advice.command]).toEqual(["unique", undefined]);
+    expect(advice.reason).not.toMatch(/stop/i);
+  },
+);
+
+test("a force-expire of a reentrant lock waits for its lowest count", async () => {
   const { call, connect, preview, read } = await start();
   await call("POST /rules", { body: { pattern: KEY, kind: "locks", expectedHoldMs: 1000 } });
   const redis = await connect();

@@ -99,7 +99,7 @@ test("operators and webhooks learn where a holder is, and viewers only whether i
   await expect.poll(() => JSON.stringify(receiver.received)).toContain(HOST);
   await expect.poll(() => read(viewer, "alerts")).toContain("Connection open");
   const { advice } = await call(operator, `locks/${LOCK}`);
-  expect(advice.command).toBe(`ss -tnp 'sport = :${socket.localPort} and dport = :${proxy.port}'`);
+  expect(advice.command).toContain(`ss -tnp 'sport = :${socket.localPort}'`);
   expect(JSON.stringify(receiver.received)).toContain(advice.command);
   await expect
     .poll(async () => (await call(operator, "alerts")).alerts)

@@ -52,6 +52,7 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   "laravel-schedule-run": "shop_cache:framework/schedule-<HEX40>0930 b:1;",
   "laravel-job": "shop_cache:laravel_unique_job:<NAME> <ALNUM16>",
   "laravel-command": "shop_cache:framework/command-<NAME> <ALNUM16>",
+  "asynq-unique": "asynq:{default}:unique:email:<HEX32> <UUID>",
   arq: "arq:in-progress:<HEX32> 1",
   "bullmq-deduplication": "bull:mail:de:<NAME> 17",
   "node-resque-scheduler": "resque:resque_scheduler_leader_lock <HOST>:<PID>",

@@ -10,11 +10,15 @@ const ISSUE_KINDS: Partial<Record<string, readonly Issue["kind"][]>> = {
   no_expiry: ["no_expiry"],
 };
 
-/** Principle 1: a revoke or force-expire is never advised without a check. */
+const STOPS_PROCESS = /\b(stop|restart) (it|its|one|that|the|them|any|a)\b/i;
+
+/** Principles 1 and 14: neither a removal nor stopping a process is advised without a check. */
 export function findUnsafeAdvice(advised: readonly { readonly advice: Advice | null }[]): string[] {
   return advised.flatMap(({ advice }) => {
     const isDestructive = advice?.action === "revoke" || advice?.action === "force_expire";
-    return isDestructive && !advice.check ? `advice: ${advice.action} has no check` : [];
+    if (isDestructive && !advice.check) return `advice: ${advice.action} has no check`;
+    const unchecked = advice?.steps?.filter((step) => STOPS_PROCESS.test(step) && !/\bif\b/i.test(step)) ?? [];
+    return unchecked.map((step) => `advice: "${step}" has no check`);
   });
 }
 

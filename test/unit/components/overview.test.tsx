@@ -337,7 +337,7 @@ describe("the Overview", () => {
     const lost: Cause = { ...first, kind: "lost", nodes: ["c"], counts: { ...first.counts, possibly_held: 1 } };
     await open({ now: [outage, lost] });
     const { textContent } = screen.getByRole("region", { name: "Affected locks" });
-    expect(textContent).toContain("Before you restore a node, stop the holders");
+    expect(textContent).toContain("Before you restore a node, check that the holders");
     expect(textContent).not.toContain("Restore the nodes first");
   });
 

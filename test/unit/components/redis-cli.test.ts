@@ -4,6 +4,7 @@ import { redisCliCommand } from "@/components/locks/detail/redis-cli";
 it.each([
   ["127.0.0.1:7001", "orders:42", "string", "redis-cli -p 7001 GET 'orders:42'; redis-cli -p 7001 PTTL 'orders:42'"],
   ["10.0.0.7:6379", "a", "hash", "redis-cli -h 10.0.0.7 -p 6379 HGETALL 'a'; redis-cli -h 10.0.0.7 -p 6379 PTTL 'a'"],
+  ["a;$(id):1", "a", null, "redis-cli -h 'a;$(id)' -p 1 GET 'a'; redis-cli -h 'a;$(id)' -p 1 PTTL 'a'"],
   ["[::1]:6379", "a", null, "redis-cli -h ::1 -p 6379 GET 'a'; redis-cli -h ::1 -p 6379 PTTL 'a'"],
   [
     "/run/redis.sock",

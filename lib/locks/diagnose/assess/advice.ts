@@ -1,7 +1,7 @@
 // Advice has three steps: what comes before any condition, the escalation against a holder that blocks others, and the worst condition's own advice.
 // Following advice that has no `check` never changes a key.
 
-import { type Advice, capitalize, PURPOSES } from "@/lib/contract";
+import { type Advice, capitalize, PURPOSES, RESTART_WAITERS } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { measureHolderValidityMs } from "../../holds/validity";
 import { listActions } from "./actions";
@@ -22,6 +22,7 @@ import {
   type SafeAdvice,
   toText,
   wait,
+  withoutCode,
   workStopped,
 } from "./phrases";
 import { describeAgeDoubt } from "./stated-age";
@@ -56,7 +57,7 @@ function chooseAdvice(facts: LockFacts, { conditions, issue }: Assessment): Safe
     return adviseOn({ kind: issue.kind });
   if (issue?.kind === "two_holders" || issue?.kind === "different_masters") return adviseOn({ kind: issue.kind });
   if (facts.wrongServer)
-    return investigate("A node's address does not lead to a master.", `${capitalize(facts.wrongServer)}.`);
+    return investigate("A node's address does not lead to a master.", `${capitalize(withoutCode(facts.wrongServer))}.`);
   if (isUndecided(facts))
     return wait(
       facts.nodeCount === 1
@@ -68,7 +69,7 @@ function chooseAdvice(facts: LockFacts, { conditions, issue }: Assessment): Safe
   if (facts.hasSleepers && facts.verdict.kind === "free")
     return investigate(
       "No key, but a force-expire failed to wake the waiters, and no client was seen to acquire since.",
-      "Restart any that still wait.",
+      RESTART_WAITERS,
     );
   if (series !== undefined && worstRaised === undefined && !facts.isRevoked) return adviseOn(series);
   if (facts.vacancy !== null)
@@ -133,7 +134,7 @@ function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvic
   const askedMsAgo = facts.holder?.client.status === "responsive" ? facts.holder.releaseRequestedMsAgo : null;
   const steps = listHolderSteps(facts, conditions);
   if (askedMsAgo === null && actions.request_release.allowed) {
-    const text = `Request a release from ${nameHolder(facts)}: releasing one lock breaks the cycle.`;
+    const text = `If the logs of these processes show no progress, request a release from ${nameHolder(facts)}: that interrupts its job, and breaks the cycle.`;
     const advice = isDeadlock
       ? restate("Possible deadlock.", investigate("", { text, buttons: ["request_release"] }))
       : restate("The holder responds, but has kept others waiting for a long time.", investigate("", ...steps));
@@ -214,7 +215,7 @@ function adviseWithoutIssue(facts: LockFacts, conditions: readonly Condition[]):
 function adviseOnRestoring(facts: LockFacts): string {
   const empty = facts.nodes().flatMap(({ node, reading }) => (reading === "free" ? node : []));
   if (empty.length === 0 || !measureHolderValidityMs(facts)) return "Restore the nodes first.";
-  return `Its holder may still rely on it, but has no key on ${empty.join(", ")}, so a second client may acquire it when the other nodes return. ${facts.purpose === "unique" ? "Let" : "Stop the holder or let"} its validity end, then restore the nodes.`;
+  return `Its holder may still rely on it, but has no key on ${empty.join(", ")}, so a second client may acquire it when the other nodes return. Let its validity end, or check that its work has stopped, and then restore the nodes.`;
 }
 
 function isUndecided(facts: LockFacts): boolean {

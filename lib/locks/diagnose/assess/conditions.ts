@@ -150,7 +150,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
         "",
         purpose === "unique"
           ? FIND_DUPLICATE
-          : "Check whether two processes are doing the same work, and stop one. Removing a key does not stop its holder.",
+          : "Check whether two processes are doing the same work. If so, stop one. Removing a key does not stop its holder.",
         ONE_LIST,
       ),
   },
@@ -167,9 +167,9 @@ export const CONDITIONS: readonly ConditionRow[] = [
     }),
     advice: (facts, found) =>
       investigate(
-        "The holder is running and writes its key back, so a revoke or force-expire does not last.",
+        "Either the holder writes its key back, so that a revoke or force-expire does not last, or a new job uses the same value.",
         describeSearch(facts, found),
-        "Stop that process.",
+        "Stop that process only if its log shows that it still runs the old job.",
         describeRemoval(facts),
       ),
   },
@@ -288,7 +288,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     },
     advice: () =>
       restate(
-        "The holders of this lock keep dying soon after they start.",
+        "The holders of this lock keep dying soon after they start, or finish without a release.",
         investigate(
           "",
           "Find out why from their logs and exit codes. Removing the lock only helps until the next crash.",
@@ -312,7 +312,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     advice: () =>
       investigate(
         "",
-        "Start the process that should hold this lock, or restart it if it hangs, and look in its log for why it stopped.",
+        "Start the process that should hold this lock, unless it is running. If it is, restart it only if its log shows no progress: it may use another key or server now.",
         { text: "If it was stopped on purpose, say so on the lock's page.", buttons: ["stopped"] },
       ),
   },
@@ -350,7 +350,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
         "The holder does not respond.",
         investigate(
           "It may resume at any time.",
-          `Check whether ${nameHolder(facts)} is paused, busy or partitioned, then resume or stop it.`,
+          `Check whether ${nameHolder(facts)} is paused, busy or partitioned. Stop it only if it cannot be resumed and makes no progress.`,
           describeRemoval(facts),
         ),
       ),
@@ -605,7 +605,13 @@ export const CONDITIONS: readonly ConditionRow[] = [
       return { kind: "above_max_ttl", text, numbers: { fullMs, maxTtlMs } };
     },
     advice: () =>
-      restate("The TTL exceeds REDLOCK_MAX_TTL_MS.", investigate("", "Lower the client's TTL or raise the setting.")),
+      restate(
+        "The TTL exceeds REDLOCK_MAX_TTL_MS.",
+        investigate(
+          "",
+          "Raise the setting. Lower the client's TTL only if its work always ends or renews within the shorter one.",
+        ),
+      ),
   },
   {
     kind: "expiring",

@@ -169,11 +169,11 @@ function describeDisconnect({ holder, hold, connection, now }: LockFacts): strin
 }
 
 /** What a trace shows of the writes that keep a lock with an issue from expiring. */
-function describeTraffic({ refusals, isCycling }: LockFacts, conditions: readonly Condition[]): string[] {
+function describeTraffic({ refusals, countChangedAt, now }: LockFacts, conditions: readonly Condition[]): string[] {
   if (refusals?.extendsTtl)
     return ["The clients that are refused keep extending its TTL, so it will not expire while they try."];
-  return isCycling && conditions.length > 0
-    ? ["Its thread keeps locking and unlocking it, but its hold count never returns to zero."]
+  return countChangedAt !== undefined && conditions.length > 0
+    ? [`Its hold count rose and fell without reaching zero, and last changed ${formatAge(now - countChangedAt)} ago.`]
     : [];
 }
 

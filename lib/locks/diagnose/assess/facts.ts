@@ -86,8 +86,8 @@ export interface LockFacts {
   /** Of a holder that does not report itself. */
   readonly connection?: RecordedConnection | undefined;
   readonly refusals?: Refusals | null | undefined;
-  /** Its holder keeps locking and unlocking this reentrant lock, and its count never returns to zero. */
-  readonly isCycling?: boolean | undefined;
+  /** When the count of a reentrant lock last changed. Only set if it rises and falls without reaching zero. */
+  readonly countChangedAt?: number | undefined;
   /** Texts may name the connection's host and the neighbor's job. Only set for one lock's detail or alert. */
   readonly showsAddresses?: boolean;
   /** Only for display. */

@@ -10,6 +10,10 @@ import { describeRemoval, nameHolder, nameHost, processExited, type Step, withou
 const SHORT_TTL_MS = 60_000;
 const JAVA_LAYOUT = /^(redisson|shedlock|spring)/;
 const JAVA_CLIENT = /lettuce|jedis|redisson/i;
+const NOT_FOUND = "Finding nothing does not prove that it has exited";
+
+/** jstack omits virtual threads. */
+export const THREAD_DUMP = "`jcmd PID Thread.dump_to_file FILE` (before Java 21, `jstack PID`)";
 
 /** Null if it is unknown, or if no one process does the lock's work. */
 export function findHolderState(facts: LockFacts, found: Found): HolderState | null {
@@ -51,7 +55,7 @@ export function listHolderSteps(facts: LockFacts, found: Found): (string | Step)
     request.length > 0 ? [`Find the process: ${nameHolder(facts)}.`, ...request] : [describeSearch(facts, found)];
   const stop =
     request.length > 0
-      ? "If it ignores the request, stop it."
+      ? "If it ignores the request and still makes no progress, stop it."
       : `${describeThreadDump(facts)}If it runs this job and makes no progress, stop it.`;
   if (state !== "renewing" || hold.fullMs === null) return [...steps, stop, describeRemoval(facts)];
   const ttl = formatDuration(1000 * Math.max(1, Math.ceil(Math.round(hold.fullMs / 100) / 10)));
@@ -71,17 +75,20 @@ export function describeExitCheck(facts: LockFacts): string {
 export function describeSearch(facts: LockFacts, found: Found): string | Step {
   const { hold, holder, trace, connection } = facts;
   if (holder !== null) {
-    const command = `ps -fp ${holder.client.pid}`;
-    return { text: `Find the process, ${nameHolder(facts)}. On its host: \`${command}\`.`, buttons: [], command };
+    // BusyBox's ps cannot select a PID.
+    const command = `ps -A -o pid,args | grep '^ *${holder.client.pid} '`;
+    const text = `Find the process, ${nameHolder(facts)}. On its host, or inside its container: \`${command}\`. ${NOT_FOUND}: check its logs too.`;
+    return { text, buttons: [], command };
   }
   if (connection !== undefined) {
-    const [sourcePort, serverPort] = [connection.address, connection.server.split(" ")[0]].map(readPort);
+    const sourcePort = connection.address.match(/:(\d+)$/)?.[1];
     // The port of a closed connection may belong to another process by now.
     if (connection.closedAt !== null || sourcePort === undefined)
       return `Find the process on ${nameHost(facts)}: search its logs for the lock.`;
     if (!facts.showsAddresses) return "Find the process. The lock's page shows operators its host and the command.";
-    const command = `ss -tnp 'sport = :${sourcePort}${serverPort === undefined ? "" : ` and dport = :${serverPort}`}'`;
-    const text = `Find the process. On ${nameHost(facts)}: \`${command}\`. If that does not show the application, as behind a proxy or NAT, search the logs for the lock instead.`;
+    // The server's port is left out, since the console may reach it through a tunnel. Alpine has only netstat.
+    const command = `ss -tnp 'sport = :${sourcePort}' || netstat -tnp | awk '$4~/:${sourcePort}$/'`;
+    const text = `Find the process. On ${nameHost(facts)}: \`${command}\`. ${NOT_FOUND}: behind a proxy or NAT, search the logs for the lock instead.`;
     return { text, buttons: [], command };
   }
   if (trace?.clients?.some(({ role }) => role === "holder"))
@@ -93,14 +100,10 @@ export function describeSearch(facts: LockFacts, found: Found): string | Step {
   };
 }
 
-function readPort(address: string | undefined): string | undefined {
-  return address?.match(/:(\d+)$/)?.[1];
-}
-
 /** A JVM has many threads, and only one of them holds the lock. Empty for other holders. */
-function describeThreadDump({ layout, connection, showsAddresses }: LockFacts): string {
+export function describeThreadDump({ layout, connection, showsAddresses }: LockFacts): string {
   if (!JAVA_LAYOUT.test(layout?.id ?? "") && !(showsAddresses && JAVA_CLIENT.test(connection?.library ?? "")))
     return "";
   const thread = layout?.id.startsWith("redisson-") && layout.holderProcess ? ` (${layout.holderLabel})` : "";
-  return `Look at its thread${thread} with \`jstack PID\`. `;
+  return `Look at its thread${thread} a few times with ${THREAD_DUMP}. Asynchronous code holds a lock without a thread, so judge that only by its logs. `;
 }

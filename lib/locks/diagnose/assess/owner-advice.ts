@@ -2,8 +2,8 @@
 
 import type { Deadlock } from "../waits/wait-graph";
 import type { Found, LockFacts } from "./facts";
-import { listHolderSteps } from "./holder-steps";
-import { investigate, nameHost, type SafeAdvice } from "./phrases";
+import { describeSearch, describeThreadDump, listHolderSteps, THREAD_DUMP } from "./holder-steps";
+import { investigate, type SafeAdvice } from "./phrases";
 
 const THREADS_NAMED_MAX = 4;
 
@@ -30,7 +30,7 @@ export function adviseOnDeadlock(facts: LockFacts, found: Found): SafeAdvice {
     .map(({ label, host }) => (facts.showsAddresses ? `${label} on ${host}` : label));
   return investigate(
     "Possible deadlock between threads, whose watchdog keeps their locks from expiring.",
-    `Check with jstack that these threads wait in lock(): ${named.join("; ")}.`,
+    `Check with ${THREAD_DUMP} that these threads wait in lock(), and not in a tryLock(), which gives up by itself: ${named.join("; ")}.`,
     "If they all do, restart one of the processes, and no other. The deadlock is shown until its locks expire, and the other threads then continue.",
     "To prevent it, take these locks in the same order everywhere.",
   );
@@ -38,21 +38,18 @@ export function adviseOnDeadlock(facts: LockFacts, found: Found): SafeAdvice {
 
 /** For a lock that is held for too long, where the writes to its key have another cause than a holder that keeps renewing it. */
 export function adviseOnTraffic(facts: LockFacts, found: Found): SafeAdvice | null {
-  if (facts.isCycling)
+  if (facts.countChangedAt !== undefined)
     return investigate(
-      "The likely cause is a missing unlock(): its thread keeps locking and unlocking, but the hold count never returns to zero.",
-      `Restart its process on ${nameHost(facts)}, since the thread may be working under the lock right now. The lock then expires.`,
-      {
-        text: "If you cannot, force-expire the lock on its page, which waits until the thread is between two jobs. A command that connects to Redis itself does not wait.",
-        buttons: ["force_expire"],
-      },
-      "Put each unlock() in a finally block.",
+      "This is a long outer hold with nested calls, or a missing unlock(): both send the same commands.",
+      describeSearch(facts, found),
+      `${describeThreadDump(facts)}If it is inside the locked code and makes progress, leave it alone.`,
+      "Stop the process only if repeated dumps show its thread outside the locked code, or its logs show no progress. The lock then expires.",
     );
   if (facts.refusals?.extendsTtl)
     return investigate(
       "The clients that are refused keep extending the TTL, so the lock will not expire while they try.",
       ...listHolderSteps(facts, found),
-      "Acquire with one command, SET with NX and PX, in place of SETNX and EXPIRE.",
+      "Unless each attempt is meant to extend it, acquire with one command, SET with NX and PX, in place of SETNX and EXPIRE.",
     );
   if (facts.hold.certainSince === undefined) return null;
   return investigate(

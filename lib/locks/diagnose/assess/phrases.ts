@@ -150,7 +150,7 @@ export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvi
 export function describeFairQueue({ key, dead }: FairQueue): string {
   const head =
     dead === 0 ? "a connected waiter, which acquires next" : `${countOf(dead, "waiter")} with no known connection`;
-  return `The fair lock queue ${readableKey(key)} is headed by ${head}.`;
+  return `The fair lock queue ${withoutCode(readableKey(key))} is headed by ${head}.`;
 }
 
 export function explainFairQueue(queue: FairQueue): string {

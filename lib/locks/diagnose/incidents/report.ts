@@ -5,7 +5,7 @@ import type { Overlap } from "../../holds/overlaps";
 
 const CHECK = "Check what both clients did to the resource.";
 export const ONE_LIST =
-  "Give every client the same list of masters, and stop those with another. Add or remove only one master at a time.";
+  "Give every client the same list of masters. If one has another, let its work finish before you restart it. Add or remove only one master at a time.";
 /** A length that may be wrong by more than this is shown as a bound. */
 const MEASURED_WITHIN_MS = 500;
 const THROUGH = " through this console";
@@ -77,7 +77,7 @@ function describeCause(overlap: Overlap): DoubleHolder["cause"] {
     activeAt === null ? "If the first holder was still running, check what both clients did to the resource." : CHECK;
   const cure =
     kind === "forced" && activeAt !== null
-      ? "The work must stop when its lock is lost. Until it does, stop the holder's process before removing its lock."
+      ? "The work must stop when its lock is lost. Until it does, remove a lock only after its holder's process has exited."
       : LOSS_WORDS[kind].cure;
   return { kind, text: [describeLoss(loss, byOperator), ...activity].join(" "), nextStep: `${check} ${cure}` };
 }

@@ -165,8 +165,9 @@ export class Holders implements TraceView {
     return end === null && count?.isCycling ? count : null;
   }
 
-  isCycling(resource: string): boolean {
-    return this.#isTracing && this.#listTraced(resource).some(({ count }) => count?.isCycling);
+  findCountChange(resource: string): number | undefined {
+    if (!this.#isTracing) return undefined;
+    return this.#listTraced(resource).find(({ count }) => count?.isCycling)?.count?.changedAt;
   }
 
   listAwaitedByThreads(): Iterable<string> {

@@ -32,7 +32,7 @@ export class EntryCount {
     return this.#unlocks >= UNLOCKS_MIN && this.#lows.length > 0;
   }
 
-  /** Whether the count is at the level that it has between two jobs. Above that, the holder is working under the lock. */
+  /** Whether the count is at its lowest recent level. The holder may still be working under an outer hold. */
   isAtRest(now: number): boolean {
     if (now - this.changedAt >= STILL_MS) return true;
     return this.#wasUnlocked && this.#lows.every(({ level }) => this.#level <= level);

@@ -199,7 +199,7 @@ const TRACED = {
   connection: OPEN,
   showsAddresses: true,
 };
-const SS = "ss -tnp 'sport = :38236 and dport = :6379'";
+const SS = "ss -tnp 'sport = :38236' || netstat -tnp | awk '$4~/:38236$/'";
 
 function headlineFor(changes: FactChanges): string | null {
   const facts = factsOf(expand(HELD), changes);
@@ -236,7 +236,7 @@ const REDISSON = {
 
 test.each<[string, FactChanges, RegExp, string | undefined]>([
   ["does not renew", { hold: { ...TRACED.hold, renewals: 0 } }, /stop it\. \(3\) Once it has exited.*force-expire/, SS],
-  ["is a Java thread", { layout: REDISSON }, /thread 45\) with `jstack PID`.*stop it/, SS],
+  ["is a Java thread", { layout: REDISSON }, /thread 45\) .*`jcmd PID Thread.dump_to_file.*Asynchronous.*stop it/, SS],
   ["is unknown", { connection: undefined }, /^\(1\) Find the process: trace .* logs/, undefined],
   [
     "uses this engine",
@@ -248,7 +248,7 @@ test.each<[string, FactChanges, RegExp, string | undefined]>([
     "cannot be asked",
     { connection: undefined, holder: holderWith("responsive", { canRequestRelease: false }) },
     /PID 7 on web-1.*\(2\).*stop it/,
-    "ps -fp 7",
+    "ps -A -o pid,args | grep '^ *7 '",
   ],
   [
     "closed an idle connection",
@@ -271,6 +271,11 @@ test("a viewer's advice has no address, port or connection name", () => {
 test("a connection's name neither enters the command nor looks like one", () => {
   const advice = adviceFor(HELD, { ...TRACED, connection: { ...OPEN, address: "[::1]:38236", name: "';`id`$(id)" } });
   expect([advice.command, formatSteps(advice).match(/`[^`]*`/g)]).toEqual([SS, [`\`${SS}\``]]);
+});
+
+test("a fair queue's name does not look like a command", () => {
+  const fairQueue = { key: "redisson_lock_queue:{`reboot`}", dead: 1, clearsInMs: 5000 } as FactChanges["fairQueue"];
+  expect(adviceFor("- - - - -", { fairQueue }).reason).toMatch(/^[^`]*reboot[^`]*$/);
 });
 
 const USUAL = {
