@@ -1,12 +1,5 @@
-import {
-  type AdviceButton,
-  AppError,
-  type CommandWord,
-  DRY_RUN,
-  type LockDetail,
-  lockWord,
-  noteRenewing,
-} from "@/lib/contract";
+import { parseHoldId } from "@/lib/api/actions";
+import { type AdviceButton, type CommandWord, DRY_RUN, type LockDetail, lockWord, noteRenewing } from "@/lib/contract";
 import type { Session } from "./session";
 
 interface AdvisedCommand {
@@ -14,6 +7,8 @@ interface AdvisedCommand {
   readonly label: string;
   readonly command: string;
 }
+
+const NOT_IDENTIFIED = "This command does not identify the hold, so it can also remove a later one";
 
 /** The commands for the page's buttons. Each asks before it acts. */
 const COMMANDS: Partial<Record<AdviceButton, { label: string; verb: string; options: readonly CommandWord[] }>> = {
@@ -39,10 +34,17 @@ export async function findAdvisedCommand(lock: LockDetail, session: Session): Pr
   // The steps for a running holder begin with stopping it.
   if (row === undefined || (button === "force_expire" && lock.advice.action !== "force_expire" && seemsRunning(lock)))
     return null;
-  const hold = row.verb === "trace" ? [] : await identifyHold(lock, row.verb, session);
+  const holder = row.verb === "trace" || lock.holder === null ? [] : ["--holder", lock.holder.fingerprint];
+  const hold = row.verb === "force-expire" ? await identifyHold(lock, session) : null;
   return {
-    label: row.label,
-    command: session.formatCommand([row.verb, lockWord(lock.resource), ...hold, ...row.options]),
+    label: hold?.isIdentified === false ? `${row.label}. ${NOT_IDENTIFIED}` : row.label,
+    command: session.formatCommand([
+      row.verb,
+      lockWord(lock.resource),
+      ...holder,
+      ...(hold?.words ?? []),
+      ...row.options,
+    ]),
   };
 }
 
@@ -51,14 +53,21 @@ function seemsRunning(lock: LockDetail): boolean {
   return status === "open" || status === "responsive" || status === "unresponsive" || noteRenewing(lock) !== null;
 }
 
-/** The options that spare a later holder, since the operator checks this one before pasting the command. */
-async function identifyHold({ id, holder }: LockDetail, verb: string, session: Session): Promise<CommandWord[]> {
-  if (holder === null) return [];
-  const { fingerprint } = holder;
-  if (verb !== "force-expire") return ["--holder", fingerprint];
+/** The option that spares a later hold with the same value, since the operator checks this one before pasting the command. */
+async function identifyHold(
+  { id, holder }: LockDetail,
+  session: Session,
+): Promise<{ readonly words: readonly CommandWord[]; readonly isIdentified: boolean }> {
+  if (holder === null) return { words: [], isIdentified: false };
   const preview = await session
-    .call(`POST /locks/{id}/${verb}`, { params: { id }, body: { fingerprint, ...DRY_RUN } })
-    // The pasted command reports the same refusal.
-    .catch((error: unknown) => (AppError.is(error) ? null : Promise.reject(error)));
-  return ["--holder", fingerprint, ...(preview?.mayRepeat && preview.holdId ? ["--hold", preview.holdId] : [])];
+    .call("POST /locks/{id}/force-expire", { params: { id }, body: { fingerprint: holder.fingerprint, ...DRY_RUN } })
+    // A viewer may not preview, and no failure may cost the diagnosis.
+    .catch(() => null);
+  if (preview?.holdId === undefined) return { words: [], isIdentified: false };
+  const { holdId, mayRepeat } = preview;
+  // A direct command's watch ends with it.
+  const isWatched = session.direct === null && parseHoldId(holdId).isWatched;
+  // Without a watch, only the expiry tells, or the engine's token, which never repeats.
+  const isDistinct = mayRepeat ? !holdId.includes("never") : holder.client != null;
+  return { words: ["--hold", holdId], isIdentified: isWatched || isDistinct };
 }

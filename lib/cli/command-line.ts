@@ -1,14 +1,24 @@
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { type Config, readSavedConnections, readSettings, setFlags, setLauncherDefaults } from "@/lib/config";
+import {
+  type Config,
+  FLAGS,
+  isLoopback,
+  listOverriddenTargets,
+  readSavedConnections,
+  readSettings,
+  setFlags,
+  setLauncherDefaults,
+} from "@/lib/config";
 import { AppError } from "@/lib/contract";
 import type { Host } from "@/lib/server/http";
 import { type Arguments, type Command, EXIT, type Output, UsageError, type Values } from "./command";
 import { systemDataFolder } from "./data-folder";
+import { isRead } from "./other-clusters";
 import { type CommandRequest, parseArguments } from "./parser";
 import { ConsoleError } from "./remote/failures";
-import { selectConsole } from "./select-console";
+import { REMOTE_FLAGS, selectConsole } from "./select-console";
 import { plain } from "./text";
 
 /** Refusals after which the state of the lock is not known. */
@@ -55,11 +65,12 @@ async function dispatch(args: readonly string[], host: Host): Promise<number> {
       setFlags(request.settings);
       const config = checkSettings();
       if (config === null) return EXIT.startFailed;
+      warnOfOpenAccess(config);
       const { serve } = await import("@/lib/server/http");
       return serve(config, host);
     }
     case "command": {
-      const exitCode = await runCommand(request).catch((error) => report(error, request.name));
+      const exitCode = await runCommand(request).catch((error) => report(error, request));
       const isNpmScript = !host.installed && SETUP_COMMANDS.includes(request.name);
       return isNpmScript && exitCode === EXIT.usage ? EXIT.startFailed : exitCode;
     }
@@ -78,6 +89,7 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
     if (config === null) return EXIT.usage;
     url = selectConsole({ name, command, values }, readSettings());
     if (url === null) checkDirectFlags(config, values);
+    else warnOfIgnoredFlags(settings, url);
     for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
   }
   const found = { words, values, rest, output: outputOf(values.json === true), signal: stop.signal };
@@ -119,8 +131,26 @@ function warn(warning: string): void {
   console.error(`Warning: ${plain(warning)}`);
 }
 
+function warnOfOpenAccess({ hasLogin, isPublicUrlSet, publicUrl, allowedHosts }: Config): void {
+  const names = [...(isPublicUrlSet ? [new URL(publicUrl).hostname] : []), ...allowedHosts];
+  const external = names.find((name) => !isLoopback(name));
+  if (hasLogin || external === undefined) return;
+  warn(
+    `This console has no login, so a proxy in front of ${external} is its only protection, and the audit log names nobody. ` +
+      "Anyone who reaches it, or only /api/v1, can force-expire locks. To set up a login, see docs/access.md.",
+  );
+}
+
+function warnOfIgnoredFlags(settings: CommandRequest["settings"], url: string): void {
+  for (const { name, variable } of FLAGS)
+    if (variable in settings && !REMOTE_FLAGS.test(name))
+      warn(`--${name} is ignored: the console at ${url} has its own settings.`);
+}
+
 function checkDirectFlags(config: Config, values: Values): void {
-  const { cluster } = values;
+  const { cluster, "env-file": file } = values;
+  for (const variable of typeof file === "string" ? listOverriddenTargets(file) : [])
+    warn(`${variable} in ${file} is ignored, because the environment sets another value.`);
   const nodesFlag = ["nodes", "nodes-file"].find((flag) => flag in values);
   if (nodesFlag !== undefined && cluster !== undefined) warn(`--${nodesFlag} overrides --cluster.`);
   if ("data-dir" in values && config.databaseUrl !== null)
@@ -142,7 +172,9 @@ function outputOf(isJson: boolean): Output {
 }
 
 /** Prints what went wrong. @returns the exit code */
-function report(error: unknown, name: string): number {
+function report(error: unknown, { name, command, words }: CommandRequest): number {
+  // For a read, `refused` is an answer, such as "free" or "no holds".
+  const isReading = "run" in command && isRead(command, words);
   if (error instanceof UsageError) {
     console.error(`${error.message}\nSee redlock-console ${name} --help.`);
     return EXIT.usage;
@@ -154,12 +186,15 @@ function report(error: unknown, name: string): number {
   if (AppError.is(error)) {
     console.error(plain(error.message));
     if (error.code === "invalid_request") return EXIT.usage;
+    if (isReading) return error.status === 401 || error.status === 403 ? EXIT.usage : EXIT.unknown;
     return OPEN.includes(error.code) ? EXIT.unknown : EXIT.refused;
   }
   if (error instanceof Error && ["BootError", "SetupError"].includes(error.name)) {
     console.error(error.message);
     return EXIT.usage;
   }
-  if (error instanceof Error && error.name === "AbortError") return EXIT.refused;
-  throw error;
+  if (error instanceof Error && error.name === "AbortError") return isReading ? EXIT.unknown : EXIT.refused;
+  if (!isReading) throw error;
+  console.error(error);
+  return EXIT.unknown;
 }

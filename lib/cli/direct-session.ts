@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import { join } from "node:path";
-import { formatWithFlags } from "@/lib/api/actions";
 import {
   ANONYMOUS,
   checkNames,
@@ -15,11 +14,12 @@ import { embeddedNodesIn } from "@/lib/embedded";
 import { findHoldsNamed, readHoldsOf } from "@/lib/history";
 import { BootError, clusterConfigsOf, openSingleCluster, type Runtime } from "@/lib/server";
 import type { Arguments, Command } from "./command";
+import { formatNextCommand } from "./next-command";
 import { isRead, selectCluster } from "./other-clusters";
 import { personOf, userName } from "./person";
 import { containsText } from "./resource";
 import type { LockListener, Search, Session } from "./session";
-import { plain } from "./text";
+import { formatPlace, plain } from "./text";
 
 /** The console's parts without its pages, for one person. */
 interface DirectSession extends Session {
@@ -61,7 +61,9 @@ export async function openDirectSession(
   const all = clusterConfigsOf(config);
   const permitted = all.filter(({ id }) => person === null || mayUse(person, id));
   const hasChoice = config.clusters !== null || all.length > 1;
-  const { id: only, defaultCluster } = hasChoice ? selectCluster(permitted, command, given, commandName) : {};
+  const { id: only, defaultCluster } = hasChoice
+    ? selectCluster(permitted, command, given, { name: commandName, url: null })
+    : {};
   const isEmbedded = all.some(({ id, nodes }) => nodes === null && id === (only ?? id));
   const embeddedNodes = isEmbedded ? await nodesOfConsole(config.dataDir) : undefined;
   const runtime = await openSingleCluster(config, caller, { ...options, only, embeddedNodes });
@@ -81,6 +83,7 @@ export function sessionOf(
   const { console, cluster } = context;
   const { inventory, rules, store } = cluster;
   const call = createLocalCall(context, "command");
+  const clusterId = console.config.nodes === null ? cluster.config.id : null;
   const checkToken = ({ method }: Endpoint): void => {
     if (person !== null || method === "GET") return;
     throw new AppError("unauthenticated", needsShellToken(console.config) ? NO_TOKENS_CONFIGURED : NO_TOKEN);
@@ -89,6 +92,7 @@ export function sessionOf(
     direct: context,
     rights: context.caller.person,
     defaultCluster,
+    target: cluster.masters.map(formatPlace).join(", ") + (clusterId === null ? "" : ` (cluster ${clusterId})`),
     check(name, locks) {
       const endpoint = findEndpoint(name);
       checkToken(endpoint);
@@ -116,7 +120,7 @@ export function sessionOf(
       return { names: [...new Set(holds.map(({ resource }) => resource))], notes: gaps };
     },
     follow: (search, listener, signal) => follow(context, search, listener, signal),
-    formatCommand: (words) => formatWithFlags(words, context),
+    formatCommand: (words) => formatNextCommand(words, { url: null, cluster: clusterId }),
   };
 }
 

@@ -26,7 +26,7 @@ export async function noteEmergencyAudit(session: Session, output: Output): Prom
   output.note(
     plain(
       `Audit entries are pending in ${folder}. Keep this folder: once the database is back, any console or command that uses it imports them. ` +
-        `From another machine, copy it and run: ${getCliProgram()} import-audit FOLDER`,
+        `From another machine, copy it and run, with the console's database settings: ${getCliProgram()} import-audit FOLDER`,
     ),
   );
 }

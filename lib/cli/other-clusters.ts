@@ -1,14 +1,17 @@
 // Without --cluster, a read uses the first cluster. Its answer would mislead someone whose lock is in another one.
 
-import { getCliProgram, getInvocation } from "@/lib/config";
-import { type CommandWord, formatCommand, lockWord } from "@/lib/contract";
+import { FLAGS } from "@/lib/config";
+import { type CommandWord, lockWord } from "@/lib/contract";
 import { type Arguments, type Command, UsageError } from "./command";
+import { formatNextCommand } from "./next-command";
 import { resourceOf } from "./resource";
 import { plain } from "./text";
 
 /** A command as it was typed. */
 interface Typed extends Pick<Command, "takes">, Pick<Arguments, "words" | "values"> {
   readonly name: string;
+  /** Of the console that it asks. */
+  readonly url: string | null;
 }
 
 interface Cluster {
@@ -31,7 +34,7 @@ export function selectCluster(
   clusters: readonly Cluster[],
   command: Pick<Command, "isRead" | "takes">,
   { words, values, output }: Pick<Arguments, "words" | "values" | "output">,
-  name: string,
+  { name, url }: Pick<Typed, "name" | "url">,
 ): { readonly id: string; readonly defaultCluster: string | null } {
   const [first, second] = clusters;
   if (first === undefined) throw new UsageError("REDLOCK_TOKEN has no permission for any configured cluster.");
@@ -42,7 +45,7 @@ export function selectCluster(
   if (!isRead(command, words)) throw new UsageError(`Select a cluster with --cluster. ${available}`);
   // Part of the answer, since standard error is often not read.
   const write = values.json === true ? output.note : output.print;
-  for (const line of describeOtherClusters(clusters, { name, takes: command.takes, words, values })) write(line);
+  for (const line of describeOtherClusters(clusters, { name, url, takes: command.takes, words, values })) write(line);
   return { id, defaultCluster: nameCluster(first) };
 }
 
@@ -57,17 +60,17 @@ export function describeOtherClusters([first, ...others]: readonly Cluster[], ty
   const words = listWords(typed);
   return [
     `This command reads only ${nameCluster(first)}.`,
-    ...others.map(({ id }) => plain(`For ${kind} ${id}, run: ${formatCommand(getCliProgram(), words, id)}`)),
+    ...others.map(({ id }) =>
+      plain(`For ${kind} ${id}, run: ${formatNextCommand(words, { url: typed.url, cluster: id })}`),
+    ),
   ];
 }
 
-/** Tokens and secret settings become placeholders. */
+/** Without the settings. A lock's token is read from standard input. */
 function listWords({ name, takes, words, values }: Typed): CommandWord[] {
-  const secrets = getInvocation().flags.flatMap((flag) => (flag.value === null ? flag.name : []));
-  const options = Object.entries(values).map(([option, value]): CommandWord => {
-    if (typeof value !== "string") return `--${option}`;
-    return [`--${option}`, secrets.includes(option) ? "VALUE" : value];
-  });
-  if (takes === "TOKEN") return [name, takes, ...options];
+  const options = Object.entries(values)
+    .filter(([option]) => !FLAGS.some((flag) => flag.name === option))
+    .map(([option, value]): CommandWord => (typeof value === "string" ? [`--${option}`, value] : `--${option}`));
+  if (takes === "TOKEN") return [name, "-", ...options];
   return [name, ...words.map((word) => (takes === "NAME" ? lockWord(resourceOf(word)) : word)), ...options];
 }

@@ -10,9 +10,8 @@ import {
   resourceIdOf,
   suggestPattern,
 } from "@/lib/contract";
-import type { Arguments, Output } from "./command";
+import type { Output } from "./command";
 import { printHolds } from "./commands/holds";
-import { formatNextCommand } from "./next-command";
 import { formatName } from "./resource";
 import type { Session } from "./session";
 import { plain } from "./text";
@@ -82,15 +81,15 @@ export function printPast({ locks, otherNames, notes }: Past, asked: string, out
 export function printRuleOffer(
   { resource, family, confirmedBy, rule }: LockDetail,
   { locks }: Past,
-  { direct }: Session,
-  { values, output }: Pick<Arguments, "values" | "output">,
+  { direct, formatCommand }: Session,
+  output: Output,
 ): void {
   const isCycled =
     confirmedBy === "cycles" || (confirmedBy === null && direct?.cluster.inventory.names.isConfirmedByCycles(resource));
   const isRecorded = confirmedBy !== null || locks.some(({ holds }) => holds.length > 0);
   if (rule != null || (isRecorded && !isCycled)) return;
   const pattern = suggestPattern(resource, family ?? locks[0]?.pattern ?? resource);
-  const command = formatNextCommand(["rules", "add", pattern], values);
+  const command = formatCommand(["rules", "add", pattern]);
   output.print(
     isCycled
       ? `Only its behavior confirms this lock. To enable alerts, run this, or add --not-locks if it is no lock: ${plain(command)}`

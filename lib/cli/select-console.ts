@@ -2,7 +2,9 @@ import type { Settings } from "@/lib/config";
 import { UsageError } from "./command";
 import type { CommandRequest } from "./parser";
 
-const NODE_FLAGS = ["nodes", "nodes-file", "clusters", "clusters-file"];
+export const NODE_FLAGS = ["nodes", "nodes-file", "clusters", "clusters-file"];
+/** The settings that apply to a command that asks a console. */
+export const REMOTE_FLAGS = /^(url|token|env|read-only|\w+-proxy|log-\w+)(-file)?$/;
 
 /**
  * Decides whether a command asks a running console.
@@ -30,5 +32,5 @@ export function selectConsole(
       : config.databaseUrl !== null || sources.has("REDLOCK_DATA_DIR");
   if (isConfigured) return null;
   const flags = needed === "nodes" ? "--nodes" : "--data-dir or --database-url";
-  throw new UsageError(`${problem}, so it cannot use REDLOCK_CONSOLE_URL. Set ${flags}, or unset that variable.`);
+  throw new UsageError(`${problem}, so it cannot use REDLOCK_CONSOLE_URL. Name the ${needed} with ${flags}.`);
 }

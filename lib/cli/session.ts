@@ -28,6 +28,8 @@ export interface Session {
   readonly rights: Rights;
   /** What to call the cluster, if it is only the first of several because --cluster was left out. */
   readonly defaultCluster: string | null;
+  /** The console or the nodes, for a prompt. */
+  readonly target: string;
   readonly call: Call;
   /** Checks whether the person may use an endpoint, and change these locks. @throws AppError */
   check(name: keyof Calls, locks: readonly string[]): void;

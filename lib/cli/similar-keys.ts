@@ -2,7 +2,6 @@
 
 import { AppError, type FoundKey, type KeySearchGap, nameInSearch, readableKey } from "@/lib/contract";
 import type { Arguments, Output } from "./command";
-import { formatNextCommand } from "./next-command";
 import { containsText, formatName, quoteName } from "./resource";
 import type { Session } from "./session";
 import { plain, table } from "./text";
@@ -61,7 +60,7 @@ export async function findSimilarKeys(
   session: Session,
 ): Promise<{ readonly similarKeys?: SimilarKeys; readonly lines: readonly string[] }> {
   if (values.exact === true) return { lines: [] };
-  if (session.direct === null) return findListedLocks(resource, values, session);
+  if (session.direct === null) return findListedLocks(resource, session);
   try {
     const result = await session.call("GET /keys", { query: { contains: resource, timeoutMs: TIMEOUT_MS }, signal });
     const keys = result.keys.filter((key) => key.resource !== resource || key.howToOpen !== null);
@@ -71,7 +70,7 @@ export async function findSimilarKeys(
     for (const { kind, message } of result.gaps)
       if (kind !== "result_limit") lines.push(`Search for similar keys incomplete: ${plain(message)}`);
     if (keys.length > SHOWN_KEYS_MAX || result.nextCursor !== null)
-      lines.push(`For more, run: ${formatFind(resource, values)}`);
+      lines.push(`For more, run: ${formatFind(resource, session)}`);
     return { similarKeys: { keys, complete: result.complete, gaps: result.gaps }, lines };
   } catch (error) {
     if (!AppError.is(error)) throw error;
@@ -83,11 +82,7 @@ export async function findSimilarKeys(
 }
 
 /** A running console answers from its list, without a scan. */
-async function findListedLocks(
-  text: string,
-  values: Arguments["values"],
-  session: Session,
-): ReturnType<typeof findSimilarKeys> {
+async function findListedLocks(text: string, session: Session): ReturnType<typeof findSimilarKeys> {
   const { locks } = await session.call("GET /locks", { query: { q: quoteName(text), limit: SHOWN_KEYS_MAX } });
   const { nodes: all } = await session.readCluster();
   const keys = locks
@@ -98,7 +93,7 @@ async function findListedLocks(
       return { id, resource, nodes, database, howToOpen: null };
     });
   const found = keys.length === 0 ? [] : [OTHER_KEYS, ...formatFoundKeys(await labelFoundKeys(keys, session))];
-  const message = `Only listed locks were searched for similar names. To scan all keys, run: ${formatFind(text, values)}`;
+  const message = `Only listed locks were searched for similar names. To scan all keys, run: ${formatFind(text, session)}`;
   return {
     similarKeys: { keys, complete: false, gaps: [{ kind: "not_searched", message }] },
     lines: [...found, message],
@@ -120,17 +115,17 @@ export async function noteSimilarKeys(
 }
 
 /** For a list search without a match. */
-export function offerKeySearch(search: string, output: Output, values: Arguments["values"]): void {
+export function offerKeySearch(search: string, output: Output, session: Session): void {
   const name = nameInSearch(search);
-  if (name !== "") output.note(`To scan all key names, in other databases too, run: ${formatFind(name, values)}`);
-  output.note(offerTrace(values));
+  if (name !== "") output.note(`To scan all key names, in other databases too, run: ${formatFind(name, session)}`);
+  output.note(offerTrace(session));
 }
 
-export function offerTrace(values: Arguments["values"]): string {
-  return `To see which keys clients are refused right now, run: ${formatNextCommand(["trace"], values)}`;
+export function offerTrace(session: Session): string {
+  return `To see which keys clients are refused right now, run: ${session.formatCommand(["trace"])}`;
 }
 
-function formatFind(text: string, values: Arguments["values"]): string {
+function formatFind(text: string, session: Session): string {
   const word = readableKey(text) === text ? text.replace(/^-+/, "") : "TEXT";
-  return formatNextCommand(["find", word || "TEXT"], values);
+  return session.formatCommand(["find", word || "TEXT"]);
 }

@@ -28,6 +28,11 @@ export function printTable(header: readonly string[], rows: readonly string[][],
   if (rows.length > 0) for (const line of table([header, ...rows])) output.print(line);
 }
 
+/** A node's address, with its database unless that is 0. */
+export function formatPlace({ address, database }: { readonly address: string; readonly database: number }): string {
+  return database === 0 ? address : `${address}/${database}`;
+}
+
 /** @param ms null = no end known */
 export function time(ms: number | null): string {
   return ms === null ? "unknown" : formatDuration(ms);

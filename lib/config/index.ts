@@ -11,5 +11,15 @@ export {
   type SavedConnection,
   writeTlsFiles,
 } from "./saved-connections";
-export { getCliProgram, getInvocation, readSettings, type Settings, setFlags, setLauncherDefaults } from "./sources";
+export {
+  getCliProgram,
+  getInvocation,
+  listOverriddenTargets,
+  listTargetFlags,
+  readFileConfig,
+  readSettings,
+  type Settings,
+  setFlags,
+  setLauncherDefaults,
+} from "./sources";
 export { readTraceSettings } from "./trace-settings";

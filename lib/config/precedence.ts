@@ -10,8 +10,9 @@ const GROUPS = [
   ["REDLOCK_DATA_DIR"],
   ["REDLOCK_CONSOLE_URL"],
 ];
-const TARGET_SETTINGS = GROUPS.flat();
+export const TARGET_SETTINGS = GROUPS.flat();
 export const COMMAND_LINE = "the command line";
+export const ENVIRONMENT = "the environment";
 
 interface Layer {
   readonly source: string;

@@ -8,7 +8,7 @@ import { type EnvironmentResult, readEnvironment } from "./config";
 import { parseEnvFile } from "./env-file";
 import { describeInvocation, type Invocation } from "./invocation";
 import { isSetting } from "./names";
-import { COMMAND_LINE, mergeSources } from "./precedence";
+import { COMMAND_LINE, ENVIRONMENT, mergeSources, TARGET_SETTINGS } from "./precedence";
 import { bareText } from "./quotes";
 import type { Variables } from "./setting";
 import { readTraceSettings } from "./trace-settings";
@@ -59,6 +59,53 @@ export function readSettings(
   root: string = /* turbopackIgnore: true */ process.cwd(),
   env: Variables = process.env,
 ): Settings {
+  const { values, sources, errors, warnings } = collectSettings(root, env);
+  const launcher = shared.__redlockLauncherDefaults;
+  if (launcher && !bareText(values.get("REDLOCK_DATA_DIR") ?? "")) values.set("REDLOCK_DATA_DIR", launcher.dataDir);
+  const result = readEnvironment(Object.fromEntries(values), { isTerminal: process.stderr.isTTY === true });
+  return {
+    ...result,
+    errors: [...new Set([...errors, ...result.errors])],
+    warnings: [...warnings, ...result.warnings, ...readTraceSettings(env).warnings],
+    sources,
+  };
+}
+
+/** The settings that select the nodes and the database, as flags, wherever they were set. */
+export function listTargetFlags(): (Invocation["flags"][number] & { readonly isInFile: boolean })[] {
+  const { values, sources } = collectSettings(/* turbopackIgnore: true */ process.cwd(), process.env);
+  return TARGET_SETTINGS.flatMap((variable) => {
+    const isInFile = ![COMMAND_LINE, ENVIRONMENT].includes(sources.get(variable) ?? "");
+    return describeInvocation({ [variable]: values.get(variable) }, {}).flags.map((flag) => ({ ...flag, isInFile }));
+  });
+}
+
+/** The console, nodes and database that one file names, even where the environment overrides it. */
+export function readFileConfig(file: string): EnvironmentResult & { readonly names: readonly string[] } {
+  const settings = readChosenFile(file).filter(
+    ([name]) => TARGET_SETTINGS.includes(name) || /^REDLOCK_(PUBLIC_URL|TLS_)/.test(name),
+  );
+  return { ...readEnvironment(Object.fromEntries(settings)), names: settings.map(([name]) => name) };
+}
+
+/** The variables of a file that select nodes or a database, and to which the environment gives another value. */
+export function listOverriddenTargets(file: string): string[] {
+  const { values, sources } = collectSettings(/* turbopackIgnore: true */ process.cwd(), process.env);
+  return readChosenFile(file)
+    .filter(([name, value]) => TARGET_SETTINGS.includes(name) && values.get(name) !== value)
+    .map(([name]) => name)
+    .filter((name) =>
+      [name, `${name}_FILE`, name.replace(/_FILE$/, "")].some((form) => sources.get(form) === ENVIRONMENT),
+    );
+}
+
+/** `readSettings` reports its errors. */
+function readChosenFile(file: string): [string, string][] {
+  const request = { root: ".", file: bareText(file), env: process.env, isOptional: false, errors: [], warnings: [] };
+  return readFile(request).filter(([, value]) => value.trim() !== "");
+}
+
+function collectSettings(root: string, env: Variables): ReturnType<typeof mergeSources> {
   const errors: string[] = [];
   const warnings: string[] = [];
   const launcher = shared.__redlockLauncherDefaults;
@@ -76,18 +123,10 @@ export function readSettings(
   }));
   const merged = mergeSources([
     { source: COMMAND_LINE, settings: flags },
-    { source: "the environment", settings: environment },
+    { source: ENVIRONMENT, settings: environment },
     ...files,
   ]);
-  if (launcher && !bareText(merged.values.get("REDLOCK_DATA_DIR") ?? ""))
-    merged.values.set("REDLOCK_DATA_DIR", launcher.dataDir);
-  const result = readEnvironment(Object.fromEntries(merged.values), { isTerminal: process.stderr.isTTY === true });
-  return {
-    ...result,
-    errors: [...new Set([...errors, ...merged.errors, ...result.errors])],
-    warnings: [...warnings, ...merged.warnings, ...result.warnings, ...readTraceSettings(env).warnings],
-    sources: merged.sources,
-  };
+  return { ...merged, errors: [...errors, ...merged.errors], warnings: [...warnings, ...merged.warnings] };
 }
 
 /** The same files as Next reads, in the same order. The first one with a setting is used. */

@@ -203,7 +203,9 @@ test("show says which cluster it read, and refers to no search that was refused"
   };
   const { out, err } = await cli.run(["show", "lock:absent"], env);
   expect(out, err).toMatch(/not searched.*Advice: .*of cluster eu.*Other clusters were not read/s);
-  expect(out).toMatch(/^This command reads only cluster eu.\nFor cluster us, run: .* show lock:absent --cluster us\n/);
+  expect(out).toMatch(
+    /^This command reads only cluster eu.\nFor cluster us, run: .* show lock:absent .*--cluster us.*\n/,
+  );
   expect(out).not.toContain("above");
   expect((await cli.run(["show", "lock:absent", "--cluster", "us"], env)).out).toMatch(/another database\.\s*$/);
 });

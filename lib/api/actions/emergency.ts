@@ -45,7 +45,7 @@ function selectSettings({ config, invocation }: ConsoleServices): ConsoleService
 }
 
 /** A command with the settings of this process. A flag that may hold a secret refers to a variable instead. */
-export function formatWithFlags(words: readonly CommandWord[], { cluster, console }: ActionContext): string {
+function formatWithFlags(words: readonly CommandWord[], { cluster, console }: ActionContext): string {
   const { flags } = selectSettings(console);
   const settings = flags.flatMap(({ name, value }) => (value === null ? [] : [`--${name}=${value}`]));
   const hasNodesFlag = flags.some(({ name }) => name === "nodes" || name === "nodes-file");
@@ -63,7 +63,7 @@ function nameVariable(flag: string): string {
 function listPrerequisites({ console }: ActionContext): EmergencyOffer["prerequisites"] {
   const { flags, variables } = selectSettings(console);
   const steps: EmergencyOffer["prerequisites"] = [
-    { text: "Open a shell on the console's host, as its user and in its folder." },
+    { text: "Open a shell on the console's host, as its user and in its folder. Unset REDLOCK_CONSOLE_URL there." },
   ];
   if (variables.length > 0) steps.push({ text: `Export the console's ${variables.join(", ")}.` });
   for (const { name, value } of flags)

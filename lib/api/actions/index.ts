@@ -16,7 +16,6 @@ export type {
   ConsoleServices,
 } from "./context";
 export { drain, drainAnswerSchema, undrain } from "./drain";
-export { formatWithFlags } from "./emergency";
 export { type Calls, ENDPOINTS } from "./endpoints";
 export { extend, extendAnswerSchema } from "./extend";
 export { readFamilies } from "./families";

@@ -7,6 +7,7 @@ import { tokenOf } from "../token";
 import { isConfirmed } from "./take-away";
 
 const TTL_MS = 30_000;
+const NOT_HELD = "This token did not hold the lock: it is the wrong one, or its hold had already ended.";
 
 const ttlOption = { type: "string", takes: "TIME", help: "TTL of the lock (default: 30s)" } as const;
 const tokenOption = {
@@ -35,7 +36,7 @@ export const acquire: Command = {
     };
     const isRisky = await warnOfHolders(session, body.resources, body.waitMs, output);
     const mayAsk = output.isTerminal && values.yes !== true && values.json !== true;
-    if (isRisky && mayAsk && !(await isConfirmed("Acquire anyway?", signal))) return EXIT.refused;
+    if (isRisky && mayAsk && !(await isConfirmed("Acquire anyway?", session.target, signal))) return EXIT.refused;
     const answer = await session.call("POST /locks", { body, signal });
     const { lock, reason, votes } = answer;
     output.answer(answer, () => {
@@ -65,6 +66,7 @@ export const extend: Command = {
       answer,
       given.output,
     );
+    if (outcome === "lost") given.output.note(NOT_HELD);
     return outcome === "extended" ? EXIT.done : outcome === "lost" ? EXIT.refused : EXIT.unknown;
   },
 };
@@ -78,8 +80,7 @@ export const release: Command = {
     const answer = await session.call("POST /locks/{id}/release", { params, body, signal: given.signal });
     const { outcome } = answer;
     printOutcome(outcome, answer, given.output);
-    if (outcome === "lost" || outcome === "expired")
-      given.output.note("This token did not hold the lock: it is the wrong one, or its hold had already ended.");
+    if (outcome === "lost" || outcome === "expired") given.output.note(NOT_HELD);
     return outcome === "released" ? EXIT.done : outcome === "unknown" ? EXIT.unknown : EXIT.refused;
   },
 };

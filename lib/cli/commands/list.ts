@@ -57,7 +57,7 @@ export const list: Command = {
     const hasToken = searchWords(query.q).some(looksLikeToken);
     if (hasToken)
       output.note("For the recorded holds of a token or client ID, use the holder command. For key names, use find.");
-    else if (found.total === 0) offerKeySearch(query.q, output, values);
+    else if (found.total === 0) offerKeySearch(query.q, output, session);
     for (const note of listClientNotes(session)) output.note(plain(note));
     if (terms.length > 0) output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
     return (await reportGaps(session, output)) || terms.length > 0 ? EXIT.unknown : EXIT.done;

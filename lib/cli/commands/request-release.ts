@@ -24,7 +24,7 @@ export const requestRelease: Command = {
     const fingerprint = await holderOf(values, { resource, output }, session);
     if (values.yes !== true) {
       if (!output.isTerminal) throw new UsageError("Nothing was done. Without a terminal, add --holder ID --yes.");
-      if (!(await isConfirmed("Ask the holder to stop its work?", signal))) return EXIT.refused;
+      if (!(await isConfirmed("Ask the holder to stop its work?", session.target, signal))) return EXIT.refused;
     }
     if (waitMs > 0) output.note(`Waiting up to ${time(waitMs)} for the release.`);
     const answer = await session.call("POST /locks/{id}/request-release", {

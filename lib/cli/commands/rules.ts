@@ -1,6 +1,5 @@
 import { RULE_INTENTS, type Rule, type RuleList, readableKey } from "@/lib/contract";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
-import { formatNextCommand } from "../next-command";
 import { readAllKeys } from "../observation";
 import type { Session } from "../session";
 import { findSimilarKeys } from "../similar-keys";
@@ -69,8 +68,8 @@ async function addRule(pattern: string, { values, output, signal }: Arguments, s
   const saved = list.rules.find((rule) => rule.pattern === pattern);
   if (saved !== undefined) {
     const effect = kind === "locks" ? "are now confirmed locks" : "are no longer listed";
-    const undo = formatNextCommand(["rules", ...buildUndoWords(saved, replaced)], values);
-    output.note(`Rule saved: matching keys ${effect}. To undo, run with the same settings and flags: ${plain(undo)}`);
+    const undo = session.formatCommand(["rules", ...buildUndoWords(saved, replaced)]);
+    output.note(`Rule saved: matching keys ${effect}. To undo, run: ${plain(undo)}`);
   }
   return printRules(list, output);
 }

@@ -19,7 +19,7 @@ export const show: Command = {
     const lock = { ...(await readLock(session, { words, output, signal })), blocking: undefined };
     const { scope, similarKeys } = await printSimilarKeys(lock, { values, output, signal }, session);
     output.answer({ ...lock, similarKeys }, () => printLock(lock, scope, output));
-    noteLimits(lock, { values, output }, session);
+    noteLimits(lock, output, session);
     return exitOf(lock);
   },
 };
@@ -60,13 +60,9 @@ export async function printSimilarKeys(
   return { scope: { place, advice: advice.join(" ") }, similarKeys };
 }
 
-export function noteLimits(
-  { verdict }: LockDetail,
-  { values, output }: Pick<Arguments, "values" | "output">,
-  { direct }: Session,
-): void {
-  if (verdict === "free") output.note(offerTrace(values));
-  else if (direct !== null) output.note(READING_LIMITS);
+export function noteLimits({ verdict }: LockDetail, output: Output, session: Session): void {
+  if (verdict === "free") output.note(offerTrace(session));
+  else if (session.direct !== null) output.note(READING_LIMITS);
 }
 
 function printLock(lock: LockDetail, scope: Scope | null, output: Output): void {

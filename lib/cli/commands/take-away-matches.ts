@@ -130,7 +130,7 @@ export async function takeAwayMatches(verb: Verb, given: Arguments, session: Ses
 
   const chosen = typeof values.preview === "string" ? applyPreviewId(values.preview, targets, mayRepeat) : targets;
   if (chosen === null) output.note("The included holds are not those of --preview. Repeat the dry run.");
-  if (chosen === null || targets.length === 0 || !(await isCountConfirmed(verb, targets.length, given))) {
+  if (chosen === null || targets.length === 0 || !(await isCountConfirmed(verb, targets.length, given, session))) {
     output.answer({ ...preview, items: [] }, () => output.print("Nothing was changed."));
     return EXIT.refused;
   }
@@ -214,13 +214,18 @@ function parseStatuses(text: Values[string]): LockStatusKind[] {
   });
 }
 
-async function isCountConfirmed(verb: Verb, count: number, { values, output, signal }: Arguments): Promise<boolean> {
+async function isCountConfirmed(
+  verb: Verb,
+  count: number,
+  { values, output, signal }: Arguments,
+  { target }: Session,
+): Promise<boolean> {
   if (values.count !== undefined && Number(values.count) !== count) {
     output.note(`--count is ${values.count}, but the preview includes ${countOf(count, "hold")}.`);
     return false;
   }
   if (values.yes === true) return true;
-  return (await ask(`To ${verb} ${countOf(count, "hold")}, type ${count}:`, signal)) === String(count);
+  return (await ask(`To ${verb} ${countOf(count, "hold")}, type ${count}:`, target, signal)) === String(count);
 }
 
 function printPlan(verb: Verb, plan: MatchesPlan, notes: readonly string[], output: Output): void {

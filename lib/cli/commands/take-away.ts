@@ -109,7 +109,7 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
         printCautions(preview, output);
         expiry ??= preview.expiry;
         holdId = preview.holdId;
-        if (!(await isConfirmed(question, signal))) return EXIT.refused;
+        if (!(await isConfirmed(question, session.target, signal))) return EXIT.refused;
       }
       // If this dry run is refused, the action reports the refusal and records it in the audit log.
       const unconfirmed = mustAsk ? null : await act(true).catch(() => null);
@@ -204,6 +204,6 @@ function printCautions({ warnings = [], check, dryRun }: ForceExpireAnswer | Rev
   if (dryRun && check != null) output.note(plain(check));
 }
 
-export async function isConfirmed(question: string, signal: AbortSignal): Promise<boolean> {
-  return /^y(es)?$/i.test(await ask(`${question} [y/N]`, signal));
+export async function isConfirmed(question: string, target: string, signal: AbortSignal): Promise<boolean> {
+  return /^y(es)?$/i.test(await ask(`${question} [y/N]`, target, signal));
 }

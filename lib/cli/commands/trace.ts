@@ -47,7 +47,13 @@ export const trace: Command = {
     for (const warning of warnings) output.note(plain(warning));
     if (values.yes !== true) {
       if (!output.isTerminal) throw new UsageError("Nothing was done. Without a terminal, add --yes.");
-      if (!(await isConfirmed(warnings.length > 0 ? "Start the trace anyway?" : "Start the trace?", signal)))
+      if (
+        !(await isConfirmed(
+          warnings.length > 0 ? "Start the trace anyway?" : "Start the trace?",
+          session.target,
+          signal,
+        ))
+      )
         return EXIT.refused;
     }
     // A trace names the connection only of a hold that the inventory follows.

@@ -1,6 +1,6 @@
 import { formatLockStatus, type LockState, noteRenewing, resourceOfId } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
-import { hasGaps, printGaps } from "../gaps";
+import { hasGaps, listLateNodes, printGaps } from "../gaps";
 import { findHistoryTerms, READING_LIMITS, readAllKeys } from "../observation";
 import { formatName } from "../resource";
 import type { LockListener } from "../session";
@@ -38,9 +38,10 @@ export const watch: Command = {
       },
       onCluster(cluster) {
         const wasIncomplete = isIncomplete;
-        isIncomplete = hasGaps(cluster, session);
+        const late = listLateNodes(cluster);
+        isIncomplete = hasGaps(cluster, late);
         const gaps = [isIncomplete, ...cluster.reading.problems.map(({ node }) => node)].join();
-        if (gaps !== reportedGaps) printGaps(cluster, session, output);
+        if (gaps !== reportedGaps) printGaps(cluster, late, output);
         reportedGaps = gaps;
         if (wasIncomplete && !isIncomplete) output.note("All nodes are readable again.");
       },

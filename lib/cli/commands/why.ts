@@ -41,7 +41,7 @@ export const why: Command = {
     const asksAboutPast = isVerbose || own === undefined || "from" in values || "to" in values;
     const print = (lines: readonly string[]): void => lines.map(plain).forEach(output.print);
 
-    noteLimits(lock, given, session);
+    noteLimits(lock, output, session);
     output.answer({ ...selectFields(lock), overlaps, recorded: past, saturation, similarKeys }, () => {
       print(describeDiagnosis(lock));
       if (lock.status !== "free" || isRightName) print([`${formatName(lock.resource)}: ${formatLockStatus(lock)}`]);
@@ -55,7 +55,7 @@ export const why: Command = {
       } else if (overlaps.length > 0) print(["A job under this lock may have run twice: --verbose explains why."]);
       else if (lock.verdict === "free" && own.holds.length > 0) print(["For its recorded holds, add --verbose."]);
       print(describeAdvice(lock, scope));
-      printRuleOffer(lock, past, session, given);
+      printRuleOffer(lock, past, session, output);
       if (next !== null) print([`${next.label}:`, `  ${next.command}`]);
     });
     return exitOf(lock);

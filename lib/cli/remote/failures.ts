@@ -16,7 +16,9 @@ export class ConsoleError extends Error {
 }
 
 export const CHECK_URL = "Use the address of the console's Overview page, with any base path.";
-const CHECK_LOGIN = "If a proxy asks for a login, it must let requests to /api/v1 through with their token.";
+const CHECK_LOGIN =
+  "If a proxy asks for a login, first give the console its own login (docs/access.md), and check that it answers /api/v1/me with 401 without a token. " +
+  "Only then let /api/v1 through the proxy: otherwise anyone can force-expire locks.";
 const NOT_CONNECTED = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
 
 /** For an error of `fetch`, which has the reason in its cause. */
@@ -34,7 +36,10 @@ export function explainTransportError(error: unknown, url: string): ConsoleError
       `The certificate of ${url} is not trusted: ${reason}. For a private CA, set NODE_EXTRA_CA_CERTS to its PEM file.`,
     );
   if (/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/.test(code))
-    return new ConsoleError("usage", `${url} does not use TLS. Check the port, or use http://.`);
+    return new ConsoleError(
+      "usage",
+      `${url} does not use TLS. Check the port. With http://, the token is sent unencrypted.`,
+    );
   return new ConsoleError("unknown", `The connection to ${url} failed: ${reason || code}.`);
 }
 

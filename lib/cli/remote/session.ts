@@ -4,13 +4,17 @@ import { readSettings } from "@/lib/config";
 import { AppError, type LockDetail, meSchema, resourceIdOf, sendInBatches } from "@/lib/contract";
 import type { Arguments, Command } from "../command";
 import { formatNextCommand } from "../next-command";
-import { selectCluster } from "../other-clusters";
+import { isRead, selectCluster } from "../other-clusters";
 import { containsText, quoteName } from "../resource";
 import type { LockListener, Session } from "../session";
+import { plain } from "../text";
 import { ConsoleClient } from "./client";
 import { CHECK_URL, ConsoleError } from "./failures";
+import { compareNodes, findNamedTarget } from "./named-target";
 
 const PARALLEL_READS = 8;
+const CHOOSE_TARGET =
+  "To use what the flag names, unset the variable. If you mean that console, for example because a tunnel or an alias leads to the same nodes, pass --url.";
 
 /** A newer console may send more fields. */
 const identitySchema = z.tuple([meSchema.loose(), z.object({ clusters: z.array(z.object({ id: z.string() })) })]);
@@ -23,9 +27,17 @@ export async function openRemoteSession(
   commandName: string,
 ): Promise<Session> {
   const { config } = readSettings();
+  const named = await findNamedTarget(url, given.values);
+  const reportConflict = (conflict: string): void => {
+    if (!isRead(command, given.words))
+      throw new ConsoleError("usage", `${conflict} Nothing was done. ${CHOOSE_TARGET}`);
+    given.output.note(plain(`Warning: ${conflict} This command asks ${url}.`));
+  };
+  // Before the file's token is sent to another console.
+  if (named?.kind === "conflict") reportConflict(named.text);
   const client = new ConsoleClient(url, config, given.signal);
   const [person, { clusters }] = await readIdentity(client, url);
-  const { id, defaultCluster } = selectCluster(clusters, command, given, commandName);
+  const { id, defaultCluster } = selectCluster(clusters, command, given, { name: commandName, url });
   const caller = createCaller(person);
   const check: Session["check"] = (name, locks) => {
     const cluster = { config: { id, readOnly: config.readOnly } };
@@ -37,10 +49,17 @@ export async function openRemoteSession(
     if (config.readOnly) check(name, []);
     return client.request(name, { ...sent, query: { ...sent.query, cluster: id } }) as ReturnType<Call>;
   };
-  const readLock = (resource: string): Promise<LockDetail> =>
-    call("GET /locks/{id}", { params: { id: resourceIdOf(resource) } });
+  const conflict = named?.kind === "nodes" ? await compareNodes(named, url, await call("GET /cluster", {})) : null;
+  if (conflict !== null) reportConflict(conflict);
+  const readLock = async (resource: string): Promise<LockDetail> => {
+    const lock = await call("GET /locks/{id}", { params: { id: resourceIdOf(resource) } });
+    if (lock.resource === resource) return lock;
+    throw new ConsoleError("unknown", `${url} did not answer for this lock. A proxy may have changed the path.`);
+  };
+  const cluster = clusters.length > 1 || "cluster" in given.values ? id : null;
   return {
     direct: null,
+    target: cluster === null ? url : `${url} (cluster ${cluster})`,
     rights: person,
     defaultCluster,
     call,
@@ -57,8 +76,7 @@ export async function openRemoteSession(
       follow(client, { ...search, sort: "resource", cluster: id }, listener).catch((error: unknown) => {
         if (!signal.aborted) throw error;
       }),
-    formatCommand: (words) =>
-      formatNextCommand(words, { ...given.values, ...(clusters.length > 1 && { cluster: id }) }),
+    formatCommand: (words) => formatNextCommand(words, { url, cluster }),
   };
 }
 

@@ -314,7 +314,9 @@ test("an answer about the embedded nodes gives the command for the saved connect
     const { out } = await commands.run([name, "lock:elsewhere"], { REDLOCK_NODES: "", REDLOCK_DATA_DIR: dataDir });
     expect(out.split("\n").slice(0, 2)).toEqual([
       "This command reads only the embedded nodes.",
-      expect.stringMatching(`^For the saved connection own, run: .* ${name} lock:elsewhere --cluster own$`),
+      expect.stringMatching(
+        `^For the saved connection own, run: .* ${name} lock:elsewhere --data-dir \\S+ --cluster own$`,
+      ),
     ]);
   }
 });

@@ -59,17 +59,21 @@ test("an operator finds a killed holder's lock, and frees it with the command th
   expect(existsSync(join(cli.folder, "laptop"))).toBe(false);
 });
 
-test("the command that why prints spares a later hold with the same value", async () => {
-  await cli.run(["rules", "add", "lock:constant", "--expected-hold", "100ms", "--yes"]);
-  await set("lock:constant", "1");
-  const why = async () => (await cli.run(["why", "lock:constant"])).out;
-  await expect.poll(why).toContain("force-expire lock:constant");
-  const command = readLastCommand(await why());
-  await Promise.all(cli.servers.map(({ client }) => client.del("lock:constant")));
-  await set("lock:constant", "1");
-  expect(await cli.run([...command, "--yes"])).toMatchObject({ code: 1 });
-  expect(await exists("lock:constant")).toBe(true);
-});
+test.each(["1", "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b"])(
+  "the command that why prints spares a later hold with the value %s",
+  async (value) => {
+    await cli.run(["rules", "add", "lock:constant", "--expected-hold", "100ms", "--yes"]);
+    await set("lock:constant", value);
+    const why = async () => (await cli.run(["why", "lock:constant"])).out;
+    await expect.poll(why).toContain("force-expire lock:constant");
+    expect((await cli.run(["why", "lock:constant"], as("wall"))).out).toContain("does not identify the hold");
+    const command = readLastCommand(await why());
+    await Promise.all(cli.servers.map(({ client }) => client.del("lock:constant")));
+    await set("lock:constant", value);
+    expect(await cli.run([...command, "--yes"])).toMatchObject({ code: 1 });
+    expect(await exists("lock:constant")).toBe(true);
+  },
+);
 
 test("a lock that was acquired through the console is not taken for the console's own work", async () => {
   const token = (await cli.run(["acquire", "migration", "--ttl", "10m"])).out.trim();

@@ -47,7 +47,12 @@ const afterOpening =
   };
 
 test.each<[string, RequestListener, number, RegExp]>([
-  ["a login page", (_, response) => response.writeHead(200, HTML).end("<form>"), 2, /a web page.*login/],
+  [
+    "a login page",
+    (_, response) => response.writeHead(200, HTML).end("<form>"),
+    2,
+    /a web page.*first give the console its own login.*Only then/,
+  ],
   [
     "a redirect",
     (_, response) => response.writeHead(302, { location: "/sso?state=x" }).end(),
@@ -94,6 +99,19 @@ test("an unknown CA is named, and the advice makes it trusted", async () => {
     err: expect.stringMatching(/certificate.*NODE_EXTRA_CA_CERTS/),
   });
   expect(await cli.start(words, { NODE_EXTRA_CA_CERTS: authority.cert }).finished).toMatchObject({ code: 0 });
+});
+
+const apiError = (code: string): string => JSON.stringify({ error: { code, message: "No.", requestId: "1" } });
+
+test.each([
+  [404, apiError("not_found"), 3],
+  [403, apiError("forbidden"), 2],
+  [404, "Not Found", 2],
+  [200, '{"data":{"resource":"another","verdict":"free"}}', 3],
+])("status %i with %s never reads as free or as no holds", async (status, body, code) => {
+  const { url } = await serve(afterOpening((_, response) => response.writeHead(status, JSON_TYPE).end(body)));
+  for (const name of ["show", "why", "holds", "holder"])
+    expect(await cli.run([name, "framework/schedule", "--url", url]), name).toMatchObject({ code, out: "" });
 });
 
 const UNKNOWN_CHANGE = { code: 3, out: "", err: expect.stringContaining("may have been made") };

@@ -6,10 +6,18 @@ const EMBEDDED = { id: "main", nodes: null };
 const SHOP = { id: "shop", nodes: ["redis://shop.invalid"] };
 
 test("a read of the embedded nodes gives the same command for each saved connection", () => {
-  const typed = { name: "why", takes: "NAME", words: ["daily report"], values: { exact: true, "data-dir": "/data" } };
+  setFlags({ REDLOCK_DATA_DIR: "/data" });
+  onTestFinished(() => setFlags({}));
+  const typed = {
+    name: "why",
+    url: null,
+    takes: "NAME",
+    words: ["daily report"],
+    values: { exact: true, "data-dir": "/data" },
+  };
   expect(describeOtherClusters([EMBEDDED, SHOP], typed)).toEqual([
     "This command reads only the embedded nodes.",
-    "For the saved connection shop, run: npm start -- why 'daily report' --exact --data-dir /data --cluster shop",
+    "For the saved connection shop, run: env -u REDLOCK_CONSOLE_URL npm start -- why 'daily report' --exact --data-dir /data --env-file /dev/null --cluster shop",
   ]);
   expect(describeOtherClusters([EMBEDDED], typed)).toEqual([]);
 });
@@ -18,9 +26,9 @@ test("the command repeats no token and no password", () => {
   const url = "postgres://u:Wc9@db.invalid/x";
   setFlags({ REDLOCK_DATABASE_URL: url });
   onTestFinished(() => setFlags({}));
-  const typed = { name: "holder", takes: "TOKEN", words: ["Wc9"], values: { "database-url": url } };
+  const typed = { name: "holder", url: null, takes: "TOKEN", words: ["Wc9"], values: { "database-url": url } };
   expect(describeOtherClusters([SHOP, { ...SHOP, id: "us" }], typed)).toEqual([
     "This command reads only cluster shop.",
-    "For cluster us, run: npm start -- holder TOKEN --database-url VALUE --cluster us",
+    expect.stringMatching(/^(?!.*Wc9)For cluster us, run: .* holder - .*--cluster us --database-url="\$\{SAME_/),
   ]);
 });
