@@ -55,7 +55,8 @@ const OUTCOMES: ReadonlyMap<string, string> = new Map([
   ["partial", " partially applied"],
   ["none", ": nothing changed"],
   ["expired", ": lock had expired"],
-  ["lost", ": lock was lost"],
+  // A wrong token gets the same votes as one whose hold has ended.
+  ["lost", " failed: the token did not match"],
   ["unknown", ": outcome unknown"],
 ]);
 

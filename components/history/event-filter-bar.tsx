@@ -11,7 +11,7 @@ const KIND_LABELS: Readonly<Record<HistoryKind, string>> = {
   action: "Actions (audit log)",
   outage: "Outages",
   double_holder: "Overlaps",
-  rerun: "Reruns of jobs",
+  rerun: "Stalled jobs",
   stuck: "Stuck locks",
   ttl: "Missing or unusual TTLs",
   node: "Nodes",

@@ -43,7 +43,7 @@ interface EventLook {
 export const EVENT_LOOKS: Readonly<Record<HistoryEvent["kind"], EventLook>> = {
   outage: { word: "outage", icon: ServerCrash, color: "text-bad" },
   double_holder: { word: "overlap", icon: UsersRound, color: "text-bad" },
-  rerun: { word: "rerun", icon: Repeat, color: "text-risk" },
+  rerun: { word: "stalled job", icon: Repeat, color: "text-risk" },
   stuck: { word: "stuck", icon: Hourglass, color: "text-bad" },
   ttl: { word: "unusual TTL", icon: Timer, color: "text-risk" },
   node: { word: "node", icon: Server, color: "text-risk" },
@@ -108,7 +108,7 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
     case "rerun":
       return {
         subject: readableKey(event.lock.resource),
-        text: `The job stalled, and ran again ${formatDuration(event.at - event.expiredAt)} after its lock had expired.`,
+        text: `The job stalled, and was locked again ${formatDuration(event.at - event.expiredAt)} after its lock had expired.`,
       };
     case "outage":
       return {
@@ -165,7 +165,10 @@ export function entryWords(entry: Entry): ReturnType<typeof eventWords> {
   const leading = findLeadingEvent(entry);
   if (entry.length === 1) return eventWords(leading);
   if (leading.kind === "rerun")
-    return { subject: readableKey(leading.family), text: `${entry.length} jobs stalled together, and ran again.` };
+    return {
+      subject: readableKey(leading.family),
+      text: `${entry.length} jobs stalled together, and were locked again.`,
+    };
   const incidents = entry.flatMap((event) => (event.kind === "double_holder" ? event.incident : []));
   const locks = new Set(incidents.map(({ lock }) => lock.id)).size;
   const proven = incidents.filter((incident) => !isPossibleOverlap(incident)).length;

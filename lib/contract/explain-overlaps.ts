@@ -132,13 +132,13 @@ function explainRerun(first: Hold, second: Hold): OverlapAnswer {
   const gap = formatDuration(second.startedAt - (first.endedAt ?? second.startedAt));
   return {
     certainty: "rerun",
-    summary: `Rerun: the job stalled, and a worker took it again ${gap} after its lock had expired.`,
+    summary: `The job stalled, and a worker locked it again ${gap} after its lock had expired.`,
     first: fromHold(first),
     second: fromHold(second),
     overlapMs: null,
     cause: {
       kind: "stalled",
-      text: "The first worker stopped renewing the job's lock, because it died or its event loop was blocked. The queue then took the job for stalled. If that worker was only blocked, both runs did the work.",
+      text: "The first worker stopped renewing the job's lock, because it died or its event loop was blocked. The queue then took the job for stalled. It locks such a job again either to run it, or only to fail it after too many stalls (maxStalledCount). The job's failedReason and the workers' logs show which.",
       nextStep: STALLED_JOB_CURE,
     },
   };

@@ -13,7 +13,7 @@ const overlapHoldSchema = z.strictObject({
 
 /** One answer to "Why did this run twice?". */
 export const overlapAnswerSchema = z.strictObject({
-  /** `possible`: the first holder's validity had not ended. `unobserved`: no incident, but the end of a hold leaves room for one. `rerun`: a queue ran a stalled job again. `successive`: the first key was removed before the second hold began. */
+  /** `possible`: the first holder's validity had not ended. `unobserved`: no incident, but the end of a hold leaves room for one. `rerun`: a queue locked a stalled job again, to run it or to fail it. `successive`: the first key was removed before the second hold began. */
   certainty: z.enum(["fact", "possible", "unobserved", "rerun", "successive"]),
   summary: z.string(),
   first: overlapHoldSchema,
@@ -32,7 +32,7 @@ export const OVERLAP_TITLES: Readonly<Record<OverlapAnswer["certainty"], string>
   fact: "Why did this run twice?",
   possible: "If a job ran twice: a possible overlap",
   unobserved: "If a job ran twice: one possibility",
-  rerun: "Why did this run twice?",
+  rerun: "If a job ran twice: it stalled",
   successive: "If a job ran twice: no overlap was observed",
 };
 

@@ -60,7 +60,9 @@ test("a stalled BullMQ job is a rerun that its ID finds, and a retried job is no
     expect(Math.abs((rerun?.at ?? 0) - runs.findLast((run) => run.id === id).at)).toBeLessThan(2000);
     const listEnds = async () => (await call("POST /holds/search", { body: { q: id } })).holds.map(({ end }) => end);
     await expect.poll(listEnds).toEqual(["released", "expired"]);
-    expect(await askWhy(started, id)).toMatch(/Rerun: the job stalled.*event loop.*lockDuration/s);
+    expect(await askWhy(started, id)).toMatch(
+      /The job stalled, and a worker locked it again.*event loop.*only to fail it.*lockDuration/s,
+    );
   }
   expect(await askWhy(started, "retried-7")).toMatch(/The queue retried the job/);
   expect((await call("GET /history", { query: { kind: "rerun" } })).events).toHaveLength(2);

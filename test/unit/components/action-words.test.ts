@@ -2,6 +2,8 @@ import { expect, test } from "vitest";
 import { describeAction } from "@/components/history/action-words";
 
 test.each([
+  ["lock.released", "lost", "Release failed: the token did not match"],
+  ["lock.extended", "lost", "Extend failed: the token did not match"],
   ["lock.force_expired", "expired", "Force-expired"],
   ["lock.force_expired", "partial", "Force-expire partially applied"],
   ["lock.force_expired", "refused: lock_changed", "Force-expire refused: lock changed"],

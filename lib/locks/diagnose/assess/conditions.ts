@@ -624,7 +624,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       if (series?.expiries == null) return null;
       const { name, expired, holds, releasedLate, ttlMs, hasOverlap, reruns } = series.expiries;
       if (reruns !== undefined) {
-        const text = `Jobs of ${readableKey(name)} stalled and ran again at ${reruns} separate times within an hour.`;
+        const text = `Jobs of ${readableKey(name)} stalled and were locked again at ${reruns} separate times within an hour.`;
         return { kind: "expiring", text, numbers: { expired, holds, releasedLate, reruns } };
       }
       const text = [
