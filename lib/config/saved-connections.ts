@@ -34,7 +34,9 @@ export function readSavedConnections(dataDir: string): readonly SavedConnection[
     return fileSchema.parse(JSON.parse(readTextFile(path))).connections;
   } catch (error) {
     const why = "syscall" in (error as Error) ? describeFileError(error) : "damaged, or written by a newer version";
-    throw new Error(`${path} cannot be read (${why}). Repair it, or move it away and connect again.`);
+    throw new Error(
+      `${path} cannot be read (${why}). Repair it, or use the version that wrote it. If you move it away, enter each connection again under its old name, or its locks go unwatched.`,
+    );
   }
 }
 

@@ -18,11 +18,11 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [/^22P05 .*UTF8/, "Use a database created with ENCODING 'UTF8'"],
   [
     /^3D000|^08P01 (no such database|database .* does not exist)/,
-    "Run CREATE DATABASE, or correct the database name in the URL",
+    "Correct the database name in the URL or, for a first installation, run CREATE DATABASE",
   ],
   [
     /^28000 .*pg_hba/,
-    "Allow this host and role in pg_hba.conf; if the server requires TLS, add sslmode=verify-full to the URL",
+    "Allow this host and role in pg_hba.conf, with scram-sha-256; if the server requires TLS, add sslmode=verify-full to the URL",
   ],
   [/^28000 .*certificate/, "Set sslcert and sslkey in the URL to a valid client certificate and its key"],
   [/^08P01 SSL required/, "Add sslmode=verify-full to the URL"],

@@ -73,7 +73,7 @@ function sentenceOf(code: string, path: string): string {
     case "EDQUOT":
       return `Disk quota exceeded in ${folder}. Free disk space; the console retries automatically.`;
     case "EFBIG":
-      return `${path} has reached the file size limit. Move it elsewhere; the console then creates a new file.`;
+      return `${path} has reached the file size limit. Raise the limit (ulimit -f), or stop the console and move its whole data folder to another file system.`;
     case "EROFS":
       return `The disk containing ${folder} is read-only. Remount it read-write; the console retries automatically.`;
     case "EEXIST":

@@ -141,7 +141,7 @@ function isOpenToOthers(status: MasterStatus, isSingleServer: boolean): boolean 
 }
 
 const BEHIND_PROXY =
-  "The address probably points to a proxy such as twemproxy, which does not forward SCAN. Connect the console to the Redis server behind it.";
+  "The address probably points to a proxy such as twemproxy, which does not forward SCAN. Connect the console to the Redis server behind it. If it shards keys over several, give each its own cluster: they form no quorum.";
 
 /** Replicas of one server, and Sentinel without the guard, are normal set-ups: they get a note and raise no issue. */
 function describeSetup(status: MasterStatus, isSingleServer: boolean): { faults: string[]; notes: string[] } {

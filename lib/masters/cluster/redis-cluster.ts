@@ -155,7 +155,7 @@ export class RedisCluster {
     if (twin !== null)
       return `the same Redis Cluster as node ${twin}, and a cluster has one vote: list one address per cluster`;
     return guard !== undefined && guard.mode !== "off"
-      ? "cluster mode is on, which the restart guard does not support: set REDLOCK_GUARD=off to acquire locks"
+      ? "cluster mode is on, which the restart guard does not support: set REDLOCK_GUARD=off to acquire locks, for this cluster only, and accept that a failover can lose them"
       : null;
   }
 
@@ -192,6 +192,7 @@ function checkSlots(resources: readonly string[]): Fault | null {
   if (new Set(resources.map((resource) => hashSlot(keyArgument(resource)))).size <= 1) return null;
   return {
     kind: "error",
-    reason: "on a Redis Cluster the resources of one lock must share a hash slot: give them the same {hash tag}",
+    reason:
+      "on a Redis Cluster the resources of one lock must share a hash slot: give them the same {hash tag} in all clients at once, since another name is another lock",
   };
 }

@@ -47,13 +47,13 @@ export function findBufferRisk(info: string, setting: string): string | null {
   const read = (name: string): string => new RegExp(`^${name}:(\\S+)`, "m").exec(info)?.[1] ?? "";
   const limitBytes = Number(/pubsub (\d+)/.exec(setting)?.[1] ?? DEFAULT_LIMIT_BYTES);
   if (limitBytes === 0)
-    return "the server does not limit what it buffers for the console (set a hard limit for pubsub in client-output-buffer-limit)";
+    return "the server does not limit what it buffers for the console (set a hard limit for pubsub in client-output-buffer-limit, which also disconnects slow subscribers)";
   const maxBytes = Number(read("maxmemory"));
   const freeBytes = Math.max(0, maxBytes - Number(read("used_memory")));
   const fitsCache = FITS_INTO_CACHE * limitBytes <= maxBytes * estimateEvictableShare(read("maxmemory_policy"), info);
   if (!maxBytes || fitsCache || FITS_INTO_FREE * limitBytes <= freeBytes) return null;
   const [limit, free] = [limitBytes, freeBytes].map((bytes) => `${Math.round(bytes / MEGABYTE)} MB`);
-  return `the server buffers up to ${limit} for the console, and has only ${free} of memory free (raise maxmemory, or lower the limit for pubsub in client-output-buffer-limit)`;
+  return `the server buffers up to ${limit} for the console, and has only ${free} of memory free (raise maxmemory, or lower the limit for pubsub in client-output-buffer-limit, which also disconnects slow subscribers)`;
 }
 
 /** The part of the memory that the server treats as a cache, from 0 to 1. All databases share the memory. */

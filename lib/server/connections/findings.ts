@@ -20,7 +20,8 @@ const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
   login: "Authentication failed: the username or password is wrong or missing.",
   no_permission: "This user lacks a permission. See docs/redis-permissions.md.",
   database: "It refuses this database number.",
-  protected_mode: "The server is in protected mode. Set a password for its default user.",
+  protected_mode:
+    "The server is in protected mode. Set a password for its default user, and give it to its local clients too.",
   max_clients: "The server has reached maxclients.",
   unknown_ca:
     "Its certificate is signed by an unknown CA. Paste the CA certificate under Password and TLS, or pin a self-signed one: add ?fingerprint=SHA256 to the address.",
@@ -29,7 +30,7 @@ const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
   cert_not_yet_valid: "Its certificate is not valid yet. Check this machine's clock.",
   cert_pin: "Its certificate has another fingerprint.",
   client_cert: "It requires a valid client certificate. Paste one, with its key, under Password and TLS.",
-  no_tls: "This port does not use TLS. Use redis://, or the server's TLS port.",
+  no_tls: "This port does not use TLS. Use the server's TLS port, or redis:// on a trusted network.",
   expects_tls: "This port expects TLS. Start the address with rediss://.",
   closed_unread: "It closed the connection without a reply. If it uses TLS, start the address with rediss://.",
   tls: "The TLS handshake failed. Check the certificates on both sides.",
@@ -57,7 +58,7 @@ const WARNINGS: readonly ((server: Server) => string | false)[] = [
   ({ isReplica, isNamedBySentinel }) =>
     isReplica &&
     (isNamedBySentinel
-      ? "Sentinel names a replica as the master, so its clients cannot lock. Point the Sentinels at the primary."
+      ? "Sentinel names a replica as the master, so its clients cannot lock. Unless a failover is under way, point the Sentinels at the primary."
       : "This is a replica. To free locks, connect to its primary."),
   ({ keys, otherDatabases: others }) =>
     keys === 0 &&

@@ -45,7 +45,7 @@ export function portSentence(code: string | undefined, { host, port }: Address, 
   const other = verb === "npx" ? `npx redlock-console --port ${free}` : `PORT=${free} ${command}`;
   switch (code) {
     case "EADDRINUSE":
-      return `Port ${port} is already in use. Stop the program that uses it, or use another port: ${other}`;
+      return `Port ${port} is already in use. A console may already run there, or another program. To use another port: ${other}`;
     case "EACCES":
       return `Permission denied for port ${port} (ports below 1024 require root). Use another port: ${other}`;
     case "EADDRNOTAVAIL":

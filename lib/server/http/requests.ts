@@ -100,7 +100,7 @@ export function refuseForeignName(
   if (isOurs || !isChecked || PROBES.test(request.url ?? "/")) return false;
   const message =
     `This console does not accept the host name ${name}: ` +
-    `use http://127.0.0.1:${request.socket.localPort}, or add your reverse proxy's host name to REDLOCK_ALLOWED_HOSTS.`;
+    `use http://127.0.0.1:${request.socket.localPort}, or add your reverse proxy's host name to REDLOCK_ALLOWED_HOSTS. Add only a name of your own, and set up a login first: without one, everybody who reaches it can force-expire locks.`;
   getConsoleHandle()?.logForeignHost(name, request.socket.remoteAddress ?? "unknown");
   refuse(request, response, 403, { code: "cross_origin", message });
   return true;

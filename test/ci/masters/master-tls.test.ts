@@ -158,7 +158,7 @@ describe("a connection that cannot be made says why, and what to do", () => {
   test("a port without TLS, and a TLS port without rediss://", async () => {
     const { server, host } = await tlsServer(ca.issue("server"));
     expect(await faultOf(`rediss://127.0.0.1:${server.port}${trusted()}`, /TLS/)).toMatch(
-      /^Its port does not use TLS .*: use redis:\/\/ in its URL/,
+      /^Its port does not use TLS .*: connect to its tls-port, or use redis:\/\/ in its URL/,
     );
     expect(await faultOf(`redis://${host}`, /TLS/)).toBe(
       "Connection closed before any reply, probably by a proxy such as twemproxy or by a TLS port: connect to Redis directly, or use rediss:// in its URL for TLS.",

@@ -94,7 +94,12 @@ describe("a node whose vote must not count", () => {
     await expectUnsafe(b, /The same server as node a/);
     expect([a.status().condition, c.status().condition]).toEqual(["admitted", "admitted"]);
     expect(duplicatesOf([a, b, c])).toEqual([
-      { node: "b", twin: "a", fault: "Nodes a and b are the same server: replace b with another master." },
+      {
+        node: "b",
+        twin: "a",
+        fault:
+          "Nodes a and b are the same server: replace b with another master, in all clients (docs/maintenance.md).",
+      },
     ]);
   });
 });

@@ -26,7 +26,9 @@ describe("a dead node", () => {
       state: "down",
       condition: "unreachable",
       lastAnswerMsAgo: null,
-      faults: ["Connection refused (ECONNREFUSED): start the server, or correct its address."],
+      faults: [
+        "Connection refused (ECONNREFUSED): correct its address, or start the server (after the longest TTL, if it has lost its keys).",
+      ],
     });
   });
 

@@ -48,7 +48,7 @@ const CAUSES: Readonly<Record<string, string>> = {
   replica: "it was temporarily a replica and has another server's keys",
 };
 const OTHER_MEMBERSHIP =
-  "other clients use it with a different node list: configure the same nodes everywhere, then end the quarantine (bootstrap)";
+  "other clients use it with a different node list: if this list is the wrong one, correct it. To change theirs, stop all clients, wait for the longest TTL, and only then end the quarantine (bootstrap)";
 const DRAINED = "drained by an operator: undrain it when maintenance is complete";
 /** A check that was in flight while the node was drained still replies `admitted`, but two in a row do not. */
 const CHECKS_TO_BE_SURE = 2;

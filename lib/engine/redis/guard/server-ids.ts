@@ -60,7 +60,7 @@ export function duplicatesOf(
     const twin = first.get(runId);
     if (twin === undefined) first.set(runId, master.id);
     else {
-      const fault = `Nodes ${twin} and ${master.id} are the same server: replace ${master.id} with another master.`;
+      const fault = `Nodes ${twin} and ${master.id} are the same server: replace ${master.id} with another master, in all clients (docs/maintenance.md).`;
       duplicates.push({ node: master.id, twin, fault });
     }
   }

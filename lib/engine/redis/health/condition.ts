@@ -126,10 +126,10 @@ export function unsafeReason({
     return "cluster mode is on, so keys move between servers: use an independent master instead";
   }
   if (isGuarded && mayEvict(facts)) {
-    return `maxmemory-policy is ${facts.evictionPolicy}, so locks may be evicted: turn the restart guard off, or set the policy to noeviction, which makes writes of any data fail when memory is full`;
+    return `maxmemory-policy is ${facts.evictionPolicy}, so locks may be evicted: set the policy to noeviction, which makes writes of any data fail when memory is full, or turn the restart guard off and accept that an eviction or restart can let two clients hold one lock`;
   }
   if (twin !== null) {
-    return `the same server as node ${twin}, so its vote would count twice: use another master instead`;
+    return `the same server as node ${twin}, so its vote would count twice: use another master instead, in all clients (docs/maintenance.md)`;
   }
   return missingRights;
 }

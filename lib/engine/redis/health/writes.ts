@@ -7,7 +7,7 @@ const CHECKED_IN_SCRIPTS_SINCE = 7;
 /** Why the server refuses writes now, with the next step for the operator; null when no reason is known. */
 export function writeRefusal(facts: Facts): string | null {
   const { replicasNeeded, replicasInTime, writesWaitFor } = facts;
-  if (isOutOfMemory(facts)) return "out of memory: raise maxmemory or delete keys";
+  if (isOutOfMemory(facts)) return "out of memory: raise maxmemory, or delete data that you can spare, but no locks";
   if (facts.isAppendFailing) {
     return "it could not write its append-only file and refuses writes: free disk space, or check its log";
   }
@@ -17,7 +17,7 @@ export function writeRefusal(facts: Facts): string | null {
   // INFO has this number only while the setting is on, so at least one replica is needed.
   if (replicasInTime !== null && replicasInTime < (replicasNeeded ?? 1) && checksReplicasInScripts(facts)) {
     const needed = replicasNeeded === null ? "is set" : `is ${replicasNeeded}`;
-    return `min-replicas-to-write ${needed} and ${replicasInTime} replicas are in sync, so it refuses writes: connect replicas, or CONFIG SET min-replicas-to-write 0`;
+    return `min-replicas-to-write ${needed} and ${replicasInTime} replicas are in sync, so it refuses writes: its replicas are down, or it is cut off and one of them was promoted. Check their ROLE, and restore replication. Lowering the setting on a cut-off master lets two clients hold one lock`;
   }
   return writesWaitFor === null ? null : `writes are paused (${writesWaitFor}): wait for the pause to end`;
 }
@@ -45,11 +45,13 @@ export function unknownsOf(facts: Facts, configRefusal: string | null): Pick<Mas
   }
   const isRead = facts.refusal === null && facts.role !== null;
   if (isRead && facts.runId === null) {
-    notes.push("INFO has no run_id, so restarts are not detected: use other servers if locks must survive restarts.");
+    notes.push(
+      "INFO has no run_id, so restarts are not detected: use other servers if locks must survive restarts (docs/maintenance.md).",
+    );
   }
   if (isRead && facts.evictionPolicy === null) {
     notes.push(
-      "INFO has no maxmemory_policy, so the eviction risk is unknown: set it to noeviction in your provider's settings.",
+      "INFO has no maxmemory_policy, so the eviction risk is unknown: check it in your provider's settings. Only noeviction keeps every lock, and it makes writes of any data fail when memory is full.",
     );
   }
   return { unknown: unknownRefusal(facts), notes };
