@@ -2,10 +2,12 @@
 
 import { existsSync } from "node:fs";
 import { isIPv6 } from "node:net";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Config, readFileConfig, readSettings } from "@/lib/config";
+import { type Config, isLoopback, readFileConfig, readSettings } from "@/lib/config";
 import type { Cluster } from "@/lib/contract";
+import { readLastConsole } from "@/lib/database";
 import { embeddedNodesIn } from "@/lib/embedded";
 import { readNodeUrl } from "@/lib/engine/node-url";
 import { createMasters, type MasterNode } from "@/lib/masters";
@@ -35,7 +37,7 @@ export async function findNamedTarget(url: string, values: Values): Promise<Name
   const { config } = readSettings();
   const inFile = typeof file === "string" ? await findFileTarget(file, url, config) : null;
   if (inFile !== null) return inFile;
-  return typeof folder === "string" ? findFolderTarget(`--data-dir ${folder}`, config) : null;
+  return typeof folder === "string" ? findFolderTarget(`--data-dir ${folder}`, url, config) : null;
 }
 
 async function findFileTarget(file: string, url: string, effective: Config): Promise<NamedTarget | null> {
@@ -48,17 +50,28 @@ async function findFileTarget(file: string, url: string, effective: Config): Pro
   if (errors.length > 0) return conflict("a target that is not valid");
   if (config.nodes !== null || config.clusters !== null) return { kind: "nodes", flag, clusters: listNodes(config) };
   const inFolder = names.includes("REDLOCK_DATA_DIR")
-    ? await findFolderTarget(flag, { ...effective, dataDir: config.dataDir })
+    ? await findFolderTarget(flag, url, { ...effective, dataDir: config.dataDir })
     : null;
   return inFolder ?? (config.isPublicUrlSet ? compare(config.publicUrl) : null);
 }
 
-/** A folder's embedded nodes and saved connections, or else the configured nodes if a console has used it. */
-async function findFolderTarget(flag: string, config: Config): Promise<NamedTarget | null> {
+/** A folder's embedded nodes and saved connections. With only a database: the configured nodes, or the console that used it. */
+async function findFolderTarget(flag: string, url: string, config: Config): Promise<NamedTarget | null> {
   const embedded = await embeddedNodesIn(join(config.dataDir, "cluster"));
   const clusters = [...embedded, ...listNodes({ ...config, nodes: null, clusters: null })];
-  if (clusters.length === 0 && existsSync(join(config.dataDir, "console.db"))) clusters.push(...listNodes(config));
-  return clusters.length === 0 ? null : { kind: "nodes", flag, clusters };
+  const path = join(config.dataDir, "console.db");
+  const hasDatabase = existsSync(path);
+  if (clusters.length === 0 && hasDatabase) clusters.push(...listNodes(config));
+  if (clusters.length > 0) return { kind: "nodes", flag, clusters };
+  const owner = hasDatabase ? await readLastConsole(path) : null;
+  if (owner === null || isConsoleAt(owner, new URL(url))) return null;
+  return { kind: "conflict", text: describeConflict(url, flag, `the console on ${owner}`) };
+}
+
+/** @param owner `host:port` */
+function isConsoleAt(owner: string, url: URL): boolean {
+  const host = isLoopback(url.hostname) ? hostname() : url.hostname;
+  return owner.toLowerCase() === `${host.toLowerCase()}:${url.port || 80}`;
 }
 
 function listNodes(config: Config): NodeLists {

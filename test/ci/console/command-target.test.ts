@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { openDatabase, readLastConsole } from "@/lib/database";
 import { makeRoutedCommandLine, type RoutedCommandLine } from "../../support/console/command-routes";
 import { startRedisServers, type TestServer, type TestServers } from "../../support/servers/redis-server";
 import { TestSentinels } from "../../support/servers/sentinels";
@@ -33,6 +34,10 @@ const envFile = (text: string): string[] => ["--env-file", write("chosen.env", t
 test("no change reaches production while a flag names staging, and a read warns", async () => {
   const { holder } = JSON.parse((await production.run(["show", "lock:deploy", "--json"])).out);
   write("staging/cluster/1/nodes.json", JSON.stringify([staging.url]));
+  mkdirSync(join(production.folder, "other"));
+  const database = await openDatabase({ kind: "file", path: join(production.folder, "other/console.db") });
+  await database.insertInto("runs").values({ cluster: "main", console: "staging:3000", since: 1, until: 2 }).execute();
+  await database.destroy();
   const address = `127.0.0.1:${staging.port}`;
   for (const [setting, named] of [
     [`REDLOCK_NODES=${staging.url}`, address],
@@ -40,6 +45,7 @@ test("no change reaches production while a flag names staging, and a read warns"
     [`REDLOCK_CLUSTERS='[{"id":"main","nodes":["${staging.url}"]}]'`, address],
     [`REDLOCK_CONSOLE_URL=http://${address}`, address],
     ["REDLOCK_DATA_DIR=staging", address],
+    ["REDLOCK_DATA_DIR=other", "staging:3000"],
     [null, address],
   ] as const) {
     const flags = setting === null ? ["--data-dir", "staging"] : envFile(setting);
@@ -62,6 +68,7 @@ test("the console's own settings are no conflict, --url decides, and ignored set
   expect(await acquire("own:2", ...envFile(`REDLOCK_CONSOLE_URL=${production.url}/`))).toMatchObject({ code: 0 });
   const flags = envFile(`REDLOCK_NODES=${staging.url}`);
   expect(await acquire("own:3", ...flags, "--url", production.url)).toMatchObject({ code: 0 });
+  await expect.poll(() => readLastConsole(join(production.dataDir, "console.db"))).not.toBeNull();
   expect(await acquire("own:4", "--data-dir", production.dataDir)).toMatchObject({
     code: 0,
     err: expect.stringContaining("--data-dir is ignored"),
