@@ -1,6 +1,6 @@
 import { createContext, useContext } from "react";
 import { type CommandWord, formatCommand } from "@/lib/contract";
-import { clusterOfPage } from "@/lib/web";
+import { belowProxy, clusterOfPage } from "@/lib/web";
 import { CopyButton } from "./copy-button";
 
 /** One command, without the name of the program. */
@@ -8,10 +8,11 @@ export type Command = readonly CommandWord[];
 
 export const CliProgram = createContext("npx redlock-console");
 
-/** The same action on the command line: for scripts, and for when this console is down. */
+/** The same action on the command line. It names this console, since the shell's settings may name another. */
 export function CommandLine({ commands }: { readonly commands: readonly Command[] }) {
   const program = useContext(CliProgram);
-  const lines = commands.map((words) => formatCommand(program, words, clusterOfPage()));
+  const url = `${location.origin}${belowProxy("")}`;
+  const lines = commands.map((words) => formatCommand(program, [...words, ["--url", url]], clusterOfPage()));
   const [first] = lines;
   if (first === undefined) return null;
   return (
@@ -24,7 +25,7 @@ export function CommandLine({ commands }: { readonly commands: readonly Command[
         </code>
         <CopyButton text={lines.join("\n")} what={lines.length === 1 ? "command" : "commands"} />
       </div>
-      <p className="mt-1">Run it in the console's folder, with the same settings.</p>
+      <p className="mt-1">If this console has a login, set REDLOCK_TOKEN first.</p>
     </details>
   );
 }

@@ -34,7 +34,8 @@ export const holder: Command = {
       ]),
     ];
     output.answer(found, () => printTable(["LOCK", "STATUS", "HOLDER", "STARTED", "ENDED"], rows, output));
-    if (rows.length === 0) output.note("No holds found.");
+    if (rows.length === 0)
+      output.note(found.complete ? "No holds found." : "No holds found, but the search is incomplete.");
     for (const note of found.notes) output.note(plain(note));
     if (!found.complete) return EXIT.unknown;
     return rows.length === 0 ? EXIT.refused : EXIT.done;

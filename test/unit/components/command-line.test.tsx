@@ -11,6 +11,7 @@ test.each(["orders:42", "it's $HOME; `ls`", 'a "b" \\ c', "--holder", "~tilde", 
     const [, , ...words] = (container.querySelector("code")?.textContent ?? "").split(" ");
     const script = `set -- ${words.join(" ")}; printf '%s' "$2"`;
     expect(resourceOf(execFileSync("sh", ["-c", script], { encoding: "utf8" }))).toBe(resource);
+    expect(words.slice(-2)).toEqual(["--url", location.origin]);
     unmount();
   },
 );
