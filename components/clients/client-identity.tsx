@@ -1,5 +1,5 @@
 import { Info } from "lucide-react";
-import type { HolderClient } from "@/lib/contract";
+import { getLockPath, type HolderClient } from "@/lib/contract";
 import { Link } from "../ui/link";
 import { ResourceName } from "../ui/resource-name";
 
@@ -39,7 +39,7 @@ export function ClientIdentity({ client }: { readonly client: Identity }) {
 
 export function LockLink({ lock }: { readonly lock: { readonly id: string; readonly resource: string } }) {
   return (
-    <Link href={`/locks/${lock.id}`} prefetch={false} className={`${LINK} font-mono`}>
+    <Link href={getLockPath(lock.id)} prefetch={false} className={`${LINK} font-mono`}>
       <ResourceName name={lock.resource} />
     </Link>
   );

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import { countOf, type Rule, readableKey } from "@/lib/contract";
+import { countOf, getLockPath, type Rule, readableKey } from "@/lib/contract";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { markPatterns } from "../rules/mark-pattern";
 import { Button } from "../ui/button";
@@ -103,7 +103,7 @@ function Pattern({ group, isChosen, onChoose }: PatternProps): ReactNode {
           {examples.map(({ id, resource, sign }) => (
             <Link
               key={id}
-              href={`/locks/${id}`}
+              href={getLockPath(id)}
               prefetch={false}
               className={`min-h-6 min-w-6 max-w-full truncate leading-6 underline underline-offset-4 ${sign === null ? "" : "text-risk"}`}
             >

@@ -2,10 +2,10 @@ import {
   countOf,
   type DiscoveryAnswer,
   globMatcher,
+  lockIdsOf,
   REVIEW_SIGNS,
   type ReviewGroup,
   type Rule,
-  resourceIdOf,
 } from "@/lib/contract";
 
 type SampledGroup = DiscoveryAnswer["groups"][number];
@@ -61,6 +61,6 @@ function describeSampled(group: SampledGroup): PatternRow {
     isLikely: false,
     summary: `${kind} · ${countOf(keys, "sampled key")} · ${type}, ${expiry}`,
     evidence: [...(covered < keys ? [unread] : []), { text: why.join(" "), isWarning: false }],
-    examples: examples.map((resource) => ({ id: resourceIdOf(resource), resource, sign: null })),
+    examples: examples.map((resource) => ({ ...lockIdsOf(resource), resource, sign: null })),
   };
 }

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { ALL_KEYS, type HistoryEvent, resourceIdOf } from "@/lib/contract";
+import { ALL_KEYS, getLockPath, type HistoryEvent, resourceIdOf } from "@/lib/contract";
 import { useAction } from "@/lib/web";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
@@ -29,7 +29,7 @@ export function ActionDetails({ event: { id, action, target, actor } }: Props) {
       </div>
       <p className="flex flex-wrap items-center gap-x-4 gap-y-2 text-[13px] text-mute">
         {isLock && (
-          <Link href={`/locks/${resourceIdOf(target)}`} prefetch={false} className="text-accent underline">
+          <Link href={getLockPath(resourceIdOf(target))} prefetch={false} className="text-accent underline">
             View lock
           </Link>
         )}

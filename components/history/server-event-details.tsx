@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { countOf, readableKey, type ServerEvent } from "@/lib/contract";
+import { countOf, getLockPath, readableKey, type ServerEvent } from "@/lib/contract";
 import { Link } from "../ui/link";
 
 const EXPLANATIONS: Readonly<Record<ServerEvent["kind"], string>> = {
@@ -18,7 +18,7 @@ export function ServerEventDetails({ event: { kind, holds, lost } }: { readonly 
         <ul aria-label="Lost locks" className="grid gap-x-6 gap-y-1 lg:grid-cols-2">
           {holds.map(({ id, resource, fingerprint }) => (
             <li key={`${fingerprint} ${id}`}>
-              <Link href={`/locks/${id}`} prefetch={false} className="font-mono text-accent underline">
+              <Link href={getLockPath(id)} prefetch={false} className="font-mono text-accent underline">
                 {readableKey(resource)}
               </Link>
               {fingerprint !== null && (

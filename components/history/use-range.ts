@@ -1,4 +1,5 @@
 import { createSerializer, parseAsIsoDateTime, parseAsStringLiteral, useQueryStates } from "nuqs";
+import { getLockPath } from "@/lib/contract";
 import { type RangeRequest, useDefaultStart, useServerTime, useZone } from "@/lib/web";
 import { RANGES, type RangeName, rangeOf, type TimeRange } from "./range";
 
@@ -32,7 +33,7 @@ export function rangeAround(at: number): TimeRange {
 
 /** The page of a lock, with its holds around a moment. @param id percent-encoded */
 export function getLockPathAt(id: string, at: number): string {
-  return withRange(`/locks/${id}`, rangeAround(at), at);
+  return withRange(getLockPath(id), rangeAround(at), at);
 }
 
 /** The range in the URL: a name, or two times. */

@@ -1,5 +1,5 @@
 import { createSerializer, parseAsString, parseAsStringLiteral } from "nuqs";
-import type { PatternStats } from "@/lib/contract";
+import { getLockPath, type PatternStats } from "@/lib/contract";
 import { withRange } from "../history/use-range";
 import { METRIC_NAMES } from "./metrics";
 
@@ -20,5 +20,5 @@ const MARGIN_MS_MIN = 10_000;
 export function getHoldPath({ id, startedAt, heldMs }: Example): string {
   const marginMs = Math.max(MARGIN_MS_MIN, heldMs);
   const range = { from: startedAt - marginMs, to: startedAt + heldMs + marginMs };
-  return withRange(`/locks/${id}`, range, Math.round(startedAt + heldMs / 2));
+  return withRange(getLockPath(id), range, Math.round(startedAt + heldMs / 2));
 }

@@ -1,5 +1,6 @@
 import { ArrowRight, Boxes, Cpu, Plug, Plus, ScanSearch, Search, Server } from "lucide-react";
 import {
+  getLockPath,
   isNameSearch,
   type LockState,
   looksLikeToken,
@@ -130,7 +131,7 @@ function listLockEntries(locks: readonly LockState[], go: Go): readonly PaletteE
   return locks.slice(0, LOCKS_MAX).map((lock) => {
     const { id, resource } = lock;
     const { icon, word } = getLockLook(lock);
-    return { id: `lock ${id}`, label: readableKey(resource), icon, note: word, run: go(`/locks/${id}`) };
+    return { id: `lock ${id}`, label: readableKey(resource), icon, note: word, run: go(getLockPath(id)) };
   });
 }
 
@@ -210,7 +211,7 @@ function useByNameEntries(query: string, go: Go): readonly PaletteEntry[] {
       label: `Open “${query}”`,
       icon: ArrowRight,
       note: "held or free",
-      run: go(`/locks/${resourceIdOf(query)}`),
+      run: go(getLockPath(resourceIdOf(query))),
     },
     {
       id: "name search",

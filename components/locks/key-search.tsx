@@ -1,5 +1,5 @@
 import { type ReactNode, useEffect, useEffectEvent } from "react";
-import { countOf, type FoundKey, type KeySearchResult, readableKey } from "@/lib/contract";
+import { countOf, type FoundKey, getLockPath, type KeySearchResult, readableKey } from "@/lib/contract";
 import { useForbiddenReason, useKeySearch } from "@/lib/web";
 import { Button } from "../ui/button";
 import { Dialog } from "../ui/dialog";
@@ -72,7 +72,7 @@ function FoundKeys({ keys }: { readonly keys: readonly FoundKey[] }) {
           <li key={`${database} ${howToOpen === null} ${id}`}>
             {howToOpen === null ? (
               <Link
-                href={`/locks/${id}`}
+                href={getLockPath(id)}
                 prefetch={false}
                 onClick={closeOverlay}
                 className="font-mono underline underline-offset-4"

@@ -7,6 +7,7 @@ import {
   escapeInvisible,
   formatDuration,
   formatValidityNote,
+  getLockPath,
   getSecondaryVerdict,
   type LockState,
   noteFormerHolder,
@@ -38,7 +39,7 @@ export const ResourceLink = memo(function ResourceLink({
   lock,
   mayWrap = false,
 }: Props & { readonly mayWrap?: boolean }) {
-  const path = usePath()(`/locks/${lock.id}`);
+  const path = usePath()(getLockPath(lock.id));
   return (
     <a
       href={belowProxy(path)}

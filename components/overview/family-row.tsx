@@ -5,6 +5,7 @@ import {
   type FamilyList,
   type FamilySummary,
   formatDuration,
+  getLockPath,
   PURPOSES,
   readableKey,
   resourceIdOf,
@@ -45,7 +46,7 @@ export function FamilyRow({ family, list, missesLocks, isExpanded, onToggle }: P
         <span className="flex min-w-0 font-semibold text-[13.5px]">
           {isOneName ? (
             <Link
-              href={`/locks/${id}`}
+              href={getLockPath(id)}
               prefetch={false}
               className="relative flex min-h-6 min-w-0 items-center hover:underline"
             >
@@ -112,7 +113,7 @@ export function HoldCell({ lock, hasLink }: HoldProps): ReactNode {
       {lock && <VotesAndValidity lock={lock} />}
       {lock && hasLink && (
         <Link
-          href={`/locks/${resourceIdOf(lock.resource)}`}
+          href={getLockPath(resourceIdOf(lock.resource))}
           prefetch={false}
           title={`Oldest lock: ${readableKey(lock.resource)}`}
           className="absolute inset-0"

@@ -4,6 +4,7 @@ import {
   type CauseList,
   type Cluster,
   capitalize,
+  getLockPath,
   type LockDetail,
   noteRenewing,
   readableKey,
@@ -95,7 +96,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
       <IssueOutcome outcome={assessLockIssue(state, items, list)} next={list.causes[0]} onChoose={selection.choose}>
         {followed.length > 0 ? <FollowedList followed={followed} isInline /> : ending && <p>{ending.text}</p>}
         {lock !== undefined && followed.length === 0 && <OldHolderWarning lock={lock} />}
-        <PanelLink href={`/locks/${item.id}`}>Open {readableKey(item.resource)}</PanelLink>
+        <PanelLink href={getLockPath(item.id)}>Open {readableKey(item.resource)}</PanelLink>
       </IssueOutcome>
     );
   }
@@ -141,7 +142,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
             </PanelLink>
           )
         )}
-        <PanelLink href={`/locks/${item.id}`}>Open lock</PanelLink>
+        <PanelLink href={getLockPath(item.id)}>Open lock</PanelLink>
         <RunbookLink url={cause.runbookUrl} />
         <Fold label="Evidence">
           <div className="grid basis-full grid-cols-1 gap-3 border-line border-t pt-3">

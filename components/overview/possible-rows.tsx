@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import { countOf, type ReviewGroup, type ReviewSign, readableKey } from "@/lib/contract";
+import { countOf, getLockPath, type ReviewGroup, type ReviewSign, readableKey } from "@/lib/contract";
 import { useStableOrder } from "@/lib/web";
 import { REVIEW_PATH } from "../locks/possible-locks";
 import { useBlockedReason } from "../locks/use-blocked-reason";
@@ -78,7 +78,8 @@ function Group({ group }: { readonly group: ReviewGroup }): ReactNode {
           </p>
           {suspect?.sign && (
             <p className="wrap-anywhere text-risk">
-              <PanelLink href={`/locks/${suspect.id}`}>{readableKey(suspect.resource)}</PanelLink> {SIGNS[suspect.sign]}
+              <PanelLink href={getLockPath(suspect.id)}>{readableKey(suspect.resource)}</PanelLink>{" "}
+              {SIGNS[suspect.sign]}
             </p>
           )}
         </td>

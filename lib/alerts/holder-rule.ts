@@ -1,6 +1,7 @@
 import {
   type DoubleHolder,
   formatSteps,
+  getLockPath,
   groupedBy,
   isExpectedOverlap,
   isPossibleOverlap,
@@ -76,7 +77,7 @@ function describeRisk(claimed: readonly Claimed[], silences: readonly Mute[]): P
       title: `Risk of two holders: ${listNames(names)} ${names.length === 1 ? "was" : "were"} lost`,
       text: describeLock(issue, resource),
       nextStep: advice ? formatSteps(advice) : "Open the issue in the console.",
-      page: names.length === 1 ? `/locks/${resourceIdOf(resource)}` : `/?cause=${issue.id}`,
+      page: names.length === 1 ? getLockPath(resourceIdOf(resource)) : `/?cause=${issue.id}`,
       scope: describeScope(claimed, matchSilencedLocks(silences)),
       until: null,
     },
@@ -112,7 +113,7 @@ function problemOf(
       (incidents.every(isAlike) ? first.cause.text : listCauses(incidents)) +
       (claimed.length === 0 ? "" : ` Also lost, and still reported by a holder: ${listNames(claimed)}.`),
     nextStep: first.cause.nextStep,
-    page: names.length === 1 ? `/locks/${resourceIdOf(first.lock.resource)}` : "/history",
+    page: names.length === 1 ? getLockPath(resourceIdOf(first.lock.resource)) : "/history",
     scope: describeScope(
       [...names, ...claimed].map((resource) => ({ resource })),
       matchSilencedLocks(silences),

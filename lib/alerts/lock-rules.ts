@@ -3,13 +3,14 @@ import {
   type Cause,
   describeClient,
   formatSteps,
+  getLockPath,
   groupedBy,
   hostOf,
   type LockState,
+  lockIdsOf,
   maskIds,
   matchSilencedLocks,
   readableKey,
-  resourceIdOf,
   summarizeConnection,
   tallyConnections,
 } from "@/lib/contract";
@@ -139,7 +140,7 @@ function describeCritical(issue: Issue, itemsMax: number): Cause {
   const example = locks.find(({ resource }) => resource === cause.items[0]?.resource);
   const items = [...new Set([example ?? [], locks.slice(0, itemsMax)].flat())]
     .slice(0, itemsMax)
-    .map(({ resource, fingerprint }) => ({ id: resourceIdOf(resource), resource, fingerprint }));
+    .map(({ resource, fingerprint }) => ({ ...lockIdsOf(resource), resource, fingerprint }));
   const only = locks.length === 1 ? locks[0]?.resource : undefined;
   return { ...cause, locks: locks.length, names: only ?? cause.names, items };
 }
@@ -206,7 +207,7 @@ function problemOf(kind: Kind, issue: Issue, facts: Facts, isCovered: (name: str
     until: null,
     title: formatTitle(kind, cause),
     text: [lead, ...describeHolders(cause, facts), ...describeConnections(cause, issue, facts)].join(" ").trim(),
-    page: locks === 1 && first !== undefined ? `/locks/${first.id}` : `/?cause=${id}`,
+    page: locks === 1 && first !== undefined ? getLockPath(first.id) : `/?cause=${id}`,
     scope: describeScope(issue.locks, isCovered),
     ...followLocks(kind, items, locks, facts),
   };

@@ -1,6 +1,6 @@
 // A name from an application's log often lacks the prefix or the database of its key, so "free" alone would mislead.
 
-import { AppError, type FoundKey, type KeySearchGap, nameInSearch, readableKey } from "@/lib/contract";
+import { AppError, type FoundKey, type KeySearchGap, lockIdsOf, nameInSearch, readableKey } from "@/lib/contract";
 import type { Arguments, Output } from "./command";
 import { containsText, formatName, quoteName } from "./resource";
 import type { Session } from "./session";
@@ -87,10 +87,10 @@ async function findListedLocks(text: string, session: Session): ReturnType<typeo
   const { nodes: all } = await session.readCluster();
   const keys = locks
     .filter(({ resource }) => resource !== text && containsText(resource, text))
-    .map(({ id, resource, nodes: readings }): FoundKey => {
+    .map(({ resource, nodes: readings }): FoundKey => {
       const nodes = readings.flatMap(({ node, type }) => (type === null ? [] : node));
       const database = all.find((node) => node.id === nodes[0])?.database ?? 0;
-      return { id, resource, nodes, database, howToOpen: null };
+      return { ...lockIdsOf(resource), resource, nodes, database, howToOpen: null };
     });
   const found = keys.length === 0 ? [] : [OTHER_KEYS, ...formatFoundKeys(await labelFoundKeys(keys, session))];
   const message = `Only listed locks were searched for similar names. To scan all keys, run: ${formatFind(text, session)}`;

@@ -12,6 +12,7 @@ import { LOCK_STATUSES } from "./lock-status";
 import { epochMs, remainingMs } from "./numbers";
 import { evidenceSchema, lockEventSchema, usualSchema } from "./past";
 import { PURPOSE_KINDS } from "./purposes";
+import { LOCK_IDS } from "./resource-id";
 import { ruleSchema } from "./rules";
 import { lastTraceSchema } from "./trace";
 
@@ -54,7 +55,7 @@ const actionsSchema = z.strictObject({
 });
 
 export const lockSchema = z.strictObject({
-  id: z.string(),
+  ...LOCK_IDS,
   resource: z.string(),
   /** Its name with the varying parts masked. */
   family: z.string().optional(),

@@ -1,9 +1,10 @@
 import * as z from "zod";
 import { holderClientSchema } from "./clients";
+import { LOCK_IDS } from "./resource-id";
 
 /** One lock of a blocking tree. Its children are the locks that its holder waits for. */
 const blockerSchema = z.strictObject({
-  id: z.string(),
+  ...LOCK_IDS,
   resource: z.string(),
   /** 0 for the lock that was asked for. The parent is the closest earlier entry with a smaller depth. */
   depth: z.number().int().nonnegative(),

@@ -8,6 +8,7 @@ import { VERDICTS } from "./inputs";
 import { epochMs, remainingMs } from "./numbers";
 import { EVIDENCE_KINDS } from "./past";
 import { PURPOSE_KINDS } from "./purposes";
+import { LOCK_IDS } from "./resource-id";
 
 // What needs an operator's attention, grouped: one cause may concern hundreds of locks. Times are those of answers.ts.
 
@@ -96,7 +97,7 @@ export const causeSchema = z.strictObject({
       /** The first of them, those with the fewest spare votes first. `nodes` have lost the key. */
       items: z.array(
         z.strictObject({
-          id: z.string(),
+          ...LOCK_IDS,
           resource: z.string(),
           votes: z.number().int().nonnegative(),
           spare: z.number().int().nonnegative(),
@@ -148,7 +149,7 @@ export const causeSchema = z.strictObject({
   /** The first of its locks, worst first. */
   items: z.array(
     z.strictObject({
-      id: z.string(),
+      ...LOCK_IDS,
       resource: z.string(),
       /** Null where no single holder is known. */
       fingerprint: z.string().nullable(),

@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { count, epochMs } from "./numbers";
+import { LOCK_IDS } from "./resource-id";
 
 // A client is a process that uses the engine. Names, hosts and labels are reported by the client itself.
 
@@ -47,7 +48,7 @@ export const clientListSchema = z.strictObject({
   notes: z.array(z.string()),
 });
 
-const lockNameSchema = z.strictObject({ id: z.string(), resource: z.string() });
+const lockNameSchema = z.strictObject({ ...LOCK_IDS, resource: z.string() });
 
 export const clientDetailSchema = clientSchema.extend({
   readAt: epochMs,

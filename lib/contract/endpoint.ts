@@ -1,6 +1,7 @@
 import type * as z from "zod";
 import type { ErrorCode } from "./errors";
 import type { Role } from "./person";
+import { toPathSegment } from "./resource-id";
 
 type Method = "GET" | "POST" | "DELETE";
 type Path = `/${string}`;
@@ -84,10 +85,16 @@ export function endpoint<
   return { name, method, path, ...definition };
 }
 
+/** The path parameters that can contain any character. */
+const NAME_PARAMS = ["id", "node"];
+
 /** The HTTP request for an endpoint. @param params percent-encoded, as the `id` of every lock is */
 export function formatRequest(name: string, params: object = {}, query: object = {}): { method: string; path: string } {
   const [method = "", template = ""] = name.split(" ");
-  const path = Object.entries(params).reduce((url, [key, value]) => url.replace(`{${key}}`, () => value), template);
+  const path = Object.entries(params).reduce(
+    (url, [key, value]) => url.replace(`{${key}}`, () => (NAME_PARAMS.includes(key) ? toPathSegment(value) : value)),
+    template,
+  );
   const search = new URLSearchParams(Object.entries(query).filter(([, value]) => value !== undefined)).toString();
   return { method, path: `/api/v1${path}${search === "" ? "" : `?${search}`}` };
 }

@@ -4,11 +4,12 @@ import * as z from "zod";
 import { lockListSchema } from "./answers";
 import { holdListSchema, holdSchema } from "./holds";
 import { epochMs } from "./numbers";
+import { LOCK_IDS } from "./resource-id";
 import { createNameTest, type SearchWord, searchWords } from "./search-words";
 
 export const holderSearchSchema = lockListSchema.pick({ readAt: true, locks: true }).extend({
   /** Recorded holds other than those in `locks`: the best matches first, and otherwise the latest. */
-  holds: z.array(holdSchema.extend({ id: z.string(), resource: z.string() })),
+  holds: z.array(holdSchema.extend({ ...LOCK_IDS, resource: z.string() })),
   /** All present locks and stored holds were searched, and every match is listed. False if holds were deleted early, or after `from`. Not every hold is stored. */
   complete: z.boolean(),
   /** Pass it as `to` to search older holds. */

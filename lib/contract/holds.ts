@@ -8,6 +8,7 @@ import { count, epochMs } from "./numbers";
 import { overlapAnswerSchema } from "./overlap-answer";
 import { EVIDENCE_KINDS } from "./past";
 import { PURPOSE_KINDS } from "./purposes";
+import { LOCK_IDS } from "./resource-id";
 import { serverEventSchema } from "./server-events";
 import { conclusionSchema } from "./trace";
 
@@ -155,7 +156,7 @@ export const statsQuerySchema = z
 export const OTHER_PATTERNS = "*";
 export const PATTERNS_MAX = 200;
 
-const exampleSchema = z.strictObject({ id: z.string(), resource: z.string(), startedAt: epochMs, heldMs: count });
+const exampleSchema = z.strictObject({ ...LOCK_IDS, resource: z.string(), startedAt: epochMs, heldMs: count });
 
 /** The family of a name, or the present family of a stored pattern. */
 export type FamilyOf = (name: string) => string;

@@ -2,6 +2,7 @@ import * as z from "zod";
 import { clientIdentitySchema } from "./clients";
 import { atLeast, formatDuration, formatUpperBound } from "./duration";
 import { epochMs } from "./numbers";
+import { codedIdOf, STORED_LOCK_IDS } from "./resource-id";
 
 // Two kinds of incidents: a second client held a lock before the time of the first holder was over, and a time without a quorum.
 
@@ -35,7 +36,7 @@ export const doubleHolderSchema = z.strictObject({
   kind: z.literal("double_holder"),
   /** When the second token was first seen on a majority. */
   at: epochMs,
-  lock: z.strictObject({ id: z.string(), resource: z.string() }),
+  lock: z.strictObject({ ...STORED_LOCK_IDS, resource: z.string() }),
   /** `promisedUntil`: the latest end that its token had on a majority of nodes; null = no expiry. */
   first: claimSchema.extend({ promisedUntil: epochMs.nullable() }),
   second: claimSchema,
@@ -90,7 +91,7 @@ export const rerunSchema = z.strictObject({
   /** When the second hold began, and when the first had expired. */
   at: epochMs,
   expiredAt: epochMs,
-  lock: z.strictObject({ id: z.string(), resource: z.string() }),
+  lock: z.strictObject({ ...STORED_LOCK_IDS, resource: z.string() }),
   family: z.string(),
 });
 
@@ -134,6 +135,10 @@ export function describeOverlapLength(incident: DoubleHolder): string | null {
   if (isReportedOverlap(incident)) return hasMore ? atLeast(formatDuration(overlapMs)) : formatDuration(overlapMs);
   const until = hasMore ? (first.releasedAt ?? first.promisedUntil) : at;
   return until === null ? null : `up to ${formatUpperBound(Math.max(overlapMs, until - at))}`;
+}
+
+export function addPathId(incident: DoubleHolder): DoubleHolder {
+  return { ...incident, lock: { ...incident.lock, pathId: codedIdOf(incident.lock.resource) } };
 }
 
 /** The time of the first holder's release is known, so `overlapMs` is measured. Otherwise it is an upper bound. */

@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { LOCK_IDS } from "./resource-id";
 import { isFilterWord, searchWords } from "./search-words";
 
 export const KEY_SEARCH_RESULTS_MAX = 200;
@@ -14,7 +15,7 @@ export const keySearchQuerySchema = z.strictObject({
 export type KeySearchQuery = z.output<typeof keySearchQuerySchema>;
 
 const foundKeySchema = z.strictObject({
-  id: z.string(),
+  ...LOCK_IDS,
   resource: z.string(),
   database: z.number().int(),
   nodes: z.array(z.string()),

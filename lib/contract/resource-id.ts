@@ -1,3 +1,4 @@
+import * as z from "zod";
 import { bytesOfKey, canonicalKey, keyFromBytes, toLatin1 } from "@/lib/engine/core";
 
 /** First character of an id that is the base64url of a key's bytes. */
@@ -12,7 +13,46 @@ const PLAIN_LENGTH_MAX = 2000;
 const NOT_PLAIN = /^(\.\.?|bulk|~.*|.*\.rsc)$/s;
 
 /**
- * The `{id}` of a resource in paths: its key percent-encoded, or `~` and base64url where that cannot work: a key that means something else
+ * What proxies refuse or change once they have decoded a path: separators of segments, parameters, queries and fragments, escapes,
+ * a trailing dot, and anything but visible ASCII.
+ */
+const CHANGED_BY_PROXIES = /[/\\;?#%+]|\.$|[^!-~]/;
+
+/** The fields that identify a lock in a response. */
+export const LOCK_IDS = { id: z.string(), pathId: z.string() };
+
+/** For records that are also stored. `pathId` is added when they are read. */
+export const STORED_LOCK_IDS = { ...LOCK_IDS, pathId: LOCK_IDS.pathId.optional() };
+
+export function lockIdsOf(resource: string): { id: string; pathId: string } {
+  return { id: resourceIdOf(resource), pathId: codedIdOf(resource) };
+}
+
+/** The form of an id for links and requests. It stays readable unless a proxy could change it. */
+export function toPathSegment(id: string): string {
+  const name = id.startsWith(BYTES_MARK) ? null : resourceOfId(id);
+  return name !== null && CHANGED_BY_PROXIES.test(name) ? codedIdOf(name) : id;
+}
+
+/** The path of a lock's page. */
+export function getLockPath(id: string): string {
+  return `/locks/${toPathSegment(id)}`;
+}
+
+/**
+ * The node that a path segment names. Without a label, that can be the path of a socket.
+ *
+ * @throws URIError
+ */
+export function nodeOfSegment(segment: string): string {
+  const name = resourceOfId(segment);
+  // A Sentinel master's own name may begin with the mark.
+  const isCoded = name !== null && bytesOfKey(name) === null && CHANGED_BY_PROXIES.test(name);
+  return isCoded ? name : decodeURIComponent(segment);
+}
+
+/**
+ * The `id` of a resource: its key percent-encoded, or `~` and base64url where that cannot work: a key that means something else
  * there, or, seen as bytes, is not valid UTF-8. Long ones get the shorter form, since servers limit the length of a path.
  *
  * @param resource the Redis key; keys that are not UTF-8 are held as latin-1 text behind a NUL, see `keyFromBytes`
@@ -34,7 +74,7 @@ export function codedIdOf(resource: string): string {
 /**
  * The resource an id names.
  *
- * @param id as it stands in a path, still percent-encoded, or already decoded by a router
+ * @param id as it stands in a path, still percent-encoded
  * @returns null when the id is malformed
  */
 export function resourceOfId(id: string): string | null {

@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { count, epochMs } from "./numbers";
+import { LOCK_IDS } from "./resource-id";
 
 /** Signs that a possible lock is a lock in trouble, the most urgent first. */
 export const REVIEW_SIGNS = ["accessed", "renewed_long", "expiring"] as const;
@@ -26,7 +27,7 @@ const reviewGroupSchema = z.strictObject({
   likelihood: z.enum(["likely", "unclear", "data"]),
   evidence: z.array(z.strictObject({ kind: z.enum(REVIEW_EVIDENCE), text: z.string() })),
   /** Some of its names, those with a sign first. */
-  examples: z.array(z.strictObject({ id: z.string(), resource: z.string(), sign: z.enum(REVIEW_SIGNS).nullable() })),
+  examples: z.array(z.strictObject({ ...LOCK_IDS, resource: z.string(), sign: z.enum(REVIEW_SIGNS).nullable() })),
 });
 
 /** The possible locks by name pattern. */

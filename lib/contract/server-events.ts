@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { count, epochMs } from "./numbers";
+import { STORED_LOCK_IDS } from "./resource-id";
 
 /** Something that happened to servers and can take keys away. Nodes to which it happened within seconds share one event. */
 export const serverEventSchema = z.strictObject({
@@ -14,7 +15,7 @@ export const serverEventSchema = z.strictObject({
   /** How many holds of confirmed locks are known to have been lost in it. */
   lost: count,
   /** The first of those. */
-  holds: z.array(z.strictObject({ id: z.string(), resource: z.string(), fingerprint: z.string().nullable() })),
+  holds: z.array(z.strictObject({ ...STORED_LOCK_IDS, resource: z.string(), fingerprint: z.string().nullable() })),
 });
 
 export type ServerEvent = z.infer<typeof serverEventSchema>;

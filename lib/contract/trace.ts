@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { LOCK_IDS } from "./resource-id";
 
 export const TRACE_MS_MAX = 30_000;
 export const TRACE_MS_DEFAULT = 5000;
@@ -96,7 +97,7 @@ export const refusedKeysSchema = z.strictObject({
   /** Keys that clients failed to take at least twice, those with the most attempts first. Deduplication keys are refused too. */
   refused: z.array(
     z.strictObject({
-      id: z.string(),
+      ...LOCK_IDS,
       resource: z.string(),
       /** Set if the lock is one field of a hash, which the console can neither list nor release. */
       field: z.string().nullable(),

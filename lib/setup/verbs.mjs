@@ -33,7 +33,7 @@ const BENCH_PROGRAMS = {
 };
 
 const LONG_TEST_PROGRAMS = ALL_PROGRAMS.filter((name) => !FRAMEWORKS.includes(name));
-const CI_PROGRAMS = LONG_TEST_PROGRAMS.filter((name) => name !== "firefox");
+const CI_PROGRAMS = LONG_TEST_PROGRAMS.filter((name) => name !== "firefox" && name !== "apache");
 const SOAK_PROGRAMS = LONG_TEST_PROGRAMS.filter((name) => !name.startsWith("node-") && name !== "python-queues");
 
 /** What each npm script does. @type {Record<string, () => Promise<number | undefined>>} a number is the exit code */

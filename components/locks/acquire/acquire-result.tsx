@@ -1,4 +1,5 @@
 import { CircleCheck, CircleX } from "lucide-react";
+import { getLockPath } from "@/lib/contract";
 import { type AcquireAnswer, useHeldLocks } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { CopyButton } from "../../ui/copy-button";
@@ -56,7 +57,7 @@ export function AcquireResult({ answer, onAgain }: Props) {
             Edit and retry
           </Button>
         ) : (
-          <ButtonLink href={`/locks/${lock.id}`} onClick={closeOverlay}>
+          <ButtonLink href={getLockPath(lock.id)} onClick={closeOverlay}>
             View lock
           </ButtonLink>
         )}

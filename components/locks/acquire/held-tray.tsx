@@ -3,7 +3,7 @@
 import { KeyRound } from "lucide-react";
 import { type ReactNode, useEffect } from "react";
 import { toast } from "sonner";
-import { countOf, readableKey } from "@/lib/contract";
+import { countOf, getLockPath, readableKey } from "@/lib/contract";
 import { type HeldLock, heldLocks, useHeldEnd, useHeldLocks } from "@/lib/web";
 import { Link } from "../../ui/link";
 import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
@@ -125,7 +125,7 @@ function TrayRow({ held }: { readonly held: HeldLock }) {
     <li className="grid items-center gap-x-4 gap-y-1 py-2 md:grid-cols-[minmax(0,1fr)_minmax(0,2fr)]">
       <span className="min-w-0 truncate">
         <Link
-          href={`/locks/${held.id}`}
+          href={getLockPath(held.id)}
           className="inline-block min-h-6 py-0.5 font-mono underline-offset-4 hover:underline"
         >
           {held.resources.map(readableKey).join(", ")}

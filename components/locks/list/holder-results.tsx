@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { formatLockStatus, type HolderSearch, readableKey } from "@/lib/contract";
+import { formatLockStatus, getLockPath, type HolderSearch, readableKey } from "@/lib/contract";
 import { type Loadable, useHolderSearch } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { Dialog } from "../../ui/dialog";
@@ -58,7 +58,7 @@ function Row({ lock, children }: RowProps): ReactNode {
   return (
     <li>
       <Link
-        href={`/locks/${lock.id}`}
+        href={getLockPath(lock.id)}
         prefetch={false}
         onClick={closeOverlay}
         className="mr-2 font-mono underline underline-offset-4"

@@ -1,6 +1,6 @@
 import { CircleDashed, LockOpen, SearchX, ServerOff } from "lucide-react";
 import type { ReactNode } from "react";
-import { mayLackLocks, type Preset, resourceIdOf } from "@/lib/contract";
+import { getLockPath, mayLackLocks, type Preset, resourceIdOf } from "@/lib/contract";
 import { type LockPage, presetCounts, searchHints } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { ButtonLink } from "../../ui/link";
@@ -28,7 +28,7 @@ export function LocksEmpty({ page, preset, q, isNamed, onClear, children }: Prop
   );
   // Reads the name from every node, also when the lock is free.
   const exact = isPlainName(q) ? (
-    <ButtonLink href={`/locks/${resourceIdOf(q.trim())}`}>
+    <ButtonLink href={getLockPath(resourceIdOf(q.trim()))}>
       <span className="wrap-anywhere">Look up “{q.trim()}”</span>
     </ButtonLink>
   ) : null;

@@ -2,6 +2,7 @@ import { type ReactNode, useState } from "react";
 import {
   atLeast,
   describeHoldEnd,
+  getLockPath,
   groupedBy,
   type HolderSearch,
   isLengthLowerBound,
@@ -67,7 +68,7 @@ export function RecordedHolds({ found }: { readonly found: HolderSearch }): Reac
             {locks.map(([{ id, resource, startedAt }, ...earlier], index) => (
               <li key={id}>
                 <Link
-                  href={readAt - startedAt < RECENT_MS ? `/locks/${id}` : getLockPathAt(id, startedAt)}
+                  href={readAt - startedAt < RECENT_MS ? getLockPath(id) : getLockPathAt(id, startedAt)}
                   prefetch={false}
                   onClick={closeOverlay}
                   className="font-mono underline underline-offset-4"

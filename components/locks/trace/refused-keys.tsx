@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { countOf, type RefusedKeys, readableKey, suggestPattern } from "@/lib/contract";
+import { countOf, getLockPath, type RefusedKeys, readableKey, suggestPattern } from "@/lib/contract";
 import { change, useRules } from "@/lib/web";
 import { MarkButtons } from "../../rules/rule-buttons";
 import { RULE_LABELS } from "../../rules/rule-form";
@@ -57,7 +57,7 @@ function RefusedKey({ refused }: { readonly refused: RefusedKeys["refused"][numb
           <ResourceName name={resource} />
         ) : (
           <Link
-            href={`/locks/${id}`}
+            href={getLockPath(id)}
             prefetch={false}
             onClick={closeOverlay}
             className="font-semibold underline underline-offset-4"

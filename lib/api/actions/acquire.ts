@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, endpoint, formatDuration, type Input, resourceIdOf } from "@/lib/contract";
+import { AppError, endpoint, formatDuration, type Input, LOCK_IDS, lockIdsOf } from "@/lib/contract";
 import { type AcquireOutcome, type Lock, quorumOf, type RedlockEngine } from "@/lib/engine/core";
 import { fingerprintOf, systemClock } from "@/lib/engine/redis";
 import { readTopology } from "@/lib/locks";
@@ -36,7 +36,7 @@ export const acquireAnswerSchema = z.strictObject({
   outcome: z.enum(["acquired", "not_acquired"]),
   lock: z
     .strictObject({
-      id: z.string(),
+      ...LOCK_IDS,
       resources: z.array(z.string()),
       token: z.string(),
       fingerprint: z.string(),
@@ -152,7 +152,7 @@ function keepLock(
   holdings.add(lock, { engine, masters: context.cluster.masters, note: body.note ?? null, keepAlive: kept });
   const fingerprint = fingerprintOf(token);
   const shown = {
-    id: resourceIdOf(lock.resources[0] ?? ""),
+    ...lockIdsOf(lock.resources[0] ?? ""),
     resources: [...lock.resources],
     token,
     fingerprint,

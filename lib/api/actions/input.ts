@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, type Input, refusedField, resourceIdSchema } from "@/lib/contract";
+import { AppError, type Input, nodeOfSegment, refusedField, resourceIdSchema } from "@/lib/contract";
 import { canonicalKey, isGuardKey, marginMs, TTL_MS_MAX, TTL_MS_MIN } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
 import type { ActionContext } from "./context";
@@ -41,11 +41,11 @@ export const dryRunSchema = z.boolean().default(false);
 /** `{id}` of a path, as the resource that it names. */
 export const lockParamsSchema = z.object({ id: resourceIdSchema }).transform(({ id }) => ({ resource: id }));
 
-/** `{node}` of a path: the label of a node, percent-encoded. */
+/** `{node}` of a path: the name of a node. */
 export const nodeParamsSchema = z.object({
   node: z.string().transform((text, context) => {
     try {
-      return decodeURIComponent(text);
+      return nodeOfSegment(text);
     } catch {
       context.addIssue({ code: "custom", message: "must be the name of a node, percent-encoded" });
       return z.NEVER;

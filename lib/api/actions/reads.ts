@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import * as z from "zod";
 import {
+  addPathId,
   auditEntryFor,
   auditListSchema,
   auditQuerySchema,
@@ -215,7 +216,10 @@ async function incidentList({ cluster }: ActionContext, hasReruns: boolean): Pro
     return { ...list, incidents: [...list.incidents, ...reruns].sort((a, b) => b.at - a.at) };
   } catch (error) {
     if (!isDatabaseFailure(error)) throw error;
-    const seen = incidents.list().toSorted((a, b) => b.at - a.at);
+    const seen = incidents
+      .list()
+      .map(addPathId)
+      .sort((a, b) => b.at - a.at);
     return { readAt, since: incidents.since, incidents: seen, historyUnavailable: true };
   }
 }

@@ -9,13 +9,13 @@ import {
   isFilterWord,
   isSameHold,
   listSecretWords,
+  lockIdsOf,
   locksQuerySchema,
   mayLackLocks,
   maySeeKey,
   momentSchema,
   nameInSearch,
   readHolderText,
-  resourceIdOf,
   searchedName,
   searchWords,
   toApiHold,
@@ -71,7 +71,7 @@ export const searchHolds = endpoint("POST /holds/search", {
     const holds = [...own, ...(byName?.holds ?? []).filter((hold) => !isListed(hold))]
       .filter((hold) => !isPresent(hold))
       .map((hold) => ({
-        id: resourceIdOf(hold.resource),
+        ...lockIdsOf(hold.resource),
         resource: hold.resource,
         ...(inventory.conclusions.annotate(hold.resource, [
           toApiHold(closeAsUnknown(hold), maySeeKey(person, hold.resource)),

@@ -6,9 +6,9 @@ import {
   countOf,
   endpoint,
   groupedBy,
+  lockIdsOf,
   type RefusedKeys,
   refusedKeysSchema,
-  resourceIdOf,
   type StoredConclusion,
   TRACE_BYTES_MAX,
   TRACE_MS_DEFAULT,
@@ -100,7 +100,7 @@ export const traceRefused = endpoint("POST /trace", {
     const { keys, node, durationMs, endedBy, notes } = traced;
     const locks = await inventory.lookup.readLocks(keys.map(({ resource }) => resource));
     const refused = keys.map((key) => ({
-      ...{ id: resourceIdOf(key.resource), resource: key.resource, field: key.field, attempts: key.refused.count },
+      ...{ ...lockIdsOf(key.resource), resource: key.resource, field: key.field, attempts: key.refused.count },
       fieldAdvice: key.field === null ? undefined : adviseOnField(key.resource, key.field),
       isConfirmed: locks.get(key.resource)?.certainty === "confirmed",
       hasSameHolder: key.hasSameHolder,

@@ -4,11 +4,11 @@ import {
   formatDuration,
   groupedBy,
   type KeyFilter,
+  lockIdsOf,
   maskIds,
   OTHER_PATTERNS,
   PATTERNS_MAX,
   type PatternStats,
-  resourceIdOf,
   type Stats,
 } from "@/lib/contract";
 import type { Store } from "@/lib/database";
@@ -105,7 +105,7 @@ function summarize(
   const sum = sumFigures(entries.map(({ figures }) => figures));
   const byStep = groupedBy(entries, ({ at }) => at);
   const toExamples = (examples: Figures["longest"]) =>
-    examples.map(([resource, startedAt, heldMs]) => ({ id: resourceIdOf(resource), resource, startedAt, heldMs }));
+    examples.map(([resource, startedAt, heldMs]) => ({ ...lockIdsOf(resource), resource, startedAt, heldMs }));
   const steps = [...byStep].map(([at, own]) => {
     const step = own.length === 1 ? own[0].figures : sumFigures(own.map(({ figures }) => figures));
     const { holds, expired, waitMs } = step;

@@ -1,4 +1,4 @@
-import type { DoubleHolder } from "@/lib/contract";
+import { addPathId, type DoubleHolder } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { compareReports, SAME_INCIDENT_MS } from "../incident-rows";
 import { groupReports } from "./group-reports";
@@ -30,7 +30,8 @@ export async function doubleHoldersIn(
   return groupReports(reports, { isAlike, isDistinct })
     .map((group) => group.map(({ event }) => event).reduce((a, b) => (compareReports(b, a) > 0 ? b : a)))
     .sort((a, b) => b.at - a.at)
-    .slice(0, INCIDENTS_MAX);
+    .slice(0, INCIDENTS_MAX)
+    .map(addPathId);
 }
 
 function isAlike(a: DoubleHolder, b: DoubleHolder): boolean {

@@ -1,4 +1,4 @@
-import type { DoubleHolder } from "@/lib/contract";
+import { addPathId, type DoubleHolder } from "@/lib/contract";
 import { isDatabaseFailure, type Store } from "@/lib/database";
 import { doubleHoldersIn } from "./double-holders";
 import type { Range } from "./timelines";
@@ -15,6 +15,6 @@ export async function readIncidentsOf(
     return await doubleHoldersIn(store, { ...range, resource }, recent);
   } catch (error) {
     if (!isDatabaseFailure(error)) throw error;
-    return recent.toSorted((a, b) => b.at - a.at);
+    return recent.map(addPathId).toSorted((a, b) => b.at - a.at);
   }
 }

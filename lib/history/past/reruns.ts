@@ -1,5 +1,5 @@
 import { sql } from "kysely";
-import { type FamilyOf, type Rerun, resourceIdOf } from "@/lib/contract";
+import { type FamilyOf, lockIdsOf, type Rerun } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { decodeHold } from "../holds/hold-rows";
 import { INCIDENTS_MAX } from "./double-holders";
@@ -24,7 +24,7 @@ export async function readReruns(store: Store, { from, to }: Range, familyOf: Fa
       kind: "rerun",
       at,
       expiredAt: at - (rerunAfterMs ?? 0),
-      lock: { id: resourceIdOf(resource), resource },
+      lock: { ...lockIdsOf(resource), resource },
       family: familyOf(resource),
     };
   });

@@ -1,4 +1,4 @@
-import { groupedBy, joinGaps, type KeyFilter, SERVER_EVENT_KINDS, type ServerEvent } from "@/lib/contract";
+import { codedIdOf, groupedBy, joinGaps, type KeyFilter, SERVER_EVENT_KINDS, type ServerEvent } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { groupReports, type Report } from "./group-reports";
 import type { Range } from "./timelines";
@@ -51,6 +51,6 @@ function mergeReports(reports: readonly Report<ServerEvent>[]): ServerEvent {
     gap: joinGaps(events.map(({ gap }) => gap)),
     nodes: [...new Set(events.flatMap(({ nodes }) => nodes))].sort(),
     lost: Math.max(holds.size, ...lostByConsole),
-    holds: [...holds.values()],
+    holds: [...holds.values()].map((hold) => ({ ...hold, pathId: codedIdOf(hold.resource) })),
   };
 }

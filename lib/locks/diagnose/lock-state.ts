@@ -1,9 +1,9 @@
 import {
   type LockState,
+  lockIdsOf,
   maySeeKey,
   type Reader,
   type RecordedConnection,
-  resourceIdOf,
   toApiConnection,
   type Waiting,
 } from "@/lib/contract";
@@ -37,7 +37,7 @@ export function toLockState(
   const { fingerprint } = verdict;
   const keys = states.map(({ key }) => key);
   return {
-    id: resourceIdOf(resource),
+    ...lockIdsOf(resource),
     resource,
     readAt: context.readAt,
     layout: layout === null ? null : layoutOf(layout, verdict, known),

@@ -5,7 +5,7 @@ import {
   type ClientList,
   type ClientStatus,
   type ClientSummary,
-  resourceIdOf,
+  lockIdsOf,
 } from "@/lib/contract";
 import type { LockRow } from "../diagnose/rows/row";
 import type { Client } from "../observe/clients/client";
@@ -40,10 +40,10 @@ export function describeClient(
   const own = [...rows].filter(({ fingerprint, states }) => registry.findClient(fingerprint, states)?.id === id);
   const held = own.slice(0, HELD_MAX).flatMap(({ resource, fingerprint, states }) => {
     const holding = registry.findHolder(fingerprint, states)?.holding;
-    return holding && fingerprint !== null ? { id: resourceIdOf(resource), resource, fingerprint, ...holding } : [];
+    return holding && fingerprint !== null ? { ...lockIdsOf(resource), resource, fingerprint, ...holding } : [];
   });
   const awaited = client.waits.flatMap(({ resources, label, waitingMs }) =>
-    resources.map((resource) => ({ id: resourceIdOf(resource), resource, label, waitingMs })),
+    resources.map((resource) => ({ ...lockIdsOf(resource), resource, label, waitingMs })),
   );
   return { ...summarize(client, own), readAt, held, awaited, notes: registry.listNotes() };
 }

@@ -117,6 +117,15 @@ const TABLE = {
     sources: [apt("nginx"), conda("nginx")],
     install: { brew: "nginx" },
   },
+  apache: {
+    label: "Apache",
+    commands: ["apache2"],
+    folders: ["/usr/sbin"],
+    check: ["-v"],
+    minimum: "2.4",
+    sources: [apt("apache2-bin")],
+    prelude: 'export APACHE_MODULES="$root/usr/lib/apache2/modules"',
+  },
   chromium: {
     label: "Chromium",
     commands: [

@@ -8,7 +8,7 @@ import { Alerts, type Facts } from "@/lib/alerts";
 import { EVERY_MS } from "@/lib/alerts/alerts";
 import type { PostOptions } from "@/lib/alerts/post";
 import { readEnvironment } from "@/lib/config";
-import type { AlertList, Cause, ClusterNode } from "@/lib/contract";
+import { type AlertList, type Cause, type ClusterNode, codedIdOf } from "@/lib/contract";
 import { Store, type StorePlace } from "@/lib/database";
 import { PausableClock, VirtualClock } from "@/lib/engine/testing";
 import { causeOf, clusterNode, clusterOf, NODE_IDS } from "../fakes/view-fixtures";
@@ -27,7 +27,7 @@ export function createNames(prefix: string, count: number): string[] {
 export function createIssues(names: readonly string[], kind: Cause["kind"] = "no_expiry"): Issue[] {
   const common = causeOf({ kind });
   return names.map((resource) => {
-    const items = [{ id: resource, resource, fingerprint: null }];
+    const items = [{ id: resource, resource, pathId: codedIdOf(resource), fingerprint: null }];
     const cause = { ...common, id: `${kind}-${resource}`, names: resource, items };
     return { ...cause, locks: items, describe: () => cause };
   });

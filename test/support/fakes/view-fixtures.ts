@@ -1,17 +1,19 @@
-import type {
-  Cause,
-  CauseList,
-  Cluster,
-  ClusterNode,
-  DoubleHolder,
-  LockDetail,
-  LockList,
-  LockState,
-  PageNow,
-  Reading,
-  Scan,
+import {
+  type Cause,
+  type CauseList,
+  type Cluster,
+  type ClusterNode,
+  codedIdOf,
+  type DoubleHolder,
+  type LockDetail,
+  type LockList,
+  type LockState,
+  lockIdsOf,
+  type PageNow,
+  type Reading,
+  resourceIdOf,
+  type Scan,
 } from "@/lib/contract";
-import { resourceIdOf } from "@/lib/contract";
 import { streamQuery } from "@/lib/web/stream-query";
 import { type LockPage, pageOfList } from "@/lib/web/use-locks";
 
@@ -55,7 +57,7 @@ export function lockView(
   const isPossible = over.certainty === "possible";
   const status = over.status ?? (isPossible ? "possible" : noExpiry ? "no_expiry" : over.revoked ? "revoked" : verdict);
   return {
-    id: resourceIdOf(resource),
+    ...lockIdsOf(resource),
     resource,
     readAt: READ_AT,
     layout: { id: "redlock-hex", label: "node-redlock, redis-py or compatible", confidence: "probable" },
@@ -122,7 +124,7 @@ export function causeOf(over: Partial<Cause> = {}): Cause {
     ...{ severity: "critical", since: READ_AT - 5000, waiting: null },
     ...{ freeFromMs: 7_000_000, nodes: [], trouble: null, search: 'is:problem "orders:"' },
     advice: { action: "investigate", reason: "Check whether the holder is making progress.", check: null },
-    items: [{ id: "orders%3A42", resource: "orders:42", fingerprint: "8f3a91c2" }],
+    items: [{ id: "orders%3A42", resource: "orders:42", pathId: codedIdOf("orders:42"), fingerprint: "8f3a91c2" }],
     ...over,
   };
 }

@@ -7,7 +7,7 @@ import { sightOf } from "@/lib/alerts/problems";
 import { progress } from "@/lib/alerts/progress";
 import { isAlertSilenced } from "@/lib/alerts/silences";
 import { type Mute, readState, type StoredAlert } from "@/lib/alerts/state";
-import type { Cause, Cluster, ClusterNode, LockState } from "@/lib/contract";
+import { type Cause, type Cluster, type ClusterNode, codedIdOf, type LockState } from "@/lib/contract";
 import {
   causeOf,
   clusterNode,
@@ -60,7 +60,12 @@ describe("when issues merge", () => {
     let alerts: StoredAlert[] = [];
     return (issues) => {
       const causes = Object.entries(issues).map(([id, names]) => {
-        const items = names.map((resource) => ({ id: resource, resource, fingerprint: "0a1b2c3d" }));
+        const items = names.map((resource) => ({
+          id: resource,
+          resource,
+          pathId: codedIdOf(resource),
+          fingerprint: "0a1b2c3d",
+        }));
         return causeOf({ id: `stuck-${id}`, kind: "stuck", severity: "critical", locks: items.length, items });
       });
       const next = progress(alerts, sightOf(facts({ causes }), { ...NOTHING, alerts, mutes }), {
@@ -206,7 +211,12 @@ describe("a lock", () => {
   });
 
   test("that is only a warning is left out of its issue's alert", () => {
-    const items = ["orders:1", "orders:2"].map((resource) => ({ id: resource, resource, fingerprint: "8f3a91c2" }));
+    const items = ["orders:1", "orders:2"].map((resource) => ({
+      id: resource,
+      resource,
+      pathId: codedIdOf(resource),
+      fingerprint: "8f3a91c2",
+    }));
     const cause = causeOf({ locks: 2, names: "orders:*", items });
     const locks = items.toReversed();
     expect(alertIn(facts({ issues: [{ ...cause, locks, warnings: 1, describe: () => cause }] }))).toMatchObject({
@@ -328,7 +338,14 @@ describe("stored alerts", () => {
 test("an alert states the connection, and only webhooks and operators get its host", () => {
   const lock = lockView("held", HELD_SPECS);
   const connection = { address: null, name: null, library: null, status: "closed", closedAt: NOW } as const;
-  const items = [{ id: lock.id, resource: lock.resource, fingerprint: lock.holder?.fingerprint ?? null }];
+  const items = [
+    {
+      id: lock.id,
+      resource: lock.resource,
+      pathId: codedIdOf(lock.resource),
+      fingerprint: lock.holder?.fingerprint ?? null,
+    },
+  ];
   const now = facts({
     causes: [causeOf({ kind: "stuck", severity: "critical", locks: 1, items, connection })],
     lockOf: () => lock,

@@ -32,6 +32,7 @@ const WON: AcquireAnswer = {
   outcome: "acquired",
   lock: {
     id: "orders%3A42",
+    pathId: "~b3JkZXJzOjQy",
     resources: ["orders:42"],
     token: TOKEN,
     fingerprint: "ab12cd34",

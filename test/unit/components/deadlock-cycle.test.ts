@@ -1,9 +1,17 @@
 import { expect, test } from "vitest";
 import { findCycle } from "@/components/locks/detail/deadlock-cycle";
-import type { Blocker } from "@/lib/contract";
+import { type Blocker, codedIdOf } from "@/lib/contract";
 
 function step(resource: string, holder: string, depth: number, state: Blocker["state"] = "waiting"): Blocker {
-  return { id: resource, resource, depth, state, waitingMs: null, client: { id: holder } as Blocker["client"] };
+  return {
+    id: resource,
+    resource,
+    pathId: codedIdOf(resource),
+    depth,
+    state,
+    waitingMs: null,
+    client: { id: holder } as Blocker["client"],
+  };
 }
 
 const readCycle = (...locks: Blocker[]) => findCycle({ locks, truncated: false }).map(({ resource }) => resource);

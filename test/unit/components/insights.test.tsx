@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { binDurations } from "@/components/insights/hold-times";
 import { InsightsSection } from "@/components/insights/insights-section";
 import { buildChart, formatShare } from "@/components/insights/metrics";
-import type { Stats } from "@/lib/contract";
+import { codedIdOf, type Stats } from "@/lib/contract";
 import { clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser/browser-rig";
 import { NOW, patternOf, statsOf } from "../../support/fakes/hold-fixtures";
 import { clusterOf } from "../../support/fakes/view-fixtures";
@@ -91,7 +91,13 @@ describe("the Insights page", () => {
   });
 
   it("shows a pattern's rule, and links an expired hold to its lock at that time", async () => {
-    const example = { id: "invoice%3A7", resource: "invoice:7", startedAt: minute(5), heldMs: 3000 };
+    const example = {
+      id: "invoice%3A7",
+      resource: "invoice:7",
+      pathId: codedIdOf("invoice:7"),
+      startedAt: minute(5),
+      heldMs: 3000,
+    };
     const stats = statsOf([patternOf("invoice:*", { examples: { longest: [], expired: [example] } })]);
     const requests = open(stats, "?pattern=invoice:*");
     const link = await screen.findByRole("link", { name: /invoice:7/ });

@@ -6,7 +6,7 @@ import { LockSection } from "@/components/locks/detail/lock-section";
 import { getSeriesPattern } from "@/components/overview/cause-words";
 import { OverviewSection } from "@/components/overview/overview-section";
 import { EditRuleButton } from "@/components/rules/rule-buttons";
-import type { LockDetail, Rule, RulePreview } from "@/lib/contract";
+import { codedIdOf, type LockDetail, type Rule, type RulePreview } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { causeList, causeOf, clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 
@@ -20,7 +20,7 @@ const ADVICE: LockDetail["advice"] = {
   check: null,
   buttons: ["expire"],
 };
-const ITEM = { id: "jobs%3A1", resource: "jobs:1", fingerprint: null };
+const ITEM = { id: "jobs%3A1", resource: "jobs:1", pathId: codedIdOf("jobs:1"), fingerprint: null };
 const EXPIRING = causeOf({ kind: "expiring", severity: "warning", names: "jobs:*", items: [ITEM] });
 
 /** @returns the bodies of the saved rules */

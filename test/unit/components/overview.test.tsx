@@ -4,7 +4,16 @@ import { afterEach, describe, expect, it } from "vitest";
 import { LockSection } from "@/components/locks/detail/lock-section";
 import { FollowedList, followedWords } from "@/components/overview/followed-list";
 import { OverviewSection } from "@/components/overview/overview-section";
-import type { Advice, Cause, Cluster, FamilySummary, Followed, HistoryEvent, LockDetail } from "@/lib/contract";
+import {
+  type Advice,
+  type Cause,
+  type Cluster,
+  codedIdOf,
+  type FamilySummary,
+  type Followed,
+  type HistoryEvent,
+  type LockDetail,
+} from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import {
   causeList,
@@ -20,7 +29,11 @@ import {
 afterEach(clearBrowser);
 
 const named = (id: string, resource: string): Cause =>
-  causeOf({ id, names: resource, items: [{ id: resource, resource, fingerprint: "8f3a91c2" }] });
+  causeOf({
+    id,
+    names: resource,
+    items: [{ id: resource, resource, pathId: codedIdOf(resource), fingerprint: "8f3a91c2" }],
+  });
 const [first, second] = [named("1", "first"), named("2", "second")];
 const held = (resource: string) => lockView("held", HELD_SPECS, { resource });
 

@@ -5,7 +5,7 @@ import { afterEach, expect, it, vi } from "vitest";
 import { DiscoveryPanel } from "@/components/discovery/discovery-panel";
 import { describeCandidates } from "@/components/overview/candidates";
 import { PossibleRows } from "@/components/overview/possible-rows";
-import type { ReviewGroup } from "@/lib/contract";
+import { codedIdOf, type ReviewGroup } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf } from "../../support/fakes/view-fixtures";
 
@@ -100,8 +100,8 @@ it("says so when only some rules were saved", async () => {
 it("names a possible lock with a sign of trouble", () => {
   stubApi({ "GET /cluster": () => [clusterOf()] });
   const examples = [
-    { id: "a", resource: "job:1", sign: "accessed" },
-    { id: "b", resource: "job:2", sign: null },
+    { id: "a", resource: "job:1", pathId: codedIdOf("job:1"), sign: "accessed" },
+    { id: "b", resource: "job:2", pathId: codedIdOf("job:2"), sign: null },
   ] as const;
   show(<PossibleRows groups={[{ ...groupOf("job:*", "unclear"), examples: [...examples] }]} />);
   expect(screen.getByRole("link", { name: "job:1" }).parentElement?.textContent).toMatch(/^job:1 Another client/);

@@ -8,7 +8,7 @@ import {
   describeClient,
   EVIDENCE_KINDS,
   type Evidence,
-  resourceIdOf,
+  lockIdsOf,
   toApiConnection,
   VERDICTS,
   type Waiting,
@@ -235,7 +235,7 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     purpose: locks.every(({ purpose }) => purpose === locks[0]?.purpose) ? locks[0]?.purpose : undefined,
     sharesEvidence: isShared || undefined,
     freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
-    items: first.map(({ resource, fingerprint }) => ({ id: resourceIdOf(resource), resource, fingerprint })),
+    items: first.map(({ resource, fingerprint }) => ({ ...lockIdsOf(resource), resource, fingerprint })),
   };
 }
 

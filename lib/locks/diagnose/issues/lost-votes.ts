@@ -1,4 +1,4 @@
-import { type Cause, countOf, readableKey, resourceIdOf } from "@/lib/contract";
+import { type Cause, countOf, lockIdsOf, readableKey } from "@/lib/contract";
 import { isHeld, type LockFacts } from "../assess/facts";
 import { compareNames } from "../rows/compare-names";
 import type { LockRow } from "../rows/row";
@@ -49,6 +49,6 @@ export function describeLostVotes(
     withoutSpare: spare === 0 ? weakest : 0,
     summary: `${countOf(found.length, "lock")} lost a vote (${names.join(", ")}${more}); ${outlook}`,
     nextStep: `Before you restart another node without its data, wait until ${found.length === 1 ? "this lock is" : "these locks are"} released or on all nodes again. Many libraries do not restore a missing key when they renew.`,
-    items: named.slice(0, itemsMax).map((lock) => ({ id: resourceIdOf(lock.resource), ...lock })),
+    items: named.slice(0, itemsMax).map((lock) => ({ ...lockIdsOf(lock.resource), ...lock })),
   };
 }

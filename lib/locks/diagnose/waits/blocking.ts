@@ -1,4 +1,4 @@
-import { append, type Blocker, type Blocking, type HolderClient, type LockState, resourceIdOf } from "@/lib/contract";
+import { append, type Blocker, type Blocking, type HolderClient, type LockState, lockIdsOf } from "@/lib/contract";
 import type { ClientDirectory } from "../../observe/clients/directory";
 import type { LockRow } from "../rows/row";
 import { isStillWaiting } from "./wait-graph";
@@ -31,7 +31,7 @@ export function buildBlockingTree(
     if (tree.truncated) return;
     const { client, resource } = step;
     const state = client === null ? "root" : classify(client.id, path);
-    tree.locks.push({ id: resourceIdOf(resource), ...step, depth: path.length, state });
+    tree.locks.push({ ...lockIdsOf(resource), ...step, depth: path.length, state });
     if (client === null || state !== "waiting") return;
     expanded.add(client.id);
     for (const next of awaited.get(client.id) ?? []) visit(next, [...path, client.id]);

@@ -5,9 +5,9 @@ import {
   type KeySearchGap,
   type KeySearchQuery,
   type KeySearchResult,
+  lockIdsOf,
   RESULT_LIMIT_GAP,
   rankFoundKeys,
-  resourceIdOf,
 } from "@/lib/contract";
 import { bytesOfKey, isGuardKey } from "@/lib/engine/core";
 import { createFailedScanner, type KeyScanner, type Master } from "@/lib/masters";
@@ -49,7 +49,7 @@ export async function searchKeys(masters: readonly Master[], request: KeySearchR
         addGap({ kind: "long_name", message: `Matching names of more than ${NAME_BYTES_MAX} bytes are not shown.` });
       else
         keys.push({
-          id: resourceIdOf(resource),
+          ...lockIdsOf(resource),
           resource,
           database,
           nodes: [master.id],

@@ -2,10 +2,10 @@ import {
   countOf,
   formatDuration,
   type HoldRecord,
+  lockIdsOf,
   REVIEW_SIGNS,
   type ReviewGroup,
   type ReviewSign,
-  resourceIdOf,
 } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { hasLockWord } from "@/lib/masters/layouts";
@@ -112,7 +112,7 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
     likelihood,
     evidence,
     score,
-    examples: Array.from(examples, ([resource, sign]) => ({ id: resourceIdOf(resource), resource, sign })),
+    examples: Array.from(examples, ([resource, sign]) => ({ ...lockIdsOf(resource), resource, sign })),
   };
 }
 
