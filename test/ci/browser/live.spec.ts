@@ -64,6 +64,35 @@ test("a console that hangs makes the page say so and puts the destructive button
   await page.close();
 });
 
+test("a name with a slash opens behind a proxy that refuses %2F, and a 404 does not make its lock free or gone", async ({
+  page,
+}) => {
+  const notFound = {
+    status: 404,
+    json: { error: { code: "not_found", message: "API endpoint not found.", requestId: "1" } },
+  };
+  await page.route(
+    ({ pathname }) => pathname.includes("%2F"),
+    (route) => route.fulfill(notFound),
+  );
+  await setOnAll("lock:jobs/nightly");
+  await openPage(page, `${running.url}/locks`);
+  await page.getByRole("link", { name: "lock:jobs/nightly" }).click();
+  await expect(page).toHaveURL(/\/locks\/~/);
+  await page.getByRole("button", { name: /^Force-expire…/ }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Reason").fill("its holder has stopped");
+  await page.route("**/force-expire", async (route) => {
+    await page.route("**/api/v1/locks/*", (read) => read.fulfill(notFound));
+    await route.fulfill(notFound);
+  });
+  await dialog.getByRole("button", { name: /^Force-expire/ }).click();
+  await expect(dialog).toContainText("API endpoint not found.");
+  await page.keyboard.press("Escape");
+  await expect(page.getByRole("button", { name: /^Force-expire…/ })).toBeDisabled();
+  await expect(page.getByRole("main").getByText("Free", { exact: true })).toHaveCount(0);
+});
+
 test("a page that was open while the console was restarted shows the present again without a reload", async ({
   page,
 }) => {
