@@ -11,7 +11,6 @@ import {
   lockIdsOf,
   type PageNow,
   type Reading,
-  resourceIdOf,
   type Scan,
 } from "@/lib/contract";
 import { streamQuery } from "@/lib/web/stream-query";
@@ -253,7 +252,7 @@ export function incidentOf(over: Partial<DoubleHolder> = {}): DoubleHolder {
     id: "1",
     kind: "double_holder",
     at,
-    lock: { id: "orders%3A42", resource: "orders:42" },
+    lock: { ...lockIdsOf("orders:42"), resource: "orders:42" },
     first: { fingerprint: "8f3a91c2", label: null, heldFrom: at - 4000, promisedUntil: at + 26_000 },
     second: { fingerprint: "1c77d0ab", label: "web-3", heldFrom: at },
     overlapMs: 26_000,
