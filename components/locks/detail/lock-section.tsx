@@ -3,12 +3,12 @@
 import clsx from "clsx";
 import type { ReactNode } from "react";
 import { hasWaiterCount, type LockDetail, readableKey } from "@/lib/contract";
-import { type Timed, useLock } from "@/lib/web";
+import { type Timed, useConnection, useLock } from "@/lib/web";
 import { RunbookLink } from "../../rules/runbook-link";
 import { CopyButton, CopyView } from "../../ui/copy-button";
 import { Panel, PanelLink } from "../../ui/panel";
 import { ResourceName } from "../../ui/resource-name";
-import { Loaded } from "../../ui/states";
+import { Loaded, Problem } from "../../ui/states";
 import { HoldFindings, LockHolds } from "../holds/lock-holds";
 import { KeySearch } from "../key-search";
 import { LockStatus } from "../lock-status";
@@ -52,6 +52,7 @@ const STACKED = {
 /** The page of one lock, also if it is free. */
 export function LockSection({ id, resource }: { readonly id: string; readonly resource: string }): ReactNode {
   const state = useLock(id);
+  const hasStaleBanner = useConnection().staleBecause !== null;
   const family = state.data?.family ?? resource;
   return (
     <article
@@ -87,6 +88,9 @@ export function LockSection({ id, resource }: { readonly id: string; readonly re
           </>
         )}
       </header>
+      {state.kind === "ready" && state.staleBecause !== null && !hasStaleBanner && (
+        <Problem text={`Stale data: ${state.staleBecause}`} />
+      )}
       <Loaded state={state} what="lock" className="grid grid-cols-1 gap-3">
         {(lock) => <Details lock={lock} />}
       </Loaded>

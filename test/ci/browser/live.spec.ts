@@ -89,7 +89,7 @@ test("a name with a slash opens behind a proxy that refuses %2F, and a 404 does 
   await dialog.getByRole("button", { name: /^Force-expire/ }).click();
   await expect(dialog).toContainText("API endpoint not found.");
   await page.keyboard.press("Escape");
-  await expect(page.getByRole("button", { name: /^Force-expire…/ })).toBeDisabled();
+  await expect(page.getByText("Stale data: API endpoint not found.")).toBeVisible();
   await expect(page.getByRole("main").getByText("Free", { exact: true })).toHaveCount(0);
 });
 
