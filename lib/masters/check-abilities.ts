@@ -65,7 +65,7 @@ export function checkTracking(
     };
     const timer = setTimeout(() => finish(null), STEP_MS_MAX);
     const feed = master.follow(prefixes, {
-      armed: () => void feed.fence().then(finish),
+      armed: () => void feed.fence().then((isAnswered) => finish(isAnswered || null)),
       bufferChecked: (warning) => {
         bufferWarning = warning;
       },

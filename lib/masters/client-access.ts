@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { type ClientReply, clientChannel, parseReply, RECORD_LENGTH_MAX, replyChannel } from "@/lib/engine/redis";
 import { type Argument, type Connection, keyArgument, type VotingNode, withinLimit } from "@/lib/engine/redis/node-api";
+import { isRefusal } from "./refusal";
 
 const TIMEOUT_MS = 1000;
 /** A refused command is not repeated for this time: each attempt is an entry in the server's ACL log. */
@@ -31,8 +32,7 @@ export class ClientAccess {
 
   /** Whether an ACL or a proxy refused the last attempt. */
   isRefused(capability: ClientCapability): boolean {
-    if (capability === "messages" && this.#subscriber.findReply(replyChannel(this.replyTo))?.kind === "error")
-      return true;
+    if (capability === "messages" && isRefusal(this.#subscriber.findReply(replyChannel(this.replyTo)))) return true;
     return this.#refusedAt.has(capability);
   }
 

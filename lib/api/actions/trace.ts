@@ -210,6 +210,7 @@ async function runTrace(
 async function traceFirst(targets: readonly Target[], limits: Limits, inventory: Inventory): Promise<Traced> {
   if (targets.length === 0) throw new AppError("quorum_unreachable", "Trace failed: no node could be read.");
   const refusals: string[] = [];
+  let isRefused = false;
   for (const { master, reading } of targets) {
     const result = await master.trace?.({
       ...limits,
@@ -222,8 +223,10 @@ async function traceFirst(targets: readonly Target[], limits: Limits, inventory:
       const notes = [...risks.slice(0, 1).map((risk) => describeRisk(master.id, risk)), ...result.notes];
       return { ...result, node: master.id, notes: endedBy === "duration" ? notes : [EARLY_END[endedBy], ...notes] };
     }
+    isRefused ||= result?.kind !== "unanswered";
     refusals.push(`node ${master.id}: ${result?.reason ?? "not supported"}`);
   }
+  if (!isRefused) throw new AppError("trace_unavailable", `MONITOR did not start (${refusals.join("; ")}). Try again.`);
   throw new AppError(
     "trace_unavailable",
     `MONITOR is unavailable (${refusals.join("; ")}). A trace needs the ACL permissions +monitor +client|list. Some proxies and managed services do not support it.`,

@@ -1,6 +1,7 @@
 import { type Connection, keyArgument, runScript, withinLimit } from "@/lib/engine/redis/node-api";
 import { READ_IDLE } from "../lua/scripts.generated";
 import type { IdleTime, ReadAnswer, ScanAnswer } from "../master";
+import { isRefusal } from "../refusal";
 import { toRemainingMs } from "./ttl";
 
 /** An LFU policy or a missing permission rarely changes, and each refusal is an entry in the server's ACL log. */
@@ -43,7 +44,7 @@ export class IdleTimes {
       ),
       doReadsTouch && mayHaveOtherConsole(source),
     ]);
-    if (replies.every(({ kind }) => kind === "error")) this.#refusedAt = sentAt;
+    if (replies.every(isRefusal)) this.#refusedAt = sentAt;
     const times = replies.flatMap((reply) =>
       reply.kind === "answer" && Array.isArray(reply.value) ? reply.value : [],
     );

@@ -7,6 +7,7 @@ import {
   type TimeLimits,
 } from "@/lib/engine/redis/node-api";
 import type { ChangeFeed, ChangeListener } from "../master";
+import { isRefusal } from "../refusal";
 import { switchToResp3 } from "./resp3";
 import { describeUnboundedBuffer, readBufferLimits } from "./tracking-buffer";
 
@@ -103,7 +104,7 @@ export class Tracking implements ChangeFeed {
     // RESP3 works without it, but the server limits the output buffer of a subscriber, and does not close it as idle.
     const subscribed = await send("subscribe", CHANNEL);
     this.#isSubscribed = subscribed.kind === "answer";
-    if (!this.#isSubscribed && !(isResp3 && subscribed.kind === "error"))
+    if (!this.#isSubscribed && !(isResp3 && isRefusal(subscribed)))
       return this.#unarmed(subscribed, `SUBSCRIBE ${CHANNEL}`);
     this.#nextBufferCheckAt = isResp3 ? performance.now() + BUFFER_CHECK_EVERY_MS : Number.POSITIVE_INFINITY;
     this.#setup.listener.bufferChecked?.(describeUnboundedBuffer(limits, this.#isSubscribed));

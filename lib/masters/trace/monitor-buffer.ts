@@ -2,6 +2,7 @@
 
 import type { ClientFactory } from "@/lib/engine/redis/node-api";
 import type { Master } from "../master";
+import { isRefusal } from "../refusal";
 import { withConnection } from "./own-connection";
 
 /** The documented ACLs grant this channel. */
@@ -17,8 +18,11 @@ const VOLATILE_CACHE_POLICIES = ["volatile-lru", "volatile-lfu"];
 const TTL_SHARE_MIN = 0.9;
 
 export const NOT_SUBSCRIBED = `the server does not limit what it buffers for the console, because SUBSCRIBE is refused (the ACL rule is +subscribe &${LIMITING_CHANNEL})`;
+const UNCONFIRMED = "the server may not limit what it buffers for the console, because it did not confirm SUBSCRIBE";
 
 export interface MonitorBuffer {
+  /** The check failed without a refusal, so the next one may succeed. */
+  readonly isUnanswered?: true;
   readonly maySubscribe: boolean;
   /** Why a stalled console could fill the server's memory, and the cure; null if it cannot. */
   readonly risk: string | null;
@@ -33,8 +37,9 @@ export function checkMonitorBuffer(master: Master, createClient: ClientFactory):
       send("INFO", "memory"),
       send("INFO", "keyspace"),
     ]);
-    if ((await send("subscribe", LIMITING_CHANNEL)).kind !== "answer")
-      return { maySubscribe: false, risk: NOT_SUBSCRIBED };
+    const subscribed = await send("subscribe", LIMITING_CHANNEL);
+    if (isRefusal(subscribed)) return { maySubscribe: false, risk: NOT_SUBSCRIBED };
+    if (subscribed.kind !== "answer") return { maySubscribe: false, risk: UNCONFIRMED, isUnanswered: true };
     const [setting = "", ...info] = [limits, ...sections].map((reply) =>
       reply.kind === "answer" ? String(reply.value) : "",
     );

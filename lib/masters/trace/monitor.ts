@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { isRefusal } from "../refusal";
 import { LIMITING_CHANNEL } from "./monitor-buffer";
 import { type MonitorLine, MonitorLines } from "./monitor-lines";
 
@@ -19,7 +20,13 @@ export type MonitorResult =
       readonly durationMs: number;
       readonly isSubscribed: boolean;
     }
-  | { readonly kind: "refused"; readonly reason: string };
+  | MonitorFailure;
+
+/** Only `refused` says anything about permissions or support. */
+export interface MonitorFailure {
+  readonly kind: "refused" | "unanswered";
+  readonly reason: string;
+}
 
 interface LineListener {
   started(): void;
@@ -62,7 +69,7 @@ export function monitor(
     }, listener.quietMs);
     // After a stall of this process, the reply may be waiting in the socket.
     const giveUp = (): void => {
-      if (startedAt === null) finish({ kind: "refused", reason: "no response" });
+      if (startedAt === null) finish({ kind: "unanswered", reason: "no response" });
     };
     let timer = setTimeout(() => setImmediate(giveUp), START_TIMEOUT_MS);
 
@@ -88,12 +95,14 @@ export function monitor(
       end("cancelled");
     }
     function closed(): void {
-      if (startedAt === null) finish({ kind: "refused", reason: "the connection was closed" });
+      if (startedAt === null)
+        finish({ kind: "unanswered", reason: "the connection was closed, as some proxies do for MONITOR" });
       else end("connection_lost");
     }
     function start(reply: string): void {
       if (!reply.startsWith("+OK")) {
-        finish({ kind: "refused", reason: reply.startsWith("-") ? reply.slice(1, 200).trim() : "unexpected response" });
+        const reason = reply.startsWith("-") ? reply.slice(1, 200).trim() : "unexpected response";
+        finish({ kind: isRefusal({ kind: "error", reason }) ? "refused" : "unanswered", reason });
         return;
       }
       startedAt = performance.now();

@@ -28,7 +28,7 @@ interface CallRequest extends MonitorLimits {
 
 export function readCalls(master: Master, server: ServerAccess, request: CallRequest): Promise<MonitorResult> {
   return withConnection(master, server.createClient, async (connection, socket) => {
-    if (socket === null) return { kind: "refused", reason: connection.reason };
+    if (socket === null) return { kind: "unanswered", reason: connection.reason };
     const { listeners } = request;
     const info = await connection.send("INFO", "server");
     const isDragonfly = info.kind === "answer" && /^dragonfly_version:/m.test(String(info.value));

@@ -1,9 +1,10 @@
 import type { Connection } from "@/lib/engine/redis/node-api";
 import type { KeyReading, Master } from "../master";
+import { isRefusal } from "../refusal";
 import type { CallReader } from "./calls";
 import { ClientList } from "./client-list";
 import type { KeyStory, KeyUser } from "./key-story";
-import type { MonitorEnd, MonitorLimits } from "./monitor";
+import type { MonitorEnd, MonitorFailure, MonitorLimits } from "./monitor";
 import { checkMonitorBuffer, NOT_SUBSCRIBED } from "./monitor-buffer";
 import { withConnection } from "./own-connection";
 import { type CallListener, readCalls } from "./read-calls";
@@ -39,7 +40,7 @@ export type TraceAnswer =
       readonly risks: readonly string[];
       readonly missesScripts: boolean;
     }
-  | { readonly kind: "refused"; readonly reason: string };
+  | MonitorFailure;
 
 /** Replies on two connections can overtake each other. */
 const ORDER_ERROR_MS = 20;
@@ -63,7 +64,7 @@ export async function trace(
     showsScripts: () => readers.some(({ showsScripts }) => showsScripts),
   });
   const limits = { ...request, maxBytes: request.maxBytes / servers.length };
-  const listNames = (): Promise<(ClientList | null)[]> =>
+  const listNames = (): Promise<(ClientList | "refused" | null)[]> =>
     Promise.all(servers.map((each) => withConnection(master, each.createClient, readClients).catch(() => null)));
   // A worker may exit before the trace ends.
   const earlyNames = listNames();
@@ -97,9 +98,9 @@ export async function trace(
     }),
   );
   const ended = results.filter((result) => result.kind === "ended");
-  const [refusal] = results.filter((result) => result.kind === "refused");
+  const [refusal] = results.filter((result) => result.kind !== "ended");
   const [shortest] = ended.sort((a, b) => a.durationMs - b.durationMs);
-  if (shortest === undefined) return refusal ?? { kind: "refused", reason: "no shard is reachable" };
+  if (shortest === undefined) return refusal ?? { kind: "unanswered", reason: "no shard is reachable" };
 
   const notes = refusal === undefined ? [] : [`A shard was not traced: ${refusal.reason}.`];
   const missesScripts = readers.some(({ hidesScriptCalls }) => hidesScriptCalls);
@@ -111,10 +112,12 @@ export async function trace(
   const answer = await master.read(followed.map(({ resource }) => resource));
   const needsNames = followed.length > 0 && !request.signal.aborted;
   const names = needsNames ? [...(await listNames()), ...(await earlyNames)] : [];
-  if (names.includes(null))
+  if (names.includes("refused"))
     notes.push("Client names are missing: CLIENT LIST failed. It needs the ACL permission +client|list.");
+  else if (names.includes(null)) notes.push("Client names may be missing: CLIENT LIST got no answer.");
+  const lists = names.filter((list) => list instanceof ClientList);
   const nameOf = (address: string): string | null =>
-    [...names.map((list) => list?.find(address)?.name), ...readers.map((each) => each.names.get(address))].find(
+    [...lists.map((list) => list.find(address)?.name), ...readers.map((each) => each.names.get(address))].find(
       Boolean,
     ) ?? null;
   const { endedBy, durationMs, startedAt } = shortest;
@@ -139,7 +142,8 @@ export async function trace(
   };
 }
 
-async function readClients(connection: Connection): Promise<ClientList | null> {
+async function readClients(connection: Connection): Promise<ClientList | "refused" | null> {
   const reply = await connection.send("client", "LIST");
+  if (isRefusal(reply)) return "refused";
   return reply.kind === "answer" ? new ClientList(String(reply.value)) : null;
 }

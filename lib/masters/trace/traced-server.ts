@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type ClientFactory, type Connection, withinLimit } from "@/lib/engine/redis/node-api";
 import type { Master } from "../master";
 import { CONNECTION_NAME, type OwnConnections } from "../own-connections";
+import { isRefusal } from "../refusal";
 import { ClientList } from "./client-list";
 import { checkMonitorBuffer } from "./monitor-buffer";
 import { type CallListener, readCalls } from "./read-calls";
@@ -71,7 +72,7 @@ export function toTracedServer(master: Master, access: ServerAccess): TracedServ
 async function listClients(master: Master, { reads, own }: ServerAccess): ReturnType<TracedServer["listClients"]> {
   const reply = await withinLimit(reads.send("client", "LIST"), master.limits.actionMs);
   if (reply.kind === "answer") return new ClientList(String(reply.value), own);
-  return reply.kind === "error" && !/^(BUSY|LOADING)/.test(reply.reason) ? "refused" : null;
+  return isRefusal(reply) ? "refused" : null;
 }
 
 async function watch(
@@ -83,13 +84,13 @@ async function watch(
   const { createClient } = access;
   const buffer = await checkMonitorBuffer(master, createClient);
   if (buffer === null) return { kind: "disconnected", reason: "the server cannot be reached" };
-  if (buffer.risk !== null) return { kind: "refused", reason: buffer.risk };
+  if (buffer.risk !== null) return { kind: buffer.isUnanswered ? "paused" : "refused", reason: buffer.risk };
   if (await isTooBusy(master, access, signal)) return { kind: "paused", reason: TOO_BUSY };
 
   const unsafe = new AbortController();
   const timer = setInterval(async () => {
-    const risk = (await checkMonitorBuffer(master, createClient).catch(() => null))?.risk;
-    if (risk) unsafe.abort(risk);
+    const latest = await checkMonitorBuffer(master, createClient).catch(() => null);
+    if (latest?.risk && !latest.isUnanswered) unsafe.abort(latest.risk);
   }, BUFFER_CHECK_EVERY_MS).unref();
   let [excessBytes, countedAt] = [0, performance.now()];
   const result = await readCalls(master, access, {
@@ -112,7 +113,8 @@ async function watch(
     },
   }).finally(() => clearInterval(timer));
   if (unsafe.signal.aborted) return { kind: "refused", reason: String(unsafe.signal.reason) };
-  if (result.kind === "refused")
+  if (result.kind === "unanswered") return { kind: "paused", reason: `MONITOR did not start (${result.reason})` };
+  if (result.kind !== "ended")
     return { kind: "refused", reason: `MONITOR is unavailable (${result.reason}); ${NEEDED_RULES}` };
   if (result.endedBy !== "byte_limit") return { kind: "disconnected", reason: "the connection was closed" };
   return { kind: "paused", reason: excessBytes > BURST_BYTES ? TOO_BUSY : "the console fell behind the server" };
