@@ -174,6 +174,16 @@ export class SimulatedMaster implements Master {
     for (const listener of this.#listeners) listener();
   }
 
+  /** The console loses its connections for this time, while the server keeps running. */
+  interrupt(ms: number): void {
+    this.stop();
+    this.#setup.clock.schedule(ms, () => {
+      this.isUp = true;
+      for (const listener of this.#listeners) listener();
+      for (const feed of this.#feeds) this.#arm(feed);
+    });
+  }
+
   /** Replaces a stopped server with a new process, or with its replica. */
   start({ isEmpty = false, isFailover = false }: Comeback): void {
     if (this.isUp) return;

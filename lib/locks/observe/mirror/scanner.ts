@@ -103,7 +103,9 @@ export class Scanner {
 
   async #walk(plan: Plan): Promise<PassEnd> {
     const { cursor: from, startedAt } = this.#left ?? { cursor: "0", startedAt: this.#clock.now() };
-    const { runId } = this.#column.master.status();
+    const { runId, shards } = this.#column.master.status();
+    // A server that was away may be another one. The long pass after a sample relies on the run ID to tell.
+    const outlastsOutage = this.#scope === "all" && this.#column.isSampled && runId !== null && shards === undefined;
     for (let step: Step | null = this.#ask(from, startedAt); step !== null; ) {
       this.#left = step.cursor === "0" ? null : { cursor: step.cursor, startedAt, runId };
       const answer: ScanAnswer = await step.answer;
@@ -111,13 +113,13 @@ export class Scanner {
       if (answer.kind !== "page") {
         this.#stride.failed();
         if (this.#column.noteFault(answer)) {
-          // A server that was away may be another one.
-          if (answer.kind !== "timeout") this.#left = null;
+          if (answer.kind !== "timeout" && !outlastsOutage) this.#left = null;
           return "failed";
         }
         step = this.#ask(step.cursor, startedAt); // once more, from the same place
         continue;
       }
+      if (outlastsOutage && runId !== this.#column.master.status().runId) return "failed";
       const { sentAt } = step;
       const restMs = Math.max(this.#account(step, plan), plan.isSuspended?.() ? REST_STEP_MS : 0);
       const cursor: string | null = answer.cursor === "0" ? null : answer.cursor;

@@ -405,7 +405,10 @@ export class NodeWatch {
     return this.#sampleScanner.pass(plan);
   }
 
-  /** Where every key is tracked, this only looks for changes that were not reported. */
+  /**
+   * Where every key is tracked, this only looks for changes that were not reported. A pass continues after a gap, since
+   * it can take longer than the time between two gaps. Only the next pass then makes the node count as read.
+   */
   async #discover(): Promise<PassEnd> {
     const { lockNames, isTraced, isOverloaded } = this.#setup;
     const isVerification = this.#isWhole;
@@ -420,8 +423,6 @@ export class NodeWatch {
     const end = await this.#scanner
       .pass({
         share: () => findShare() * (scansKnown() ? 1 - KNOWN_PART : 1),
-        // An earlier pass has left out the keys that a sample has skipped since.
-        notBefore: this.column.isSampled ? this.#staleAt : undefined,
         isSuspended: () => this.#isLarge && isOverloaded?.() === true,
         isVoid,
         onOthers: (others) => isVerification && this.#follower.noteMissedChanges(others),

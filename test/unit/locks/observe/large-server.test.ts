@@ -139,3 +139,19 @@ test("requests start no scan on a small server without tracking either", async (
   };
   expect(await countScans(true)).toBe(await countScans(false));
 });
+
+test.each([0, 2000])("the background pass outlasts gaps of %i ms, and then covers the last one", async (gapMs) => {
+  const { clock, server, inventory } = await start();
+  const startedAt = clock.now();
+  // A pass takes 250 seconds.
+  for (let gap = 0; gap < 7; gap += 1) {
+    server.interrupt(gapMs);
+    await clock.advance(100_000);
+  }
+  expect(inventory.progress.scan().nodes[0]?.discovery?.passAgeMs).toBeLessThan(clock.now() - startedAt);
+  // The pass that ends meanwhile began before the last gap.
+  await clock.advance(140_000);
+  expect(mayLackLocks(inventory.progress.scan())).toBe(true);
+  await clock.advance(500_000);
+  expect(mayLackLocks(inventory.progress.scan())).toBe(false);
+});
