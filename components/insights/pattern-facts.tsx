@@ -46,8 +46,8 @@ export function getPatternFacts(stats: PatternStats) {
     ),
     p50: ofHolds(formatHoldTime(holdMs.p50, stats)),
     p99: ofHolds(formatHoldTime(holdMs.p99, stats)),
-    // Tracking messages do not show a TTL.
-    TTL: ofHolds(ttlMs === null && !estimated ? "none" : formatTime(ttlMs)),
+    // Tracking messages do not show a TTL, and a late reading shows only a bound.
+    TTL: ofHolds(ttlMs === null && !estimated && expired === 0 ? "none or unknown" : formatTime(ttlMs)),
     Expired:
       expired === 0 ? (
         ofHolds(<span className="text-mute">0%</span>)

@@ -73,7 +73,12 @@ export interface HoldRecord extends Omit<Hold, "validUntil" | "connection"> {
   /** The latest ones after the first. */
   verdicts: readonly VerdictChange[];
   /** The latest renewals, with the TTL that each set, and the TTL before it if that was far shorter. */
-  renewedAt: readonly { readonly at: number; readonly ttlMs: number | null; readonly fromMs?: number }[];
+  renewedAt: readonly {
+    readonly at: number;
+    readonly ttlMs: number | null;
+    readonly isTtlLowerBound?: boolean;
+    readonly fromMs?: number;
+  }[];
   /** It replaced another token, without a reading in between that found the lock free. */
   isHandedOver: boolean;
   /** It left the list because of a rule. */
@@ -119,6 +124,7 @@ export function createHold(resource: string, fingerprint: string | null, at: num
     mayBeLostBy: null,
     loss: null,
     ttlMs: null,
+    isTtlLowerBound: false,
     renewals: 0,
     renewedAt: NONE,
     releasedAt: null,
@@ -201,6 +207,11 @@ export function findValidUntil({ end, endedAt, expiresAt, releasedAt }: HoldReco
   return Math.min(expiresAt ?? Number.POSITIVE_INFINITY, releasedAt ?? Number.POSITIVE_INFINITY);
 }
 
+/** Null without a TTL, and for a lower bound. Earlier versions did not mark the remaining TTL of a lock that they found. */
+export function findExactTtl({ ttlMs, isTtlLowerBound, isStartExact, renewedAt }: HoldRecord): number | null {
+  return isTtlLowerBound || (!isStartExact && renewedAt.length === 0) ? null : ttlMs;
+}
+
 /** Covers clocks that run at different speeds, and the way of a tracking message. */
 export const TIMING_ERROR_MS = 100;
 /** The server dates traced commands itself, so this covers only their way between client and server. */
@@ -252,6 +263,7 @@ export function toApiHold(hold: HoldRecord, maySeeKey: boolean): Hold {
     ...{ releasedAt, holderLostAt, waits, conditions, actions, lostBy, mayBeLostBy, provenFrom, provenUntil },
     validUntil: Number.isFinite(validUntil) ? validUntil : null,
     ...(hold.purpose !== "mutex" && { purpose: hold.purpose }),
+    ...(ttlMs !== findExactTtl(hold) && { isTtlLowerBound: true }),
     ...(connection && { connection }),
     ...(hold.isEstimated && { isEstimated: true }),
   };

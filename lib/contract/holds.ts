@@ -49,8 +49,10 @@ export const holdSchema = z.strictObject({
   mayBeLostBy: lossCauseSchema.nullable(),
   /** Until when its holder may rely on it; null = no end. After a loss, a force-expire or a revoke, this is later than `endedAt`. */
   validUntil: epochMs.nullable(),
-  /** Null without a TTL. Of a lock that the console found, what was left of it. */
+  /** Null without a TTL. */
   ttlMs: count.nullable(),
+  /** The TTL was at least `ttlMs`: the console found the lock, or read it too late to tell. */
+  isTtlLowerBound: z.boolean().optional(),
   renewals: count,
   /** When the holder released, if that was after the end. */
   releasedAt: epochMs.nullable(),
@@ -179,7 +181,7 @@ const patternStatsSchema = z.strictObject({
   busyShare: shareSchema.nullable(),
   /** That share is over 80 %, and the lock kept changing hands. */
   saturated: z.boolean(),
-  /** The most common TTL; null without one. */
+  /** The most common TTL; null without one, and if only lower bounds are known. */
   ttlMs: count.nullable(),
   /** The total of known waiting; null where waiters are unknown. */
   waitMs: count.nullable(),

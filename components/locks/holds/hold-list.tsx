@@ -59,7 +59,8 @@ function HoldRow({ hold, readAt }: { readonly hold: Hold; readonly readAt: numbe
           <b className={`font-semibold ${color}`}>{describeHoldEnd(hold)}</b> after{" "}
           <Duration ms={(endedAt ?? readAt) - startedAt} isLowerBound={isLengthLowerBound(hold)} />
           <span className="text-mute">
-            {!hold.isEstimated && ` · ${ttlMs === null ? "no TTL" : `TTL ${formatDuration(ttlMs)}`}`}
+            {!hold.isEstimated &&
+              ` · ${ttlMs === null ? "no TTL" : `TTL ${hold.isTtlLowerBound ? "at least " : ""}${formatDuration(ttlMs)}`}`}
             {renewals > 0 && ` · ${countOf(renewals, "renewal")}`}
           </span>
         </p>

@@ -70,7 +70,7 @@ export function addHold(figures: Figures, hold: HoldRecord, isStored: boolean): 
   const heldMs = seenAt - startedAt;
   figures.holds += 1;
   if (!isStored) figures.skipped += 1;
-  if (ttlMs !== null && hold.isStartExact) addCount(figures.ttls, ttlMs, 1);
+  if (ttlMs !== null && hold.isStartExact && !hold.isTtlLowerBound) addCount(figures.ttls, ttlMs, 1);
   const holder = hold.client?.name ?? hold.label;
   // Its time is added while it lasts: see `BusyMeter`.
   if (holder !== null) addHolder(figures, holder, 1, 0);

@@ -1,6 +1,6 @@
 // The part of `step` that follows a hold's keys. Times are monotonic milliseconds.
 
-import { createHold, TIMING_ERROR_MS } from "@/lib/contract";
+import { createHold, findExactTtl, type HoldRecord, TIMING_ERROR_MS } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { isRenewed } from "../observe/mirror/key-state";
 import type { Upset } from "../observe/servers/upset";
@@ -17,6 +17,7 @@ import { isProbablySameHold } from "./same-hold";
 import { dateSharers, hasSharerOf } from "./sharers";
 import { append, createState, type Draft, type Ending, type HoldState, isDispossessed, isLasting, NONE } from "./state";
 import { MERGE_EVENTS_MS } from "./timeline";
+import { isLowerBound, type TtlRange } from "./ttl";
 import { FRESH_MS, recallWatched } from "./watched";
 
 /** The state before the first reading of a token. @param before the lock's previous hold, as it was until this reading */
@@ -31,11 +32,11 @@ export function begin(resource: string, seen: Reading, before: HoldState | undef
   record.firstVerdict = seen.verdict;
   record.firstVotes = seen.votes;
   record.expiresAt = seen.expiresAt;
+  setTtl(record, seen.ttl);
   // The last report may be that of the end of the hold before, which makes the TTL look longer than that one's.
-  if (remainingMs !== null) {
-    const [ttlMs, usualMs] = [roundTtl(remainingMs + at - writtenAt), before?.record.ttlMs ?? 0];
-    record.ttlMs = usualMs >= remainingMs ? Math.min(usualMs, ttlMs) : ttlMs;
-  }
+  const usualMs = before === undefined ? null : findExactTtl(before.record);
+  if (record.ttlMs !== null && usualMs !== null && usualMs >= (seen.expiry?.leftMs ?? record.ttlMs))
+    record.ttlMs = Math.min(usualMs, record.ttlMs);
   if (record.ttlMs !== null && record.expiresAt !== null && !isFound)
     record.startedAt = Math.min(Math.round(at), Math.max(record.startedAt, record.expiresAt - record.ttlMs));
   const hold = createState(record);
@@ -238,7 +239,7 @@ function isWritten({ keys, record: { fingerprint } }: HoldState, { states }: Sig
 
 function followExpiry(hold: Draft, seen: Reading): void {
   const { record } = hold;
-  const { at, remainingMs, expiry } = seen;
+  const { at, remainingMs, expiry, ttl } = seen;
   const hasQuorum = isHeld(seen.verdict);
   // A failed renewal still extends the keys on the minority that it reaches.
   const isRenewal = seen.isRenewed && hasQuorum && hold.keys.length > 0;
@@ -246,16 +247,10 @@ function followExpiry(hold: Draft, seen: Reading): void {
     record.renewals += 1;
     applyRenewal(hold, seen.writtenAt);
   }
-  const ttlMs = remainingMs === null ? null : roundTtl(remainingMs + at - seen.writtenAt);
-  if (isRenewal || (remainingMs === null && hold.fullMs !== null)) {
-    const fromMs = record.ttlMs;
-    const isJump = fromMs !== null && isTtlJump(fromMs, ttlMs ?? 0, record.isStartExact || record.renewedAt.length > 0);
-    record.renewedAt = append(record.renewedAt, isJump ? { at, ttlMs, fromMs } : { at, ttlMs });
-    record.ttlMs = ttlMs;
-  }
+  if (isRenewal || (remainingMs === null && hold.fullMs !== null)) recordRenewal(record, ttl, at);
   if (hasQuorum || record.kind !== "hold") {
     record.expiresAt = seen.expiresAt;
-    record.ttlMs ??= ttlMs;
+    if (record.ttlMs === null) setTtl(record, ttl);
   } else if (seen.verdict === "possibly_held" && record.expiresAt !== null && expiry && isWritten(hold, seen.sight))
     // The console may be the one that is cut off.
     record.expiresAt = Math.max(record.expiresAt, Math.round(expiry.earliestEndAt));
@@ -289,11 +284,16 @@ function measureMove({ record }: HoldState, seen: Reading): number {
   return (seen.expiresAt ?? 0) - (record.expiresAt ?? 0);
 }
 
-/** A TTL is read a moment after it was set, and applications choose round numbers. */
-function roundTtl(ms: number): number {
-  for (const step of [1000, 500, 100]) {
-    const near = Math.round(ms / step) * step;
-    if (near > 0 && Math.abs(near - ms) <= Math.min(500, Math.max(50, ms / 20))) return near;
-  }
-  return Math.round(ms);
+function recordRenewal(record: HoldRecord, ttl: TtlRange | null, at: number): void {
+  const [fromMs, exactMs, ttlMs] = [record.ttlMs, findExactTtl(record), ttl?.minMs ?? null];
+  const isJump = fromMs !== null && isTtlJump(fromMs, ttlMs ?? 0, exactMs !== null);
+  const renewal = isJump ? { at, ttlMs, fromMs } : { at, ttlMs };
+  record.renewedAt = append(record.renewedAt, isLowerBound(ttl) ? { isTtlLowerBound: true, ...renewal } : renewal);
+  // A renewal that was read late does not replace a known TTL that fits it.
+  if (ttl === null || exactMs === null || exactMs < ttl.minMs || exactMs > ttl.maxMs) setTtl(record, ttl);
+}
+
+function setTtl(record: HoldRecord, ttl: TtlRange | null): void {
+  record.ttlMs = ttl?.minMs ?? null;
+  record.isTtlLowerBound = isLowerBound(ttl);
 }

@@ -55,6 +55,7 @@ function copyRecord(record: HoldRecord): HoldRecord {
     mayBeLostBy: record.mayBeLostBy,
     loss: record.loss,
     ttlMs: record.ttlMs,
+    isTtlLowerBound: record.isTtlLowerBound,
     renewals: record.renewals,
     renewedAt: record.renewedAt,
     releasedAt: record.releasedAt,

@@ -9,7 +9,7 @@ import {
   latestEnd,
   type NodeKeyState,
 } from "../observe/mirror/key-state";
-import { isGap } from "../observe/own-delay";
+import { CATCH_UP_MS, isGap } from "../observe/own-delay";
 import type { Sight } from "./observation";
 
 /** A key that has gone, or will go early because its TTL was shortened. */
@@ -31,9 +31,6 @@ export interface Departure {
   /** Its earlier expiry, if it got one. */
   readonly shortenedTo: number | null;
 }
-
-/** The messages that arrived during a stall are handled within this time of its end. */
-const CATCH_UP_MS = 100;
 
 interface Keys {
   readonly keys: readonly NodeKeyState[];

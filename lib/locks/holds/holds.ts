@@ -1,6 +1,7 @@
 import {
   type AuditEntry,
   createHold,
+  findExactTtl,
   type HoldRecord,
   type InferredHold,
   type IsRetired,
@@ -32,6 +33,7 @@ import { Series } from "./series";
 import { hasSharerOf } from "./sharers";
 import { createEstimatedState, createState, type HoldState, isLasting, restoreState, toRecord } from "./state";
 import { type HoldEvent, step } from "./step";
+import { recallTtl } from "./ttl";
 import { createUnseenLoss } from "./unseen-loss";
 import { Vacancies } from "./vacancies";
 import { findLostHold } from "./validity";
@@ -264,6 +266,8 @@ export class Holds {
   noteTiming(hold: HoldState, startedAt: number, endedAt: number): void {
     const { resource, end, renewals, isStartExact } = hold.record;
     if (end !== "released" || renewals > 0 || !isStartExact || hold.isCounted || hold.tracedEnd !== null) return;
+    // A message that waited for the console does not date the release.
+    if (hold.ending?.departures.some(({ stalledAt }) => stalledAt !== undefined)) return;
     const slots = this.table.list(resource);
     const slot = slots.find((each) => each.hold === hold);
     if (slot !== undefined && !slots.some((each) => mayOverlap(each.hold, startedAt)))
@@ -382,12 +386,12 @@ export class Holds {
       this.ledger.noteStored(slot);
       if (stored.end === "lost" && findLostHold([slot.hold], now)) due.push(resource);
       if (stored.isCrash) this.series.noteCrash(stored, now);
-      if (stored.rerunAfterMs !== null) this.series.noteRerun(stored, stored.ttlMs, now);
+      if (stored.rerunAfterMs !== null) this.series.noteRerun(stored, findExactTtl(stored), now);
       if (stored.isEstimated) continue;
       this.baselines.intervals.learn(this.families.note(resource), stored);
       this.vacancies.noteEnd(slot, this.#rules?.match(resource) ?? null);
       if (stored.end === null || stored.purpose === "shared") continue;
-      this.baselines.noteStart(resource, stored.ttlMs, !stored.isStartExact);
+      this.baselines.noteStart(resource, recallTtl(stored));
       this.baselines.noteTtlAtEnd(stored);
       if (stored.seenAt > learnedAt - SETTLE_MS) this.baselines.expectations.learn(stored, true);
       this.series.noteEnd(stored, this.list(resource), now, true);
@@ -498,7 +502,7 @@ export class Holds {
 
   #begin(resource: string, seen: Reading, before: HoldState | undefined): Slot {
     this.families.note(resource);
-    this.baselines.noteStart(resource, seen.remainingMs, seen.isFound);
+    this.baselines.noteStart(resource, seen.ttl);
     return { hold: begin(resource, seen, before) };
   }
 
@@ -531,9 +535,9 @@ export class Holds {
   }
 
   #noteRerun(first: Slot, second: Slot, now: number): void {
-    const { seenAt, ttlMs } = first.hold.record;
+    const { seenAt } = first.hold.record;
     this.#step(second, { kind: "family", fields: { rerunAfterMs: second.hold.record.startedAt - seenAt } }, now);
-    this.series.noteRerun(this.#assignPattern(second, now), ttlMs, now);
+    this.series.noteRerun(this.#assignPattern(second, now), findExactTtl(first.hold.record), now);
     this.#assignPattern(first, now);
     for (const slot of [first, second]) this.ledger.offer(slot, true, now);
   }

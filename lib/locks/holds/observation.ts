@@ -8,11 +8,13 @@ import { selectDeciding, type TracedChange, type ViewContext } from "../observe/
 import type { KeyChange } from "../observe/mirror/column";
 import type { KeyFate } from "../observe/mirror/continuity";
 import { earliestEnd, type KeyState, type NodeKeyState } from "../observe/mirror/key-state";
+import type { KeyWrite } from "../observe/mirror/key-write";
 import { isGap } from "../observe/own-delay";
 import type { TracedEnd, TracedHold } from "../observe/traces/traced-hold";
 import type { ValueScope, ValueScopes } from "../recognize/value-scope";
 import type { Action, TakeAway } from "./operator-actions";
 import { type ExpiryRead, expiryOf } from "./renewal-times";
+import { measureTtl, type TtlRange } from "./ttl";
 import { hasSameKeys, isExtended } from "./verdict/compare";
 import { type Judged, longestRemaining } from "./verdict/view";
 
@@ -72,6 +74,8 @@ export interface Reading {
   readonly nodeCount: number;
   /** The longest on any node; null without a TTL. */
   readonly remainingMs: number | null;
+  /** What its last write set; null without a TTL. */
+  readonly ttl: TtlRange | null;
   /** When the token's quorum expires, or its last key if it has none. */
   readonly expiresAt: number | null;
   /** When the token was written, at the latest. */
@@ -164,6 +168,8 @@ export function toReading(
   const readAt = keys.length === 0 ? now : Math.max(...keys.map(({ receivedAt }) => receivedAt));
   const { valueKind, clientTag } = keys[0] ?? {};
   const hasKnownClient = Boolean(clientTag && context.clients?.findById(clientTag.clientId));
+  const remainingMs = longestRemaining(states, now);
+  const writes = listWrites(sight, fingerprint);
   return {
     kind: "reading",
     sight,
@@ -173,9 +179,10 @@ export function toReading(
     votes: verdict.votes,
     quorum: verdict.quorum,
     nodeCount: states.length,
-    remainingMs: longestRemaining(states, now),
+    remainingMs,
+    ttl: remainingMs === null ? null : measureTtl(remainingMs, writes),
     expiresAt: Number.isFinite(endAt) ? Math.round(endAt) : null,
-    writtenAt: Math.min(now, readAt, ...changes.map(({ writtenAt }) => writtenAt)),
+    writtenAt: Math.min(now, readAt, ...writes.map(({ by }) => by)),
     writtenAfter: changes.length === 0 ? Number.NEGATIVE_INFINITY : Math.min(...changes.map(findEarliestWrite)),
     isRenewed: isExpiryMoved && !traced?.isByOthers && isExtended(before?.states ?? [], states, fingerprint),
     expiry: expiryOf(states, fingerprint, sight.readUntil),
@@ -192,6 +199,17 @@ export function toReading(
     sharers: recognition?.sharers,
     findHolder: states.some(({ key }) => key?.clientTag) ? bindHolder(context, fingerprint, states) : null,
   };
+}
+
+/** The other changes were those of earlier holders, and do not date this one. */
+function listWrites({ states, changes }: Sight, fingerprint: string | null): KeyWrite[] {
+  const writes: KeyWrite[] = [];
+  for (const { node, write } of changes) {
+    const key = states.find((state) => state.node === node)?.key;
+    if (write === undefined || !key || (fingerprint !== null && key.fingerprint !== fingerprint)) continue;
+    if (write.key.fingerprint === (key.ownFingerprint ?? key.fingerprint)) writes.push(write);
+  }
+  return writes;
 }
 
 function findEarliestWrite({ writtenAt, knownUntil, stall }: KeyChange): number {

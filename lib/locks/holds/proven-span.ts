@@ -59,7 +59,7 @@ function findGrantDeadline({ record, quorumAt }: Draft): number {
   return (quorumAt ?? ALWAYS) + findVoteWaitMs(record);
 }
 
-/** The full TTL of a hold that a scan found is not known. */
-function findVoteWaitMs({ ttlMs, isStartExact }: HoldRecord): number {
-  return quorumWaitMs(isStartExact ? (ttlMs ?? ALWAYS) : ALWAYS);
+/** The full TTL of a hold that a scan found, or that was read late, is not known. */
+function findVoteWaitMs({ ttlMs, isStartExact, isTtlLowerBound }: HoldRecord): number {
+  return quorumWaitMs(isStartExact && !isTtlLowerBound ? (ttlMs ?? ALWAYS) : ALWAYS);
 }

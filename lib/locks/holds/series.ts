@@ -1,4 +1,4 @@
-import { type HoldRecord, type IsRetired, OTHER_PATTERNS } from "@/lib/contract";
+import { findExactTtl, type HoldRecord, type IsRetired, OTHER_PATTERNS } from "@/lib/contract";
 import { RecentMap } from "../common/recent-map";
 
 /** So many expiries or crashes make a series, which lasts until this time has passed without another one. */
@@ -229,12 +229,13 @@ function isPatternExpiring(holds: readonly HoldRecord[]): boolean {
 
 function summarize(name: string, holds: readonly HoldRecord[], { seenAt, client }: HoldRecord): Expiries {
   const expired = holds.filter(isExpired);
-  const ttls = expired.flatMap(({ ttlMs, isStartExact }) => (isStartExact ? (ttlMs ?? []) : []));
+  const ttls = expired.flatMap((hold) => findExactTtl(hold) ?? []);
   // A single reading can be late.
   const ttlMs = ttls.sort((a, b) => a - b)[ttls.length >> 1] ?? null;
   const releasedLate = expired.filter(({ releasedAt }) => releasedAt !== null).length;
   // With a long TTL the next expiry takes longer.
-  const until = seenAt + Math.max(LASTS_MS, 2 * (ttlMs ?? 0));
+  const until =
+    seenAt + Math.max(LASTS_MS, 2 * (ttlMs ?? expired.findLast(({ isStartExact }) => isStartExact)?.ttlMs ?? 0));
   return { name, holds: holds.length, expired: expired.length, releasedLate, ttlMs, client, lastAt: seenAt, until };
 }
 

@@ -55,9 +55,9 @@ function describeArrival(hold: HoldRecord, isRepeated: boolean): Event[] {
 }
 
 function describeCourse(hold: HoldRecord, now: number): Event[] {
-  const events = hold.renewedAt.map(({ at, ttlMs }): Event => {
+  const events = hold.renewedAt.map(({ at, ttlMs, isTtlLowerBound }): Event => {
     if (ttlMs === null) return { at, kind: "verdict", text: "TTL removed: the key never expires." };
-    return { at, kind: "renewed", text: `Renewed, TTL ${formatDuration(ttlMs)}.` };
+    return { at, kind: "renewed", text: `Renewed, TTL ${isTtlLowerBound ? "at least " : ""}${formatDuration(ttlMs)}.` };
   });
   const hasLasted = ({ at, isOutage }: VerdictChange, index: number): boolean =>
     !isOutage || (hold.verdicts[index + 1]?.at ?? now) - at >= MERGE_EVENTS_MS;

@@ -38,7 +38,7 @@ export class Publisher {
   readonly #listeners = new Set<(difference: LockDifference) => void>();
   /** The findings that wait for a second reading, by resource. */
   readonly #doubts = new Map<string, { readonly finding: string; readonly readings: number }>();
-  /** The first change on each node that is not judged yet. */
+  /** The first change on each node that is not judged yet, with the latest write. */
   readonly #changes = new Map<string, KeyChange[]>();
   readonly #failed = new Set<string>();
   #publishedScan = "";
@@ -66,9 +66,10 @@ export class Publisher {
   noteChange(resource: string, change: KeyChange): void {
     // A scan finds a hundred thousand keys of which no time is known.
     if (![change.readAt, change.writtenAt, change.knownUntil].some(Number.isFinite)) return;
-    const changes = this.#changes.get(resource);
-    if (changes === undefined) this.#changes.set(resource, [change]);
-    else if (!changes.some(({ node }) => node === change.node)) changes.push(change);
+    const changes = this.#changes.get(resource) ?? [];
+    const first = changes.find(({ node }) => node === change.node);
+    if (first === undefined) this.#changes.set(resource, [...changes, change]);
+    else if (change.write !== undefined) changes[changes.indexOf(first)] = { ...first, write: change.write };
   }
 
   /** The locks whose assessment has thrown since the last call. */

@@ -1,6 +1,8 @@
 import type { ColumnListener, KeyChange } from "../observe/mirror/column";
+import type { KeyState } from "../observe/mirror/key-state";
+import { dateWrite } from "../observe/mirror/key-write";
 import type { NodeWatch } from "../observe/mirror/watch";
-import type { Stall } from "../observe/own-delay";
+import { TURN_MS } from "../observe/pace";
 import { ServerWatch } from "../observe/servers/server-watch";
 import type { Parts } from "./wiring";
 
@@ -18,10 +20,9 @@ export class Reader {
 
   /** What the mirror calls. A changed key enters the backlog here. */
   readonly listener: ColumnListener = {
-    keyChanged: (resource, change) => {
+    keyChanged: (resource, change, written) => {
       const { publisher, backlog, cycles, failures } = this.#parts;
-      const stall = this.#findStall(change);
-      publisher.noteChange(resource, stall === undefined ? change : { stall, ...change });
+      publisher.noteChange(resource, this.#dateChange(resource, change, written));
       backlog.add(resource);
       failures.attempt("estimates", () => cycles.noteChange(resource, change.node));
     },
@@ -89,11 +90,27 @@ export class Reader {
     this.#cancelRescan?.();
   }
 
-  /** The stall during which a change may have happened. A scan can end before the reports that waited during it are read. */
-  #findStall({ node, knownUntil, writtenAt, changedAt }: KeyChange): Stall | undefined {
-    const { mirror, delay } = this.#parts;
+  /** Adds what the unread reports and the console's own delays say about the time of a change. */
+  #dateChange(resource: string, change: KeyChange, written?: KeyState | null): KeyChange {
+    const { mirror, delay, options } = this.#parts;
+    const { node, fingerprint, readAt, knownUntil, writtenAt } = change;
+    const watch = mirror.watches.find(({ column }) => column.master.id === node);
+    const reports = watch?.listReports(resource) ?? null;
+    // While the queue is slow, another reading can find a change long after its report.
+    const overdue = reports?.find(({ firstAt }) => readAt < firstAt && firstAt < options.clock.now() - TURN_MS);
+    const changedAt =
+      overdue && Number.isFinite(readAt) ? Math.min(change.changedAt, overdue.firstAt) : change.changedAt;
+    // A scan can end before the reports that waited during a stall are read.
     const isReported = Number.isFinite(Math.min(writtenAt, changedAt));
-    const watch = isReported ? mirror.watches.find(({ column }) => column.master.id === node) : undefined;
-    return delay.findUnreadStall(watch?.changesReadUntil ?? knownUntil);
+    const stall = delay.findUnreadStall(isReported && watch ? watch.changesReadUntil : knownUntil, changedAt);
+    const write = written
+      ? dateWrite(written, {
+          knownUntil,
+          reportedAt: reports?.map(({ lastAt }) => lastAt) ?? null,
+          isBehind: (stall !== undefined && delay.recentMs > 0) || (watch?.lagMs ?? 0) > 0,
+          delayMs: delay.recentMs,
+        })
+      : undefined;
+    return { node, fingerprint, readAt, knownUntil, writtenAt, changedAt, stall, write };
   }
 }

@@ -8,6 +8,10 @@ const LASTS_MS = 3000;
 const STALL_MS = 250;
 /** A longer stall is a gap in the record. */
 const GAP_MS = 3000;
+/** The messages that arrived during a stall are handled within this time of its end. */
+export const CATCH_UP_MS = 100;
+/** A starved process stalls several times between a report and its reading. */
+const STALLS_MAX = 50;
 
 /** A time in which this process handled no messages, because it was suspended or busy. Monotonic milliseconds. */
 export interface Stall {
@@ -24,7 +28,7 @@ export class OwnDelay {
   readonly #clock: Clock;
   #scheduledAt = 0;
   #dueAt = Number.POSITIVE_INFINITY;
-  #stall: Stall | undefined;
+  #stalls: readonly Stall[] = [];
   #gap: Stall | undefined;
   #delays: readonly { readonly at: number; readonly ms: number }[] = [];
 
@@ -49,7 +53,9 @@ export class OwnDelay {
   #end(): void {
     const [at, ms] = [this.#clock.now(), this.overdueMs];
     this.#gap = this.gap;
-    this.#stall = this.stall;
+    const { stall } = this;
+    if (stall !== undefined && stall !== this.#stalls.at(-1))
+      this.#stalls = [...this.#stalls.slice(1 - STALLS_MAX), stall];
     this.#dueAt = Number.POSITIVE_INFINITY;
     if (ms > 0) this.#delays = [...this.#delays.filter((each) => at - each.at <= LASTS_MS), { at, ms }];
   }
@@ -62,7 +68,7 @@ export class OwnDelay {
 
   /** The latest stall. It is known before the late timer has run, because the messages that have waited can come first. */
   get stall(): Stall | undefined {
-    return this.overdueMs > STALL_MS ? { from: this.#scheduledAt, until: this.#clock.now() } : this.#stall;
+    return this.overdueMs > STALL_MS ? { from: this.#scheduledAt, until: this.#clock.now() } : this.#stalls.at(-1);
   }
 
   /** The latest stall that is a gap. Catching up often causes short stalls, which must not hide it. */
@@ -71,10 +77,20 @@ export class OwnDelay {
     return stall !== undefined && isGap(stall) ? stall : this.#gap;
   }
 
-  /** The stall during which a change may have happened that is read now. @param readUntil every earlier change has been read */
-  findUnreadStall(readUntil: number): Stall | undefined {
+  /**
+   * The stall during which a change may have happened that is read now.
+   *
+   * @param readUntil every earlier change has been read
+   * @param reportedAt infinite without a report
+   */
+  findUnreadStall(readUntil: number, reportedAt: number = Number.POSITIVE_INFINITY): Stall | undefined {
     const { gap, stall } = this;
-    if (gap !== undefined && readUntil < gap.until) return gap;
+    const waitedFor = this.#stalls.find(
+      ({ until }) => readUntil < until && Math.abs(reportedAt - until) <= CATCH_UP_MS,
+    );
+    if (gap !== undefined && readUntil < gap.until)
+      return waitedFor !== undefined && waitedFor.from < gap.from ? { from: waitedFor.from, until: gap.until } : gap;
+    if (waitedFor !== undefined) return waitedFor;
     return stall !== undefined && readUntil < stall.until ? stall : undefined;
   }
 

@@ -43,6 +43,8 @@ export class Simulation {
   // A tick that a microtask has queued runs after all promise reactions, however long their chain is.
   readonly clock = new VirtualClock((next) => queueMicrotask(() => process.nextTick(next)));
   readonly #process = new ConsoleProcess(this.clock);
+  /** Its timers wait while the console is suspended. */
+  readonly consoleClock = this.#process.clock;
   readonly masters: readonly SimulatedMaster[];
   readonly incidents = new IncidentLog({ clock: this.clock, wallClock: () => EPOCH_MS });
   readonly truth: TrueHold[] = [];

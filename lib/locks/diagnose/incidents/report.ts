@@ -56,7 +56,8 @@ function describeCause(overlap: Overlap): DoubleHolder["cause"] {
     return { kind: "different_masters", text: describeRivals(overlap), nextStep: `${CHECK} ${ONE_LIST}` };
   const activity = activeAt === null ? [] : [describeActivity(overlap)];
   if (first.end === "expired") {
-    const ttl = first.ttlMs === null || !first.isStartExact ? "" : ` of ${formatDuration(first.ttlMs)}`;
+    const ttl =
+      first.ttlMs === null || first.isTtlLowerBound || !first.isStartExact ? "" : ` of ${formatDuration(first.ttlMs)}`;
     return {
       kind: "outlasted_ttl",
       text: [

@@ -7,6 +7,7 @@ import type { LockRules } from "../../recognize/rules";
 import { findAgeLimits } from "../age-limits";
 import { type Unrenewed, UsualIntervals } from "../renewal-times";
 import type { HoldState } from "../state";
+import type { TtlRange } from "../ttl";
 import { Expectations } from "./expectations";
 import type { Expectation, HoldLimits } from "./hold-limits";
 import { type UsualTtl, UsualTtls } from "./usual-ttls";
@@ -54,12 +55,11 @@ export class Baselines {
     this.#rules = rules;
   }
 
-  /** @param isFound only the remaining time of an older lock is known */
-  noteStart(resource: string, ttlMs: number | null, isFound: boolean): void {
+  noteStart(resource: string, ttl: TtlRange | null): void {
     const masked = this.#families.mask(resource);
     this.expectations.noteName(resource);
-    this.#ttls.note(masked, ttlMs, isFound);
-    if (masked !== resource && this.expectations.hasFewNames(masked)) this.#ttls.note(resource, ttlMs, isFound);
+    this.#ttls.note(masked, ttl);
+    if (masked !== resource && this.expectations.hasFewNames(masked)) this.#ttls.note(resource, ttl);
   }
 
   /** A release of a key without a TTL shows that its family needs none. */

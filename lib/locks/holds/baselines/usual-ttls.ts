@@ -1,4 +1,5 @@
 import { RecentMap } from "../../common/recent-map";
+import { isLowerBound, type TtlRange } from "../ttl";
 import { HOLDS_MIN } from "./normal-holds";
 import { Sample } from "./sample";
 
@@ -6,7 +7,7 @@ const FAMILIES_MAX = 2000;
 const TTLS_MAX = 100;
 /** The usual TTL of a family is the one that this share of its locks does not exceed. The others may be stuck. */
 const USUAL_SHARE = 0.8;
-/** Of a lock from before the console's start only the remaining time is known. Its full time is taken to be this many times as long. */
+/** A TTL of which only a lower bound is known is taken to be up to this many times as long. */
 const FOUND_FACTOR = 10;
 
 /** A TTL is long from this multiple of the usual one on, and at least this much above it. */
@@ -18,12 +19,15 @@ export interface UsualTtl {
   readonly locks: number;
   /** Observed: `USUAL_SHARE` of the locks had at most this TTL when first seen. */
   readonly ms: number;
+  /** `ms` rests on locks of which only the remaining time is known. */
+  readonly isLowerBound?: boolean;
   /** The same with `FOUND_FACTOR` applied. An estimate that prevents false alarms; never display it. */
   readonly baselineMs: number;
 }
 
 interface Samples {
   readonly observed: Sample;
+  readonly exact: Sample;
   readonly baseline: Sample;
   withTtl: number;
   withoutTtl: number;
@@ -34,20 +38,22 @@ interface Samples {
 export class UsualTtls {
   readonly #samples = new RecentMap<Samples>(FAMILIES_MAX);
 
-  /** @param ttlMs null = it never expires @param isFound only the remaining time of an older lock is known */
-  note(family: string, ttlMs: number | null, isFound: boolean): void {
+  /** @param ttl null = it never expires */
+  note(family: string, ttl: TtlRange | null): void {
     const samples = this.#samples.get(family) ?? {
       observed: new Sample(TTLS_MAX),
+      exact: new Sample(TTLS_MAX),
       baseline: new Sample(TTLS_MAX),
       withTtl: 0,
       withoutTtl: 0,
       isOptional: false,
     };
     this.#samples.set(family, samples);
-    samples[ttlMs === null ? "withoutTtl" : "withTtl"] += 1;
-    if (ttlMs === null) return;
-    samples.observed.add(ttlMs);
-    samples.baseline.add(isFound ? FOUND_FACTOR * ttlMs : ttlMs);
+    samples[ttl === null ? "withoutTtl" : "withTtl"] += 1;
+    if (ttl === null) return;
+    samples.observed.add(ttl.minMs);
+    if (!isLowerBound(ttl)) samples.exact.add(ttl.minMs);
+    samples.baseline.add(Math.min(ttl.maxMs, FOUND_FACTOR * ttl.minMs));
   }
 
   noteReleasedWithoutTtl(family: string): void {
@@ -65,17 +71,19 @@ export class UsualTtls {
   find(name: string): UsualTtl | null {
     const samples = this.#samples.get(name);
     if (samples === undefined || samples.observed.size <= HOLDS_MIN) return null;
-    const { observed, baseline } = samples;
+    const { exact, baseline } = samples;
+    const observed = exact.size > HOLDS_MIN ? exact : samples.observed;
     return {
       name,
       locks: observed.size,
       ms: observed.quantile(USUAL_SHARE),
+      isLowerBound: observed !== exact,
       baselineMs: baseline.quantile(USUAL_SHARE),
     };
   }
 }
 
-/** @param isExact false if `fromMs` is only what remained of a TTL when the console started */
+/** @param isExact false if `fromMs` is only a lower bound */
 export function isTtlJump(fromMs: number, toMs: number, isExact: boolean): boolean {
   return toMs >= LONG_TTL_FACTOR ** (isExact ? 1 : 2) * fromMs && toMs - fromMs >= LONG_TTL_MARGIN_MS;
 }

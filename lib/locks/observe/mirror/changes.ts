@@ -106,6 +106,11 @@ export class ChangeQueue {
     return this.#waiting.has(resource);
   }
 
+  /** The unread reports of a key, from before and after its reading was requested. */
+  listReports(resource: string): Reports[] {
+    return [this.#underWay.get(resource), this.#waiting.get(resource)].filter((reports) => reports !== undefined);
+  }
+
   /** When each stored key that is not read yet was last reported. */
   listUnread(): ReadonlyMap<string, number> {
     const unread = [...this.#underWay, ...this.#waiting].filter(([resource]) => this.#setup.isStored(resource));

@@ -8,6 +8,7 @@ import type { Admission } from "./admission";
 import type { Reports } from "./changes";
 import {
   FORBIDDEN,
+  hasOtherExpiry,
   isChanged,
   keepFoundFlag,
   LEFT_OUT,
@@ -18,6 +19,7 @@ import {
   storedKeyOf,
 } from "./key-state";
 import type { KeyTable, LeftOut, Row } from "./key-table";
+import type { KeyWrite } from "./key-write";
 import type { LockNames } from "./lock-names";
 import { NameSampler } from "./name-sampler";
 import type { Patterns } from "./patterns";
@@ -66,6 +68,8 @@ export interface KeyChange {
   readonly knownUntil: number;
   /** Set if the change may have happened during this stall of the console. */
   readonly stall?: Stall;
+  /** The latest write that was read. */
+  readonly write?: KeyWrite;
 }
 
 /** Told when what is known of a node changes: see `loop/reader.ts`. */
@@ -78,8 +82,8 @@ export interface ColumnListener {
   keyReported?(resource: string, nodeIndex: number, at: number): boolean;
   /** A key was read by name. */
   keyRead?(resource: string, nodeIndex: number, key: StoredKey | null, times: ReplyTimes): void;
-  /** The key differs from the last reading by more than the time that passed. */
-  keyChanged(resource: string, change: KeyChange): void;
+  /** The key differs from the last reading by more than the time that passed. @param written the key, if a write explains that */
+  keyChanged(resource: string, change: KeyChange, written?: StoredKey | null): void;
   /** The node became unreachable or reachable. */
   reachabilityChanged(): void;
 }
@@ -521,9 +525,12 @@ export class NodeColumn {
     const needsReview = known === undefined && admission.filter !== undefined;
     if (!needsReview && !isChanged(before, key)) return row;
     this.#setup.onStored?.(resource);
+    const isWritten = !before || !key || before.fingerprint !== key.fingerprint || hasOtherExpiry(before, key);
+    // A key that a scan has found may be of any age.
+    const isDated = isWritten && (before !== null || reports !== undefined || !key?.isFound);
     // When an unreachable node comes back, all its locks are judged again.
     if (needsReview || this.#silent === null)
-      listener.keyChanged(resource, this.#dateChange(resource, before, key, reports));
+      listener.keyChanged(resource, this.#dateChange(resource, before, key, reports), isDated ? key : null);
     return row;
   }
 

@@ -2,6 +2,7 @@ import type { Scan } from "@/lib/contract";
 import { sleep, within } from "../../common/timing";
 import type { Interest } from "../interest";
 import { EARLY_MS, type Pace } from "../pace";
+import type { Reports } from "./changes";
 import { type ColumnSetup, NodeColumn } from "./column";
 import type { KeyFate } from "./continuity";
 import { Elsewhere, type ElsewhereSetup } from "./elsewhere";
@@ -156,6 +157,12 @@ export class NodeWatch {
   /** Whether tracking reports the changes of a name, or of a family of names. */
   isReported(name: string): boolean {
     return this.#follower.isReported(name);
+  }
+
+  /** The unread reports of a key, oldest first; null if there are none, and one may have been missed. */
+  listReports(resource: string): readonly Reports[] | null {
+    const reports = this.#follower.queue.listReports(resource);
+    return reports.length > 0 || this.isCurrent(resource) ? reports : null;
   }
 
   /** Includes a key in the next reading, if it has changed. */

@@ -87,7 +87,8 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
     "Lock word in the name",
     candidates.filter(({ resource }) => hasLockWord(resource)),
   );
-  if (ttlsMs.length > 0) add("ttl", `TTL ${formatRange(ttlsMs)}`);
+  const hasBounds = candidates.some(({ holds }) => holds.at(-1)?.isTtlLowerBound);
+  if (ttlsMs.length > 0) add("ttl", `TTL ${formatRange(ttlsMs)}${hasBounds ? " or more" : ""}`);
   add("no_ttl", "No TTL", endless);
   add("counter", "The value is a count, so the key may exist while nobody holds it", counters);
   if (dataShare > 0)

@@ -48,6 +48,7 @@ function seen(more: Partial<Reading> = {}, changes: Partial<Sight> = {}): Readin
     },
     ...{ remainingMs, expiresAt, expiry: null, findHolder: null, isRenewed: false, hasSilentNodes: false },
     ...{ hasSameKeys: false, isFound: false, isRevoked: false, scope: "unique", namesHolder: true },
+    ttl: remainingMs === null ? null : { minMs: remainingMs, maxMs: remainingMs },
     fate: more.isRenewed ? "renewed" : "unchanged",
     sight: ["free", "leftover"].includes(verdict) ? gone() : sight(`${fingerprint}@${expiresAt}`, changes),
     ...more,

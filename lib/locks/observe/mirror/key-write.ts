@@ -1,0 +1,39 @@
+// When a key that was read got its value and its TTL. Times are monotonic milliseconds.
+
+import { TURN_MS } from "../pace";
+import type { KeyState } from "./key-state";
+
+/** The console remembers its delays for long enough to judge a report of this age. */
+const REPORT_AGE_MS_MAX = 2000;
+
+/** The write that a reading shows happened between `after` and `by`. */
+export interface KeyWrite {
+  readonly key: KeyState;
+  readonly after: number;
+  readonly by: number;
+}
+
+interface WriteEvidence {
+  /** Every earlier change had been read. */
+  readonly knownUntil: number;
+  /** When the latest unread reports of the key arrived; null unless tracking covers it. */
+  readonly reportedAt: readonly number[] | null;
+  /** Reports may still wait, so those that have arrived may be of earlier writes. */
+  readonly isBehind: boolean;
+  /** How late the console's timers have recently been. */
+  readonly delayMs: number;
+}
+
+export function dateWrite(key: KeyState, { knownUntil, reportedAt, isBehind, delayMs }: WriteEvidence): KeyWrite {
+  const { sentAt, receivedAt } = key;
+  if (reportedAt === null || isBehind) return { key, after: Math.min(knownUntil, sentAt), by: receivedAt };
+  // Without a report, the reading has overtaken it.
+  const by = reportedAt.length === 0 ? receivedAt : Math.min(receivedAt, Math.max(...reportedAt));
+  // A report that arrived during the reading may be of a write that the reading does not show.
+  const earlier = reportedAt.filter((at) => at <= sentAt);
+  const arrivedAt = earlier.length === 0 ? sentAt : Math.max(...earlier);
+  // A pause may have begun a turn before the timer that shows it was due.
+  const waitedMs = delayMs === 0 ? 0 : delayMs + TURN_MS;
+  const after = receivedAt - arrivedAt > REPORT_AGE_MS_MAX ? knownUntil : Math.max(knownUntil, arrivedAt - waitedMs);
+  return { key, after: Math.min(after, arrivedAt), by };
+}
