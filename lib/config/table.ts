@@ -76,7 +76,7 @@ export const CLUSTER_SETTINGS = {
   }),
   environment: optional("REDLOCK_ENVIRONMENT", schema.environmentName, {
     value: "NAME",
-    help: "name in the header; `production` requires extra confirmation",
+    help: "name in the header; `production` requires extra confirmation in dialogs",
   }),
 };
 

@@ -149,7 +149,7 @@ export async function holderOf(
   const found = lock.holder?.fingerprint ?? lock.nodes.find(({ reading }) => reading === "token")?.fingerprint;
   if (found == null) throw new UsageError(`${formatName(resource)} has no holder on any node that responded.`);
   output.note(
-    `${formatName(resource)} is held by ${found}${lock.holder?.label == null ? "" : ` (${plain(lock.holder.label)})`}.`,
+    `${formatName(resource)} ${lock.verdict === "held" || lock.verdict === "at_risk" ? "is held by" : "has keys of"} ${found}${lock.holder?.label == null ? "" : ` (${plain(lock.holder.label)})`}.`,
   );
   for (const line of describeClients(lock)) output.note(line);
   return found;

@@ -16,6 +16,9 @@ const PARALLEL_READS = 8;
 const CHOOSE_TARGET =
   "To use what the flag names, unset the variable. If you mean that console, for example because a tunnel or an alias leads to the same nodes, pass --url.";
 
+/** An explicit --url would settle which target is meant. In doubt, suggestions get this, which is no valid URL. */
+const URL_PLACEHOLDER = "<URL of the console that you mean>";
+
 /** A newer console may send more fields. */
 const identitySchema = z.tuple([meSchema.loose(), z.object({ clusters: z.array(z.object({ id: z.string() })) })]);
 
@@ -37,7 +40,10 @@ export async function openRemoteSession(
   if (named?.kind === "conflict") reportConflict(named.text);
   const client = new ConsoleClient(url, config, given.signal);
   const [person, { clusters }] = await readIdentity(client, url);
-  const { id, defaultCluster } = selectCluster(clusters, command, given, { name: commandName, url });
+  const { id, defaultCluster } = selectCluster(clusters, command, given, {
+    name: commandName,
+    url: named === null ? url : URL_PLACEHOLDER,
+  });
   const caller = createCaller(person);
   const check: Session["check"] = (name, locks) => {
     const cluster = { config: { id, readOnly: config.readOnly } };
@@ -51,6 +57,7 @@ export async function openRemoteSession(
   };
   const conflict = named?.kind === "nodes" ? await compareNodes(named, url, await call("GET /cluster", {})) : null;
   if (conflict !== null) reportConflict(conflict);
+  const suggestedUrl = named?.kind === "conflict" || conflict !== null ? URL_PLACEHOLDER : url;
   const readLock = async (resource: string): Promise<LockDetail> => {
     const lock = await call("GET /locks/{id}", { params: { id: resourceIdOf(resource) } });
     if (lock.resource === resource) return lock;
@@ -76,7 +83,7 @@ export async function openRemoteSession(
       follow(client, { ...search, sort: "resource", cluster: id }, listener).catch((error: unknown) => {
         if (!signal.aborted) throw error;
       }),
-    formatCommand: (words) => formatNextCommand(words, { url, cluster }),
+    formatCommand: (words) => formatNextCommand(words, { url: suggestedUrl, cluster }),
   };
 }
 

@@ -62,6 +62,13 @@ test("no change reaches production while a flag names staging, and a read warns"
   expect(await production.servers[0]?.client.exists("lock:deploy")).toBe(1);
 });
 
+test("a read that warns of two targets suggests no command that chooses one", async () => {
+  const { err } = await production.run(["show", "lock:free", ...envFile(`REDLOCK_NODES=${staging.url}`)]);
+  const [, url = ""] = /run: .* --url '([^']+)'/.exec(err) ?? [];
+  expect(url).toContain("that you mean");
+  expect(await production.run(["show", "lock:deploy", "--url", url])).toMatchObject({ code: 2, out: "" });
+});
+
 test("the console's own settings are no conflict, --url decides, and ignored settings are named", async () => {
   const acquire = (...words: string[]) => production.run(["acquire", ...words]);
   expect(await acquire("own:1", ...envFile(`REDLOCK_NODES="${production.nodes}"`))).toMatchObject({ code: 0 });

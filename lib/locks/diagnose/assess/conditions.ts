@@ -574,7 +574,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       if (lastsOverYear(facts))
         return { kind: "long_expiry", text: CHECK_UNIT, numbers: fullMs === null ? {} : { fullMs } };
       if (fullMs === null || length === null) return null;
-      const text = `Its TTL is ${formatDuration(fullMs)}, normally ${formatDuration(length.ms)} for ${readableKey(length.name)}.`;
+      const text = `Its TTL is ${formatDuration(fullMs)}, normally ${length.isLowerBound ? "at least " : ""}${formatDuration(length.ms)} for ${readableKey(length.name)}.`;
       return { kind: "long_expiry", text, numbers: { fullMs, usualMs: length.ms, locks: length.locks } };
     },
     advice: (facts) =>

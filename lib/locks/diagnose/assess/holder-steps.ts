@@ -105,5 +105,5 @@ export function describeThreadDump({ layout, connection, showsAddresses }: LockF
   if (!JAVA_LAYOUT.test(layout?.id ?? "") && !(showsAddresses && JAVA_CLIENT.test(connection?.library ?? "")))
     return "";
   const thread = layout?.id.startsWith("redisson-") && layout.holderProcess ? ` (${layout.holderLabel})` : "";
-  return `Look at its thread${thread} a few times with ${THREAD_DUMP}. Asynchronous code holds a lock without a thread, so judge that only by its logs. `;
+  return `Look at its thread${thread} a few times with ${THREAD_DUMP}. Judge its progress by its logs: a working thread can keep one stack, and asynchronous code has no thread. `;
 }

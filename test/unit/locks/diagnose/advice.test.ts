@@ -236,7 +236,7 @@ const REDISSON = {
 
 test.each<[string, FactChanges, RegExp, string | undefined]>([
   ["does not renew", { hold: { ...TRACED.hold, renewals: 0 } }, /stop it\. \(3\) Once it has exited.*force-expire/, SS],
-  ["is a Java thread", { layout: REDISSON }, /thread 45\) .*`jcmd PID Thread.dump_to_file.*Asynchronous.*stop it/, SS],
+  ["is a Java thread", { layout: REDISSON }, /thread 45\) .*`jcmd PID Thread.dump_to_file.*asynchronous.*stop it/, SS],
   ["is unknown", { connection: undefined }, /^\(1\) Find the process: trace .* logs/, undefined],
   [
     "uses this engine",
