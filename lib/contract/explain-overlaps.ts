@@ -41,10 +41,11 @@ const DELETED = {
 } as const;
 
 const CURES: Readonly<Record<LossCause, string>> = {
-  restart: "Turn on persistence with appendonly yes and appendfsync always, or use the restart guard.",
+  restart:
+    "Turn on persistence with appendonly yes and appendfsync always, or use the restart guard. Apply them with CONFIG SET first, or the next restart loses the data.",
   failover: "Use independent masters, or fencing tokens.",
-  flush: "Keep locks in another database than the cache.",
-  eviction: "Keep locks on a server with maxmemory-policy noeviction.",
+  flush: "Keep locks in another database than the cache. Move all their clients at once.",
+  eviction: "Keep locks on a server with maxmemory-policy noeviction. Move all their clients at once.",
   deletion: "Let only its holder delete a lock.",
 };
 
