@@ -10,7 +10,7 @@ import type { KeyFate } from "../observe/mirror/continuity";
 import { earliestEnd, type KeyState, type NodeKeyState } from "../observe/mirror/key-state";
 import type { KeyWrite } from "../observe/mirror/key-write";
 import { isGap } from "../observe/own-delay";
-import type { TracedEnd, TracedHold } from "../observe/traces/traced-hold";
+import type { TracedEnd, TracedHold } from "./holders/traced-hold";
 import type { ValueScope, ValueScopes } from "../recognize/value-scope";
 import type { Action, TakeAway } from "./operator-actions";
 import { type ExpiryRead, expiryOf } from "./renewal-times";

@@ -11,7 +11,7 @@ import { LateReleases } from "@/lib/locks/holds/holders/late-releases";
 import { HoldLedger } from "@/lib/locks/holds/ledger";
 import { createState } from "@/lib/locks/holds/state";
 import { ServerKeys } from "@/lib/locks/observe/traces/server-keys";
-import { createTracedHold } from "@/lib/locks/observe/traces/traced-hold";
+import { createTracedHold } from "@/lib/locks/holds/holders/traced-hold";
 import { StreamQuota } from "@/lib/server/events/quota";
 import { serverSentEvents } from "@/lib/server/events/writer";
 import { metricsOf } from "@/lib/server/telemetry/metrics";

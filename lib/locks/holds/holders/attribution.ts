@@ -4,7 +4,7 @@ import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { unescapeBytes } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
 import { contentOf, earliestEnd, type KeyContent, type KeyState, latestEnd } from "../../observe/mirror/key-state";
-import type { TracedHold, Writer } from "../../observe/traces/traced-hold";
+import type { TracedHold, Writer } from "./traced-hold";
 import type { TracedKey } from "../../observe/traces/traced-key";
 import type { HoldState } from "../state";
 

@@ -1,6 +1,6 @@
 import { pushBounded } from "@/lib/contract";
 import type { ServerTrace } from "../../observe/traces/server-trace";
-import type { UnreleasedHold } from "../../observe/traces/unreleased-holds";
+import type { UnreleasedHold } from "./unreleased-holds";
 
 const WAITING_MAX = 10_000;
 

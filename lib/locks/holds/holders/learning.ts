@@ -5,7 +5,7 @@ import { hasEffect, type KeyUse, listCompared } from "@/lib/masters";
 import { confirmKey, isLockLibraryToken, type Layouts, NO_FORM } from "@/lib/masters/layouts";
 import { RecentMap } from "../../common/recent-map";
 import type { KeyContent } from "../../observe/mirror/key-state";
-import { isFromHostOf, type TracedHold } from "../../observe/traces/traced-hold";
+import { isFromHostOf, type TracedHold } from "./traced-hold";
 import { CONTENDED_HOLDS_MIN, mayProve, mayProveByContention, PROOFS } from "../../recognize/proofs";
 import type { LockRules } from "../../recognize/rules";
 import { findAlarmingClose } from "../apply-traces";

@@ -5,7 +5,7 @@ import type { Layouts } from "@/lib/masters/layouts";
 import type { TracedChange } from "../../observe/context";
 import type { KeyState, NodeKeyState } from "../../observe/mirror/key-state";
 import type { FoundKey, ServerTraces } from "../../observe/traces/server-traces";
-import type { TracedHold } from "../../observe/traces/traced-hold";
+import type { TracedHold } from "./traced-hold";
 import type { Slot } from "../hold-table";
 import { isLasting } from "../state";
 import { findTracedHold } from "./attribution";

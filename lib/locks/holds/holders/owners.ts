@@ -7,7 +7,7 @@ import type { KeyFate } from "../../observe/mirror/continuity";
 import type { KeyState } from "../../observe/mirror/key-state";
 import { followConnection } from "../../observe/traces/connection-status";
 import type { FoundKey, ServerTraces } from "../../observe/traces/server-traces";
-import { listWriters, type TracedHold, type Writer } from "../../observe/traces/traced-hold";
+import { listWriters, type TracedHold, type Writer } from "./traced-hold";
 import { findAlarmingClose } from "../apply-traces";
 import type { Slot } from "../hold-table";
 import type { Holds } from "../holds";

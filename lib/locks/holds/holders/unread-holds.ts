@@ -4,7 +4,7 @@ import { type InferredHold, type Purpose, pushBounded } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { RecentMap } from "../../common/recent-map";
 import type { ServerTraces } from "../../observe/traces/server-traces";
-import type { TracedEnd, TracedHold } from "../../observe/traces/traced-hold";
+import type { TracedEnd, TracedHold } from "./traced-hold";
 import type { Slot } from "../hold-table";
 import type { Holds } from "../holds";
 import type { Matches } from "./matches";

@@ -5,7 +5,7 @@ import { keyFromBytes } from "@/lib/engine/core";
 import { affectsAllKeys, type Call, copyUse, type KeyUse, listKeyUses, unescapeBytes } from "@/lib/masters";
 import { parseFairChannel, TELLING_NAME } from "@/lib/masters/layouts";
 import { type KeyEvent, TracedKey } from "./traced-key";
-import { LATE_RELEASE_MS } from "./unreleased-holds";
+import { LATE_RELEASE_MS } from "../../holds/holders/unreleased-holds";
 
 const KEYS_MAX = 20_000;
 /** At the bound, this many keys are dropped. The newest stay in any case, since the mirror may not have listed them yet. */

@@ -14,10 +14,10 @@ import {
   type Tenure,
 } from "@/lib/masters";
 import { parseThread, type Thread } from "@/lib/masters/layouts";
-import { EntryCount } from "./entry-count";
+import { EntryCount } from "../../holds/holders/entry-count";
 import { ThreadWaits } from "./thread-waits";
-import { createTracedHold, isFromHostOf, type TracedEnd, type TracedHold } from "./traced-hold";
-import { type UnreleasedHold, UnreleasedHolds } from "./unreleased-holds";
+import { createTracedHold, isFromHostOf, type TracedEnd, type TracedHold } from "../../holds/holders/traced-hold";
+import { type UnreleasedHold, UnreleasedHolds } from "../../holds/holders/unreleased-holds";
 
 const REMEMBERED_MAX = 32;
 /** A reading is matched with its hold within this time, and among so many holds. */
