@@ -30,6 +30,8 @@ export const twoHolders: Rule = {
         incident.overlapMs !== 0 &&
         // Renewals on a minority are only a warning.
         (incident.cause.kind !== "different_masters" || incident.second.client !== undefined) &&
+        // So is a TTL that its own holder shortened: no node lost a key, and it may be a cooldown.
+        (incident.cause.kind !== "shortened" || incident.nodes.length > 0) &&
         endOf(incident) > now &&
         !isRetired?.(incident.first.client),
     );

@@ -46,7 +46,7 @@ export class Inventory {
   readonly shared: SharedWork;
   readonly progress: Parts["progress"];
   readonly clients: Parts["clients"];
-  readonly holders: Pick<Parts["holders"], "describe" | "listen">;
+  readonly tracing: Pick<Parts["tracing"], "describe" | "listen">;
   readonly serverEvents: Pick<Parts["serverEvents"], "list" | "onLoss">;
   readonly ownDelay: Pick<Parts["delay"], "gap" | "recentMs">;
   readonly values: Pick<LockStore["holds"]["values"], "find">;
@@ -61,7 +61,7 @@ export class Inventory {
 
   constructor(options: InventoryOptions) {
     const parts = new Parts(options);
-    const { mirror, store, clients, holders } = parts;
+    const { mirror, store, clients, holders, traces, tracing } = parts;
     this.#parts = parts;
     this.#loop = new Loop(parts);
     this.#causes = new Causes(store);
@@ -70,13 +70,13 @@ export class Inventory {
     this.freshness = new CatchUp(parts, this.shared);
     this.names = new KnownNames(store, mirror.patterns);
     const { names, freshness } = this;
-    this.lookup = new LockLookup({ options, mirror, clients, holders, store, names, freshness });
-    this.keys = new KeyHistory({ clock: options.clock, mirror, store, holders });
+    this.lookup = new LockLookup({ options, mirror, clients, tracing, store, names, freshness });
+    this.keys = new KeyHistory({ clock: options.clock, mirror, store, holders, traces });
     this.record = new RecordExchange(parts);
     this.namesakes = new NamesakeReader(options);
     this.progress = parts.progress;
     this.clients = clients;
-    this.holders = holders;
+    this.tracing = tracing;
     this.serverEvents = parts.serverEvents;
     this.ownDelay = parts.delay;
     this.values = store.holds.values;

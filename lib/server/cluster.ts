@@ -101,7 +101,7 @@ export function openCluster(
         embedded,
         demonstration,
         correct,
-        describeIdentification: (node) => inventory.holders.describe(node),
+        describeIdentification: (node) => inventory.tracing.describe(node),
         scan: inventory.progress.scan(),
         behindMs: inventory.progress.behindMs,
       },

@@ -3,6 +3,7 @@
 
 import { randomBytes } from "node:crypto";
 import type { Redis } from "ioredis";
+import { ConnectionUse } from "@/lib/locks/observe/traces/connection-use";
 import { ServerKeys } from "@/lib/locks/observe/traces/server-keys";
 import { type CallListener, createMasters, type MasterNode } from "@/lib/masters";
 import { startRedisServers, type TestServer } from "../support/servers/redis-server";
@@ -59,11 +60,12 @@ async function measure(master: MasterNode, client: Redis, value: Buffer): Promis
       findExpiry: () => null,
       isListed: yes,
       isConfirmed: yes,
-      releasesByTtl: () => false,
       mayAcquire: yes,
       hasHolds: yes,
-      onEvent() {},
+      onEvents() {},
+      onDropped() {},
     },
+    new ConnectionUse(),
     0,
   );
   const end = new AbortController();

@@ -216,7 +216,7 @@ async function traceFirst(targets: readonly Target[], limits: Limits, inventory:
       ...limits,
       reading,
       maxBytes: TRACE_BYTES_MAX,
-      listen: (server) => inventory.holders.listen(master.id, server),
+      listen: (server) => inventory.tracing.listen(master.id, server),
     });
     if (result?.kind === "traced") {
       const { endedBy, risks } = result;

@@ -301,7 +301,7 @@ export class LockStore {
     for (const resource of new Set([
       ...(clients?.listAwaited() ?? []),
       ...this.queues.listAwaited(),
-      ...(holders?.listRefusing() ?? []),
+      ...(holders?.waiters.listRefusing() ?? []),
     ])) {
       if (this.#options.rules?.match(resource)?.kind === "not_locks") continue;
       const reported = (clients?.listWaiters(resource) ?? []).filter(isStillWaiting);

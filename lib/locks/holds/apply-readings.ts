@@ -1,11 +1,11 @@
 // The part of `step` that follows a hold's keys. Times are monotonic milliseconds.
 
-import { createHold, findExactTtl, type HoldRecord, TIMING_ERROR_MS } from "@/lib/contract";
+import { createHold, findExactTtl, type HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { isRenewed } from "../observe/mirror/key-state";
 import type { Upset } from "../observe/servers/upset";
 import { endCondition } from "./apply-reports";
-import { applyRenewal, applyTracedEnd } from "./apply-traces";
+import { applyRenewal } from "./apply-traces";
 import { isTtlJump } from "./baselines/usual-ttls";
 import { hasToken, trackDepartures } from "./departures";
 import { decideEnd } from "./ending";
@@ -154,24 +154,14 @@ export function applyAbsence(
 export function explainEnd(hold: Draft, upsets: readonly Upset[]): void {
   const { record, ending, departures } = hold;
   if (ending === null) return;
-  const decided = applyTracedEnd(decideEnd(hold, ending, upsets), hold, ending);
+  const decided = decideEnd(hold, ending, upsets);
   const isKnown = (record.loss?.event ?? (record.loss === null ? record.releasedAt : null)) !== null;
   if (!isKnown || decided.loss?.cause === "forced" || decided.loss?.event) {
     Object.assign(record, decided);
     hold.lastedUntil = Math.min(
-      decided.endedAt,
+      decided.seenAt,
       ...ending.departures.map((key) => findEarliestEnd(key, record, upsets)),
     );
-    record.seenAt = decided.endedAt;
-    // The key outlasts a release that sets a last TTL.
-    const { shortenedAt = null, at } = hold.tracedEnd ?? {};
-    if (
-      shortenedAt !== null &&
-      at !== undefined &&
-      decided.end === "released" &&
-      at >= (record.expiresAt ?? at) - TIMING_ERROR_MS
-    )
-      record.endedAt = Math.max(record.startedAt, Math.min(decided.endedAt, Math.round(shortenedAt)));
   }
   if (record.end === "released" && record.mayBeLostBy === null) proveByRelease(hold, ending.noticedAt);
   if (record.client !== null || !isDispossessed(record) || ending.kept.length === 0) return;

@@ -1,34 +1,14 @@
 // The part of `step` that adds what traces and client lists show. Times are monotonic milliseconds.
 
-import { type HoldRecord, type RecordedConnection, selectConnection, TIMING_ERROR_MS } from "@/lib/contract";
-import type { End } from "./ending";
+import { type HoldRecord, type RecordedConnection, selectConnection } from "@/lib/contract";
 import type { Observation } from "./observation";
-import type { Draft, Ending, HoldState } from "./state";
+import type { Draft } from "./state";
 
 /** On several masters, the readings date a hold. Its start identifies it once it is stored. */
 export function applyTracedStart({ record, quorum }: Draft, at: number): void {
   if (quorum > 1 || record.pattern !== "") return;
   record.startedAt = Math.round(Math.min(at, record.firstSeenAt));
   record.isStartExact = true;
-}
-
-/** The commands decide how a hold ended, unless the readings show that something else took its key first. */
-export function applyTracedEnd(read: End, { tracedEnd, record, quorum }: HoldState, { noticedAt }: Ending): End {
-  const isByCommand = read.loss === null && read.mayBeLostBy === null;
-  if (tracedEnd === null || tracedEnd.kind === "unknown" || quorum > 1 || !isByCommand) return read;
-  const { kind, node, at } = tracedEnd;
-  if (at > noticedAt + TIMING_ERROR_MS) return read;
-  const endedAt = Math.round(Math.max(record.startedAt, Math.min(at, noticedAt)));
-  if (kind !== "deleted") return { ...read, end: kind, endedAt };
-  // Where one process takes a lock and another releases it, a delete from another host is normal.
-  if (!mayBeOutlasted(record)) return { ...read, end: "released", endedAt };
-  const loss: End["loss"] = { cause: "deleted", event: null, nodes: [{ node, fate: "deleted", at }], earlyMs: null };
-  return { ...read, end: "lost", endedAt, lostBy: "deletion", loss };
-}
-
-/** Whether work that continues after the end of such a hold overlaps with the next holder's. */
-export function mayBeOutlasted({ purpose, client, isExcused }: HoldRecord): boolean {
-  return (purpose === "mutex" || purpose === "schedule") && client === null && !isExcused;
 }
 
 export function applyConnections({ record, quorum }: Draft, connections: readonly RecordedConnection[]): void {

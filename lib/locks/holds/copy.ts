@@ -10,6 +10,7 @@ export function copyState(hold: HoldState): Draft {
     departures: hold.departures,
     ending: hold.ending,
     tracedEnd: hold.tracedEnd,
+    isReleasedAfterLastTtl: hold.isReleasedAfterLastTtl,
     valueSince: hold.valueSince,
     quorumAt: hold.quorumAt,
     claims: hold.claims,

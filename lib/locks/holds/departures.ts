@@ -10,6 +10,7 @@ import {
   type NodeKeyState,
 } from "../observe/mirror/key-state";
 import { CATCH_UP_MS, isGap } from "../observe/own-delay";
+import { isLastTtl } from "./ending";
 import type { Sight } from "./observation";
 
 /** A key that has gone, or will go early because its TTL was shortened. */
@@ -84,8 +85,10 @@ function describeKey(node: string, key: KeyState): Departure {
 /** A slow reply or a drifting clock also makes an expiry look earlier, and a first TTL shortens nothing. */
 function findShortening(node: string, old: KeyState, key: KeyState, known?: Departure): Departure | undefined {
   if (old === key) return known;
-  if (old.remainingMs === null || isRenewed(old, key) || key.recognition?.releasesByTtl === false) return undefined;
-  if (latestEnd(key) >= earliestEnd(old) - 2 * JUMP_MS - driftMs(Math.max(0, old.remainingMs))) return known;
+  if (old.remainingMs === null || isRenewed(old, key)) return undefined;
+  const errorMs = 2 * JUMP_MS + driftMs(Math.max(0, old.remainingMs));
+  const change = { movedMs: latestEnd(key) - earliestEnd(old), errorMs, hadTtl: true, rewritesValue: false };
+  if (!isLastTtl(change, key.recognition?.releasesByTtl)) return known;
   return { ...(known ?? describeKey(node, old)), readAt: key.sentAt, shortenedTo: earliestEnd(key) };
 }
 

@@ -1,111 +1,89 @@
-// How a hold ended, from the fates of its keys.
+// Decides how a hold ended, and whether a shorter TTL is a release. Times are monotonic milliseconds.
 
-import { type HoldRecord, INCIDENT_CAUSES, type IncidentCause, type Loss, type LossCause } from "@/lib/contract";
+import { type HoldRecord, type Loss, TIMING_ERROR_MS } from "@/lib/contract";
 import type { Upset } from "../observe/servers/upset";
-import { type Fate, findFate } from "./fates";
+import type { TracedEnd } from "./holders/traced-hold";
+import { findReadEnd, type ReadEnd } from "./read-ending";
 import type { Ending, HoldState } from "./state";
 
-/** A release reaches all nodes within this time. */
-const RELEASE_MS = 2000;
+/** `seenAt` is when its keys went. `endedAt` is earlier if its holder released by setting a last TTL. */
+type End = ReadEnd & Pick<HoldRecord, "seenAt">;
 
-const LOST_BY: Readonly<Record<IncidentCause, LossCause | null>> = {
-  restarted: "restart",
-  failover: "failover",
-  flushed: "flush",
-  evicted: "eviction",
-  deleted: "deletion",
-  shortened: "deletion",
-  clock: null,
-  forced: null,
-};
+/** Call it again when more is known: a server event, an action, a trace or a late release can change the answer. */
+export function decideEnd(hold: HoldState, ending: Ending, upsets: readonly Upset[]): End {
+  const { record, tracedEnd, isReleasedAfterLastTtl } = hold;
+  const found = preferTrace(findReadEnd(hold, ending, upsets), hold, ending);
+  const { lostBy, mayBeLostBy, loss, expiresAt, endedAt: seenAt } = found;
+  // A holder that still sends a release did not mean its shorter TTL as one.
+  const end = found.end === "released" && isReleasedAfterLastTtl ? "expired" : found.end;
+  const hasRunOut = tracedEnd !== null && tracedEnd.at >= (expiresAt ?? tracedEnd.at) - TIMING_ERROR_MS;
+  const releasedAt = end === "released" && hasRunOut ? tracedEnd.lastTtlAt : null;
+  const endedAt = releasedAt === null ? seenAt : Math.max(record.startedAt, Math.min(seenAt, Math.round(releasedAt)));
+  return { end, endedAt, seenAt, lostBy, mayBeLostBy, loss, expiresAt };
+}
 
-export type End = Pick<HoldRecord, "end" | "lostBy" | "mayBeLostBy" | "loss" | "expiresAt"> & {
-  readonly endedAt: number;
-};
+/** On one server the commands decide, unless the readings show that something else took the key first. */
+function preferTrace(read: ReadEnd, { tracedEnd, record, quorum }: HoldState, { noticedAt }: Ending): ReadEnd {
+  if (tracedEnd === null || quorum > 1 || read.loss !== null || read.mayBeLostBy !== null) return read;
+  const { node, at } = tracedEnd;
+  const end = decideTracedEnd(tracedEnd);
+  if (end === "unknown" || at > noticedAt + TIMING_ERROR_MS) return read;
+  const endedAt = Math.round(Math.max(record.startedAt, Math.min(at, noticedAt)));
+  if (end !== "lost") return { ...read, end, endedAt };
+  // Where one process takes a lock and another releases it, a delete from another host is normal.
+  if (!canWorkOverlap(record)) return { ...read, end: "released", endedAt };
+  const loss: Loss = { cause: "deleted", event: null, nodes: [{ node, fate: "deleted", at }], earlyMs: null };
+  return { ...read, end, endedAt, lostBy: "deletion", loss };
+}
 
-export function decideEnd(
-  { record, quorum, claims, releasesByTtl }: HoldState,
-  ending: Ending,
-  upsets: readonly Upset[],
-): End {
-  const { kept, silent, noticedAt, isRevoked } = ending;
-  const fates = ending.departures
-    .map((key) => applyClaims(findFate(key, record, upsets), claims))
-    .sort((a, b) => a.at - b.at);
-  // How many of its keys it could lose and keep its quorum.
-  const spare = Math.max(0, fates.length + kept.length + silent.length - quorum);
-  const causes = fates.filter(({ kind }) => kind in LOST_BY);
-  // A release goes to every node, so a remaining key settles the doubt. A cache evicts all day, also while a release is on its way.
-  const proven = causes.filter(
-    ({ kind, isDoubtful, key }) =>
-      !isDoubtful || (kept.length > 0 && kind !== "evicted" && (key.stalledAt === undefined || key.at < key.endAt)),
+/** How a hold ended according to one trace. That is all that is known of a hold that no reading saw. */
+export function decideTracedEnd({ cause, lastTtlAt }: TracedEnd): "released" | "expired" | "lost" | "unknown" {
+  if (cause === "expired") return lastTtlAt === null ? "expired" : "released";
+  if (cause === "deleted_by_earlier_holder") return "lost";
+  return cause === "deleted" ? "released" : "unknown";
+}
+
+interface TtlChange {
+  /** How much later the key now expires, and the error of that figure. */
+  readonly movedMs: number;
+  readonly errorMs: number;
+  readonly hadTtl: boolean;
+  /** The value was written with it, which only a trace shows. */
+  readonly rewritesValue: boolean;
+}
+
+/**
+ * Whether a holder seems to have set a last TTL in place of deleting its key.
+ *
+ * @param releasesByTtl whether its library does that; undefined if the layout does not say
+ */
+export function isLastTtl(
+  { movedMs, errorMs, hadTtl, rewritesValue }: TtlChange,
+  releasesByTtl: boolean | undefined,
+): boolean {
+  if (releasesByTtl === false) return false;
+  // ShedLock's `lockAtLeastFor` can equal `lockAtMostFor`.
+  if (releasesByTtl && rewritesValue) return movedMs <= errorMs;
+  return hadTtl && movedMs < -errorMs;
+}
+
+/**
+ * Whether a traced release that came after the keys had gone says anything about the hold. A client whose connection
+ * had closed may have kept its release in a queue.
+ */
+export function mayBeReleasedLate({ record, releasesByTtl }: HoldState, followsLastTtl: boolean): boolean {
+  const { end, lostBy, releasedAt, connections } = record;
+  if (followsLastTtl && releasesByTtl) return false;
+  const isUnreleased = end === "expired" || end === "unknown" || end === "force_expired" || lostBy === "deletion";
+  return (
+    (isUnreleased || (end === "released" && followsLastTtl)) &&
+    releasedAt === null &&
+    canWorkOverlap(record) &&
+    connections.every(({ closedAt }) => closedAt === null)
   );
-  const latest = fates.at(-1);
-  // Its holder deleted its last key before a loss showed, as when the other nodes were still down.
-  const isFinished =
-    kept.length === 0 && latest?.kind === "released" && latest.key.isReported && proven.every(({ upset }) => upset);
-  const isUnreleased = causes.length === fates.length || (kept.length + proven.length >= quorum && !isFinished);
-  const toEnd = (end: End["end"], at = noticedAt): End => {
-    const endedAt = Math.round(Math.max(record.startedAt, Math.min(at, noticedAt)));
-    return { end, endedAt, lostBy: null, mayBeLostBy: null, loss: null, expiresAt: record.expiresAt };
-  };
-
-  if (isRevoked) return { ...toEnd("revoked", fates.at(-1)?.at), loss: toLoss("forced", fates, ending) };
-  if (proven.length > spare && isUnreleased) {
-    const cause = findLeadingCause(proven);
-    const { end, endedAt } = toEnd(cause === "forced" ? "force_expired" : "lost", proven[spare]?.at);
-    const promisedUntil = Math.round(Math.min(...proven.map(({ key }) => key.endAt)));
-    // Its holder does not know that a TTL was shortened.
-    const expiresAt =
-      record.expiresAt !== null && Number.isFinite(promisedUntil)
-        ? Math.max(record.expiresAt, promisedUntil)
-        : record.expiresAt;
-    return { end, endedAt, lostBy: LOST_BY[cause], mayBeLostBy: null, loss: toLoss(cause, fates, ending), expiresAt };
-  }
-
-  const lastAt = latest?.at ?? noticedAt;
-  const last = fates.filter(({ at }) => lastAt - at <= RELEASE_MS);
-  const release = last.find(({ kind }) => kind === "released" || kind === "shortened");
-  // After a stall, the last key may have been released long after the others were lost.
-  const isOrderKnown = release?.kind !== "released" || release.key.stalledAt === undefined || causes.length <= spare;
-  if (release !== undefined && isOrderKnown) return toEnd("released", release.key.stalledAt ?? release.at);
-  const expiry = last.findLast(({ kind }) => kind === "expired");
-  // A release may have missed the nodes on which the keys then expired.
-  const mayBeReleased = releasesByTtl || fates.filter(({ kind }) => kind === "released").length > spare;
-  if (expiry !== undefined && !mayBeReleased && last.every(({ kind }) => kind !== "evicted"))
-    return toEnd("expired", Math.min(expiry.at, record.expiresAt ?? expiry.at));
-  const mayBeLostBy = causes.length > spare ? LOST_BY[findLeadingCause(causes)] : null;
-  return { ...toEnd(mayBeLostBy === "eviction" ? "released" : "unknown", last[0]?.at ?? record.seenAt), mayBeLostBy };
 }
 
-/** A client that still lists its lock has not released it. Where keys go all the time, it takes two reports. */
-function applyClaims(fate: Fate, claims: number): Fate {
-  const { kind, upset, key } = fate;
-  if (claims < (upset?.event && kind !== "evicted" ? 1 : 2) || key.at >= key.endAt) return fate;
-  return { ...fate, kind: kind === "released" || kind === "unknown" ? "deleted" : kind, isDoubtful: false };
-}
-
-/** The cause of most losses, the likeliest among equals. */
-function findLeadingCause(fates: readonly Fate[]): IncidentCause {
-  const count = (cause: IncidentCause): number => fates.reduce((sum, { kind }) => sum + Number(kind === cause), 0);
-  return INCIDENT_CAUSES.reduce((leading, cause) => (count(cause) > count(leading) ? cause : leading));
-}
-
-function toLoss(cause: IncidentCause, fates: readonly Fate[], { kept, silent }: Ending): Loss {
-  const early = fates.find(({ kind }) => kind === "clock" || kind === "shortened");
-  const nodes: Loss["nodes"] = [
-    ...fates.map(({ key, kind, at }) => ({
-      node: key.node,
-      fate: kind === "unknown" ? ("silent" as const) : kind,
-      at,
-    })),
-    ...kept.map((node) => ({ node, fate: "kept" as const, at: null })),
-    ...silent.map((node) => ({ node, fate: "silent" as const, at: null })),
-  ];
-  return {
-    cause,
-    event: fates.findLast(({ kind }) => kind === cause)?.upset?.event ?? null,
-    nodes: nodes.sort((a, b) => a.node.localeCompare(b.node)),
-    earlyMs: early === undefined ? null : Math.round(early.upset?.stepMs ?? early.key.endAt - early.at),
-  };
+/** Whether work that continues after the end of such a hold overlaps with the next holder's. */
+function canWorkOverlap({ purpose, client, isExcused }: HoldRecord): boolean {
+  return (purpose === "mutex" || purpose === "schedule") && client === null && !isExcused;
 }

@@ -1,6 +1,7 @@
 import { crc32 } from "node:zlib";
 import { findValidUntil, type HoldRecord } from "@/lib/contract";
 import { RecentMap } from "../common/recent-map";
+import type { TracedHold } from "./holders/traced-hold";
 import { type HoldState, isDispossessed, NONE } from "./state";
 
 /** Past holds that stay in memory, by the tier of their name. The least recently changed name goes first. */
@@ -18,6 +19,10 @@ const FORGOTTEN_MS_MAX = 7 * 24 * 3_600_000;
 /** The identity of a hold, with its latest state. */
 export interface Slot {
   hold: HoldState;
+  /** The same hold as the trace of each node shows it. */
+  traced?: Map<string, TracedHold>;
+  /** Since when its latest reading has waited for a trace to catch up. */
+  awaitsTraceSince?: number | undefined;
 }
 
 /** The holds in memory: the current one of each listed lock, and the latest ones before. */

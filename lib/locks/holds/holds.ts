@@ -22,7 +22,7 @@ import { FamilyRecords } from "../recognize/family-records";
 import type { LockRules } from "../recognize/rules";
 import { ValueScopes } from "../recognize/value-scope";
 import { begin, continues } from "./apply-readings";
-import { findAlarmingClose, mayBeOutlasted } from "./apply-traces";
+import { findAlarmingClose } from "./apply-traces";
 import { Baselines, type ResourceFacts } from "./baselines/baselines";
 import { HoldTable, type Slot } from "./hold-table";
 import { HoldLedger } from "./ledger";
@@ -115,18 +115,6 @@ export class Holds {
 
   noteTraced(slot: Slot, observation: TracedObservation, now: number): void {
     this.#step(slot, observation, now);
-  }
-
-  /** A client whose connection had closed may have kept its release in a queue, so that proves nothing about its work. */
-  mayBeReleasedLate({ hold: { record } }: Slot): boolean {
-    const { end, lostBy, releasedAt, connections } = record;
-    const isUnreleased = end === "expired" || end === "unknown" || end === "force_expired" || lostBy === "deletion";
-    return (
-      isUnreleased &&
-      releasedAt === null &&
-      mayBeOutlasted(record) &&
-      connections.every(({ closedAt }) => closedAt === null)
-    );
   }
 
   /** Adds a hold that only a trace has shown, and that began before the holder of an earlier one had finished. It is counted with the short holds. */
@@ -456,6 +444,7 @@ export class Holds {
         this.#news.revised.add(resource);
         break;
       case "released_late":
+        this.series.noteLateRelease(resource, slot.hold.isReleasedAfterLastTtl);
         if (isCounted && isConfirmed) this.#addToSeries(slot, now);
         this.#revise(slot, now);
         this.#noteOutlasted(resource, now);
@@ -543,10 +532,13 @@ export class Holds {
   }
 
   #noteOutlasted(resource: string, now: number): void {
-    const overlap = listOverlaps(this.listStates(resource)).findLast(
-      ({ first, activeAt }) => activeAt !== null && first.end === "expired" && !first.isExcused,
+    const overlaps = listOverlaps(this.listStates(resource)).filter(
+      ({ first }) => first.end === "expired" && !first.isExcused,
     );
-    if (overlap !== undefined) this.series.noteOverlap(overlap.first, this.list(resource), now);
+    const overlap =
+      overlaps.findLast(({ activeAt }) => activeAt !== null) ?? overlaps.findLast((each) => each.followsLastTtl);
+    if (overlap !== undefined)
+      this.series.noteOverlap(overlap.first, this.list(resource), now, overlap.activeAt !== null);
   }
 
   #assignPattern(slot: Slot, now: number): HoldRecord {

@@ -10,8 +10,8 @@ import type { KeyFate } from "../observe/mirror/continuity";
 import { earliestEnd, type KeyState, type NodeKeyState } from "../observe/mirror/key-state";
 import type { KeyWrite } from "../observe/mirror/key-write";
 import { isGap } from "../observe/own-delay";
-import type { TracedEnd, TracedHold } from "./holders/traced-hold";
 import type { ValueScope, ValueScopes } from "../recognize/value-scope";
+import type { TracedEnd } from "./holders/traced-hold";
 import type { Action, TakeAway } from "./operator-actions";
 import { type ExpiryRead, expiryOf } from "./renewal-times";
 import { measureTtl, type TtlRange } from "./ttl";
@@ -37,7 +37,12 @@ export type Observation =
   | { readonly kind: "traced_start"; readonly at: number }
   | { readonly kind: "traced_end"; readonly end: EndInTrace }
   /** A trace saw its first release after its keys had gone. A plain `DEL` is not proven to be its holder's. */
-  | { readonly kind: "traced_release"; readonly at: number; readonly isProven: boolean }
+  | {
+      readonly kind: "traced_release";
+      readonly at: number;
+      readonly comparesToken: boolean;
+      readonly followsLastTtl: boolean;
+    }
   /** When the messages of its acquire and its release arrived. */
   | { readonly kind: "timing"; readonly startedAt: number; readonly endedAt: number }
   /** More is known about what happened to the servers. */
@@ -50,7 +55,7 @@ export type Observation =
       readonly fields: Partial<Pick<HoldRecord, "pattern" | "isInExpiringPattern" | "rerunAfterMs">>;
     };
 
-export interface EndInTrace extends TracedEnd, Pick<TracedHold, "shortenedAt"> {
+export interface EndInTrace extends TracedEnd {
   readonly node: string;
 }
 

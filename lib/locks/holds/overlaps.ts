@@ -33,6 +33,8 @@ export interface Overlap {
   readonly activeAt: number | null;
   /** The actions that took the first token away. */
   readonly actions: readonly Action[];
+  /** The first holder had shortened its TTL, possibly as a cooldown after its work. */
+  readonly followsLastTtl?: boolean;
   /** Both kept their keys, each on other masters. */
   readonly hasOtherMasters?: true;
 }
@@ -83,6 +85,7 @@ export function listOverlaps(
         longestMs: Math.min(findLatestEnd(hold), findLatestEnd(later)) - findEarliestStart(later, hold),
         activeAt: findActivity(hold, later.record),
         actions: listTakeAways(first, records),
+        followsLastTtl: hold.isReleasedAfterLastTtl,
       };
     });
     return withEarlier === null ? withLater : [withEarlier, ...withLater];

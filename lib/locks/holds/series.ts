@@ -56,6 +56,8 @@ export interface SeriesFacts {
   /** May be later than `expiries`, which prefers an overlap. */
   readonly lastExpiry: Occurrence | null;
   readonly crashLoop: CrashLoop | null;
+  /** The latest holder that released late had shortened its TTL, possibly as a cooldown after its work. */
+  readonly hasShortenedTtl?: boolean | undefined;
 }
 
 interface PatternHolds {
@@ -73,6 +75,7 @@ export class Series {
   readonly #overlaps = new RecentMap<Expiries>(FLAGGED_MAX);
   readonly #patterns = new RecentMap<PatternHolds>(1000);
   readonly #crashes = new RecentMap<readonly HoldRecord[]>(CRASHED_NAMES_MAX);
+  readonly #shortened = new RecentMap<true>(2 * FLAGGED_MAX);
   readonly #changed = new Set<string>();
   readonly #isRetired: IsRetired;
 
@@ -109,11 +112,17 @@ export class Series {
     return pattern !== OTHER_PATTERNS && this.#addToPattern(hold, now, isStored);
   }
 
-  /** One overlap is a fact, and needs no series. Parameters as in `noteEnd`. */
-  noteOverlap(hold: HoldRecord, ofName: readonly HoldRecord[], now: number): void {
+  noteLateRelease(resource: string, followsLastTtl: boolean): void {
+    if (followsLastTtl) this.#shortened.set(resource, true);
+    else this.#shortened.delete(resource);
+  }
+
+  /** One overlap needs no series. A possible one does not replace a proven one. */
+  noteOverlap(hold: HoldRecord, ofName: readonly HoldRecord[], now: number, isProven: boolean): void {
     const { resource, pattern, startedAt } = hold;
+    if (!isProven && this.find(resource)?.expiries?.hasOverlap) return;
     const latest = ofName.filter((each) => each.kind === "hold" && each.end !== null && each.startedAt <= startedAt);
-    this.#overlaps.set(resource, { ...summarize(resource, latest.slice(-NAME_HOLDS), hold), hasOverlap: true });
+    this.#overlaps.set(resource, { ...summarize(resource, latest.slice(-NAME_HOLDS), hold), hasOverlap: isProven });
     this.#update(resource, pattern, now);
   }
 
@@ -199,7 +208,14 @@ export class Series {
     const wasFlagged = this.#flagged.delete(resource);
     const isFlagged = (expiries ?? crashLoop) !== null && this.#flagged.size < 2 * FLAGGED_MAX;
     // In a loop over the map, a new entry would be visited again: it is then current, and left alone.
-    if (isFlagged) this.#flagged.set(resource, { pattern, expiries, lastExpiry, crashLoop });
+    if (isFlagged)
+      this.#flagged.set(resource, {
+        pattern,
+        expiries,
+        lastExpiry,
+        crashLoop,
+        hasShortenedTtl: this.#shortened.get(resource),
+      });
     if (wasFlagged || isFlagged) this.#changed.add(resource);
   }
 }

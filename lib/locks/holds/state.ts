@@ -34,6 +34,8 @@ export interface Draft {
   ending: Ending | null;
   /** How an unbroken trace saw its only key go. A reading may show that later. */
   tracedEnd: EndInTrace | null;
+  /** Its holder shortened the TTL, and sent a release after the key had expired. */
+  isReleasedAfterLastTtl: boolean;
   /** Set if it may be a part of a longer hold, which tracking cannot tell from several with one value: when that value was first seen. */
   valueSince: number | null;
   /** When a reading first showed its quorum. */
@@ -75,6 +77,7 @@ export function createState(record: HoldRecord): Draft {
     departures: NONE,
     ending: null,
     tracedEnd: null,
+    isReleasedAfterLastTtl: false,
     valueSince: null,
     quorumAt: null,
     claims: 0,

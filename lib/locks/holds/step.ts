@@ -78,7 +78,10 @@ function apply(hold: Draft, observation: Observation, upsets: readonly Upset[]):
       explainEnd(hold, upsets);
       break;
     case "traced_release":
-      if (observation.isProven) proveActivity(hold.record, observation.at);
+      hold.isReleasedAfterLastTtl = observation.followsLastTtl;
+      // The shorter TTL may have been a cooldown, so such a release does not prove that the work lasted until then.
+      if (observation.followsLastTtl) explainEnd(hold, upsets);
+      else if (observation.comparesToken) proveActivity(hold.record, observation.at);
       applyLateRelease(hold, { at: observation.at, latestAt: observation.at });
       break;
     case "timing":

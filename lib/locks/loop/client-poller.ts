@@ -62,7 +62,7 @@ export class ClientPoller {
   async catchUpOnWaiters(): Promise<void> {
     await this.#pollQueues();
     await this.#pollQueues();
-    await this.#parts.holders.checkConnections();
+    await this.#parts.tracing.checkConnections();
     this.#compareLists();
     this.#updateWaits();
   }

@@ -34,10 +34,10 @@ export class Loop {
   }
 
   stop(): void {
-    const { phase, reader, clients, holders, mirror, publisher } = this.#parts;
+    const { phase, reader, clients, traces, mirror, publisher } = this.#parts;
     phase.current = "stopped";
     this.#cancelTurn();
-    for (const part of [reader, clients, holders, mirror, publisher]) part.stop();
+    for (const part of [reader, clients, traces, mirror, publisher]) part.stop();
     for (const unsubscribe of this.#unsubscribes.splice(0)) unsubscribe();
   }
 

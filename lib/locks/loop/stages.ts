@@ -20,7 +20,7 @@ export const READ: readonly Stage[] = [
 export const ASSESS: readonly Stage[] = [
   { name: "assess and publish the changed locks", area: "assessment", run: (p) => p.assessor.assessBacklog() },
   { name: "reread where nodes disagree", area: "assessment", isBackground: true, run: (p) => p.assessor.recheck() },
-  { name: "follow traces and connections", area: "clients", isBackground: true, run: (p) => p.holders.turn() },
+  { name: "follow traces and connections", area: "clients", isBackground: true, run: (p) => p.tracing.turn() },
   { name: "read the keys beside locks", area: "clients", isBackground: true, run: (p) => p.poller.pollNeighbors() },
   { name: "count the ended holds", area: "assessment", run: (p) => p.assessor.settleHolds() },
   { name: "choose the idle or active pace", area: "assessment", run: adjustPace },

@@ -3,6 +3,7 @@ import { Failures } from "../common/failures";
 import { LockStore } from "../diagnose/lock-store";
 import { toListedLocks } from "../diagnose/rows/client-locks";
 import { Holders } from "../holds/holders/holders";
+import { selectTracedKeys } from "../holds/holders/select-keys";
 import { ShortHolds } from "../holds/short-holds/short-holds";
 import { ClientRegistry } from "../observe/clients/registry";
 import type { Interest } from "../observe/interest";
@@ -10,6 +11,7 @@ import { Mirror } from "../observe/mirror/mirror";
 import { OwnDelay } from "../observe/own-delay";
 import { IDLE_CHECK_MS, Pace } from "../observe/pace";
 import { ServerEvents } from "../observe/servers/server-events";
+import { ServerTraces } from "../observe/traces/server-traces";
 import { PossibleLocks } from "../query/review/review";
 import { CycleWatch } from "../recognize/cycles/cycle-watch";
 import { findTokenProof } from "../recognize/proofs";
@@ -21,6 +23,7 @@ import type { InventoryOptions } from "./options";
 import { Progress } from "./progress";
 import { Publisher } from "./publisher";
 import { Reader } from "./reader";
+import { Tracing } from "./tracing";
 import { View } from "./view";
 
 /** Creates the objects of one cluster and connects them. They refer to each other, so none may use another before all exist. */
@@ -37,6 +40,7 @@ export class Parts {
   readonly mirror: Mirror;
   readonly serverEvents = new ServerEvents();
   readonly clients: ClientRegistry;
+  readonly traces: ServerTraces;
   // recognize
   readonly cycles: CycleWatch;
   // holds
@@ -51,6 +55,7 @@ export class Parts {
   readonly progress = new Progress(this);
   readonly reader = new Reader(this);
   readonly assessor = new Assessor(this);
+  readonly tracing = new Tracing(this);
   readonly poller: ClientPoller;
   readonly backlog: Backlog;
   readonly publisher: Publisher;
@@ -78,7 +83,7 @@ export class Parts {
 
     const interest = this.#createInterest();
     const { isClient } = interest;
-    const isTraced = (node: string): boolean => this.holders.isTraced(node);
+    const isTraced = (node: string): boolean => this.traces.isTraced(node);
     const isOverloaded = (): boolean => this.progress.lagMs > 0;
     const { pace } = this;
     const mirror = new Mirror({ ...options, ...interest, pace, listener: reader.listener, isTraced, isOverloaded });
@@ -91,7 +96,7 @@ export class Parts {
       holds,
       isClient,
       failures,
-      isTraced: (resource, at) => this.holders.isCounting(resource, at),
+      isTraced: (resource, at) => this.traces.isUnbroken(resource, at),
       readNewClients: () => this.poller.nameNewClients(),
     });
     this.cycles = new CycleWatch({
@@ -102,14 +107,22 @@ export class Parts {
       hasFewNames: (masked) => holds.baselines.expectations.hasFewNames(masked),
       onConfirmed: (resource) => this.shortHolds.noteCycled(resource),
     });
+    this.traces = new ServerTraces(options.masters, clock, (node, nodeIndex) => ({
+      ...selectTracedKeys({ holds, mirror, layouts: options.layouts }, nodeIndex),
+      onEvents: (events) => this.holders.noteEvents(node, events),
+      onDropped: (keyId) => this.holders.dropKey(keyId),
+    }));
     this.holders = new Holders({
-      ...options,
+      clock,
+      layouts: options.layouts,
+      rules: options.rules,
+      isCliCommand: options.waitsForStatus === true,
       holds,
-      mirror,
-      failures,
+      traces: this.traces,
       isClient,
       reassess,
-      epochOffsetMs: () => view.epochOffsetMs,
+      isTraceContinuous: () => this.tracing.isContinuous,
+      onContradiction: (...found) => this.traces.continueFromReading(...found),
       onConfirmed: (resource, proof) => {
         if (proof === "releases") holds.familyRecords.open(resource, true).isConfirmed = true;
         else this.shortHolds.noteCycled(resource);

@@ -61,12 +61,14 @@ export interface TraceView {
   compare(resource: string, states: readonly NodeKeyState[]): TracedChange | "behind" | null;
   /** Adds the trace's findings to a hold. Call it after each reading, before its assessment. */
   attribute(resource: string): void;
-  listRefusing(): Iterable<string>;
   /** When the count of a reentrant lock last changed, if it rises and falls without reaching zero. */
   findCountChange(resource: string): number | undefined;
-  listAwaitedByThreads(): Iterable<string>;
-  /** Null unless a thread holds the lock while others wait. */
-  findThreads(resource: string): ThreadsOfLock | null;
+  readonly waiters: {
+    listRefusing(): Iterable<string>;
+    listAwaitedByThreads(): Iterable<string>;
+    /** Null unless a thread holds the lock while others wait. */
+    findThreads(resource: string): ThreadsOfLock | null;
+  };
 }
 
 /** All times are monotonic until they leave lib/locks, so that a step of the wall clock changes no decision. */

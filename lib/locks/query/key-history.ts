@@ -7,12 +7,14 @@ import type { KeyFate, KeyQuery } from "../observe/mirror/continuity";
 import { earliestEnd } from "../observe/mirror/key-state";
 import type { Mirror } from "../observe/mirror/mirror";
 import type { NodeWatch } from "../observe/mirror/watch";
+import type { ServerTraces } from "../observe/traces/server-traces";
 
 interface KeyHistorySetup {
   readonly clock: Clock;
   readonly mirror: Mirror;
   readonly store: LockStore;
   readonly holders: Holders;
+  readonly traces: Pick<ServerTraces, "catchUp" | "readKeyFate">;
 }
 
 /** What a force-expire or a revoke needs to know about the past of a lock's keys. */
@@ -40,13 +42,13 @@ export class KeyHistory {
   async readKeyFate(query: KeyQuery, since: number): Promise<KeyFate> {
     const tracked = (await this.#findWatch(query.node)?.readKeyFate(query.resource, since)) ?? "gap";
     if (tracked === "ended" || tracked === "unchanged") return tracked;
-    const fate = (await this.#setup.holders.readKeyFate(query, since)) ?? tracked;
+    const fate = (await this.#setup.traces.readKeyFate(query, since)) ?? tracked;
     return fate === "gap" && since < this.watchesFrom ? "unwatched" : fate;
   }
 
   /** @returns whether the trace of a key has shown every command until now */
   catchUpOnTrace(node: string, resource: string): Promise<boolean> {
-    return this.#setup.holders.catchUp(node, resource);
+    return this.#setup.traces.catchUp(node, resource);
   }
 
   /** The count of a reentrant lock that its holder keeps entering and leaving without a release; null for any other lock. */

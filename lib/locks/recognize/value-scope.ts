@@ -20,8 +20,10 @@ const TOKENS_MAX = 10_000;
 export type ValueScope = "engine" | "unique" | "random" | "reusable" | "constant";
 
 export interface LockValue extends Pick<KeyState, "valueKind" | "recognition" | "clientTag" | "fingerprint"> {
-  /** The part of the value that names the holder. The mirror keeps no values, and without this a constant counts as `reusable`. */
+  /** The part of the value that names the holder. The mirror keeps no values. */
   readonly owner?: Bytes;
+  /** The Redis type. Without this or `owner`, a constant counts as `reusable`. */
+  readonly type?: string;
 }
 
 interface ValueEvidence {
@@ -33,11 +35,12 @@ interface ValueEvidence {
 
 /** Evidence comes before the look of the value. */
 export function findValueScope(
-  { valueKind, recognition, clientTag, owner }: LockValue,
+  { valueKind, recognition, clientTag, owner, type }: LockValue,
   { hasKnownClient, isRepeated }: ValueEvidence = {},
 ): ValueScope {
   if (clientTag && hasKnownClient) return "engine";
   if (owner !== undefined && !isUniqueToken(owner, recognition?.id)) return "constant";
+  if (owner === undefined && type === "string" && valueKind !== "token" && !clientTag) return "constant";
   if (isRepeated || recognition?.mayRepeat) return "reusable";
   if (clientTag) return "unique";
   if (valueKind !== "token") return "reusable";

@@ -15,8 +15,6 @@ export type Role = "holder" | "waiter" | "other";
 export class KeyRoles {
   /** The calls that keep being refused; null until the first refusal. */
   retries: Retries | null = null;
-  /** The refusals that the reader has not taken yet, and the time of the last one. */
-  newRefusals = 0;
   refusedAt = Number.NEGATIVE_INFINITY;
   /** The connections that were refused since their last acquire, and whether that was their latest step. */
   #refused: Map<string, boolean> | null = null;
@@ -27,16 +25,18 @@ export class KeyRoles {
   /** @returns false if the step is not what it seems: a holder's own attempt, or a refused client's `EXPIRE` */
   add({ kind, use, tenure, withdrawsRefusal }: Step, at: number): boolean {
     const { address } = use;
-    if (withdrawsRefusal && this.#refused?.delete(address)) {
-      this.retries?.noteAcquire(address, null);
-      this.newRefusals = Math.max(0, this.newRefusals - 1);
-    }
+    if (withdrawsRefusal && this.#refused?.delete(address)) this.retries?.noteAcquire(address, null);
     if (kind === "refused") return this.#noteRefusal(use, tenure, at);
     if (kind === "renewed" && !this.mayRenew(use, at)) return false;
     if (kind === "acquired") this.noteAcquire(address, [...tenure.values]);
     else if (kind !== "missed" && this.#refused?.has(address)) this.#refused.set(address, false);
     if (kind === "acquired" || kind === "renewed") this.#addHolder(address, tenure);
     return true;
+  }
+
+  /** Whether a connection was refused since its last acquire. */
+  wasRefused(address: string): boolean {
+    return this.#refused?.has(address) === true;
   }
 
   /** Ends the wait of a connection that has written these values. */
@@ -80,7 +80,6 @@ export class KeyRoles {
     setBounded(this.#refused, use.address, true, CONNECTIONS_MAX);
     this.retries ??= new Retries();
     this.retries.noteRefusal(use.address, token, at);
-    this.newRefusals += 1;
     this.refusedAt = at;
     return true;
   }

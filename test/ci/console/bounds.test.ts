@@ -8,10 +8,11 @@ import { VirtualClock } from "@/lib/engine/testing";
 import { Measurements } from "@/lib/history";
 import { IncidentLog } from "@/lib/locks";
 import { LateReleases } from "@/lib/locks/holds/holders/late-releases";
+import { createTracedHold } from "@/lib/locks/holds/holders/traced-hold";
 import { HoldLedger } from "@/lib/locks/holds/ledger";
 import { createState } from "@/lib/locks/holds/state";
+import { ConnectionUse } from "@/lib/locks/observe/traces/connection-use";
 import { ServerKeys } from "@/lib/locks/observe/traces/server-keys";
-import { createTracedHold } from "@/lib/locks/holds/holders/traced-hold";
 import { StreamQuota } from "@/lib/server/events/quota";
 import { serverSentEvents } from "@/lib/server/events/writer";
 import { metricsOf } from "@/lib/server/telemetry/metrics";
@@ -79,7 +80,7 @@ test("holds that wait to be counted or stored are bounded", () => {
 
 test("late releases and traced keys are bounded", () => {
   const releases = new LateReleases();
-  const release = { node: "a", token: "a", hold: createTracedHold(0, new Set()), successor: null, at: 0 };
+  const release = { node: "a", token: "a", hold: createTracedHold(0, []), successor: null, at: 0 };
   expect(fill("late_releases", 10_002, (resource) => releases.add({ ...release, resource }))).toBe(2);
   const yes = (): boolean => true;
   const keys = new ServerKeys(
@@ -87,11 +88,12 @@ test("late releases and traced keys are bounded", () => {
       findExpiry: () => null,
       isListed: yes,
       isConfirmed: yes,
-      releasesByTtl: () => false,
       mayAcquire: yes,
       hasHolds: yes,
-      onEvent() {},
+      onEvents() {},
+      onDropped() {},
     },
+    new ConnectionUse(),
     0,
   );
   const call = { name: "set", address: "app:1", at: 0, serverAt: 0, unit: 0, inner: [], isTruncated: false };

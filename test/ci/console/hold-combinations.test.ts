@@ -122,7 +122,7 @@ describe.each([
     const areAll = (isSo: (inventory: typeof second, node: string) => boolean) =>
       consoles.every((inventory) => cluster.masters.every(({ id }) => isSo(inventory, id)));
     await settle();
-    if (isTraced) await until(() => areAll((each, id) => each.holders.describe(id)?.state === "on"), "traces");
+    if (isTraced) await until(() => areAll((each, id) => each.tracing.describe(id)?.state === "on"), "traces");
     const inventories = { "same console": cluster.inventory, "second console": second, command };
     const contextOf = (caller: Case["caller"]): ActionContext => ({
       ...contextOver(fakeMasters(1)),

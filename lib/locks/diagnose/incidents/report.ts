@@ -6,6 +6,10 @@ import type { Overlap } from "../../holds/overlaps";
 const CHECK = "Check what both clients did to the resource.";
 export const ONE_LIST =
   "Give every client the same list of masters. If one has another, let its work finish before you restart it. Add or remove only one master at a time.";
+export const SHORTENED_TTL = {
+  text: "A holder shortened its TTL, and sent its release after the lock had expired. Either its work outlasted the shorter TTL, or that TTL was a cooldown after the work.",
+  nextStep: "Check in its log when the work ended. If that was after the expiry, extend the lock by more.",
+} as const;
 /** A length that may be wrong by more than this is shown as a bound. */
 const MEASURED_WITHIN_MS = 500;
 const THROUGH = " through this console";
@@ -55,6 +59,7 @@ function describeCause(overlap: Overlap): DoubleHolder["cause"] {
   if (overlap.hasOtherMasters)
     return { kind: "different_masters", text: describeRivals(overlap), nextStep: `${CHECK} ${ONE_LIST}` };
   const activity = activeAt === null ? [] : [describeActivity(overlap)];
+  if (overlap.followsLastTtl) return { kind: "shortened", ...SHORTENED_TTL };
   if (first.end === "expired") {
     const ttl =
       first.ttlMs === null || first.isTtlLowerBound || !first.isStartExact ? "" : ` of ${formatDuration(first.ttlMs)}`;

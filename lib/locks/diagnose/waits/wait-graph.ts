@@ -68,7 +68,10 @@ export class WaitGraph {
   /** @returns the resources to judge again */
   update(context: ViewContext): string[] {
     const due: string[] = [];
-    const awaited = [...(context.clients?.listAwaited() ?? []), ...(context.holders?.listAwaitedByThreads() ?? [])];
+    const awaited = [
+      ...(context.clients?.listAwaited() ?? []),
+      ...(context.holders?.waiters.listAwaitedByThreads() ?? []),
+    ];
     for (const resource of new Set([...this.#holds.keys(), ...awaited])) {
       const row = this.#rows.get(resource);
       const isHeld = row !== undefined && !row.revoked && (row.verdict === "held" || row.verdict === "at_risk");
@@ -157,7 +160,7 @@ export class WaitGraph {
 /** Owners that are only connections or processes form no deadlock, since healthy processes with many threads are often in such a cycle. */
 function observeThreads(row: LockRow, { holders, now }: ViewContext): AwaitedHold | null {
   const { resource, fingerprint, firstSeenAt, purpose } = row;
-  const found = holders?.findThreads(resource);
+  const found = holders?.waiters.findThreads(resource);
   if (!found) return null;
   const acquiredAt = firstSeenAt ?? now;
   const waits = found.waits.map(({ thread: { id, label }, address, since, seenAt }): [string, Wait] => [

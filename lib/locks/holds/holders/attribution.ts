@@ -4,9 +4,10 @@ import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { unescapeBytes } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
 import { contentOf, earliestEnd, type KeyContent, type KeyState, latestEnd } from "../../observe/mirror/key-state";
-import type { TracedHold, Writer } from "./traced-hold";
-import type { TracedKey } from "../../observe/traces/traced-key";
+import type { TracedKeyView } from "../../observe/traces/traced-key";
 import type { HoldState } from "../state";
+import type { KeyHolds } from "./key-holds";
+import type { TracedHold, Writer } from "./traced-hold";
 
 /** The error of a traced time on the console's clock. */
 export const TIME_ERROR_MS = 100;
@@ -29,7 +30,7 @@ export function describeValue(
   );
 }
 
-export function hasSameExpiry({ expiresAt }: TracedKey, key: KeyState): boolean {
+export function hasSameExpiry({ expiresAt }: TracedKeyView, key: KeyState): boolean {
   // Both are infinite without a TTL.
   return (
     expiresAt !== null && expiresAt >= earliestEnd(key) - TIME_ERROR_MS && expiresAt <= latestEnd(key) + TIME_ERROR_MS
@@ -38,7 +39,7 @@ export function hasSameExpiry({ expiresAt }: TracedKey, key: KeyState): boolean 
 
 interface Compared {
   readonly resource: string;
-  readonly traced: TracedKey;
+  readonly traced: TracedKeyView;
   readonly key: KeyState;
   readonly layouts: Layouts;
 }
@@ -53,14 +54,18 @@ function hasValue(values: Iterable<string>, { resource, key, layouts }: Compared
 }
 
 /** The hold that the key was in when it was read. @param known it is not compared again, since that is costly */
-export function findTracedHold(compared: Compared, known: TracedHold | undefined): TracedHold | undefined {
+export function findTracedHold(
+  { latest, recent }: KeyHolds,
+  compared: Compared,
+  known: TracedHold | undefined,
+): TracedHold | undefined {
   const { traced, key } = compared;
   const fits = (hold: TracedHold): boolean =>
-    hold === known || hold.values.size === 0 || hasValue(hold.values, compared);
-  if (traced.latest?.end === null && hasSameExpiry(traced, key) && fits(traced.latest)) return traced.latest;
+    hold === known || hold.values.length === 0 || hasValue(hold.values, compared);
+  if (latest?.end === null && hasSameExpiry(traced, key) && fits(latest)) return latest;
   // The expiry times can differ only if the key was written after the reading.
   if (traced.writtenAt < key.sentAt - ORDER_ERROR_MS) return undefined;
-  return traced.recent.findLast(
+  return recent.findLast(
     (hold) =>
       hold.seenFrom <= key.receivedAt + ORDER_ERROR_MS &&
       (hold.end?.at ?? key.sentAt) >= key.sentAt - ORDER_ERROR_MS &&
@@ -71,7 +76,7 @@ export function findTracedHold(compared: Compared, known: TracedHold | undefined
 /** An attempt also looks like an acquire if the model did not know that the key was there. @param isUnique no other hold has its value */
 export function isCertainAcquire(
   { wasFree, acquirer }: TracedHold,
-  { completeFrom }: TracedKey,
+  { completeFrom }: TracedKeyView,
   { record, startedAfter }: HoldState,
   isUnique: boolean,
 ): boolean {

@@ -1,11 +1,15 @@
 import { pushBounded } from "@/lib/contract";
-import type { ServerTrace } from "../../observe/traces/server-trace";
+import type { ServerTraceView } from "../../observe/traces/trace-views";
+import { mayBeReleasedLate } from "../ending";
+import type { Slot } from "../hold-table";
+import { describeValue } from "./attribution";
+import type { HoldersSetup } from "./setup";
 import type { UnreleasedHold } from "./unreleased-holds";
 
 const WAITING_MAX = 10_000;
 
 /** Times are monotonic milliseconds. */
-export interface LateRelease extends Pick<UnreleasedHold, "hold" | "successor"> {
+interface LateRelease extends Pick<UnreleasedHold, "hold" | "successor"> {
   readonly resource: string;
   readonly node: string;
   /** Null for a plain `DEL`. */
@@ -22,7 +26,7 @@ export class LateReleases {
   }
 
   /** Libraries retry a failed release for seconds, so only a token's first one on any master shows when its work ended. */
-  takeFirst(until: number, traces: readonly ServerTrace[]): LateRelease[] {
+  takeFirst(until: number, traces: readonly ServerTraceView[]): LateRelease[] {
     const due = this.#waiting.filter(({ at }) => at <= until);
     if (due.length > 0) this.#waiting = this.#waiting.filter(({ at }) => at > until);
     return due.filter((release) => traces.every((trace) => rulesOutEarlier(trace, release)));
@@ -30,10 +34,31 @@ export class LateReleases {
 }
 
 function rulesOutEarlier(
-  { keys, server, tracedUntil }: ServerTrace,
+  { keys, server, tracedUntil }: ServerTraceView,
   { resource, token, hold: { seenFrom: acquiredAt }, at }: LateRelease,
 ): boolean {
   if (keys === null) return server.isDown && tracedUntil < acquiredAt;
   const key = keys.find(resource);
-  return (key ?? keys).completeFrom <= acquiredAt && (key?.releasedAt.get(token ?? "") ?? at) >= at;
+  return (key ?? keys).completeFrom <= acquiredAt && (key?.findFirstRelease(token ?? "") ?? at) >= at;
+}
+
+export function recordLateRelease(setup: HoldersSetup, release: LateRelease, now: number): void {
+  const { hold, at, token } = release;
+  const followsLastTtl = hold.end?.cause === "expired" && hold.end.lastTtlAt !== null;
+  if (hold.recorded === undefined || !mayBeReleasedLate(hold.recorded.hold, followsLastTtl)) return;
+  recordSuccessor(setup, release, hold.recorded);
+  setup.holds.noteTraced(
+    hold.recorded,
+    { kind: "traced_release", at, comparesToken: token !== null, followsLastTtl },
+    now,
+  );
+}
+
+/** An overlap needs both holds in the record, and the second may have been too short for a reading. */
+function recordSuccessor({ holds, layouts }: HoldersSetup, { resource, successor }: LateRelease, first: Slot): void {
+  const [value] = successor?.acquirer?.values ?? [];
+  if (!successor?.end || value === undefined || first.hold.quorum > 1) return;
+  const isRecorded = holds.list(resource).some(({ startedAt }) => startedAt > first.hold.record.startedAt);
+  const { fingerprint } = describeValue(resource, value, layouts);
+  if (!isRecorded) holds.noteUnreadSuccessor(first, fingerprint, successor.seenFrom, successor.end.at);
 }

@@ -1,17 +1,17 @@
 // What the releases in a trace show about their families. Times are monotonic milliseconds.
 
 import { PURPOSES, type Purpose } from "@/lib/contract";
-import { hasEffect, type KeyUse, listCompared } from "@/lib/masters";
 import { confirmKey, isLockLibraryToken, type Layouts, NO_FORM } from "@/lib/masters/layouts";
 import { RecentMap } from "../../common/recent-map";
 import type { KeyContent } from "../../observe/mirror/key-state";
-import { isFromHostOf, type TracedHold } from "./traced-hold";
 import { CONTENDED_HOLDS_MIN, mayProve, mayProveByContention, PROOFS } from "../../recognize/proofs";
 import type { LockRules } from "../../recognize/rules";
 import { findAlarmingClose } from "../apply-traces";
 import type { Holds } from "../holds";
 import type { HoldState } from "../state";
 import { describeValue } from "./attribution";
+import type { Deletion } from "./key-holds";
+import { isFromHostOf, type TracedHold } from "./traced-hold";
 
 const NAMES_MAX = 5000;
 
@@ -20,7 +20,7 @@ interface Release {
   readonly node: string;
   readonly hold: TracedHold;
   /** The command that deleted the key; null if its holder shortened the TTL. */
-  readonly use: KeyUse | null;
+  readonly deletion: Deletion | null;
   readonly at: number;
   /** The same hold in the record, if a reading has shown it. */
   readonly recorded: HoldState | undefined;
@@ -44,7 +44,7 @@ export class Learning {
   /** @returns the proof by which the release has just confirmed its name or family */
   noteRelease(release: Release): "releases" | "contention" | null {
     const { holds, layouts, rules } = this.#setup;
-    const { resource, hold, use, recorded } = release;
+    const { resource, hold, deletion, recorded } = release;
     const records = holds.familyRecords;
     const wholeFamily = { resource, purpose: "mutex" } as const;
     const habits = records.findHabits(wholeFamily);
@@ -54,9 +54,9 @@ export class Learning {
     const content = isSettled || value === undefined ? null : describeValue(resource, value, layouts);
     const purpose: Purpose =
       rules?.match(resource)?.intent ?? content?.recognition?.usage?.purpose ?? recorded?.record.purpose ?? "mutex";
-    const comparesToken = use !== null && listCompared(use).length > 0;
+    const comparesToken = deletion?.comparesToken === true;
     this.#learnHabits(release, purpose, comparesToken);
-    if (use === null || !hold.wasOnlyIfAbsent || !content?.fingerprint) return null;
+    if (deletion === null || !hold.wasOnlyIfAbsent || !content?.fingerprint) return null;
     const isCompared = comparesToken && mayProve("releases", resource, content);
     if (
       isCompared &&
@@ -65,19 +65,21 @@ export class Learning {
       records.noteTokenForm(resource, content);
       return "releases";
     }
-    return hold.wasContended && hasEffect(use, "delete") && this.#learnContention(release, content)
-      ? "contention"
-      : null;
+    return hold.wasContended && deletion.isWholeKey && this.#learnContention(release, content) ? "contention" : null;
   }
 
-  #learnHabits({ resource, node, hold, use, at, recorded }: Release, purpose: Purpose, comparesToken: boolean): void {
+  #learnHabits(
+    { resource, node, hold, deletion, at, recorded }: Release,
+    purpose: Purpose,
+    comparesToken: boolean,
+  ): void {
     if (at - hold.seenFrom < (PURPOSES[purpose].age?.probeMs ?? 0)) return;
     const habits = this.#setup.holds.familyRecords.openHabits({ resource, purpose });
-    const isOwnConnection = use !== null && use.address === hold.acquirer?.address;
+    const isOwnConnection = deletion !== null && deletion.address === hold.acquirer?.address;
     if (isOwnConnection) habits.comparesToken = comparesToken;
     const closedAt = recorded && findAlarmingClose(recorded.record);
     // Where holders compare their token, a plain delete comes from someone who cleans up after them.
-    const isByHolder = use === null || comparesToken || !habits.comparesToken;
+    const isByHolder = deletion === null || comparesToken || !habits.comparesToken;
     if (recorded && closedAt != null && at > closedAt) {
       if (!isByHolder) return;
       habits.noteOutlasted(recorded.record.firstSeenAt, closedAt);
@@ -85,7 +87,7 @@ export class Learning {
     if (hold.acquirer === null) return;
     habits.noteRelease({
       node,
-      isFromOwnHost: use && (isOwnConnection || hold.thread !== null || isFromHostOf(hold, use.address)),
+      isFromOwnHost: deletion && (isOwnConnection || hold.thread !== null || isFromHostOf(hold, deletion.address)),
       showsConnection:
         isOwnConnection || recorded?.record.connections.some(({ status }) => status !== "unknown") === true,
     });

@@ -1,30 +1,18 @@
 // Names the connection of each hold's owner, and follows it in the servers' lists of clients. Times are monotonic milliseconds.
 
 import { PURPOSES, type RecordedConnection } from "@/lib/contract";
-import type { Clock } from "@/lib/engine/core";
-import type { Layouts } from "@/lib/masters/layouts";
 import type { KeyFate } from "../../observe/mirror/continuity";
 import type { KeyState } from "../../observe/mirror/key-state";
 import { followConnection } from "../../observe/traces/connection-status";
-import type { FoundKey, ServerTraces } from "../../observe/traces/server-traces";
-import { listWriters, type TracedHold, type Writer } from "./traced-hold";
+import type { FollowedKey } from "../../observe/traces/trace-views";
 import { findAlarmingClose } from "../apply-traces";
 import type { Slot } from "../hold-table";
-import type { Holds } from "../holds";
 import { isProbablySameHold } from "../same-hold";
 import type { HoldState } from "../state";
 import { findWriter } from "./attribution";
-import type { Matches } from "./matches";
-
-interface OwnersSetup {
-  readonly clock: Clock;
-  readonly layouts: Layouts;
-  readonly holds: Holds;
-  readonly traces: ServerTraces;
-  readonly matches: Matches;
-  /** See `Sources`. */
-  readonly waitsForStatus?: boolean | undefined;
-}
+import { listTraced } from "./matches";
+import type { HoldersSetup } from "./setup";
+import { listWriters, type TracedHold } from "./traced-hold";
 
 /** One key of a recorded hold, and the connection that the record has for its node. */
 export interface OwnedKey {
@@ -36,18 +24,16 @@ export interface OwnedKey {
 export class Owners {
   /** A connection was named that no list of clients has shown yet. */
   hasNewConnection = false;
-  readonly #setup: OwnersSetup;
-  /** A writer's connection may have closed since and been replaced by another of its owner's, so each writer is used once. */
-  readonly #used = new WeakSet<Writer>();
+  readonly #setup: HoldersSetup;
 
-  constructor(setup: OwnersSetup) {
+  constructor(setup: HoldersSetup) {
     this.#setup = setup;
   }
 
   /** @param isAcquired see `isCertainAcquire` @returns null if the trace names no writer */
   name(
     { hold: { record }, key, known }: OwnedKey,
-    { trace, key: traced }: FoundKey,
+    { trace, key: traced }: FollowedKey,
     hold: TracedHold,
     isAcquired: boolean,
   ): RecordedConnection | undefined | null {
@@ -55,8 +41,9 @@ export class Owners {
     const writer = findWriter(hold, { resource: record.resource, traced, key, layouts }, isAcquired);
     if (writer === null) return null;
     const { address, at, kind } = writer;
-    const wasUsed = this.#used.has(writer);
-    this.#used.add(writer);
+    // Its connection may have closed since and been replaced by another of its owner's, so each writer is used once.
+    const wasUsed = writer.isRecorded;
+    writer.isRecorded = true;
     if (known?.server === trace.server.id) {
       // A port that is used after its close belongs to a new connection.
       const isSame = known.address === address && at <= (known.closedAt ?? at);
@@ -95,8 +82,8 @@ export class Owners {
   #findFateSinceUse({ record, watched }: HoldState, key: KeyState, known: RecordedConnection): KeyFate {
     // A command continues from a running console, whose trace has stored every change of holder but that of the last seconds.
     const isDistinct =
-      key.type !== "string" || key.valueKind === "token" || (key.remainingMs !== null && record.renewals === 0);
-    if (this.#setup.waitsForStatus && watched !== null && isDistinct) return "kept";
+      this.#setup.holds.values.find(key) !== "constant" || (key.remainingMs !== null && record.renewals === 0);
+    if (this.#setup.isCliCommand && watched !== null && isDistinct) return "kept";
     const { keys, tracedUntil = Number.NEGATIVE_INFINITY } = this.#setup.traces.find(known.node, known.server) ?? {};
     if (keys && keys.completeFrom <= known.usedAt) return "kept";
     const changedAt = Math.max(known.usedAt, record.renewedAt.at(-1)?.at ?? known.usedAt);
@@ -105,15 +92,15 @@ export class Owners {
 
   /** The connections of a hold after the latest lists of clients. */
   follow(slot: Slot): readonly RecordedConnection[] {
-    const { clock, holds, traces, matches } = this.#setup;
+    const { clock, holds, traces } = this.#setup;
     const { record, isConfirmed, departures } = slot.hold;
-    const isLeft =
+    const isDisconnectExpected =
       PURPOSES[record.purpose].ignores.includes("connection_closed") ||
       departures.some(({ shortenedTo }) => shortenedTo !== null) ||
-      matches.listTraced(slot).some(({ shortenedAt }) => shortenedAt !== null);
+      listTraced(slot).some(({ lastTtlAt }) => lastTtlAt !== null);
     const habits = isConfirmed ? holds.familyRecords.openHabits(record) : holds.familyRecords.findHabits(record);
     if (habits !== null) habits.isLock ||= isConfirmed;
-    const keepsConnections = isLeft ? "no" : (habits?.keepsConnections ?? "unknown");
+    const keepsConnections = isDisconnectExpected ? "no" : (habits?.keepsConnections ?? "unknown");
     return record.connections.map((connection): RecordedConnection => {
       const { node, server, status, closedAt, cause } = connection;
       if (cause === "unexpected" && keepsConnections === "no") return { ...connection, cause: "usual" };
@@ -121,7 +108,7 @@ export class Owners {
         return { ...connection, status: "closed", closedAt: clock.now(), cause: "server" };
       const trace = traces.find(node, server);
       if (!trace?.snapshot) return status === "open" ? { ...connection, status: "unknown" } : connection;
-      const traced = matches.findTraced(slot, node);
+      const traced = slot.traced?.get(node);
       return followConnection(connection, trace.snapshot, {
         keepsConnections,
         listConnections: () => [

@@ -2,6 +2,7 @@
 
 import { hostOf } from "@/lib/contract";
 import type { Thread } from "@/lib/masters/layouts";
+import type { Slot } from "../hold-table";
 import type { EntryCount } from "./entry-count";
 
 /** A connection that acquired or renewed the key. Values are as MONITOR prints them. */
@@ -12,24 +13,24 @@ export interface Writer {
   readonly at: number;
   /** One of these is the holder's token. */
   readonly values: readonly string[];
+  /** Its connection was given to the recorded hold. */
+  isRecorded: boolean;
 }
 
+/** How the key of a traced hold went. `decideTracedEnd` says what that means. */
 export interface TracedEnd {
-  /**
-   * - released: a command deleted the key, or it expired after `shortenedAt`
-   * - deleted: the late release of an earlier holder deleted the key
-   * - unknown: it was overwritten, or removed by a console
-   */
-  readonly kind: "released" | "expired" | "deleted" | "unknown";
-  /** When the key went. */
+  /** `unknown`: it was overwritten, or removed by a console. */
+  readonly cause: "deleted" | "deleted_by_earlier_holder" | "expired" | "unknown";
   readonly at: number;
+  /** As in its hold. */
+  readonly lastTtlAt: number | null;
 }
 
 export interface TracedHold {
   /** Its acquire, or else the first command on its key that the trace saw. */
   readonly seenFrom: number;
   /** The values that its key had, as far as commands have shown them. */
-  readonly values: ReadonlySet<string>;
+  values: readonly string[];
   /** The trace saw it begin. */
   isAcquired: boolean;
   /** The key is known to have been free before, so that the acquire cannot have been a refused attempt. */
@@ -49,12 +50,14 @@ export interface TracedHold {
   count: EntryCount | null;
   /** When a refused client last extended its TTL, if its holder has not renewed it since. */
   keptAliveAt: number | null;
-  /** When its holder set a last TTL in place of deleting the key. */
-  shortenedAt: number | null;
+  /** When its holder set a TTL that `isLastTtl` takes for a release. */
+  lastTtlAt: number | null;
   end: TracedEnd | null;
+  /** The same hold in the record, once a reading has shown it. */
+  recorded: Slot | undefined;
 }
 
-export function createTracedHold(seenFrom: number, values: ReadonlySet<string>): TracedHold {
+export function createTracedHold(seenFrom: number, values: readonly string[]): TracedHold {
   return {
     seenFrom,
     values,
@@ -69,8 +72,9 @@ export function createTracedHold(seenFrom: number, values: ReadonlySet<string>):
     thread: null,
     count: null,
     keptAliveAt: null,
-    shortenedAt: null,
+    lastTtlAt: null,
     end: null,
+    recorded: undefined,
   };
 }
 

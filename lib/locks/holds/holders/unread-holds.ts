@@ -1,13 +1,13 @@
 // Counts each traced hold once: by the record if a reading has shown it, and here otherwise. Times are monotonic milliseconds.
 
-import { type InferredHold, type Purpose, pushBounded } from "@/lib/contract";
+import { pushBounded } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { RecentMap } from "../../common/recent-map";
-import type { ServerTraces } from "../../observe/traces/server-traces";
-import type { TracedEnd, TracedHold } from "./traced-hold";
+import { decideTracedEnd } from "../ending";
 import type { Slot } from "../hold-table";
-import type { Holds } from "../holds";
-import type { Matches } from "./matches";
+import { linkHolds } from "./matches";
+import type { HoldersSetup } from "./setup";
+import type { TracedEnd, TracedHold } from "./traced-hold";
 
 /** Every reading of a hold has been judged this long after its end. */
 const SETTLE_MS = 1500;
@@ -29,28 +29,21 @@ interface Votes {
   isRecorded: boolean;
 }
 
-interface UnreadHoldsSetup {
-  readonly holds: Holds;
-  readonly traces: ServerTraces;
-  readonly matches: Matches;
-  /** @param purpose if the trace shows it */
-  onUnread(hold: InferredHold, purpose?: Purpose): void;
-}
-
 export class UnreadHolds {
-  readonly #setup: UnreadHoldsSetup;
+  readonly #setup: HoldersSetup;
   /** Oldest first. */
   readonly #waiting: Ended[] = [];
   readonly #votes = new RecentMap<Votes>(VOTES_MAX);
 
-  constructor(setup: UnreadHoldsSetup) {
+  constructor(setup: HoldersSetup) {
     this.#setup = setup;
   }
 
   add(ended: Ended): void {
     const { hold, end } = ended;
-    const isLeft = end.kind !== "released" && end.at - hold.seenFrom > EXPIRED_MS_MAX;
-    if (hold.isAcquired && !hold.isShared && end.kind !== "unknown" && !isLeft)
+    const decided = decideTracedEnd(end);
+    const isNoLock = decided !== "released" && end.at - hold.seenFrom > EXPIRED_MS_MAX;
+    if (hold.isAcquired && !hold.isShared && decided !== "unknown" && !isNoLock)
       pushBounded(this.#waiting, ended, WAITING_MAX, "short_holds");
   }
 
@@ -73,15 +66,13 @@ export class UnreadHolds {
   }
 
   #isRecorded({ resource, node, hold, end }: Ended): boolean {
-    const { matches, holds } = this.#setup;
+    const { holds } = this.#setup;
     // A recorded hold has no match if the trace lagged, or if its layout keeps the token in another form.
     const isUnmatched = (slot: Slot): boolean =>
-      matches.findTraced(slot, node) === undefined &&
-      hold.seenFrom <= slot.hold.record.firstSeenAt &&
-      end.at >= slot.hold.record.startedAt;
-    const slot = matches.findRecorded(hold) ?? holds.table.list(resource).find(isUnmatched);
+      !slot.traced?.has(node) && hold.seenFrom <= slot.hold.record.firstSeenAt && end.at >= slot.hold.record.startedAt;
+    const slot = hold.recorded ?? holds.table.list(resource).find(isUnmatched);
     if (slot === undefined) return false;
-    if (matches.findTraced(slot, node) === undefined) matches.add(slot, node, hold);
+    if (!slot.traced?.has(node)) linkHolds(slot, node, hold);
     // The record also counts a hold whose client was identified after its end.
     return slot.hold.record.kind === "hold" && (slot.hold.isConfirmed || Boolean(slot.hold.findHolder?.()));
   }

@@ -1,11 +1,9 @@
 // Pairs the holds of one key that ended without their holders with the releases that those send later. Times are monotonic milliseconds.
 
-import { mayBeToken } from "@/lib/masters";
+import { LATE_RELEASE_MS } from "../../observe/traces/server-keys";
 import { isFromHostOf, type TracedHold } from "./traced-hold";
 
 const HOLDS_MAX = 8;
-/** A holder may release this long after its key has gone. */
-export const LATE_RELEASE_MS = 10 * 60_000;
 
 export interface UnreleasedHold {
   readonly hold: TracedHold;
@@ -34,23 +32,24 @@ export class UnreleasedHolds {
   }
 
   /** A host that tries to acquire with a token again has finished its earlier hold. With a value such as `1`, it may be another thread. */
-  noteAttempt(values: readonly string[], address: string): void {
-    const same = this.#entries.filter(({ hold }) => values.some((value) => hold.values.has(value)));
+  noteAttempt(values: readonly string[], address: string, isConstant: (value: string) => boolean): void {
+    const same = this.#entries.filter(({ hold }) => values.some((value) => hold.values.includes(value)));
+    if (same.length === 0) return;
     for (const entry of same) entry.isValueShared = true;
-    const finished = values.some(mayBeToken) ? same.filter(({ hold }) => isFromHostOf(hold, address)) : [];
+    const finished = values.every(isConstant) ? [] : same.filter(({ hold }) => isFromHostOf(hold, address));
     this.#entries = this.#entries.filter((entry) => !finished.includes(entry));
   }
 
   takeByToken(tokens: readonly string[], at: number): UnreleasedHold | undefined {
     return this.#take(
-      ({ hold, isValueShared }) => !isValueShared && tokens.some((token) => hold.values.has(token)),
+      ({ hold, isValueShared }) => !isValueShared && tokens.some((token) => hold.values.includes(token)),
       at,
     );
   }
 
-  /** For a `DEL` that names no owner, and does not come from the current holder's host. */
+  /** For a `DEL` that names no owner, and does not come from the current holder's host. It refutes no last TTL. */
   takeByHost(address: string, at: number): UnreleasedHold | undefined {
-    return this.#take(({ hold }) => isFromHostOf(hold, address), at);
+    return this.#take(({ hold }) => hold.lastTtlAt === null && isFromHostOf(hold, address), at);
   }
 
   #take(isOwn: (entry: UnreleasedHold) => boolean, at: number): UnreleasedHold | undefined {

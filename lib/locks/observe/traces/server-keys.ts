@@ -4,9 +4,12 @@ import { countDrops } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
 import { affectsAllKeys, type Call, copyUse, type KeyUse, listKeyUses, unescapeBytes } from "@/lib/masters";
 import { parseFairChannel, TELLING_NAME } from "@/lib/masters/layouts";
-import { type KeyEvent, TracedKey } from "./traced-key";
-import { LATE_RELEASE_MS } from "../../holds/holders/unreleased-holds";
+import type { ConnectionUse } from "./connection-use";
+import type { KeyEvent, KeyEvents } from "./key-events";
+import { TracedKey } from "./traced-key";
 
+/** An expired key is followed for this time, since its holder may still send a release. */
+export const LATE_RELEASE_MS = 10 * 60_000;
 const KEYS_MAX = 20_000;
 /** At the bound, this many keys are dropped. The newest stay in any case, since the mirror may not have listed them yet. */
 const DROPPED_AT_ONCE = 5000;
@@ -19,6 +22,7 @@ const UNLISTED_MS = 60_000;
 const SPARE_ROOM = 2000;
 const SUBSCRIPTION = /^s?(un)?subscribe$/;
 
+/** Which keys the later parts want followed, and where their events go. */
 export interface KeyInterest {
   /** When the key expires that the mirror had before this time; null without one. */
   findExpiry(resource: string, at: number): number | null;
@@ -26,11 +30,11 @@ export interface KeyInterest {
   isConfirmed(resource: string): boolean;
   /** Whether a command takes a key that may be a lock. @param hasRoom also one whose name and value do not suggest that */
   mayAcquire(resource: string, use: KeyUse, hasRoom: boolean): boolean;
-  /** Whether the clients that write this value release by setting a last TTL. */
-  releasesByTtl(resource: string, value: string): boolean;
   /** Whether a hold of this name was recorded. */
   hasHolds(resource: string): boolean;
-  onEvent(resource: string, key: TracedKey, event: KeyEvent): void;
+  onEvents(events: KeyEvents): void;
+  /** No further events of this key will come. */
+  onDropped(keyId: number): void;
 }
 
 export class ServerKeys {
@@ -41,10 +45,12 @@ export class ServerKeys {
   /** The server is known to show the commands that scripts run. */
   showsScripts = false;
   readonly #interest: KeyInterest;
+  readonly #connections: ConnectionUse;
   /** In the order of their first use. */
   readonly #keys = new Map<string, TracedKey>();
 
-  constructor(interest: KeyInterest, startedAt: number) {
+  constructor(interest: KeyInterest, connections: ConnectionUse, startedAt: number) {
+    this.#connections = connections;
     this.#interest = interest;
     this.completeFrom = startedAt;
   }
@@ -58,8 +64,8 @@ export class ServerKeys {
     this.readUntil = at;
     this.showsScripts ||= call.inner.length > 0;
     if (affectsAllKeys(call) || call.inner.some(affectsAllKeys)) {
-      for (const key of this.#keys.values()) {
-        key.reset(null, at);
+      for (const [resource, key] of this.#keys) {
+        this.reset(resource, null, at);
         key.completeFrom = at;
       }
       this.completeFrom = at;
@@ -78,21 +84,38 @@ export class ServerKeys {
       if (key === undefined) {
         if (this.#keys.size >= KEYS_MAX) this.#dropLeastImportant(at);
         key = this.#createKey(resource, at, call.serverAt - at);
-        this.#keys.set(resource, key);
       }
-      for (const event of key.add(kept, at)) interest.onEvent(resource, key, event);
+      this.#report(resource, key, at, key.add(kept, at));
     }
   }
 
+  /** Continues from a state of the key that no command explains. @param expiresAt null without a key */
+  reset(resource: string, expiresAt: number | null, at: number): void {
+    const key = this.#keys.get(resource);
+    if (key !== undefined) this.#report(resource, key, at, key.reset(expiresAt, at));
+  }
+
+  /** Call it when the trace ends. */
+  dropAll(): void {
+    for (const resource of this.#keys.keys()) this.#drop(resource);
+  }
+
+  #drop(resource: string): void {
+    const key = this.#keys.get(resource);
+    this.#keys.delete(resource);
+    if (key !== undefined) this.#interest.onDropped(key.id);
+  }
+
+  #report(resource: string, { id }: TracedKey, at: number, events: readonly KeyEvent[]): void {
+    if (events.length > 0) this.#interest.onEvents({ keyId: id, resource, at, events });
+  }
+
   #createKey(resource: string, at: number, offsetMs: number): TracedKey {
-    const interest = this.#interest;
-    return new TracedKey({
-      expiresAt: interest.findExpiry(resource, at),
-      at,
-      offsetMs,
-      completeFrom: this.completeFrom,
-      releasesByTtl: (value) => interest.releasesByTtl(resource, value),
-    });
+    const key = new TracedKey({ offsetMs, completeFrom: this.completeFrom, connections: this.#connections });
+    this.#keys.set(resource, key);
+    const expiresAt = this.#interest.findExpiry(resource, at);
+    if (expiresAt !== null) this.reset(resource, expiresAt, at);
+    return key;
   }
 
   #noteSubscription({ name, args }: Call): void {
@@ -113,24 +136,20 @@ export class ServerKeys {
       const kind = isListed(resource) ? 1 + Number(isConfirmed(resource)) : 0;
       return { resource, rank: 2 * kind + Number(TELLING_NAME.test(resource)) };
     });
-    for (const { resource } of ranked.sort((a, b) => a.rank - b.rank).slice(0, DROPPED_AT_ONCE))
-      this.#keys.delete(resource);
+    for (const { resource } of ranked.sort((a, b) => a.rank - b.rank).slice(0, DROPPED_AT_ONCE)) this.#drop(resource);
     countDrops("traced_keys", DROPPED_AT_ONCE);
     this.completeFrom = now;
   }
 
-  /** Ends the holds that have expired, and forgets the keys that are no longer used. */
+  /** Reports the keys that have expired, and forgets those that are no longer used. */
   review(now: number): void {
     for (const [resource, key] of this.#keys) {
-      const expiry = key.expire(this.readUntil);
-      if (expiry !== null) this.#interest.onEvent(resource, key, expiry);
+      this.#report(resource, key, now, key.expire(this.readUntil));
       key.forgetOld(now);
       if (now - key.usedAt < FREE_MS) continue;
-      const { acquirer, renewer } = key.latest ?? {};
-      if ((acquirer ?? renewer) && now < (key.expiresAt ?? now) && this.#interest.isListed(resource)) continue;
+      if (key.hasKnownWriter && now < (key.expiresAt ?? now) && this.#interest.isListed(resource)) continue;
       const mayBeReleasedLate = now < key.lapsedAt + LATE_RELEASE_MS && this.#interest.hasHolds(resource);
-      if (!mayBeReleasedLate && !(now - key.usedAt < UNLISTED_MS && key.expiresAt !== null))
-        this.#keys.delete(resource);
+      if (!mayBeReleasedLate && !(now - key.usedAt < UNLISTED_MS && key.expiresAt !== null)) this.#drop(resource);
     }
   }
 }

@@ -67,7 +67,7 @@ export class ServerTrace {
     let keys: ServerKeys | null = null;
     const started = (): void => {
       if (this.keys !== null) return;
-      keys = new ServerKeys(this.#interest, this.#clock.now());
+      keys = new ServerKeys(this.#interest, this.connections, this.#clock.now());
       this.keys = keys;
     };
     return {
@@ -82,6 +82,7 @@ export class ServerTrace {
       ended: () => {
         if (keys === null) return;
         beforeEnd?.();
+        keys.dropAll();
         this.keys = null;
         this.tracedUntil = this.#clock.now();
       },

@@ -3,15 +3,22 @@
 import type { Identification } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
+import { sleep } from "../../common/timing";
+import type { KeyFate, KeyQuery } from "../mirror/continuity";
+import { earliestEnd, type KeyState } from "../mirror/key-state";
 import type { KeyInterest, ServerKeys } from "./server-keys";
 import { ServerTrace } from "./server-trace";
 import type { TracedKey } from "./traced-key";
+
+/** An action waits this long for the trace to reach its reading, and checks at the second interval. */
+const CATCH_UP_MS_MAX = 500;
+const CATCH_UP_STEP_MS = 1;
 
 const NO_LIST =
   "CLIENT LIST is refused, so the state of connections is unknown; it needs the ACL permission +client|list";
 
 /** A key, with the running trace that follows it. */
-export interface FoundKey {
+interface FoundKey {
   readonly trace: ServerTrace;
   readonly keys: ServerKeys;
   readonly key: TracedKey;
@@ -46,6 +53,60 @@ export class ServerTraces {
       }),
     );
     for (const trace of before) if (!this.all.includes(trace)) trace.close();
+  }
+
+  get isRunning(): boolean {
+    return this.all.some(({ keys }) => keys !== null);
+  }
+
+  isTraced(node: string): boolean {
+    return this.all.some((trace) => trace.node === node && trace.keys !== null);
+  }
+
+  stop(): void {
+    for (const trace of this.all) trace.close();
+  }
+
+  /** Reports expiries, and forgets what is old. */
+  review(now: number): void {
+    for (const { keys, connections } of this.all) {
+      keys?.review(now);
+      connections.forgetOld(now);
+    }
+  }
+
+  /** Lists the clients of each server, unless that was done within `maxAgeMs`. @returns whether any was asked */
+  async listClients(maxAgeMs: number): Promise<boolean> {
+    this.update();
+    return (await Promise.all(this.all.map((trace) => trace.listClients(maxAgeMs)))).includes(true);
+  }
+
+  /** Continues from a reading that contradicts the trace, as after an eviction. */
+  continueFromReading(node: string, resource: string, reading: KeyState): void {
+    this.findKey(node, resource)?.keys.reset(resource, earliestEnd(reading), this.#clock.now());
+  }
+
+  /** A trace lags. @returns whether the trace of a key has shown every command until now */
+  async catchUp(node: string, resource: string): Promise<boolean> {
+    const clock = this.#clock;
+    const now = clock.now();
+    const keys = this.findKey(node, resource)?.keys;
+    if (keys === undefined) return false;
+    // The trace shows a script when the next command marks its end.
+    const master = this.#masters.find(({ id }) => id === node);
+    await Promise.all([master?.readExpiry?.(resource), master?.readExpiry?.(resource)]);
+    while (keys.readUntil < now && clock.now() - now < CATCH_UP_MS_MAX) await sleep(clock, CATCH_UP_STEP_MS);
+    return keys.readUntil >= now;
+  }
+
+  /** What an unbroken trace shows about a key from some time until its fresh reading; null without such a trace. */
+  async readKeyFate({ node, resource, expiresAt }: KeyQuery, since: number): Promise<KeyFate | null> {
+    const { keys, key } = this.findKey(node, resource) ?? {};
+    if (keys === undefined || key === undefined) return null;
+    const isCurrent = await this.catchUp(node, resource);
+    const fate = key.findFate(since, expiresAt);
+    const isUnbroken = isCurrent && key.completeFrom <= since && keys.showsScripts && keys.find(resource) === key;
+    return fate === "ended" || isUnbroken ? fate : null;
   }
 
   find(node: string, serverId: string): ServerTrace | undefined {

@@ -1,6 +1,7 @@
 import {
   type HolderConnection,
   type HoldRecord,
+  type Identification,
   type LockDetail,
   type LockState,
   maySeeKey,
@@ -16,7 +17,6 @@ import { type AssessedLock, nameHolder, toLockState } from "../../diagnose/lock-
 import { LockStore } from "../../diagnose/lock-store";
 import { buildBlockingTree } from "../../diagnose/waits/blocking";
 import { findForceExpire, listForced } from "../../holds/forced-tokens";
-import type { Holders } from "../../holds/holders/holders";
 import { hasSharerOf } from "../../holds/sharers";
 import { CLIENTS_MS_MAX, type HolderFacts } from "../../observe/clients/directory";
 import type { ClientRegistry } from "../../observe/clients/registry";
@@ -39,7 +39,7 @@ interface LookupSetup {
   readonly options: DetailSources & Pick<Sources, "clock" | "isShared" | "waitsForStatus">;
   readonly mirror: Mirror;
   readonly clients: ClientRegistry;
-  readonly holders: Holders;
+  readonly tracing: { describe(node: string): Identification | undefined; checkConnections(): Promise<void> };
   readonly store: LockStore;
   readonly names: KnownNames;
   readonly freshness: Freshness;
@@ -67,7 +67,7 @@ export class LockLookup {
     stored: Promise<readonly HoldRecord[]> = NO_HOLDS,
     shownTo: Reader | undefined = reader,
   ): Promise<LockDetail> {
-    const { options, store, clients, holders, freshness } = this.#setup;
+    const { options, store, clients, tracing, freshness } = this.#setup;
     freshness.noteRequest();
     let states = (await this.#findUntouched(resource)) ?? (await this.#readKeys(resource));
     const { verdict, layout } = store.inspect(resource, freshness.context(), states).facts;
@@ -85,7 +85,7 @@ export class LockLookup {
     freshness.publish(resource);
     if (mustPoll) await freshness.catchUpOnWaiters();
     else if (store.holds.findCurrent(resource)?.connections.length)
-      await waitAtMost(options.clock, CLIENTS_MS_MAX, holders.checkConnections());
+      await waitAtMost(options.clock, CLIENTS_MS_MAX, tracing.checkConnections());
     if (findNeighbor(layout?.id)) await this.#readNeighbor(resource, states);
     const context = freshness.context();
     const assessed = store.inspect(resource, context, states);
@@ -102,7 +102,7 @@ export class LockLookup {
     context: ViewContext,
     { reader, shownTo }: Record<"reader" | "shownTo", Reader | undefined>,
   ): Promise<LockDetail> {
-    const { options, store, clients, holders } = this.#setup;
+    const { options, store, clients, tracing } = this.#setup;
     const { states } = assessed;
     const { resource, holder } = assessed.facts;
     const statusReason = clients.records.clients.get(holder?.client.id ?? "")?.statusReason;
@@ -115,7 +115,7 @@ export class LockLookup {
     const wasForced = (token: string): boolean => findForceExpire(listForced(facts.holds), token) !== undefined;
     const detail = await detailOf({ ...assessed, facts }, holds, context, options);
     const maySeeAddresses = reader === undefined || maySeeKey(reader, resource);
-    const identifications = options.masters.map(({ id }) => holders.describe(id));
+    const identifications = options.masters.map(({ id }) => tracing.describe(id));
     const lastTrace = describeTrace(facts, store.conclusions, context, maySeeAddresses);
     return {
       ...nameHolder(detail, states, facts.connection, shownTo),

@@ -1,0 +1,127 @@
+// Keeps the connections of the current holds up to date. Times are monotonic milliseconds.
+
+import type { RecordedConnection } from "@/lib/contract";
+import { forEachInSlices } from "../../common/timing";
+import { isProbablyUnique } from "../../recognize/value-scope";
+import type { Slot } from "../hold-table";
+import { isLasting } from "../state";
+import { hasSameExpiry, isCertainAcquire } from "./attribution";
+import { type Matches, TRACE_LAG_MS } from "./matches";
+import { type OwnedKey, Owners } from "./owners";
+import type { HoldersSetup } from "./setup";
+
+export class HoldConnections {
+  readonly #setup: HoldersSetup;
+  readonly #matches: Matches;
+  readonly #owners: Owners;
+  /** The names of the locks whose holds have a connection, and of those to compare with the trace again. */
+  readonly #connected = new Set<string>();
+  #written = new Set<string>();
+  #traceEndedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(setup: HoldersSetup, matches: Matches) {
+    this.#setup = setup;
+    this.#matches = matches;
+    this.#owners = new Owners(setup);
+  }
+
+  get isEmpty(): boolean {
+    return this.#connected.size === 0;
+  }
+
+  /** A connection was named that no list of clients has shown yet. */
+  get hasNew(): boolean {
+    return this.#owners.hasNewConnection;
+  }
+
+  noteWrite(resource: string): void {
+    this.#written.add(resource);
+  }
+
+  /** Names the connections of a lock's current hold, from the trace. @returns whether they have changed */
+  attribute(resource: string): boolean {
+    const { holds, traces } = this.#setup;
+    if (!traces.isRunning && !holds.findCurrent(resource)?.connections.length) return false;
+    return this.#update(resource, (slot) =>
+      slot.hold.keys.flatMap(({ node, key, silent }) => {
+        const { hold } = slot;
+        const known = hold.record.connections.find((each) => each.node === node);
+        const isOwn = silent === null && key !== null && key.fingerprint === hold.record.fingerprint;
+        return (isOwn ? this.#attributeKey(slot, node, { hold, key, known }) : known) ?? [];
+      }),
+    );
+  }
+
+  /** Compares the locks that a trace saw written with their last readings. */
+  compareWritten(): void {
+    const { holds, traces, reassess } = this.#setup;
+    const traceEndedAt = Math.max(this.#traceEndedAt, ...traces.all.map(({ tracedUntil }) => tracedUntil));
+    // The end of a trace can take the connection from a hold that no reading would change.
+    const resources =
+      traceEndedAt > this.#traceEndedAt ? new Set([...this.#written, ...this.#connected]) : this.#written;
+    this.#traceEndedAt = traceEndedAt;
+    this.#written = new Set();
+    for (const resource of resources) {
+      // A new hold with the same value may differ too little from the last for a reading to count as a change.
+      const change = this.#matches.compare(resource, holds.findCurrentState(resource)?.keys ?? []);
+      if ((change !== "behind" && change?.fate === "ended") || this.attribute(resource)) reassess(resource);
+    }
+  }
+
+  /** Call it after the clients were listed. */
+  async followAll(): Promise<void> {
+    this.#owners.hasNewConnection = false;
+    await forEachInSlices(this.#setup.clock, this.#connected, (resource) => {
+      if (this.#update(resource, (slot) => this.#owners.follow(slot))) this.#setup.reassess(resource);
+    });
+  }
+
+  /** @returns whether the connections have changed */
+  #update(resource: string, find: (slot: Slot) => readonly RecordedConnection[]): boolean {
+    const { holds, clock } = this.#setup;
+    const slot = holds.table.current.get(resource);
+    if (slot === undefined || !isLasting(slot.hold) || slot.hold.record.kind !== "hold") {
+      this.#connected.delete(resource);
+      return false;
+    }
+    const { connections: before, client, purpose } = slot.hold.record;
+    // The engine's clients report themselves, and a shared lock has no single holder.
+    const connections = client !== null || purpose === "shared" ? [] : find(slot);
+    if (connections.length > 0) this.#connected.add(resource);
+    else this.#connected.delete(resource);
+    if (connections.length === before.length && connections.every((each, index) => each === before[index]))
+      return false;
+    holds.noteTraced(slot, { kind: "connections", connections }, clock.now());
+    return true;
+  }
+
+  #attributeKey(slot: Slot, node: string, owned: OwnedKey): RecordedConnection | undefined {
+    const { clock, holds, traces, onContradiction } = this.#setup;
+    const { hold, key, known } = owned;
+    const followed = traces.findKey(node, hold.record.resource);
+    if (followed === undefined) return this.#owners.keepUntraced(owned);
+    const { keys, key: traced } = followed;
+    const isUnique = isProbablyUnique(holds.values.find(key));
+    const found = this.#matches.findHoldOfKey(slot, followed, key);
+    if (found !== undefined) {
+      const isAcquired = isCertainAcquire(found, traced, hold, isUnique);
+      if (found !== slot.traced?.get(node)) this.#matches.add(slot, node, found, isAcquired);
+      const connection = this.#owners.name(owned, followed, found, isAcquired);
+      if (connection !== null) return connection;
+    }
+    // The trace or the mirror may only be ahead of the other. The record then keeps who held the lock.
+    const isSettled =
+      clock.now() - Math.max(traced.writtenAt, key.receivedAt) > TRACE_LAG_MS && keys.readUntil > key.receivedAt;
+    const isAgreed = hasSameExpiry(traced, key);
+    const isTraceAhead = traced.writtenAt > key.sentAt;
+    if (isTraceAhead && traced.expiresAt === null) return known;
+    if (!isSettled && (isTraceAhead || !isAgreed)) {
+      this.#written.add(hold.record.resource);
+      return known;
+    }
+    if (!isAgreed && !isTraceAhead) onContradiction(node, hold.record.resource, key);
+    return isUnique || (isAgreed && traced.writtenAt < (known?.usedAt ?? 0))
+      ? this.#owners.keepUntraced(owned)
+      : undefined;
+  }
+}

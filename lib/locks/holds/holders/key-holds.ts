@@ -1,0 +1,221 @@
+// Turns the events of one traced key into holds. Times are monotonic milliseconds.
+
+import { setBounded } from "@/lib/contract";
+import { unescapeBytes } from "@/lib/masters";
+import type { Layouts } from "@/lib/masters/layouts";
+import type { EventOf, KeyEvent } from "../../observe/traces/key-events";
+import { findValueScope } from "../../recognize/value-scope";
+import { isLastTtl } from "../ending";
+import { describeValue } from "./attribution";
+import { EntryCount } from "./entry-count";
+import { createTracedHold, isFromHostOf, type TracedEnd, type TracedHold } from "./traced-hold";
+import { type UnreleasedHold, UnreleasedHolds } from "./unreleased-holds";
+
+const RENEWERS_MAX = 32;
+/** A reading is matched with its hold within this time, and among so many holds. */
+const RECENT_MS = 5000;
+const RECENT_MAX = 64;
+/** A TTL that a client computes from a deadline differs from the first one by less than this. */
+const SAME_DEADLINE_MS = 500;
+
+export type Deletion = EventOf<"deleted">;
+
+/** What the events of one command mean beyond their key. */
+export type Outcome =
+  | { readonly kind: "ended"; readonly hold: TracedHold; readonly end: TracedEnd; readonly deletion: Deletion | null }
+  /** The first release of a hold whose key had gone. `token` is null for a plain `DEL`, which may be another client's. */
+  | ({ readonly kind: "released_late"; readonly token: string | null } & UnreleasedHold);
+
+export class KeyHolds {
+  /** It may have ended. */
+  latest: TracedHold | undefined;
+  /** Oldest first. */
+  readonly recent: TracedHold[] = [];
+  readonly #resource: string;
+  readonly #layouts: Layouts;
+  #unreleased: UnreleasedHolds | null = null;
+  #newRefusals = 0;
+
+  constructor(resource: string, layouts: Layouts) {
+    this.#resource = resource;
+    this.#layouts = layouts;
+  }
+
+  /** @param events those of one command */
+  add(events: readonly KeyEvent[], at: number): Outcome[] {
+    const outcomes: Outcome[] = [];
+    for (const event of events) this.#apply(event, at, outcomes);
+    return outcomes;
+  }
+
+  /** The number of refusals during the latest hold, since the last call. */
+  takeRefusals(): number {
+    const count = this.#newRefusals;
+    this.#newRefusals = 0;
+    return count;
+  }
+
+  forgetOld(now: number): void {
+    while (this.recent.length > 1 && now - (this.recent[0]?.end?.at ?? now) > RECENT_MS) this.recent.shift();
+  }
+
+  #apply(event: KeyEvent, at: number, outcomes: Outcome[]): void {
+    const hold = this.latest;
+    switch (event.kind) {
+      case "found":
+        this.#begin(event.values, at);
+        break;
+      case "acquired":
+        this.#acquire(event, at);
+        break;
+      case "claimed":
+        if (hold) hold.isAcquired ||= hold.values.length === 1;
+        break;
+      case "values_changed":
+        if (hold) hold.values = event.values;
+        break;
+      case "attempted":
+        this.#noteAttempt(event.values, event.address);
+        break;
+      case "refused":
+        this.#newRefusals += Number(event.isByOther);
+        if (hold && event.isByOther && event.isOfLatest) hold.wasContended = true;
+        break;
+      case "refusal_withdrawn":
+        this.#newRefusals = Math.max(0, this.#newRefusals - 1);
+        break;
+      case "raced":
+        if (hold) doubtAcquirer(hold, event);
+        break;
+      case "ttl_set":
+        if (hold) this.#noteTtl(hold, event, at);
+        break;
+      case "renewed":
+        if (hold) noteRenewal(hold, event, at);
+        break;
+      case "extended_by_refused":
+        if (hold) hold.keptAliveAt = at;
+        break;
+      case "thread_wrote":
+        if (hold) noteThread(hold, event, at);
+        break;
+      case "thread_refused":
+        break;
+      case "release_sent":
+        this.#pairLateRelease(event, at, outcomes);
+        break;
+      case "deleted":
+        if (hold) outcomes.push(this.#end(hold, findDeletionCause(event, outcomes), at, event));
+        break;
+      case "expired":
+        if (hold) outcomes.push(this.#end(hold, "expired", event.at, null));
+        break;
+      case "overwritten":
+        if (hold) outcomes.push(this.#end(hold, "unknown", at, null));
+        break;
+      case "gap":
+        if (hold) hold.end ??= { cause: "unknown", at, lastTtlAt: hold.lastTtlAt };
+        this.latest = undefined;
+        this.#unreleased = null;
+        break;
+      default:
+        event satisfies never;
+    }
+  }
+
+  #begin(values: readonly string[], at: number): TracedHold {
+    this.latest = createTracedHold(at, values);
+    this.#newRefusals = 0;
+    if (this.recent.push(this.latest) > RECENT_MAX) this.recent.shift();
+    return this.latest;
+  }
+
+  #acquire({ address, values, wasFree, wasOnlyIfAbsent }: EventOf<"acquired">, at: number): void {
+    const hold = this.#begin(values, at);
+    hold.isAcquired = true;
+    hold.acquirer = { kind: "acquire", address, at, values, isRecorded: false };
+    hold.wasFree = wasFree;
+    hold.wasOnlyIfAbsent = wasOnlyIfAbsent;
+    this.#noteAttempt(values, address);
+    this.#unreleased?.noteAcquire(hold, address);
+  }
+
+  #noteAttempt(values: readonly string[], address: string): void {
+    this.#unreleased?.noteAttempt(values, address, (value) => {
+      const { valueKind, recognition, clientTag, fingerprint } = describeValue(this.#resource, value, this.#layouts);
+      return (
+        findValueScope({ valueKind, recognition, clientTag, fingerprint, owner: unescapeBytes(value) }) === "constant"
+      );
+    });
+  }
+
+  #noteTtl(hold: TracedHold, { movedMs, hadTtl, rewritten }: EventOf<"ttl_set">, at: number): void {
+    const change = { movedMs, hadTtl, errorMs: SAME_DEADLINE_MS, rewritesValue: rewritten !== undefined };
+    // Only Redisson's tokens name a thread, and it releases by deleting.
+    const releasesByTtl = hold.thread === null ? this.#releasesByTtl(rewritten) : false;
+    if (isLastTtl(change, releasesByTtl)) hold.lastTtlAt ??= at;
+    else if (movedMs > 0) hold.lastTtlAt = null;
+  }
+
+  #releasesByTtl(value: string | undefined): boolean | undefined {
+    return value === undefined
+      ? undefined
+      : describeValue(this.#resource, value, this.#layouts).recognition?.releasesByTtl;
+  }
+
+  #end(hold: TracedHold, cause: TracedEnd["cause"], at: number, deletion: Deletion | null): Outcome {
+    hold.end = { cause, at, lastTtlAt: hold.lastTtlAt };
+    // Its holder has not deleted the key, and so may still try to.
+    if (hold.isAcquired && (cause === "expired" || cause === "deleted_by_earlier_holder" || deletion?.isByConsole)) {
+      this.#unreleased ??= new UnreleasedHolds();
+      this.#unreleased.add(hold);
+    }
+    return { kind: "ended", hold, end: hold.end, deletion };
+  }
+
+  #pairLateRelease({ address, compared }: EventOf<"release_sent">, at: number, outcomes: Outcome[]): void {
+    const { latest } = this;
+    if (this.#unreleased === null) return;
+    if (compared.length > 0) {
+      const found = this.#unreleased.takeByToken(compared, at);
+      const token = compared.find((each) => found?.hold.values.includes(each));
+      if (found && token !== undefined) outcomes.push({ kind: "released_late", token, ...found });
+      return;
+    }
+    const mayBeOwn = latest?.end === null && (latest.acquirer === null || isFromHostOf(latest, address));
+    const found = mayBeOwn ? undefined : this.#unreleased.takeByHost(address, at);
+    // On one host, it cannot be told from a second delete by the successor.
+    if (found?.isFollowedElsewhere || found?.hold.end?.cause === "deleted_by_earlier_holder")
+      outcomes.push({ kind: "released_late", token: null, ...found });
+  }
+}
+
+/** @param outcomes of the same command so far */
+function findDeletionCause({ isByConsole }: Deletion, outcomes: readonly Outcome[]): TracedEnd["cause"] {
+  if (isByConsole) return "unknown";
+  const isLate = outcomes.some((outcome) => outcome.kind === "released_late" && outcome.token === null);
+  return isLate ? "deleted_by_earlier_holder" : "deleted";
+}
+
+/** Near an expiry, only the value shows which of two attempts has won. */
+function doubtAcquirer(hold: TracedHold, rival: EventOf<"raced">): void {
+  const { address, values = [] } = hold.acquirer ?? {};
+  if (rival.address !== address && rival.values.some((value) => values.includes(value))) hold.acquirer = null;
+}
+
+function noteRenewal(hold: TracedHold, { address, compared, isRepeated }: EventOf<"renewed">, at: number): void {
+  const kind = compared.length > 0 ? "renewal" : isRepeated ? "plain_renewal" : "ttl_change";
+  hold.renewer = { kind, address, at, values: compared, isRecorded: false };
+  hold.keptAliveAt = null;
+  if (kind === "ttl_change") return;
+  hold.renewers ??= new Map();
+  setBounded(hold.renewers, address, at, RENEWERS_MAX);
+}
+
+function noteThread(hold: TracedHold, { thread, createsReadLock, entries }: EventOf<"thread_wrote">, at: number): void {
+  hold.thread = thread;
+  hold.isShared ||= createsReadLock;
+  if (entries === undefined || hold.isShared) return;
+  hold.count ??= new EntryCount();
+  hold.count.add(entries, at);
+}

@@ -1,0 +1,53 @@
+// Which keys a trace follows. Commands on any other key are dropped at once.
+
+import { hasEffect, type KeyUse, mayBeToken, VALUE_BYTES_MAX } from "@/lib/masters";
+import { hasLockWord, isBeyondNames, type Layouts, looksLikeLock, NO_FORM } from "@/lib/masters/layouts";
+import { earliestEnd } from "../../observe/mirror/key-state";
+import type { Mirror } from "../../observe/mirror/mirror";
+import type { KeyInterest } from "../../observe/traces/server-keys";
+import { findTokenProof, mayProveByContention } from "../../recognize/proofs";
+import type { Holds } from "../holds";
+import { describeValue, TIME_ERROR_MS } from "./attribution";
+
+interface KnownLocks {
+  readonly holds: Holds;
+  readonly mirror: Pick<Mirror, "table" | "patterns">;
+  readonly layouts: Layouts;
+}
+
+export function selectTracedKeys(known: KnownLocks, nodeIndex: number): Omit<KeyInterest, "onEvents" | "onDropped"> {
+  const { holds, mirror } = known;
+  return {
+    findExpiry(resource, at) {
+      const key = mirror.table.find(resource)?.seen[nodeIndex];
+      // The mirror may already have read what this command wrote.
+      const seenAt = Math.min(key?.receivedAt ?? at, holds.findCurrent(resource)?.firstSeenAt ?? at);
+      return key && seenAt < at - TIME_ERROR_MS ? earliestEnd(key) : null;
+    },
+    isListed: (resource) => holds.findCurrent(resource) !== undefined,
+    isConfirmed: (resource) => holds.findCurrentState(resource)?.isConfirmed === true,
+    hasHolds: (resource) => holds.listStates(resource).some(({ isConfirmed }) => isConfirmed),
+    mayAcquire: (resource, use, hasRoom) => mayAcquire(known, resource, use, hasRoom),
+  };
+}
+
+function mayAcquire({ mirror, layouts, holds }: KnownLocks, resource: string, use: KeyUse, hasRoom: boolean): boolean {
+  const write = use.effects.find(({ kind }) => kind === "create" || kind === "write" || kind === "join");
+  if (write === undefined || isBeyondNames(resource)) return false;
+  const { kind, value = "" } = write;
+  const looksLikeAcquire = (): boolean => {
+    if (kind === "join") return use.script !== null && mayBeToken(value) && hasEffect(use, "expire");
+    if ((kind !== "create" && use.script === null) || value.length > VALUE_BYTES_MAX) return false;
+    const content = describeValue(resource, value, layouts);
+    if (looksLikeLock(resource, content) || findTokenProof(holds.familyRecords, resource, content)) return true;
+    const isOnlyIfAbsent = hasEffect(use, "create", "probe", "compare");
+    return hasRoom && isOnlyIfAbsent && content.valueForm !== NO_FORM && mayProveByContention(resource, content);
+  };
+  return (
+    (hasLockWord(resource) ||
+      mirror.patterns.confirms(resource) ||
+      holds.listStates(resource).length > 0 ||
+      looksLikeAcquire()) &&
+    mirror.patterns.keeps(resource, false)
+  );
+}

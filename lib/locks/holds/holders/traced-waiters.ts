@@ -1,0 +1,101 @@
+// Samples the clients and threads that a trace saw being refused. Times are monotonic milliseconds.
+
+import { type HoldRecord, hostOf } from "@/lib/contract";
+import { parseToken } from "@/lib/engine/redis";
+import type { ThreadsOfLock } from "../../observe/context";
+import type { TracedKeyView } from "../../observe/traces/traced-key";
+import type { Observation } from "../observation";
+import { listTraced } from "./matches";
+import type { HoldersSetup, HoldsByKey } from "./setup";
+
+const HOSTS_MAX = 5;
+
+export class TracedWaiters {
+  readonly #setup: HoldersSetup;
+  readonly #byKey: HoldsByKey;
+  /** The names of the locks with refused clients, and of those with refused threads. */
+  readonly #refusing = new Set<string>();
+  readonly #awaitedByThreads = new Set<string>();
+
+  constructor(setup: HoldersSetup, byKey: HoldsByKey) {
+    this.#setup = setup;
+    this.#byKey = byKey;
+  }
+
+  get isEmpty(): boolean {
+    return this.#refusing.size === 0;
+  }
+
+  noteRefusal(resource: string): void {
+    this.#refusing.add(resource);
+  }
+
+  noteRefusedThread(resource: string): void {
+    this.#awaitedByThreads.add(resource);
+  }
+
+  /** Samples the waiters that a stored hold has. A CLI command sees none itself, and so keeps the stored ones. */
+  resumeStored(resource: string): void {
+    const { holds, isCliCommand } = this.#setup;
+    if (holds.findCurrent(resource)?.refusals?.waiting && !isCliCommand) this.#refusing.add(resource);
+  }
+
+  listRefusing(): Iterable<string> {
+    return this.#refusing;
+  }
+
+  listAwaitedByThreads(): Iterable<string> {
+    return this.#awaitedByThreads;
+  }
+
+  findThreads(resource: string): ThreadsOfLock | null {
+    if (!this.#awaitedByThreads.has(resource)) return null;
+    const { clock, holds } = this.#setup;
+    const waits = this.#listKeys(resource).flatMap((key) => key.listThreadWaits(clock.now()));
+    const held = listTraced(holds.table.current.get(resource)).find(({ isShared, end }) => !isShared && end === null);
+    return held?.thread && waits.length > 0 ? { holder: held.thread, waits } : null;
+  }
+
+  sample(now: number): void {
+    const { holds, reassess } = this.#setup;
+    for (const resource of this.#refusing) {
+      const slot = holds.table.current.get(resource);
+      const refusals = slot && this.#takeRefusals(slot.hold.record, now);
+      if (!refusals?.waiting) this.#refusing.delete(resource);
+      if (!slot || !refusals) continue;
+      holds.noteTraced(slot, refusals, now);
+      reassess(resource);
+    }
+    for (const resource of this.#awaitedByThreads)
+      if (this.#listKeys(resource).every((key) => key.listThreadWaits(now).length === 0))
+        this.#awaitedByThreads.delete(resource);
+  }
+
+  #listKeys(resource: string): TracedKeyView[] {
+    return this.#setup.traces.all.flatMap(({ keys }) => keys?.find(resource) ?? []);
+  }
+
+  /** Null if there is nothing new. A client tries every master, so only the one with the most refusals counts. */
+  #takeRefusals(hold: HoldRecord, now: number): Extract<Observation, { kind: "refusals" }> | null {
+    const { isClient, isTraceContinuous } = this.#setup;
+    const keys = this.#listKeys(hold.resource);
+    const traced = keys.flatMap(({ id }) => this.#byKey.get(id) ?? []);
+    // The engine's clients report their own waits. A timed trace has its own result.
+    const isWaiter = (token: string | null): boolean =>
+      isTraceContinuous() && !isClient(parseToken(token ?? "")?.clientId ?? "");
+    const [waits = []] = keys
+      .map((key) => key.listRetrying(now).filter(({ token }) => isWaiter(token)))
+      .sort((a, b) => b.length - a.length);
+    const count = Math.max(0, ...traced.map((key) => key.takeRefusals()));
+    if (count + waits.length === 0 && !hold.refusals?.waiting) return null;
+    const since = Math.max(hold.startedAt, Math.min(now, ...waits.map((each) => each.since)));
+    return {
+      kind: "refusals",
+      count,
+      lastAt: Math.max(hold.refusals?.lastAt ?? hold.startedAt, ...keys.map(({ refusedAt }) => refusedAt)),
+      waiting: waits.length === 0 ? null : { count: waits.length, longestMs: Math.max(0, Math.round(now - since)) },
+      hosts: [...new Set(waits.map(({ address }) => hostOf(address)))].sort().slice(0, HOSTS_MAX),
+      extendsTtl: traced.some(({ latest }) => latest?.end === null && latest.keptAliveAt !== null) || undefined,
+    };
+  }
+}

@@ -1,0 +1,111 @@
+// The part of `decideEnd` that rests on readings: what the fates of the keys on all nodes add up to.
+
+import { type HoldRecord, INCIDENT_CAUSES, type IncidentCause, type Loss, type LossCause } from "@/lib/contract";
+import type { Upset } from "../observe/servers/upset";
+import { type Fate, findFate } from "./fates";
+import type { Ending, HoldState } from "./state";
+
+/** A release reaches all nodes within this time. */
+const RELEASE_MS = 2000;
+
+const LOST_BY: Readonly<Record<IncidentCause, LossCause | null>> = {
+  restarted: "restart",
+  failover: "failover",
+  flushed: "flush",
+  evicted: "eviction",
+  deleted: "deletion",
+  shortened: "deletion",
+  clock: null,
+  forced: null,
+};
+
+export type ReadEnd = Pick<HoldRecord, "end" | "lostBy" | "mayBeLostBy" | "loss" | "expiresAt"> & {
+  readonly endedAt: number;
+};
+
+export function findReadEnd(
+  { record, quorum, claims, releasesByTtl }: HoldState,
+  ending: Ending,
+  upsets: readonly Upset[],
+): ReadEnd {
+  const { kept, silent, noticedAt, isRevoked } = ending;
+  const fates = ending.departures
+    .map((key) => applyClaims(findFate(key, record, upsets), claims))
+    .sort((a, b) => a.at - b.at);
+  // How many of its keys it could lose and keep its quorum.
+  const spare = Math.max(0, fates.length + kept.length + silent.length - quorum);
+  const causes = fates.filter(({ kind }) => kind in LOST_BY);
+  // A release goes to every node, so a remaining key settles the doubt. A cache evicts all day, also while a release is on its way.
+  const proven = causes.filter(
+    ({ kind, isDoubtful, key }) =>
+      !isDoubtful || (kept.length > 0 && kind !== "evicted" && (key.stalledAt === undefined || key.at < key.endAt)),
+  );
+  const latest = fates.at(-1);
+  // Its holder deleted its last key before a loss showed, as when the other nodes were still down.
+  const isFinished =
+    kept.length === 0 && latest?.kind === "released" && latest.key.isReported && proven.every(({ upset }) => upset);
+  const isUnreleased = causes.length === fates.length || (kept.length + proven.length >= quorum && !isFinished);
+  const toEnd = (end: ReadEnd["end"], at = noticedAt): ReadEnd => {
+    const endedAt = Math.round(Math.max(record.startedAt, Math.min(at, noticedAt)));
+    return { end, endedAt, lostBy: null, mayBeLostBy: null, loss: null, expiresAt: record.expiresAt };
+  };
+
+  if (isRevoked) return { ...toEnd("revoked", fates.at(-1)?.at), loss: toLoss("forced", fates, ending) };
+  if (proven.length > spare && isUnreleased) {
+    const cause = findLeadingCause(proven);
+    const { end, endedAt } = toEnd(cause === "forced" ? "force_expired" : "lost", proven[spare]?.at);
+    const promisedUntil = Math.round(Math.min(...proven.map(({ key }) => key.endAt)));
+    // Its holder does not know that a TTL was shortened.
+    const expiresAt =
+      record.expiresAt !== null && Number.isFinite(promisedUntil)
+        ? Math.max(record.expiresAt, promisedUntil)
+        : record.expiresAt;
+    return { end, endedAt, lostBy: LOST_BY[cause], mayBeLostBy: null, loss: toLoss(cause, fates, ending), expiresAt };
+  }
+
+  const lastAt = latest?.at ?? noticedAt;
+  const last = fates.filter(({ at }) => lastAt - at <= RELEASE_MS);
+  const release = last.find(({ kind }) => kind === "released" || kind === "shortened");
+  // After a stall, the last key may have been released long after the others were lost.
+  const isOrderKnown = release?.kind !== "released" || release.key.stalledAt === undefined || causes.length <= spare;
+  if (release !== undefined && isOrderKnown) return toEnd("released", release.key.stalledAt ?? release.at);
+  const expiry = last.findLast(({ kind }) => kind === "expired");
+  // A release may have missed the nodes on which the keys then expired.
+  const mayBeReleased = releasesByTtl || fates.filter(({ kind }) => kind === "released").length > spare;
+  if (expiry !== undefined && !mayBeReleased && last.every(({ kind }) => kind !== "evicted"))
+    return toEnd("expired", Math.min(expiry.at, record.expiresAt ?? expiry.at));
+  const mayBeLostBy = causes.length > spare ? LOST_BY[findLeadingCause(causes)] : null;
+  return { ...toEnd(mayBeLostBy === "eviction" ? "released" : "unknown", last[0]?.at ?? record.seenAt), mayBeLostBy };
+}
+
+/** A client that still lists its lock has not released it. Where keys go all the time, it takes two reports. */
+function applyClaims(fate: Fate, claims: number): Fate {
+  const { kind, upset, key } = fate;
+  if (claims < (upset?.event && kind !== "evicted" ? 1 : 2) || key.at >= key.endAt) return fate;
+  return { ...fate, kind: kind === "released" || kind === "unknown" ? "deleted" : kind, isDoubtful: false };
+}
+
+/** The cause of most losses, the likeliest among equals. */
+function findLeadingCause(fates: readonly Fate[]): IncidentCause {
+  const count = (cause: IncidentCause): number => fates.reduce((sum, { kind }) => sum + Number(kind === cause), 0);
+  return INCIDENT_CAUSES.reduce((leading, cause) => (count(cause) > count(leading) ? cause : leading));
+}
+
+function toLoss(cause: IncidentCause, fates: readonly Fate[], { kept, silent }: Ending): Loss {
+  const early = fates.find(({ kind }) => kind === "clock" || kind === "shortened");
+  const nodes: Loss["nodes"] = [
+    ...fates.map(({ key, kind, at }) => ({
+      node: key.node,
+      fate: kind === "unknown" ? ("silent" as const) : kind,
+      at,
+    })),
+    ...kept.map((node) => ({ node, fate: "kept" as const, at: null })),
+    ...silent.map((node) => ({ node, fate: "silent" as const, at: null })),
+  ];
+  return {
+    cause,
+    event: fates.findLast(({ kind }) => kind === cause)?.upset?.event ?? null,
+    nodes: nodes.sort((a, b) => a.node.localeCompare(b.node)),
+    earlyMs: early === undefined ? null : Math.round(early.upset?.stepMs ?? early.key.endAt - early.at),
+  };
+}
