@@ -4,6 +4,7 @@ import {
   atLeast,
   CONNECTION_LABELS,
   describeHoldEnd,
+  describeRenewing,
   escapeInvisible,
   formatDuration,
   formatValidityNote,
@@ -11,7 +12,6 @@ import {
   getSecondaryVerdict,
   type LockState,
   noteFormerHolder,
-  noteRenewing,
   noteUnextendable,
   readableKey,
   seenForMs,
@@ -206,7 +206,7 @@ export function HeldFor({ lock, times, hasLabel = false }: TimedProps & { readon
       </span>
     );
   // Beside an issue, a countdown reads as the time until the issue ends.
-  const renewing = lock.severity === null ? null : noteRenewing(lock);
+  const renewing = lock.severity === null ? null : describeRenewing(lock);
   if (renewing !== null) return <span className="block whitespace-normal text-[12px] leading-[15px]">{renewing}</span>;
   switch (verdict) {
     case "held":

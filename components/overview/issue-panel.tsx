@@ -4,9 +4,9 @@ import {
   type CauseList,
   type Cluster,
   capitalize,
+  describeRenewing,
   getLockPath,
   type LockDetail,
-  noteRenewing,
   readableKey,
 } from "@/lib/contract";
 import { type Timed, useIssueLock } from "@/lib/web";
@@ -195,7 +195,7 @@ function Figures({ cause, lock, takenAt }: FiguresProps): ReactNode {
       {lock !== undefined && lock.verdict !== "free" && (
         <span className="flex min-w-0 flex-wrap items-center gap-x-4">
           {cause.locks > 1 && <code className="max-w-64 truncate">{readableKey(lock.resource)}</code>}
-          <VotesAndValidity lock={lock} note={noteRenewing(lock)} />
+          <VotesAndValidity lock={lock} note={describeRenewing(lock)} />
           {host !== null && (
             <span>
               Holder on <code>{host}</code>

@@ -1,5 +1,12 @@
 import { parseHoldId } from "@/lib/api/actions";
-import { type AdviceButton, type CommandWord, DRY_RUN, type LockDetail, lockWord, noteRenewing } from "@/lib/contract";
+import {
+  type AdviceButton,
+  type CommandWord,
+  DRY_RUN,
+  hasSignOfRunning,
+  type LockDetail,
+  lockWord,
+} from "@/lib/contract";
 import type { Session } from "./session";
 
 interface AdvisedCommand {
@@ -31,8 +38,9 @@ export async function findAdvisedCommand(lock: LockDetail, session: Session): Pr
   const { command, buttons: [button] = [] } = lock.advice;
   if (command !== undefined) return { label: "To find the process, run this on its host", command };
   const row = button && COMMANDS[button];
+  const mayBeRunning = lock.holderState === undefined || hasSignOfRunning(lock.holderState);
   // The steps for a running holder begin with stopping it.
-  if (row === undefined || (button === "force_expire" && lock.advice.action !== "force_expire" && seemsRunning(lock)))
+  if (row === undefined || (button === "force_expire" && lock.advice.action !== "force_expire" && mayBeRunning))
     return null;
   const holder = row.verb === "trace" || lock.holder === null ? [] : ["--holder", lock.holder.fingerprint];
   const hold = row.verb === "force-expire" ? await identifyHold(lock, session) : null;
@@ -46,11 +54,6 @@ export async function findAdvisedCommand(lock: LockDetail, session: Session): Pr
       ...row.options,
     ]),
   };
-}
-
-function seemsRunning(lock: LockDetail): boolean {
-  const status = lock.holder?.client?.status ?? lock.holder?.connection?.status;
-  return status === "open" || status === "responsive" || status === "unresponsive" || noteRenewing(lock) !== null;
 }
 
 /** The option that spares a later hold with the same value, since the operator checks this one before pasting the command. */

@@ -4,11 +4,12 @@ import {
   CONCLUSION_IS_OUTDATED,
   countOf,
   describeHolder,
+  describeLastRenewal,
+  describeRenewing,
   formatAdvice,
   hasWaiterCount,
   type LockDetail,
   labelAdvice,
-  noteRenewing,
   PURPOSES,
   readableKey,
   seenForMs,
@@ -31,8 +32,10 @@ export function describeState(lock: LockDetail): string[] {
   const { rule, formerHolder } = lock;
   const lines: string[] = [];
   if (lock.holderValidityMs !== 0 && !lock.mayNotBeLock) lines.push(`Validity: ${validityText(lock)}`);
-  const renewing = noteRenewing(lock);
+  const renewing = describeRenewing(lock);
   if (renewing !== null) lines.push(`${renewing}, so the TTL does not say when it will be available.`);
+  const lastRenewal = describeLastRenewal(lock);
+  if (lastRenewal !== null) lines.push(`${lastRenewal}.`);
   if (formerHolder) lines.push(`Former holder: ${describeHolder(formerHolder)}`);
   if (rule)
     lines.push(

@@ -5,6 +5,7 @@ import { CERTAINTIES, certaintyCountFields, confirmationSchema } from "./certain
 import { holderClientSchema, holdingSchema, waitingClientSchema } from "./clients";
 import { nodeScanSchema } from "./cluster-answer";
 import { holderConnectionSchema, refusalsSchema, unknownHolderSchema } from "./holder-connection";
+import { holderStateSchema } from "./holder-state";
 import { holdSchema } from "./holds";
 import { severitySchema, waitingSchema } from "./impact";
 import { VERDICTS } from "./inputs";
@@ -91,6 +92,8 @@ export const lockSchema = z.strictObject({
       connection: holderConnectionSchema.nullable().optional(),
     })
     .nullable(),
+  /** Null unless a client holds the lock. */
+  holderState: holderStateSchema.nullable().optional(),
   /** Nodes that hold the holder's token. */
   votes: z.number().int().nonnegative(),
   margin: z.number().int().nullable(),
@@ -111,6 +114,7 @@ export const lockSchema = z.strictObject({
   isAgeLowerBound: z.literal(true).optional(),
   /** Number of observed extensions. */
   renewals: z.number().int().nonnegative(),
+  lastRenewedAt: epochMs.nullable().optional(),
   /** Largest observed remaining time of this token, milliseconds: the full length of the bar on the page. */
   fullMs: remainingMs.nullable(),
   usualHoldMs: z.strictObject({ p50: z.number(), p99: z.number() }).nullable(),

@@ -52,12 +52,9 @@ export const CAUSE_KINDS = [
 /** What is wrong with the nodes of a cause, worst first. */
 export const NODE_TROUBLES = ["down", "loading", "quarantined", "drained", "not_voting", "slow", "faulty"] as const;
 
-const holderStateSchema = z.enum(["disconnected", "unresponsive", "stopped_renewing", "renewing", "connected"]);
+const holderSummarySchema = z.enum(["disconnected", "unresponsive", "stopped_renewing", "renewing", "connected"]);
 
-/** What tells a holder that has gone from one that hangs. */
-export type HolderState = z.infer<typeof holderStateSchema>;
-
-export const HOLDER_STATE_LABELS: Readonly<Record<HolderState, string>> = {
+export const HOLDER_STATE_LABELS: Readonly<Record<z.infer<typeof holderSummarySchema>, string>> = {
   disconnected: "holder disconnected",
   unresponsive: "holder unresponsive",
   stopped_renewing: "holder stopped renewing",
@@ -115,7 +112,7 @@ export const causeSchema = z.strictObject({
   /** Set if all its locks are held over this one connection. */
   connection: holderConnectionSchema.optional(),
   /** For the kinds `stuck`, `client` and `no_expiry`, if it is known and the same for all its locks. */
-  holderState: holderStateSchema.optional(),
+  holderState: holderSummarySchema.optional(),
   /** For a `client` issue with several processes of one name. */
   service: z.strictObject({ name: z.string(), processes: z.number().int().positive() }).optional(),
   /** Advice for its locks, or for the first item of a deadlock; null for a cause that is about nodes. */

@@ -26,6 +26,7 @@ export * from "./history";
 export * from "./hold-record";
 export * from "./holder-connection";
 export * from "./holder-search";
+export * from "./holder-state";
 export * from "./holds";
 export * from "./impact";
 export * from "./incidents";

@@ -4,8 +4,8 @@ import { describeClient } from "./advice";
 import type { LockDetail, LockState } from "./answers";
 import { formatDuration } from "./duration";
 import { hostOf } from "./holder-connection";
+import { expectsRenewal } from "./holder-state";
 import { type Hold, LOSS_LABELS } from "./holds";
-import type { Evidence } from "./past";
 import { escapeInvisible } from "./readable-key";
 
 /** A sentence around a time that counts down. */
@@ -69,13 +69,13 @@ export function noteAcquireRisk(lock: LockDetail, waitMs: number): ValidityNote 
   return { before, remainingMs: lock.holderValidityMs, after: "" };
 }
 
-/** Each means that no further renewal is expected soon. */
-const RENEWAL_DOUBTS: readonly Evidence["kind"][] = ["stopped_renewing", "long_expiry"];
+/** Replaces the time until a lock is available, where renewals keep moving it. */
+export function describeRenewing({ holderState }: LockState): string | null {
+  return holderState?.renewal === "renewing" && expectsRenewal(holderState) ? "Keeps renewing" : null;
+}
 
-/** Replaces the time until a lock is available, where renewals keep moving it. One renewal may only have set the final expiry. */
-export function noteRenewing({ verdict, revoked, noExpiry, renewals, holder, evidence }: LockState): string | null {
-  if ((verdict !== "held" && verdict !== "at_risk") || revoked || noExpiry || renewals < 2) return null;
-  const status = holder?.client?.status ?? holder?.connection?.status;
-  const isGone = status === "disconnected" || status === "unresponsive" || status === "closed";
-  return isGone || evidence.some(({ kind }) => RENEWAL_DOUBTS.includes(kind)) ? null : "Keeps renewing";
+/** The time of the last renewal, where the next one is overdue. */
+export function describeLastRenewal({ holderState, lastRenewedAt, readAt }: LockState): string | null {
+  if (holderState?.renewal !== "late" || lastRenewedAt == null) return null;
+  return `Last seen renewed ${formatDuration(1000 * Math.floor((readAt - lastRenewedAt) / 1000))} ago`;
 }

@@ -1,4 +1,10 @@
-import { type LockDetail, noteFormerHolder, noteRenewing, noteUnextendable } from "@/lib/contract";
+import {
+  describeLastRenewal,
+  describeRenewing,
+  type LockDetail,
+  noteFormerHolder,
+  noteUnextendable,
+} from "@/lib/contract";
 import { driftMs } from "@/lib/engine/core";
 import { formatDuration, type Timed } from "@/lib/web";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";
@@ -13,7 +19,7 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
   const note = noteUnextendable(lock);
   const held = note === null ? heldForAtLeastMs : note.remainingMs;
   const free = freeForOthersMs(lock);
-  const renewing = noteRenewing(lock);
+  const renewing = describeRenewing(lock);
   const dead = deadZone(lock);
   const mayBeRenewed =
     free !== null && free > 0 && !lock.revoked && (heldForAtLeastMs !== 0 || lock.verdict === "possibly_held");
@@ -33,7 +39,7 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
           />
           {note !== null && <span className="text-risk">{note.after}</span>}
         </h2>
-        {renewing !== null && <p className="font-semibold">{renewing}</p>}
+        <p className="font-semibold empty:hidden">{renewing ?? describeLastRenewal(lock)}</p>
         {renewing === null && !endsTogether && (free !== 0 || isSafeToAcquire) && (
           <p className="font-semibold tabular-nums">
             {free === 0 ? (

@@ -6,6 +6,7 @@ import {
   getSelectionStatus,
   type HolderClient,
   type HolderConnection,
+  hasSignsOfExit,
   holderConnectionSchema,
   LOCK_STATUS_LABELS,
   type LockDetail,
@@ -324,7 +325,7 @@ export async function readSeenLock(
       mayRepeat: (scope !== "engine" && scope !== "unique") || undefined,
       family: chosen.dryRun ? detail.family : undefined,
       connection,
-      mayBeConnected: mayBeConnected(context, { client: holder?.client, connection }, detail) || undefined,
+      mayBeConnected: needsOptIn(context, holder?.client, connection && detail.holderState) || undefined,
     },
     swappable: isSwappable ? Buffer.from(key.value ?? "", "latin1") : null,
     isOneServer: identity?.recognition.locksOn === "one_server",
@@ -332,29 +333,28 @@ export async function readSeenLock(
 }
 
 /**
- * The engine's clients report themselves. A pool or a proxy also closes the connection of a running holder, so a close counts only with a missed
- * renewal. With the setting off, a timed trace must not change what an action selects.
+ * Whether an action on all matches leaves a hold out by default. The engine's clients report themselves. With
+ * *Identify holders* off, a timed trace must not change what an action selects.
  */
-function mayBeConnected(
+function needsOptIn(
   { cluster }: ActionContext,
-  { client, connection }: Partial<NonNullable<LockState["holder"]>>,
-  { evidence }: Pick<LockState, "evidence">,
+  client: HolderClient | null | undefined,
+  state: LockState["holderState"],
 ): boolean {
   const isIdentifying = cluster.config.identifyHolders === true || cluster.demonstration?.isRunning === true;
-  const isGone = connection?.status === "closed" && evidence.some(({ kind }) => kind === "stopped_renewing");
-  return client == null && !isGone && isIdentifying;
+  return client == null && !hasSignsOfExit(state) && isIdentifying;
 }
 
 /** @throws AppError status_changed; lock_changed if the status is that of another holder */
 function checkStatus(
   context: ActionContext,
-  lock: Pick<LockState, "status" | "certainty" | "holder" | "evidence">,
+  lock: Pick<LockState, "status" | "certainty" | "holder" | "holderState">,
   { fingerprint, statuses, skipConnected, includeClosed }: ChosenLock,
 ): void {
   if (lock.holder?.fingerprint !== fingerprint)
     throw new AppError("lock_changed", "This token no longer holds the lock. Nothing was changed.");
   const isExempt = includeClosed === true && lock.holder.connection?.status === "closed";
-  if (skipConnected && !isExempt && mayBeConnected(context, lock.holder, lock))
+  if (skipConnected && !isExempt && needsOptIn(context, lock.holder.client, lock.holderState))
     throw new AppError(
       "status_changed",
       "Its holder may still be connected, and such holds are not included. Nothing was changed.",

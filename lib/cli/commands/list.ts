@@ -1,4 +1,5 @@
 import {
+  describeRenewing,
   formatLockStatus,
   formatValidityNote,
   isAssumedHeld,
@@ -7,7 +8,6 @@ import {
   type LockState,
   looksLikeToken,
   noteFormerHolder,
-  noteRenewing,
   noteUnextendable,
   readLockPages,
   searchWords,
@@ -137,7 +137,7 @@ export function holderText({ holder }: LockState): string {
 function freeText(lock: LockState): string {
   const { noExpiry, freeFromMs, formerHolder } = lock;
   if (freeFromMs === 0 && formerHolder) return "not safely";
-  return noExpiry ? "never" : (noteRenewing(lock) ?? time(freeFromMs));
+  return noExpiry ? "never" : (describeRenewing(lock) ?? time(freeFromMs));
 }
 
 export function validityText(lock: LockState): string {

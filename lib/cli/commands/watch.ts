@@ -1,4 +1,4 @@
-import { formatLockStatus, type LockState, noteRenewing, resourceOfId } from "@/lib/contract";
+import { describeRenewing, formatLockStatus, type LockState, resourceOfId } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
 import { hasGaps, listLateNodes, printGaps } from "../gaps";
 import { findHistoryTerms, READING_LIMITS, readAllKeys } from "../observation";
@@ -54,7 +54,7 @@ export const watch: Command = {
 function printChange(output: Output, lock: LockState): void {
   const { readAt, resource } = lock;
   const words = [formatLockStatus(lock), formatName(resource), nodesText(lock), plain(holderText(lock))];
-  output.answer(lock, () => output.print([clock(readAt), ...words, noteRenewing(lock) ?? []].flat().join("  ")));
+  output.answer(lock, () => output.print([clock(readAt), ...words, describeRenewing(lock) ?? []].flat().join("  ")));
 }
 
 /** A lock that left the list is free, or no longer fits the search. */

@@ -17,6 +17,7 @@ import { listActions } from "./assess/actions";
 import { advise } from "./assess/advice";
 import { describeEvidence } from "./assess/assess";
 import type { Assessment, LockFacts } from "./assess/facts";
+import { findHolderState } from "./assess/holder-state";
 import { findBaseline } from "./assess/limits";
 
 /** One reading of a lock, with what follows from it. */
@@ -35,6 +36,7 @@ export function toLockState(
 ): LockState {
   const { resource, verdict, layout, hold } = facts;
   const { fingerprint } = verdict;
+  const lastRenewedAt = hold.rhythm?.lastAt ?? hold.lastRenewedAt;
   const keys = states.map(({ key }) => key);
   return {
     ...lockIdsOf(resource),
@@ -60,6 +62,7 @@ export function toLockState(
             client: facts.holder?.client ?? null,
             connection: toApiConnection(facts.connection, false, epochOffsetOf(context)),
           },
+    holderState: findHolderState(facts),
     votes: verdict.votes,
     margin: verdict.margin,
     heldForAtLeastMs: rounded(verdict.heldForAtLeastMs),
@@ -71,6 +74,7 @@ export function toLockState(
     firstSeenAt: hold.firstSeenAt === null ? null : toEpoch(hold.firstSeenAt, context),
     isAgeLowerBound: (hold.firstSeenAt !== null && !hold.isStartExact) || undefined,
     renewals: hold.renewals,
+    lastRenewedAt: lastRenewedAt === null ? null : toEpoch(lastRenewedAt, context),
     fullMs: rounded(hold.fullMs),
     usualHoldMs: findBaseline(hold)?.holdMs ?? null,
     revoked: facts.isRevoked,

@@ -116,6 +116,27 @@ export function resumeRenewals(hold: HoldRecord, expiry: ExpiryRead | null): Ren
   return { ...expiry, leftMs: last.ttlMs, receivedAt: last.at, shownAt: last.at, intervalsMs: listIntervals(hold) };
 }
 
+/** When one hold was last renewed, how often until then, and when its next renewal counts as late. */
+export interface Rhythm {
+  readonly lastAt: number;
+  /** Null until two renewals were timed. */
+  readonly everyMs: number | null;
+  readonly lateAt: number;
+}
+
+/** Null for a hold that was not seen to be renewed. */
+export function findRhythm(hold: HoldRecord): Rhythm | null {
+  const { renewals, renewedAt, expiresAt, ttlMs, firstSeenAt, seenAt } = hold;
+  if (renewals === 0 || expiresAt === null) return null;
+  // A renewal while the hold was not observed shows only in its expiry.
+  const lastAt = Math.max(renewedAt.at(-1)?.at ?? firstSeenAt, Math.min(seenAt, expiresAt - (ttlMs ?? 0)));
+  const intervalsMs = listIntervals(hold).toSorted((a, b) => a - b);
+  // Renewals in quick succession leave no intervals.
+  const longestMs = intervalsMs.at(-1) ?? (lastAt - firstSeenAt) / renewals;
+  const lateAt = lastAt + longestMs + Math.max(LATE_MS_MIN, LATE_SHARE * longestMs);
+  return { lastAt, everyMs: intervalsMs[intervalsMs.length >> 1] ?? null, lateAt };
+}
+
 /** How often locks are renewed, and which of them no longer are. */
 export class UsualIntervals {
   readonly #patterns = new RecentMap<{ readonly everyMs: Sample; readonly leftMs: Sample }>(PATTERNS_MAX);

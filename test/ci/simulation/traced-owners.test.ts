@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
+import { describeLastRenewal, describeRenewing } from "@/lib/contract";
 import { every, redissonThread, Script, type ScriptedClient } from "@/test/support/frameworks/scripted-recording";
 
 const LOCK = "lock:billing";
@@ -59,6 +60,19 @@ test.for([
   acquire(client, 60, LOCK, tokenOf("killed"));
   client.close(62);
   expect((await script.play(70)).issuesAt(70)).toEqual(issues);
+});
+
+test("a leader whose renewal is overdue does not keep renewing, and is no issue yet", async () => {
+  const key = "redbeat::lock";
+  const script = new Script(key);
+  const leader = script.connect(1);
+  acquire(leader, 3, key, tokenOf("leader"), 1500);
+  every(10, 13, 64, (at) => leader.send(at, ["expire", key, "1500"]));
+  const { pages } = await script.play(125, { identifiesHolders: false, read: [key, 70, 125] });
+  expect(pages.map((page) => [page.severity, describeRenewing(page), describeLastRenewal(page)])).toEqual([
+    [null, "Keeps renewing", null],
+    [null, null, expect.stringMatching(/^Last seen renewed 1m/)],
+  ]);
 });
 
 test("twenty ordinary holds end the exception for a family that outlasted its connections", async () => {

@@ -20,8 +20,12 @@ test("list gives no time of availability for a holder that keeps renewing", asyn
   const session = sessionOf(contextOver(fakeMasters(3)) as Runtime, null);
   onTestFinished(() => session.direct.cluster.inventory.stop());
   await session.direct.cluster.inventory.start();
-  const locks = [40, 0].map((renewals) =>
-    lockView("held", [["8f3a91c2", 9300]], { renewals, heldForAtLeastMs: 9200, freeFromMs: 9300 }),
+  const locks = (["renewing", "late"] as const).map((renewal) =>
+    lockView("held", [["8f3a91c2", 9300]], {
+      holderState: { connection: "unknown", renewal },
+      heldForAtLeastMs: 9200,
+      freeFromMs: 9300,
+    }),
   );
   const call = (async () => ({ locks, total: 2, nextCursor: null })) as unknown as typeof session.call;
   const lines: string[] = [];

@@ -51,7 +51,7 @@ describe("the two clocks of a lock", () => {
     const lock = lockView("held", [["8f3a91c2", 20_000]], {
       heldForAtLeastMs: 19_800,
       freeFromMs: 20_000,
-      renewals: 40,
+      holderState: { connection: "unknown", renewal: "renewing" },
     });
     const text = textOf(lockDetail(lock, { nextChance: { inMs: 30_000, text: "" } }));
     expect(text).toContain("Keeps renewing");

@@ -1,12 +1,13 @@
 // Advice has three steps: what comes before any condition, the escalation against a holder that blocks others, and the worst condition's own advice.
 // Following advice that has no `check` never changes a key.
 
-import { type Advice, capitalize, PURPOSES, RESTART_WAITERS } from "@/lib/contract";
+import { type Advice, capitalize, expectsRenewal, PURPOSES, RESTART_WAITERS } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { measureHolderValidityMs } from "../../holds/validity";
 import { listActions } from "./actions";
 import { findRow } from "./assess";
 import { type Assessment, type Condition, has, isHeld, isSilent, type LockFacts, measureTimeLeft } from "./facts";
+import { findHolderState } from "./holder-state";
 import { listHolderSteps } from "./holder-steps";
 import { hasBaseline } from "./limits";
 import { offerRules } from "./offer-rules";
@@ -92,9 +93,8 @@ function chooseAdvice(facts: LockFacts, { conditions, issue }: Assessment): Safe
   // A key of unknown age may be an orphan, and a command cannot watch it until that shows.
   const mayBeOrphan = facts.verdict.noExpiry && (!facts.hold.isStartExact || facts.certainty === "possible");
   const worst = worstRaised ?? (mayBeOrphan ? active.find(({ kind }) => kind === "no_expiry") : undefined);
-  if (worst === undefined)
-    return has(active, "leftover") ? adviseOn({ kind: "leftover" }) : adviseWithoutIssue(facts, conditions);
-  if (expiresSoon(facts) && !facts.hasReturned && !isRenewing(facts, conditions))
+  if (worst === undefined) return has(active, "leftover") ? adviseOn({ kind: "leftover" }) : adviseWithoutIssue(facts);
+  if (expiresSoon(facts) && !facts.hasReturned && !expectsRenewal(findHolderState(facts)))
     return wait("Wait: the lock is about to expire, and no recent renewal was seen.");
   if (facts.certainty === "possible" && facts.nodes().some(({ type }) => type !== null))
     return investigate("This key may not be a lock.", "Find out which application writes it.");
@@ -108,7 +108,7 @@ function chooseAdvice(facts: LockFacts, { conditions, issue }: Assessment): Safe
   // Whatever became of the process that took a unique lock, the job is in the queue.
   const isAboutQueue = facts.purpose === "unique" && ["stuck", "client", "deadlock"].includes(findRow(worst).issue);
   const advice = isAboutQueue
-    ? investigate("", ...listHolderSteps(facts, conditions))
+    ? investigate("", ...listHolderSteps(facts))
     : (escalate(facts, conditions) ?? adviseOn(worst));
   if (worstRaised === undefined) return addDoubt(advice, `${describeAgeDoubt(facts)}, so it may be in normal use.`);
   return facts.confirmedBy === "cycles"
@@ -132,7 +132,7 @@ function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvic
   const isDeadlock = has(conditions, "deadlock");
   const actions = listActions(facts);
   const askedMsAgo = facts.holder?.client.status === "responsive" ? facts.holder.releaseRequestedMsAgo : null;
-  const steps = listHolderSteps(facts, conditions);
+  const steps = listHolderSteps(facts);
   if (askedMsAgo === null && actions.request_release.allowed) {
     const text = `If the logs of these processes show no progress, request a release from ${nameHolder(facts)}: that interrupts its job, and breaks the cycle.`;
     const advice = isDeadlock
@@ -143,8 +143,7 @@ function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvic
   if (askedMsAgo !== null && askedMsAgo < CLEANUP_MS)
     return wait("A release was requested. Give the holder time to clean up.");
   // A revoke only ends renewals: a lock that nobody renews is not free any sooner.
-  if (!actions.revoke.allowed || !isRenewing(facts, conditions)) return null;
-  if (facts.connection?.status === "closed") return null;
+  if (!actions.revoke.allowed || !expectsRenewal(findHolderState(facts))) return null;
   const check = workStopped(nameHolder(facts));
   const stopOrRevoke = (summary: string): SafeAdvice => ({
     ...investigate(summary, ...steps, {
@@ -165,7 +164,7 @@ function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvic
     : null;
 }
 
-function adviseWithoutIssue(facts: LockFacts, conditions: readonly Condition[]): SafeAdvice {
+function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
   const { holder } = facts;
   const { meaning, ignores, age, firstStep } = PURPOSES[facts.purpose];
   if (facts.isInOutage)
@@ -183,7 +182,7 @@ function adviseWithoutIssue(facts: LockFacts, conditions: readonly Condition[]):
   if (facts.connection?.status === "closed" && !ignores.includes("connection_closed"))
     return investigate(
       "The holder disconnected, which also happens to holders that are still working. Act only if others are blocked.",
-      ...listHolderSteps(facts, conditions),
+      ...listHolderSteps(facts),
     );
   if (ignores.includes("held_long")) return none(meaning);
   if (!facts.areRulesLoaded) return none("Rules are not loaded, so the expected hold time is unknown.");
@@ -204,7 +203,7 @@ function adviseWithoutIssue(facts: LockFacts, conditions: readonly Condition[]):
   const steps =
     facts.certainty === "possible" || holder?.client.status === "responsive"
       ? ""
-      : ` Act only if others are blocked. ${listHolderSteps(facts, conditions).map(toText).join(" ")}`;
+      : ` Act only if others are blocked. ${listHolderSteps(facts).map(toText).join(" ")}`;
   const doubt = isAgeKnown ? "" : ` ${describeAgeDoubt(facts)}.`;
   return none(
     `No baseline yet: too few holds were observed to tell whether this one is unusually long.${doubt}${steps}`,
@@ -227,12 +226,4 @@ function isUndecided(facts: LockFacts): boolean {
 
 function expiresSoon(facts: LockFacts): boolean {
   return facts.purpose !== "shared" && !facts.verdict.noExpiry && measureTimeLeft(facts) <= EXPIRES_SOON_MS;
-}
-
-/** Renewed before, and not overdue. Only the next renewal would prove that the holder is alive. */
-function isRenewing(facts: LockFacts, conditions: readonly Condition[]): boolean {
-  const hasStopped = conditions.some(({ kind }) =>
-    ["stopped_renewing", "connection_closed", "split", "leftover"].includes(kind),
-  );
-  return facts.hold.renewals > 0 && !facts.hold.ttlJump && !isSilent(facts) && !hasStopped;
 }

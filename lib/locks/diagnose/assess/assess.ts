@@ -1,4 +1,11 @@
-import { EVIDENCE_KINDS, type Evidence, identifyConnection, type LockStatusKind, PURPOSES } from "@/lib/contract";
+import {
+  EVIDENCE_KINDS,
+  type Evidence,
+  identifyConnection,
+  type LockStatusKind,
+  PURPOSES,
+  summarizeHolder,
+} from "@/lib/contract";
 import { isCause } from "../../holds/loss-words";
 import { ABANDONED, CONDITIONS, type ConditionRow } from "./conditions";
 import {
@@ -11,7 +18,7 @@ import {
   type LockIssue,
   type Rating,
 } from "./facts";
-import { findHolderState } from "./holder-steps";
+import { findHolderState } from "./holder-state";
 
 const NEVER = Number.POSITIVE_INFINITY;
 const NO_CONDITIONS: readonly Condition[] = [];
@@ -138,7 +145,10 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
     family: facts.hold.family,
     groupKey: findGroupKey({ kind, severity, isForceExpireUnfinished, isOfConnection }, facts),
     isOfConnection,
-    holderState: HOLDER_ISSUES.includes(kind) && !isForceExpireUnfinished ? findHolderState(facts, active) : null,
+    holderState:
+      HOLDER_ISSUES.includes(kind) && !isForceExpireUnfinished
+        ? summarizeHolder(findHolderState(facts), facts.purpose)
+        : null,
     since:
       lost?.record.seenAt ??
       (kind === "no_leader" ? facts.vacancy?.last.seenAt : null) ??

@@ -18,7 +18,7 @@ import { BLOCKING_STUCK_MS } from "../../holds/baselines/hold-limits";
 import { describeLoss, LOSS_WORDS, nameFormerHolder } from "../../holds/loss-words";
 import { measureHolderValidityMs } from "../../holds/validity";
 import { ABSENT_MS } from "../../observe/clients/directory";
-import { describeRivals, ONE_LIST } from "../incidents/report";
+import { describeRivals, ONE_LIST, SHORTENED_TTL } from "../incidents/report";
 import {
   type ConditionKind,
   type Explanation,
@@ -30,6 +30,7 @@ import {
   measureValueAgeMs,
   type Rating,
 } from "./facts";
+import { detectLongPause, detectStoppedRenewal, findHolderState } from "./holder-state";
 import { describeExitCheck, describeSearch, listHolderSteps } from "./holder-steps";
 import {
   findBaseline,
@@ -38,8 +39,8 @@ import {
   hasBaseline,
   hasLongTtl,
   isOverYear,
-  keepsRenewing,
   UNEVEN_MS,
+  UNPROVEN_MS,
 } from "./limits";
 import { adviseOnDeadlock, adviseOnTraffic, describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "./owner-advice";
 import {
@@ -77,16 +78,11 @@ const ENDLESS_RENEWALS = 10;
 const ENDLESS_MS = 5 * 60_000;
 /** Some clients set the TTL with a second command, which gets this long to arrive. */
 const SECOND_COMMAND_MS = 5000;
-/** Renewals may slow down to this share of the TTL, but to no more than this time. */
-const SLOW_RENEWAL_SHARE = 1 / 3;
-const SLOW_RENEWAL_MS_MAX = 10 * 60_000;
 /** A standby takes over within the first time, and a deployment ends within the second. */
 const NO_LEADER_MS = 60_000;
 const NO_LEADER_LONG_MS = 15 * 60_000;
 /** A smaller jump of the TTL is common where a holder extends once for a long job. */
 const SUSPECT_JUMP_FACTOR = 50;
-/** How soon to look again while unread changes could disprove a condition. */
-const UNPROVEN_MS = 250;
 
 export interface ConditionRow {
   readonly kind: ConditionKind;
@@ -165,10 +161,10 @@ export const CONDITIONS: readonly ConditionRow[] = [
       text: "An operator took this token away, and it holds the lock again.",
       numbers: {},
     }),
-    advice: (facts, found) =>
+    advice: (facts) =>
       investigate(
         "Either the holder writes its key back, so that a revoke or force-expire does not last, or a new job uses the same value.",
-        describeSearch(facts, found),
+        describeSearch(facts),
         "Stop that process only if its log shows that it still runs the old job.",
         describeRemoval(facts),
       ),
@@ -188,7 +184,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       const text = `No TTL on ${endless.join(", ")}: the key never expires.`;
       return { kind: "no_expiry", text, numbers: { nodes: endless.length, of: nodeCount } };
     },
-    advice: (facts, found) =>
+    advice: (facts) =>
       facts.isRevoked
         ? forceExpire(
             "The lock was revoked and has no TTL, so it blocks every client until it is force-expired.",
@@ -197,7 +193,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
         : (adviseOnMinority(facts) ??
           investigate(
             PURPOSES[facts.purpose].firstStep !== null ? "" : "The key has no TTL, so it stays if its holder dies.",
-            ...listHolderSteps(facts, found),
+            ...listHolderSteps(facts),
           )),
   },
   {
@@ -331,7 +327,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     advice: (facts, found) =>
       has(found, "queue_stalled") && (facts.holder?.statusForMs ?? 0) >= GONE_MS
         ? restate("The holder is disconnected and others wait.", forceExpire(MAY_STILL_WORK, describeExitCheck(facts)))
-        : restate("The holder is disconnected.", investigate(MAY_STILL_WORK, ...listHolderSteps(facts, found))),
+        : restate("The holder is disconnected.", investigate(MAY_STILL_WORK, ...listHolderSteps(facts))),
   },
   {
     kind: "holder_unresponsive",
@@ -402,11 +398,11 @@ export const CONDITIONS: readonly ConditionRow[] = [
   {
     kind: "stopped_renewing",
     summary: "A regular renewal is late. It can become critical once clients wait or a third of the TTL has passed.",
-    detect: (facts) => detectUnrenewedFor(facts, findNormalPauseMs(facts)),
-    worsensIn: (facts) => detectUnrenewedFor(facts, findSlowRenewalMs(facts)),
+    detect: detectStoppedRenewal,
+    worsensIn: detectLongPause,
     explainedBy: ["outage"],
     rating: (facts, found) =>
-      facts.waiting?.count || facts.trace?.isBlocking || detectUnrenewedFor(facts, findSlowRenewalMs(facts)) === true
+      facts.waiting?.count || facts.trace?.isBlocking || detectLongPause(facts) === true
         ? rateStuck(facts, found)
         : { status: "stuck", severity: "warning" },
     issue: "stuck",
@@ -417,12 +413,12 @@ export const CONDITIONS: readonly ConditionRow[] = [
       const text = `Not renewed for over ${formatDuration(limitMs)}. ${reference}: up to ${formatDuration(everyMs)}.`;
       return { kind: "stopped_renewing", text, numbers: { forMs, limitMs, everyMs, renewals } };
     },
-    advice: (facts, found) =>
+    advice: (facts) =>
       restate(
         "Renewals have stopped.",
         investigate(
           "The holder may have exited, or be paused or partitioned and still working.",
-          ...listHolderSteps(facts, found),
+          ...listHolderSteps(facts),
         ),
       ),
   },
@@ -476,7 +472,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       const numbers = { waiters: count, stalledMs: longestMs, limitMs: findWaitLimitMs(facts, found) };
       return { kind: "queue_stalled", text, numbers };
     },
-    advice: (facts, found) => restate("Others are waiting, and the queue is not moving.", adviseOnHolder(facts, found)),
+    advice: (facts) => restate("Others are waiting, and the queue is not moving.", adviseOnHolder(facts)),
   },
   {
     kind: "clients_refused",
@@ -493,10 +489,10 @@ export const CONDITIONS: readonly ConditionRow[] = [
       const text = `${waiters === 1 ? "1 connection" : `${waiters} connections`} kept failing to take this lock during a trace of ${formatDuration(durationMs)}.`;
       return { kind: "clients_refused", text, numbers: { waiters, waitedMs, durationMs } };
     },
-    advice: (facts, found) =>
+    advice: (facts) =>
       investigate(
         `Clients were refused during a trace.${facts.hold.renewals === 0 ? " Unless the key is meant to refuse duplicates, its" : " The"} holder may be slow, hung or gone.`,
-        ...listHolderSteps(facts, found),
+        ...listHolderSteps(facts),
       ),
   },
   {
@@ -551,7 +547,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
         : `Renewed for over ${formatDuration(ENDLESS_MS)}. A hung job keeps renewing, and so does a leader.`,
       numbers: { heldMs: Math.round(heldMs ?? 0), renewals },
     }),
-    advice: (facts, found) => restate("The lock has been renewed for minutes.", adviseOnHolder(facts, found)),
+    advice: (facts) => restate("The lock has been renewed for minutes.", adviseOnHolder(facts)),
   },
   {
     kind: "long_expiry",
@@ -629,24 +625,28 @@ export const CONDITIONS: readonly ConditionRow[] = [
       }
       const text = [
         `${expired} of the last ${holds} holds${name === resource ? "" : ` of ${readableKey(name)}`} expired without a release.`,
-        ttlMs === null ? [] : `TTL ${formatDuration(ttlMs)}.`,
-        releasedLate === 0 ? [] : `In ${releasedLate} of them the holder was still working.`,
+        ttlMs === null || series.hasShortenedTtl ? [] : `TTL ${formatDuration(ttlMs)}.`,
+        releasedLate === 0
+          ? []
+          : `In ${releasedLate} of them the holder ${series.hasShortenedTtl ? "sent its release afterward" : "was still working"}.`,
         hasOverlap ? "Another client acquired the lock meanwhile." : [],
       ];
       return { kind: "expiring", text: text.flat().join(" "), numbers: { expired, holds, releasedLate } };
     },
-    advice: ({ series }) =>
-      series?.expiries?.reruns
-        ? investigate("", STALLED_JOB_CURE)
-        : series?.expiries?.releasedLate
-          ? investigate(
-              "The TTL is too short: holders were still working when their locks expired.",
-              "Raise it, or renew the lock while the work runs.",
-            )
-          : investigate(
-              "Either the TTL is too short for the work, so that two holders can overlap, or the holders crash before they release, or the lock is left to expire on purpose.",
-              "Compare the TTL with the time that the work takes, and look for crashes in the logs.",
-            ),
+    advice({ series }) {
+      const { reruns, releasedLate, hasOverlap } = series?.expiries ?? {};
+      if (reruns) return investigate("", STALLED_JOB_CURE);
+      if (series?.hasShortenedTtl && !hasOverlap) return investigate(SHORTENED_TTL.text, SHORTENED_TTL.nextStep);
+      if (releasedLate)
+        return investigate(
+          "The TTL is too short: holders were still working when their locks expired.",
+          "Raise it, or renew the lock while the work runs.",
+        );
+      return investigate(
+        "Either the TTL is too short for the work, so that two holders can overlap, or the holders crash before they release, or the lock is left to expire on purpose.",
+        "Compare the TTL with the time that the work takes, and look for crashes in the logs.",
+      );
+    },
   },
   {
     kind: "possibly_held",
@@ -772,26 +772,6 @@ function rateVacancy({ vacancy }: LockFacts): Rating["severity"] {
   if (last.end === "released") return freeMs >= NO_LEADER_LONG_MS ? "warning" : null;
   if (wasCritical || freeMs >= NO_LEADER_LONG_MS) return "critical";
   return freeMs >= NO_LEADER_MS ? "warning" : null;
-}
-
-/** A pause between renewals that is normal for the purpose. BullMQ's timer skips a renewal whenever it fires a moment early. */
-function findNormalPauseMs(facts: LockFacts): number {
-  const { purpose, hold, layout } = facts;
-  // Redisson's watchdog renews in bursts, so its short intervals do not predict the next one.
-  if (purpose !== "leader" && layout?.id.startsWith("redisson-")) return (hold.fullMs ?? 0) / 2;
-  if (purpose === "job") return Math.min(2.5 * (hold.unrenewed?.everyMs ?? 0), 0.6 * (hold.fullMs ?? 0));
-  return purpose === "leader" ? findSlowRenewalMs(facts) : 0;
-}
-
-function findSlowRenewalMs({ hold }: LockFacts): number {
-  return Math.min(SLOW_RENEWAL_MS_MAX, SLOW_RENEWAL_SHARE * (hold.fullMs ?? 0));
-}
-
-/** Whether a regular renewal is late, and at least this time has passed since the last one. */
-function detectUnrenewedFor({ now, heldMs, hold: { unrenewed } }: LockFacts, leastMs: number): boolean | number {
-  if (heldMs === null || unrenewed === null) return false;
-  const limitMs = Math.max(unrenewed.limitMs, leastMs);
-  return unrenewed.forMs >= limitMs || Math.max(UNPROVEN_MS, limitMs - (now - unrenewed.shownAt));
 }
 
 function describeOverdue({ hold, layout }: LockFacts): Omit<Evidence, "kind"> {
@@ -955,20 +935,22 @@ function adviseOnMinority({ verdict, layout, nodes, lost, isMinorityInUse }: Loc
 }
 
 /** What the renewals of a holder that does not report itself leave open; empty if nothing. */
-function describeRenewalDoubt({ holder, hold, purpose, connection }: LockFacts): string {
+function describeRenewalDoubt(facts: LockFacts): string {
+  const { holder, hold, purpose } = facts;
+  const { renewal, connection } = findHolderState(facts) ?? {};
   if (holder !== null || hold.renewals === 0 || purpose !== "mutex") return "";
-  if (keepsRenewing(hold))
-    return hasBaseline(hold) || connection?.status === "closed" ? "" : "Its holder may be a leader.";
+  if (renewal !== "once" && renewal !== "unknown")
+    return hasBaseline(hold) || connection === "disconnected" ? "" : "Its holder may be a leader.";
   const once = hold.renewals === 1 ? " once" : "";
   const jump = hold.ttlJump ? ", and its TTL jumped: check the unit that the client passes" : "";
   return `The lock was renewed${once}${jump}. Its holder may have exited since, or still be working.`;
 }
 
-function adviseOnHolder(facts: LockFacts, found: Found): SafeAdvice {
-  const byTraffic = PURPOSES[facts.purpose].firstStep === null ? adviseOnTraffic(facts, found) : null;
-  return byTraffic ?? investigate(describeRenewalDoubt(facts), ...listHolderSteps(facts, found));
+function adviseOnHolder(facts: LockFacts): SafeAdvice {
+  const byTraffic = PURPOSES[facts.purpose].firstStep === null ? adviseOnTraffic(facts) : null;
+  return byTraffic ?? investigate(describeRenewalDoubt(facts), ...listHolderSteps(facts));
 }
 
-function adviseOnSlowHolder(facts: LockFacts, found: Found): SafeAdvice {
-  return restate("The lock was expected to be released sooner.", adviseOnHolder(facts, found));
+function adviseOnSlowHolder(facts: LockFacts): SafeAdvice {
+  return restate("The lock was expected to be released sooner.", adviseOnHolder(facts));
 }

@@ -9,6 +9,7 @@ import {
   formatDuration,
   PURPOSES,
   readableKey,
+  summarizeHolder,
 } from "@/lib/contract";
 import { findRow, listShownConditions } from "./assess";
 import {
@@ -19,7 +20,7 @@ import {
   type LockFacts,
   measureValueAgeMs,
 } from "./facts";
-import { findHolderState } from "./holder-steps";
+import { findHolderState } from "./holder-state";
 import { findBaseline } from "./limits";
 import { describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "./owner-advice";
 import { measureStatedAgeMs } from "./stated-age";
@@ -156,7 +157,9 @@ function describeAge(facts: LockFacts): string {
 
 /** An age or a wait alone does not tell a holder that has gone from one that hangs. */
 function describeHolderState(facts: LockFacts, conditions: readonly Condition[]): string | null {
-  const state = findHolderState(facts, conditions);
+  const state = summarizeHolder(findHolderState(facts), facts.purpose);
+  if (state === "late")
+    return `It was last seen renewed ${formatAge(facts.now - (facts.hold.rhythm?.lastAt ?? facts.now))} ago`;
   if (state === "disconnected") return describeDisconnect(facts);
   if (state === "connected") return "Its holder is still connected";
   return state === "renewing" && conditions[0]?.kind !== "renewed_long" ? "Its holder keeps renewing it" : null;

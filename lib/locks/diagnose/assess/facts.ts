@@ -2,7 +2,7 @@ import type {
   Certainty,
   Evidence,
   HolderClient,
-  HolderState,
+  HolderSummary,
   IssueKind,
   LockState,
   LockStatusKind,
@@ -163,7 +163,7 @@ export interface LockIssue {
   /** It is about closed connections, whatever the family. */
   readonly isOfConnection: boolean;
   /** Null unless the issue is about the current holder. */
-  readonly holderState: HolderState | null;
+  readonly holderState: HolderSummary | null;
   /** For an issue about earlier holds. */
   readonly past: Occurrence | null;
   /** For the kind `lost`: who lost the lock on which nodes, and when the issue ends. */

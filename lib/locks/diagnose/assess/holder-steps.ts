@@ -1,9 +1,9 @@
 // What to do about a holder. One that has gone leaves a lock to remove, and one that hangs leaves a process to stop.
 
-import { formatDuration, type HolderState, PURPOSES } from "@/lib/contract";
+import { expectsRenewal, formatDuration, PURPOSES, summarizeHolder } from "@/lib/contract";
 import { listActions } from "./actions";
-import { type Found, has, isHeld, type LockFacts } from "./facts";
-import { keepsRenewing } from "./limits";
+import type { LockFacts } from "./facts";
+import { findHolderState } from "./holder-state";
 import { describeRemoval, nameHolder, nameHost, processExited, type Step, withoutCode } from "./phrases";
 
 /** With a longer TTL, a force-expire saves time after the holder was stopped. */
@@ -15,22 +15,8 @@ const NOT_FOUND = "Finding nothing does not prove that it has exited";
 /** jstack omits virtual threads. */
 export const THREAD_DUMP = "`jcmd PID Thread.dump_to_file FILE` (before Java 21, `jstack PID`)";
 
-/** Null if it is unknown, or if no one process does the lock's work. */
-export function findHolderState(facts: LockFacts, found: Found): HolderState | null {
-  const { holder, connection, hold, purpose, verdict, refusals } = facts;
-  if (!isHeld(facts) || facts.isRevoked || purpose === "unique" || purpose === "shared") return null;
-  const status = holder?.client.status ?? connection?.status;
-  if (status === "disconnected" || status === "closed") return purpose === "expire" ? null : "disconnected";
-  if (status === "unresponsive") return "unresponsive";
-  if (has(found, "stopped_renewing")) return "stopped_renewing";
-  // Refused clients, and new holds with the same value, reset the TTL too.
-  const mayBeOtherWrites = refusals?.extendsTtl || hold.certainSince !== undefined;
-  if (keepsRenewing(hold) && !verdict.noExpiry && !mayBeOtherWrites) return "renewing";
-  return status === "responsive" || status === "open" ? "connected" : null;
-}
-
 /** From finding the holder to a free lock. */
-export function listHolderSteps(facts: LockFacts, found: Found): (string | Step)[] {
+export function listHolderSteps(facts: LockFacts): (string | Step)[] {
   const { holder, connection, purpose, hold } = facts;
   const { firstStep } = PURPOSES[purpose];
   // Removing a shared lock would also take it from its healthy holders.
@@ -38,7 +24,7 @@ export function listHolderSteps(facts: LockFacts, found: Found): (string | Step)
   // The process that took a unique lock has only queued the job.
   if (firstStep !== null && (purpose === "unique" || (holder === null && connection === undefined)))
     return [firstStep, describeRemoval(facts, "Only if its work is gone")];
-  const state = findHolderState(facts, found);
+  const state = summarizeHolder(findHolderState(facts), purpose);
   if (state === "disconnected") return [describeExitCheck(facts), describeRemoval(facts, "If so")];
   const request: Step[] =
     listActions(facts).request_release.allowed && holder?.releaseRequestedMsAgo === null
@@ -51,13 +37,13 @@ export function listHolderSteps(facts: LockFacts, found: Found): (string | Step)
       : [];
   // Its process is a console.
   if (facts.isManual) return ["Ask the operator who acquired it in the console to release it.", ...request];
-  const steps =
-    request.length > 0 ? [`Find the process: ${nameHolder(facts)}.`, ...request] : [describeSearch(facts, found)];
+  const steps = request.length > 0 ? [`Find the process: ${nameHolder(facts)}.`, ...request] : [describeSearch(facts)];
   const stop =
     request.length > 0
       ? "If it ignores the request and still makes no progress, stop it."
       : `${describeThreadDump(facts)}If it runs this job and makes no progress, stop it.`;
-  if (state !== "renewing" || hold.fullMs === null) return [...steps, stop, describeRemoval(facts)];
+  if ((state !== "renewing" && state !== "late") || hold.fullMs === null)
+    return [...steps, stop, describeRemoval(facts)];
   const ttl = formatDuration(1000 * Math.max(1, Math.ceil(Math.round(hold.fullMs / 100) / 10)));
   const rerun = purpose === "job" ? ", and the queue gives the job to another worker" : "";
   steps.push(`${stop} The lock then frees itself within ${ttl}${rerun}.`);
@@ -72,8 +58,8 @@ export function describeExitCheck(facts: LockFacts): string {
 }
 
 /** How to find the holder's process. Commands take only numbers, so no text that a client chose reaches a shell. */
-export function describeSearch(facts: LockFacts, found: Found): string | Step {
-  const { hold, holder, trace, connection } = facts;
+export function describeSearch(facts: LockFacts): string | Step {
+  const { holder, trace, connection } = facts;
   if (holder !== null) {
     // BusyBox's ps cannot select a PID.
     const command = `ps -A -o pid,args | grep '^ *${holder.client.pid} '`;
@@ -93,7 +79,7 @@ export function describeSearch(facts: LockFacts, found: Found): string | Step {
   }
   if (trace?.clients?.some(({ role }) => role === "holder"))
     return "Find the process by the connection that the lock's last trace names.";
-  const isRenewed = hold.renewals > 0 && !hold.ttlJump && !has(found, "stopped_renewing");
+  const isRenewed = expectsRenewal(findHolderState(facts));
   return {
     text: `Find the process: ${isRenewed ? "trace its next renewal (admin role), or " : ""}search your application's logs for the lock or its job.`,
     buttons: isRenewed ? ["find_holder"] : [],

@@ -8,6 +8,8 @@ const YEAR_MS = 366 * 24 * 60 * 60_000;
 /** A slow acquire spreads the expiries of one token by less than these. An extension that misses a node spreads them by a third of the TTL. */
 export const UNEVEN_MS = 250;
 const UNEVEN_SHARE = 0.05;
+/** How soon to look again while unread changes could disprove a condition. */
+export const UNPROVEN_MS = 250;
 
 export function findBaseline({ usual }: ResourceFacts): Normal | null {
   return usual.normal;
@@ -36,11 +38,6 @@ export function hasLongTtl({ renewals, fullMs, length }: ResourceFacts): boolean
 /** As when a timestamp is passed as the TTL. */
 export function isOverYear(ttlMs: number | null): boolean {
   return ttlMs !== null && Number.isFinite(ttlMs) && ttlMs > YEAR_MS;
-}
-
-/** One renewal may only have set the final expiry, and after a jump of the TTL no further one is due for long. */
-export function keepsRenewing({ renewals, ttlJump }: ResourceFacts): boolean {
-  return renewals > 1 && ttlJump === undefined;
 }
 
 export function isUneven(spreadMs: number, fullMs: number | null): boolean {

@@ -23,7 +23,7 @@ export function offerRules(facts: LockFacts, raised: readonly Condition[]): Step
       buttons: ["mark"],
     };
   if (has(raised, "expiring"))
-    return series?.expiries?.releasedLate || series?.expiries?.reruns
+    return (series?.expiries?.releasedLate && !series.hasShortenedTtl) || series?.expiries?.reruns
       ? null
       : { text: "If the lock is left to expire on purpose, add a rule that says so.", buttons: ["expire"] };
   const own = raised.filter(

@@ -1,7 +1,7 @@
 // Advice that follows from what the owner of a lock, or its waiters, were seen to send.
 
 import type { Deadlock } from "../waits/wait-graph";
-import type { Found, LockFacts } from "./facts";
+import type { LockFacts } from "./facts";
 import { describeSearch, describeThreadDump, listHolderSteps, THREAD_DUMP } from "./holder-steps";
 import { investigate, type SafeAdvice } from "./phrases";
 
@@ -21,10 +21,10 @@ export function describeDeadlockDoubt({ threads }: Deadlock): string {
     : "A tryLock with a longer timeout would look the same.";
 }
 
-export function adviseOnDeadlock(facts: LockFacts, found: Found): SafeAdvice {
+export function adviseOnDeadlock(facts: LockFacts): SafeAdvice {
   const { threads = [] } = facts.deadlock ?? {};
   if (threads.length === 0)
-    return investigate("Possible deadlock that a release request cannot end.", ...listHolderSteps(facts, found));
+    return investigate("Possible deadlock that a release request cannot end.", ...listHolderSteps(facts));
   const named = threads
     .slice(0, THREADS_NAMED_MAX)
     .map(({ label, host }) => (facts.showsAddresses ? `${label} on ${host}` : label));
@@ -37,18 +37,18 @@ export function adviseOnDeadlock(facts: LockFacts, found: Found): SafeAdvice {
 }
 
 /** For a lock that is held for too long, where the writes to its key have another cause than a holder that keeps renewing it. */
-export function adviseOnTraffic(facts: LockFacts, found: Found): SafeAdvice | null {
+export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
   if (facts.countChangedAt !== undefined)
     return investigate(
       "This is a long outer hold with nested calls, or a missing unlock(): both send the same commands.",
-      describeSearch(facts, found),
+      describeSearch(facts),
       `${describeThreadDump(facts)}If it is inside the locked code and makes progress, leave it alone.`,
       "Stop the process only if repeated dumps show its thread outside the locked code, or its logs show no progress. The lock then expires.",
     );
   if (facts.refusals?.extendsTtl)
     return investigate(
       "The clients that are refused keep extending the TTL, so the lock will not expire while they try.",
-      ...listHolderSteps(facts, found),
+      ...listHolderSteps(facts),
       "Unless each attempt is meant to extend it, acquire with one command, SET with NX and PX, in place of SETNX and EXPIRE.",
     );
   if (facts.hold.certainSince === undefined) return null;

@@ -242,7 +242,9 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
 /** Worst first: by severity, then a lock that is not about to expire, then by its waiters and by the time that it has left. */
 function compareHarm(a: LockRow, b: LockRow, now: number): number {
   const findEnd = ({ assessment, freeAt }: LockRow): number =>
-    assessment.issue?.holderState === "renewing" ? Number.MAX_SAFE_INTEGER : Math.min(freeAt, Number.MAX_SAFE_INTEGER);
+    assessment.issue?.holderState === "renewing" || assessment.issue?.holderState === "late"
+      ? Number.MAX_SAFE_INTEGER
+      : Math.min(freeAt, Number.MAX_SAFE_INTEGER);
   const expiresSoon = (lock: LockRow): number => Number(findEnd(lock) - now <= EXPIRES_SOON_MS);
   return (
     rankSeverity(a) - rankSeverity(b) ||
@@ -254,6 +256,8 @@ function compareHarm(a: LockRow, b: LockRow, now: number): number {
 
 function findCommonHolderState(locks: readonly LockRow[]): Cause["holderState"] {
   const state = locks[0]?.assessment.issue?.holderState;
+  // The released field has no value for it.
+  if (state === "late") return undefined;
   return state && locks.every(({ assessment }) => assessment.issue?.holderState === state) ? state : undefined;
 }
 

@@ -22,6 +22,7 @@ import { earliestEnd, findHolderName, type NodeKeyState } from "../../observe/mi
 import type { Proof } from "../../recognize/confirmations";
 import { listEvidenceKinds } from "../assess/assess";
 import type { Assessment, LockFacts } from "../assess/facts";
+import { findHolderState } from "../assess/holder-state";
 import { hashLimits } from "../assess/limits";
 import { findLostVotes, type LostVotes } from "../issues/lost-votes";
 import { countWaiting } from "../lock-state";
@@ -90,6 +91,7 @@ export class LockRow implements Searched<Moment>, Proof {
   /** `endAt` on the nodes that are reachable. */
   readonly #heardEndAt: number;
   readonly #activity: number;
+  readonly #isRenewing: boolean;
   readonly #formerHolders: number;
   readonly #membership: number;
   /** Whose the token is, as far as this process knows itself. */
@@ -134,7 +136,9 @@ export class LockRow implements Searched<Moment>, Proof {
     }
     this.endAt = Number.isFinite(endAt) ? Math.round(endAt) : Number.MAX_SAFE_INTEGER;
     this.#heardEndAt = heardEndAt;
-    this.nextChangeAt = Math.min(assessment.reassessAt, nextHoldersEnd(states, context.now));
+    this.#isRenewing = findHolderState(facts)?.renewal === "renewing";
+    const lateAt = this.#isRenewing && hold.rhythm !== null ? hold.rhythm.lateAt : Number.POSITIVE_INFINITY;
+    this.nextChangeAt = Math.min(assessment.reassessAt, lateAt, nextHoldersEnd(states, context.now));
   }
 
   /** A free lock that is only shown because of its issue. */
@@ -264,6 +268,7 @@ export class LockRow implements Searched<Moment>, Proof {
       this.recognition?.holderLabel === other.recognition?.holderLabel &&
       this.holderName === other.holderName &&
       this.renewals === other.renewals &&
+      this.#isRenewing === other.#isRenewing &&
       this.firstSeenAt === other.firstSeenAt &&
       this.waiting?.count === other.waiting?.count &&
       this.waiting?.longestMs === other.waiting?.longestMs &&

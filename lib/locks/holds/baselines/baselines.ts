@@ -5,7 +5,7 @@ import type { Recognition } from "@/lib/masters/layouts";
 import type { Families } from "../../recognize/families";
 import type { LockRules } from "../../recognize/rules";
 import { findAgeLimits } from "../age-limits";
-import { type Unrenewed, UsualIntervals } from "../renewal-times";
+import { findRhythm, type Rhythm, type Unrenewed, UsualIntervals } from "../renewal-times";
 import type { HoldState } from "../state";
 import type { TtlRange } from "../ttl";
 import { Expectations } from "./expectations";
@@ -31,6 +31,7 @@ export interface ResourceFacts {
   readonly renewals: number;
   /** When the present token was last seen renewed on a quorum; null if it never was. */
   readonly lastRenewedAt: number | null;
+  readonly rhythm: Rhythm | null;
   /** Set if one of the latest renewals raised the TTL far above the one before. */
   readonly ttlJump?: { readonly fromMs: number; readonly toMs: number } | undefined;
   /** Largest remaining time seen of the present token, milliseconds. */
@@ -90,6 +91,7 @@ export class Baselines {
       certainSince: valueSince === null ? undefined : record?.firstSeenAt,
       renewals,
       lastRenewedAt,
+      rhythm: record === undefined ? null : findRhythm(record),
       ttlJump: record && findTtlJump(record),
       fullMs,
       unrenewed,

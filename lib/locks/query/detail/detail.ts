@@ -31,7 +31,7 @@ export async function detailOf(
   { masters, layouts, ownedByConsole }: DetailSources,
 ): Promise<LockDetail> {
   const { resource, verdict, hold, nodes } = assessed.facts;
-  const { usual, length, lastRenewedAt } = hold;
+  const { usual, length } = hold;
   const topology = readTopology(masters);
   // A node that did not reply would only delay the page.
   const keyless = masters.filter(({ id }) => nodes().some(({ node, reading }) => node === id && reading === "free"));
@@ -52,7 +52,7 @@ export async function detailOf(
     rule: facts.rule,
     rulesUnavailable: facts.areRulesLoaded ? undefined : true,
     holding: facts.holder?.holding ?? null,
-    lastRenewedAt: lastRenewedAt === null ? null : toEpoch(lastRenewedAt, context),
+    lastRenewedAt: lock.lastRenewedAt ?? null,
     mayNotBeLock: lock.certainty === "possible" && lock.nodes.some(({ type }) => type !== null),
     forceExpireUnfinished: facts.isForceExpireUnfinished || undefined,
     advice: advise(facts, assessment),

@@ -1,5 +1,6 @@
-import { type Identification, type LockDetail, TRACE_MS_MAX } from "@/lib/contract";
+import { expectsRenewal, type Identification, type LockDetail, TRACE_MS_MAX } from "@/lib/contract";
 import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
+import { findHolderState } from "../../diagnose/assess/holder-state";
 
 /** What can still be found out about a holder that no trace has seen. @param nodes undefined where a command cannot know */
 export function describeUnknownHolder(
@@ -9,8 +10,7 @@ export function describeUnknownHolder(
   const { holder, connection, hold, isRevoked, isManual, purpose } = facts;
   if (!isHeld(facts) || holder !== null || connection !== undefined || isRevoked || isManual || purpose === "shared")
     return undefined;
-  const hasStopped = hold.unrenewed !== null && hold.unrenewed.forMs >= hold.unrenewed.limitMs;
-  const isRenewing = hold.renewals > 0 && !hold.ttlJump && !hasStopped;
+  const state = findHolderState(facts);
   const offers: ("trace" | "identify")[] = [];
   const wasTraced = facts.trace?.clients?.some(({ role }) => role === "holder") === true;
   const sentences = [
@@ -23,9 +23,9 @@ export function describeUnknownHolder(
   const isOn = nodes.some((node) => node?.state === "on") || (!isOff && stopped === undefined);
   if (!isOn && stopped)
     sentences.push(`Identify holders is ${stopped.state === "paused" ? "paused" : "unavailable"}: ${stopped.reason}.`);
-  if (!isRenewing)
+  if (!expectsRenewal(state))
     sentences.push(
-      `${hasStopped ? "Its renewals have stopped" : "It was not seen to renew regularly"}, so ${isOff ? "Identify holders helps" : "tracing helps"} only with later holds.`,
+      `${state?.renewal === "stopped" ? "Its renewals have stopped" : "It was not seen to renew regularly"}, so ${isOff ? "Identify holders helps" : "tracing helps"} only with later holds.`,
       "Search your application's logs for its name.",
     );
   else if (isOn) sentences.push("Its next renewal can name its connection.");

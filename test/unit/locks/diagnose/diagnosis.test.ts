@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { lockRule } from "@/lib/alerts/lock-rules";
-import { formatSteps, labelAdvice, noteRenewing } from "@/lib/contract";
+import { describeRenewing, formatSteps, labelAdvice } from "@/lib/contract";
 import { readCluster, readIssues } from "@/test/support/scorecard/observe";
 import { Simulation } from "@/test/support/scorecard/simulation";
 import { LOCK } from "@/test/support/scorecard/world";
@@ -132,13 +132,13 @@ test.each(["unidentified", "engine"] as const)("a holder (%s) keeps renewing unt
   const worker = simulation.worker("scheduler");
   worker.acquire(LOCK, { ttl: 30, renewEvery: 3 });
   await simulation.advanceTo(2);
-  expect(noteRenewing(await read())).toBeNull();
+  expect(describeRenewing(await read())).toBeNull();
   await simulation.advanceTo(100);
-  expect(noteRenewing(await read())).toBe("Keeps renewing");
+  expect(describeRenewing(await read())).toBe("Keeps renewing");
   worker.kill();
   await simulation.advanceTo(120);
   const lock = await read();
-  expect([lock.verdict, noteRenewing(lock)]).toEqual(["held", null]);
+  expect([lock.verdict, describeRenewing(lock)]).toEqual(["held", null]);
 });
 
 test.each<Record<string, number>>([{ [LOCK]: 600 }, {}])(
@@ -164,6 +164,6 @@ test.each(["unidentified", "engine"] as const)(
     simulation.stopConsole();
     await simulation.advanceTo(150);
     const inventory = await simulation.startConsole();
-    expect(noteRenewing(await simulation.clock.until(inventory.lookup.detail(LOCK)))).toBe("Keeps renewing");
+    expect(describeRenewing(await simulation.clock.until(inventory.lookup.detail(LOCK)))).toBe("Keeps renewing");
   },
 );

@@ -1,0 +1,66 @@
+// Says what a holder is doing, from observations alone. Times are monotonic milliseconds.
+
+import type { HolderState } from "@/lib/contract";
+import { isHeld, type LockFacts } from "./facts";
+import { UNPROVEN_MS } from "./limits";
+
+/** Renewals may slow down to this share of the TTL, but to no more than this time. */
+const SLOW_RENEWAL_SHARE = 1 / 3;
+const SLOW_RENEWAL_MS_MAX = 10 * 60_000;
+
+const CONNECTIONS = {
+  responsive: "connected",
+  open: "connected",
+  unresponsive: "unresponsive",
+  disconnected: "disconnected",
+  closed: "disconnected",
+  unknown: "unknown",
+} as const;
+
+/** Null unless a client holds the lock. */
+export function findHolderState(facts: LockFacts): HolderState | null {
+  if (!isHeld(facts) || facts.isRevoked) return null;
+  const status = facts.holder?.client.status ?? facts.connection?.status ?? "unknown";
+  return { connection: CONNECTIONS[status], renewal: findRenewalState(facts) };
+}
+
+function findRenewalState(facts: LockFacts): HolderState["renewal"] {
+  const { hold, verdict, refusals, purpose, now } = facts;
+  // The renewals of a lock that is left to expire are meant to end.
+  if (purpose !== "expire" && detectStoppedRenewal(facts) === true) return "stopped";
+  // After a jump of the TTL, no further renewal is due for long.
+  if (hold.renewals === 0 || hold.ttlJump !== undefined || verdict.noExpiry) return "unknown";
+  if (hold.renewals === 1) return "once";
+  if (refusals?.extendsTtl || hold.certainSince !== undefined) return "ttl_reset";
+  return hold.rhythm !== null && now >= hold.rhythm.lateAt ? "late" : "renewing";
+}
+
+/** Whether a regular renewal is later than its library and purpose explain; or in how many milliseconds it will be. */
+export function detectStoppedRenewal(facts: LockFacts): boolean | number {
+  return detectUnrenewedFor(facts, findNormalPauseMs(facts));
+}
+
+/** The same for a pause that not even slower renewals explain. */
+export function detectLongPause(facts: LockFacts): boolean | number {
+  return detectUnrenewedFor(facts, findSlowRenewalMs(facts));
+}
+
+/** A pause between renewals that is normal for the purpose. BullMQ's timer skips a renewal whenever it fires a moment early. */
+function findNormalPauseMs(facts: LockFacts): number {
+  const { purpose, hold, layout } = facts;
+  // Redisson's watchdog renews in bursts, so its short intervals do not predict the next one.
+  if (purpose !== "leader" && layout?.id.startsWith("redisson-")) return (hold.fullMs ?? 0) / 2;
+  if (purpose === "job") return Math.min(2.5 * (hold.unrenewed?.everyMs ?? 0), 0.6 * (hold.fullMs ?? 0));
+  return purpose === "leader" ? findSlowRenewalMs(facts) : 0;
+}
+
+function findSlowRenewalMs({ hold }: LockFacts): number {
+  return Math.min(SLOW_RENEWAL_MS_MAX, SLOW_RENEWAL_SHARE * (hold.fullMs ?? 0));
+}
+
+/** Whether a regular renewal is late, and at least this time has passed since the last one. */
+function detectUnrenewedFor({ now, heldMs, hold: { unrenewed } }: LockFacts, leastMs: number): boolean | number {
+  if (heldMs === null || unrenewed === null) return false;
+  const limitMs = Math.max(unrenewed.limitMs, leastMs);
+  return unrenewed.forMs >= limitMs || Math.max(UNPROVEN_MS, limitMs - (now - unrenewed.shownAt));
+}
