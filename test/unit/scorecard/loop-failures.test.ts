@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { assessAllClear } from "@/components/overview/all-clear";
 import { unreadTitle } from "@/components/overview/unread-notice";
-import { CONDITIONS } from "@/lib/locks/diagnose/assess/conditions";
+import { CONDITIONS } from "@/lib/locks/diagnose/assess/conditions/table";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { Expectations } from "@/lib/locks/holds/baselines/expectations";
 import { Holds } from "@/lib/locks/holds/holds";

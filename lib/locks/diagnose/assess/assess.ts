@@ -7,7 +7,9 @@ import {
   summarizeHolder,
 } from "@/lib/contract";
 import { isCause } from "../../holds/loss-words";
-import { ABANDONED, CONDITIONS, type ConditionRow } from "./conditions";
+import type { ConditionRow } from "./conditions/row";
+import { ABANDONED } from "./conditions/stuck";
+import { CONDITIONS } from "./conditions/table";
 import {
   type Assessment,
   type Condition,

@@ -15,7 +15,7 @@ import {
 } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { HOLDER_ISSUES } from "../assess/assess";
-import { ABANDONED } from "../assess/conditions";
+import { ABANDONED } from "../assess/conditions/stuck";
 import { has, type LockIssue } from "../assess/facts";
 import { EXPIRES_SOON_MS, investigate } from "../assess/phrases";
 import { orderOf, rankSeverity } from "../rows/lock-rows";

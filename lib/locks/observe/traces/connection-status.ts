@@ -2,6 +2,7 @@
 
 import { append, type CloseCause, hostOf, type RecordedConnection } from "@/lib/contract";
 import type { ClientList, ListedClient } from "@/lib/masters";
+import type { ClientSnapshot } from "./server-trace";
 
 /** The server counts ages and idle times in whole seconds. */
 const SECOND_MS = 1000;
@@ -11,19 +12,6 @@ const IN_USE_MS = 8000;
 const LAST_IN_USE_MS = 30_000;
 /** A later connection from the same host says nothing about a close. */
 const RECONNECT_MS_MAX = 60_000;
-
-export interface ClientSnapshot {
-  readonly clients: ClientList;
-  readonly sentAt: number;
-  readonly receivedAt: number;
-  /** The list is known to have the addresses that MONITOR prints. Behind a provider's proxy they may differ. */
-  readonly hasTracedAddresses: boolean;
-  /** When the console's own connection to the server was last found replaced. */
-  readonly reconnectedAt: number;
-  readonly timeoutMs: number;
-  /** The list before this one. */
-  readonly previous: Pick<ClientSnapshot, "clients" | "sentAt"> | null;
-}
 
 /** What traces have shown about the holder of a lock. */
 export interface Owner {

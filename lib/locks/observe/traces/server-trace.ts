@@ -1,8 +1,7 @@
 // The trace and the client lists of one run of one server. Times are monotonic milliseconds.
 
 import type { Clock } from "@/lib/engine/core";
-import type { CallListener, TracedServer, WatchEnd } from "@/lib/masters";
-import type { ClientSnapshot } from "./connection-status";
+import type { CallListener, ClientList, TracedServer, WatchEnd } from "@/lib/masters";
 import { ConnectionUse } from "./connection-use";
 import { type KeyInterest, ServerKeys } from "./server-keys";
 
@@ -18,6 +17,19 @@ const LIST_PAUSE_MS_PER_CLIENT = 0.4;
 /** Long client names make a list large. */
 const LIST_PAUSE_MS_PER_BYTE = 0.001;
 const TIMEOUT_READ_EVERY_MS = 10_000;
+
+export interface ClientSnapshot {
+  readonly clients: ClientList;
+  readonly sentAt: number;
+  readonly receivedAt: number;
+  /** The list is known to have the addresses that MONITOR prints. Behind a provider's proxy they may differ. */
+  readonly hasTracedAddresses: boolean;
+  /** When the console's own connection to the server was last found replaced. */
+  readonly reconnectedAt: number;
+  readonly timeoutMs: number;
+  /** The list before this one. */
+  readonly previous: Pick<ClientSnapshot, "clients" | "sentAt"> | null;
+}
 
 export class ServerTrace {
   readonly node: string;

@@ -3,7 +3,9 @@ import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { EVIDENCE_WORDS } from "@/components/locks/detail/evidence-words";
 import { formatDuration, LOCK_STATUS_TABLE, PURPOSES } from "@/lib/contract";
-import { CONDITIONS, type ConditionRow, rateStuck } from "@/lib/locks/diagnose/assess/conditions";
+import type { ConditionRow } from "@/lib/locks/diagnose/assess/conditions/row";
+import { rateStuck } from "@/lib/locks/diagnose/assess/conditions/stuck";
+import { CONDITIONS } from "@/lib/locks/diagnose/assess/conditions/table";
 import { withMarkedText } from "../../../support/marked-text.mjs";
 
 const PAGE = resolve("docs/conditions.md");

@@ -1,0 +1,134 @@
+// The conditions of a hold that lasts too long.
+
+import { type Evidence, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
+import { BLOCKING_STUCK_MS } from "../../../holds/baselines/hold-limits";
+import { has, type LockFacts, measureValueAgeMs } from "../facts";
+import { findHolderState } from "../holder-state";
+import { listHolderSteps } from "../holder-steps";
+import { findBaseline, findHoldLimitMs, findStuckLimitMs, hasBaseline } from "../limits";
+import { adviseOnTraffic, ONE_OR_MANY } from "../owner-advice";
+import { investigate, restate, type SafeAdvice } from "../phrases";
+import { detectStatedAge, measureStatedAgeMs } from "../stated-age";
+import type { ConditionRow } from "./row";
+import { detectHeldFor, isOverdueStuck, measureCertainWaitMs, rateStuck, wasOverdueStuck } from "./stuck";
+
+/** An unidentified holder without a known hold time is suspect after this many renewals and this time. */
+const ENDLESS_RENEWALS = 10;
+const ENDLESS_MS = 5 * 60_000;
+
+export const HELD_LONG: ConditionRow = {
+  kind: "held_long",
+  summary:
+    "It is held for longer than [expected](concepts.md#families-and-expectations). It is critical with a rule, waiters or an extreme length.",
+  detect: detectOverdue,
+  worsensIn: (facts) => detectHeldFor(facts, findStuckLimitMs(facts.hold)),
+  explainedBy: ["outage", "manual"],
+  rating: (facts, found) =>
+    isOverdueStuck(facts)
+      ? rateStuck(facts, found)
+      : { status: has(found, "queue_stalled", "clients_refused") ? null : "suspect", severity: "warning" },
+  issue: "stuck",
+  evidence(facts) {
+    const { text, numbers } = describeOverdue(facts);
+    const { impact } = PURPOSES[facts.purpose];
+    return {
+      kind: "held_long",
+      text: [impact ?? [], text, facts.hold.certainSince === undefined ? [] : ONE_OR_MANY].flat().join(" "),
+      numbers: { heldMs: Math.round(facts.heldMs ?? 0), ...numbers },
+    };
+  },
+  advice: adviseOnSlowHolder,
+};
+
+export const STATED_AGE: ConditionRow = {
+  kind: "stated_age",
+  summary:
+    "The console missed the start of the hold, and [its value states](libraries.md#locks-from-before-the-consoles-start) an age that is longer than expected. Its evidence has the kind `held_long`.",
+  detect: (facts, found) => !found.some(({ kind }) => kind === "held_long") && detectStatedAge(facts),
+  explainedBy: ["outage", "manual"],
+  rating: { status: "suspect", severity: "warning" },
+  issue: "stuck",
+  evidence: (facts) => ({
+    kind: "held_long",
+    text: "Held longer than expected, according to the time in its value.",
+    numbers: { heldMs: Math.round(facts.heldMs ?? 0), statedMs: Math.round(measureStatedAgeMs(facts) ?? 0) },
+  }),
+  advice: adviseOnSlowHolder,
+};
+
+export const RENEWED_LONG: ConditionRow = {
+  kind: "renewed_long",
+  summary: `An unidentified holder has renewed it ${ENDLESS_RENEWALS} times and for ${formatDuration(ENDLESS_MS)}, and no hold time is known.`,
+  detect: (facts) =>
+    facts.holder === null &&
+    facts.hold.renewals >= ENDLESS_RENEWALS &&
+    !hasBaseline(facts.hold) &&
+    detectHeldFor(facts, ENDLESS_MS),
+  explainedBy: ["outage"],
+  rating: { status: "suspect", severity: "warning" },
+  issue: "stuck",
+  evidence: ({ heldMs, hold: { renewals, ttlJump } }) => ({
+    kind: "renewed_long",
+    text: ttlJump
+      ? `Held for over ${formatDuration(ENDLESS_MS)}.`
+      : `Renewed for over ${formatDuration(ENDLESS_MS)}. A hung job keeps renewing, and so does a leader.`,
+    numbers: { heldMs: Math.round(heldMs ?? 0), renewals },
+  }),
+  advice: (facts) => restate("The lock has been renewed for minutes.", adviseOnHolder(facts)),
+};
+
+/** A value that may have been in several holds is compared only with a rule, and that gives at most a warning. */
+function detectOverdue(facts: LockFacts): boolean | number {
+  const { expected } = facts.hold;
+  if (expected === undefined) return detectHeldFor(facts, findOverdueMs(facts));
+  return detectHeldFor({ unreadMs: facts.unreadMs, heldMs: measureValueAgeMs(facts) }, expected.holdMs);
+}
+
+function describeOverdue({ hold, layout }: LockFacts): Omit<Evidence, "kind"> {
+  if (hold.expected !== undefined) {
+    const { holdMs, pattern } = hold.expected;
+    const text = `Held longer than the expected hold time of ${formatDuration(holdMs)}, set by the rule ${readableKey(pattern)}.`;
+    return { text, numbers: { expectedHoldMs: holdMs } };
+  }
+  const baseline = findBaseline(hold);
+  if (baseline === null) {
+    const limitMs = hold.limits.unusualMs;
+    const start = hold.isStartExact ? "" : ", and for an unknown time before the console saw it";
+    const normal = layout?.usage?.stuckMs
+      ? `A ${layout.label} is normally held for a moment.`
+      : "Its normal hold time is not known yet.";
+    return { text: `Held for over ${formatDuration(limitMs)}${start}. ${normal}`, numbers: { limitMs } };
+  }
+  const { name, holds, holdMs, longestMs } = baseline;
+  const longest = longestMs < 1000 ? "under a second" : formatDuration(longestMs);
+  const text = `Held longer than every normal hold of ${readableKey(name)}. The longest took ${longest}.`;
+  return { text, numbers: { longestMs, usualP99Ms: holdMs.p99, usualP50Ms: holdMs.p50, holds } };
+}
+
+/** Clients that have waited for minutes make any hold beyond the longest normal one overdue. */
+function findOverdueMs(facts: LockFacts): number | null {
+  const { hold, previous } = facts;
+  const isHarmful = measureCertainWaitMs(facts) >= BLOCKING_STUCK_MS || wasOverdueStuck(previous);
+  return (isHarmful ? findBaseline(hold)?.longestMs : null) ?? findHoldLimitMs(hold);
+}
+
+/** What the renewals of a holder that does not report itself leave open; empty if nothing. */
+function describeRenewalDoubt(facts: LockFacts): string {
+  const { holder, hold, purpose } = facts;
+  const { renewal, connection } = findHolderState(facts) ?? {};
+  if (holder !== null || hold.renewals === 0 || purpose !== "mutex") return "";
+  if (renewal !== "once" && renewal !== "unknown")
+    return hasBaseline(hold) || connection === "disconnected" ? "" : "Its holder may be a leader.";
+  const once = hold.renewals === 1 ? " once" : "";
+  const jump = hold.ttlJump ? ", and its TTL jumped: check the unit that the client passes" : "";
+  return `The lock was renewed${once}${jump}. Its holder may have exited since, or still be working.`;
+}
+
+export function adviseOnHolder(facts: LockFacts): SafeAdvice {
+  const byTraffic = PURPOSES[facts.purpose].firstStep === null ? adviseOnTraffic(facts) : null;
+  return byTraffic ?? investigate(describeRenewalDoubt(facts), ...listHolderSteps(facts));
+}
+
+function adviseOnSlowHolder(facts: LockFacts): SafeAdvice {
+  return restate("The lock was expected to be released sooner.", adviseOnHolder(facts));
+}

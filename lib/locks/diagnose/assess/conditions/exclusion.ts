@@ -1,0 +1,89 @@
+// The conditions under which two clients can hold one lock.
+
+import { describeClient, readableKey } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
+import { describeLoss, LOSS_WORDS, nameFormerHolder } from "../../../holds/loss-words";
+import { describeRivals, ONE_LIST } from "../../incidents/report";
+import { isHeld, type LockFacts } from "../facts";
+import { investigate } from "../phrases";
+import type { ConditionRow } from "./row";
+
+const FIND_DUPLICATE = "Look in the queue for a duplicate of the job, and remove it if the job must not run twice.";
+
+export const TWO_HOLDERS: ConditionRow = {
+  kind: "two_holders",
+  summary: "Two clients seem to hold the lock on different masters. It is critical if both report it.",
+  isOfSeries: true,
+  detect: ({ rivals }) => rivals != null,
+  rating: ({ rivals }) => ({ status: null, severity: rivals?.second.client ? "critical" : "warning" }),
+  issue: "two_holders",
+  evidence: ({ rivals }) => (rivals ? { kind: "two_holders", text: describeRivals(rivals), numbers: {} } : null),
+  advice: ({ purpose }) =>
+    investigate(
+      "",
+      purpose === "unique"
+        ? FIND_DUPLICATE
+        : "Check whether two processes are doing the same work. If so, stop one. Removing a key does not stop its holder.",
+      ONE_LIST,
+    ),
+};
+
+export const LOST: ConditionRow = {
+  kind: "lost",
+  summary:
+    "A holder's keys are gone, and it may still rely on the lock. It is critical if its client still claims it while others can acquire it.",
+  isOfSeries: true,
+  detect: ({ lost }) => lost !== null,
+  rating: (facts) => ({
+    status: isHeld(facts) ? null : "lost",
+    severity: facts.lost?.claimedUntil == null || isKeptOut(facts) ? "warning" : "critical",
+  }),
+  issue: "lost",
+  evidence({ lost }) {
+    if (lost === null) return null;
+    const holder = nameFormerHolder(lost.record) ?? "Its holder at that time";
+    const belief = lost.claimedUntil === null ? "may still rely on the lock" : "still reports the lock as its own";
+    return { kind: "lost", text: `${describeLoss(lost.loss)} ${holder} ${belief}.`, numbers: {} };
+  },
+  advice: (facts) =>
+    investigate(
+      `The lock was lost before its holder was seen to release it. ${describeRisk(facts)}`,
+      facts.purpose === "unique"
+        ? FIND_DUPLICATE
+        : "Check whether the first holder is still working, and stop it if the work must not run twice.",
+      LOSS_WORDS[facts.lost?.loss.cause ?? "deleted"].cure,
+    ),
+};
+
+export const DIFFERENT_MASTERS: ConditionRow = {
+  kind: "different_masters",
+  summary:
+    "Clients of one family report [lists of masters](maintenance.md#change-the-list-of-masters) whose quorums need not intersect.",
+  isOfSeries: true,
+  detect: ({ listConflict }) => listConflict != null,
+  rating: { status: null, severity: "warning" },
+  issue: "different_masters",
+  evidence({ listConflict, hold }) {
+    if (!listConflict) return null;
+    const { clients, counts, shared } = listConflict;
+    const text = `The masters of ${describeClient(clients[0])} and ${describeClient(clients[1])} differ: they list ${counts[0]} and ${counts[1]}, with at most ${shared} in common. Both use ${readableKey(hold.family)}, and each can get a quorum without the other.`;
+    return { kind: "different_masters", text, numbers: { shared } };
+  },
+  advice: () => investigate("Two clients can hold one of these locks at the same time.", ONE_LIST),
+};
+
+function describeRisk(facts: LockFacts): string {
+  if (isKeptOut(facts)) return "The quarantine keeps out clients that use the restart guard, but no others.";
+  if (facts.verdict.kind === "possibly_held")
+    return "A second client may acquire it when the nodes that are down return, so deal with the holder before you restore them.";
+  return isHeld(facts) ? "A second client holds it now." : "A second client may acquire it and do the same work.";
+}
+
+/** Whether too few nodes are free of a quarantine and of the lost token to grant the lock. */
+function isKeptOut(facts: LockFacts): boolean {
+  const nodes = facts.nodes();
+  const open = nodes.filter(
+    ({ quarantined, fingerprint }) => !quarantined && fingerprint !== facts.lost?.record.fingerprint,
+  );
+  return !isHeld(facts) && nodes.some(({ quarantined }) => quarantined) && open.length < quorumOf(nodes.length);
+}

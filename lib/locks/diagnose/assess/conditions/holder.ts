@@ -1,0 +1,170 @@
+// The conditions of a holder that is absent or silent, or has returned.
+
+import { formatDuration, readableKey } from "@/lib/contract";
+import { ABSENT_MS } from "../../../observe/clients/directory";
+import { type Found, has, isHeld, type LockFacts, measureTimeLeft, type Rating } from "../facts";
+import { detectLongPause, detectStoppedRenewal } from "../holder-state";
+import { describeExitCheck, describeSearch, listHolderSteps } from "../holder-steps";
+import { UNPROVEN_MS } from "../limits";
+import { describeRemoval, forceExpire, investigate, nameHolder, restate } from "../phrases";
+import type { ConditionRow } from "./row";
+import { BLOCKING_MS, CLEARS_SOON_MS, detectHeldFor, rateStuck } from "./stuck";
+
+/** A running client reconnects well within this time. */
+const GONE_MS = 10_000;
+/** A holder that has reconnected often releases or renews within this time. */
+const CLOSED_MS = 3000;
+/** Without a baseline or a rule, a hold whose connection closed counts as overdue at this age. */
+const CLOSED_OVERDUE_MS = 5 * 60_000;
+const MAY_STILL_WORK = "A disconnected process may still be working.";
+
+export const TOKEN_RETURNED: ConditionRow = {
+  kind: "token_returned",
+  summary: "A revoked or force-expired token was written again.",
+  detect: (facts) => facts.hasReturned && isHeld(facts),
+  rating: { status: "stuck", severity: "critical" },
+  issue: "stuck",
+  evidence: () => ({
+    kind: "token_returned",
+    text: "An operator took this token away, and it holds the lock again.",
+    numbers: {},
+  }),
+  advice: (facts) =>
+    investigate(
+      "Either the holder writes its key back, so that a revoke or force-expire does not last, or a new job uses the same value.",
+      describeSearch(facts),
+      "Stop that process only if its log shows that it still runs the old job.",
+      describeRemoval(facts),
+    ),
+};
+
+export const HOLDER_DISCONNECTED: ConditionRow = {
+  kind: "holder_disconnected",
+  summary: `The holder has been disconnected for ${formatDuration(ABSENT_MS)}.`,
+  detect: (facts) => detectAbsence(facts, "disconnected"),
+  explainedBy: ["outage"],
+  rating: rateStuck,
+  issue: "client",
+  evidence: ({ holder }) => ({
+    kind: "holder_disconnected",
+    text: "The holder is disconnected. It may have exited, or be partitioned and still working.",
+    numbers: { forMs: Math.round(holder?.statusForMs ?? 0) },
+  }),
+  advice: (facts, found) =>
+    has(found, "queue_stalled") && (facts.holder?.statusForMs ?? 0) >= GONE_MS
+      ? restate("The holder is disconnected and others wait.", forceExpire(MAY_STILL_WORK, describeExitCheck(facts)))
+      : restate("The holder is disconnected.", investigate(MAY_STILL_WORK, ...listHolderSteps(facts))),
+};
+
+export const HOLDER_UNRESPONSIVE: ConditionRow = {
+  kind: "holder_unresponsive",
+  summary: `The holder has been unresponsive for ${formatDuration(ABSENT_MS)}.`,
+  detect: (facts) => detectAbsence(facts, "unresponsive"),
+  explainedBy: ["outage"],
+  rating: rateStuck,
+  issue: "client",
+  evidence: ({ holder }) => ({
+    kind: "holder_unresponsive",
+    text: "The holder is connected but does not respond. It may be paused, busy or partitioned.",
+    numbers: { forMs: Math.round(holder?.statusForMs ?? 0) },
+  }),
+  advice: (facts) =>
+    restate(
+      "The holder does not respond.",
+      investigate(
+        "It may resume at any time.",
+        `Check whether ${nameHolder(facts)} is paused, busy or partitioned. Stop it only if it cannot be resumed and makes no progress.`,
+        describeRemoval(facts),
+      ),
+    ),
+};
+
+export const CONNECTION_CLOSED: ConditionRow = {
+  kind: "connection_closed",
+  summary: `The holder's connection [closed unexpectedly](stuck-locks.md). It is critical once clients have then waited or been refused for ${formatDuration(BLOCKING_MS)}, over ${formatDuration(CLEARS_SOON_MS)} remain, and the holder has missed a renewal or is overdue (after ${formatDuration(CLOSED_OVERDUE_MS)} without a baseline).`,
+  detect(facts) {
+    const { status, cause, closedAt } = facts.connection ?? {};
+    if (status !== "closed" || cause !== "unexpected" || !isHeld(facts)) return false;
+    const closedMs = facts.now - (closedAt ?? facts.now);
+    return closedMs - facts.unreadMs >= CLOSED_MS || Math.max(UNPROVEN_MS, CLOSED_MS - closedMs);
+  },
+  worsensIn: detectOverdueWithoutBaseline,
+  explainedBy: ["outage"],
+  rating: rateClosedConnection,
+  issue: "stuck",
+  evidence: ({ connection, now, refusals }) => ({
+    kind: "connection_closed",
+    text: "Its holder disconnected while the connection was in use.",
+    numbers: {
+      forMs: Math.round(now - (connection?.closedAt ?? now)),
+      othersFromHost: connection?.othersFromHost ?? 0,
+      refusals: refusals?.count ?? 0,
+    },
+  }),
+  advice: (facts) =>
+    restate(
+      "The holder is disconnected.",
+      forceExpire("It may still be working: pools and proxies close connections too.", describeExitCheck(facts)),
+    ),
+};
+
+export const STOPPED_RENEWING: ConditionRow = {
+  kind: "stopped_renewing",
+  summary: "A regular renewal is late. It can become critical once clients wait or a third of the TTL has passed.",
+  detect: detectStoppedRenewal,
+  worsensIn: detectLongPause,
+  explainedBy: ["outage"],
+  rating: (facts, found) =>
+    facts.waiting?.count || facts.trace?.isBlocking || detectLongPause(facts) === true
+      ? rateStuck(facts, found)
+      : { status: "stuck", severity: "warning" },
+  issue: "stuck",
+  evidence({ hold: { unrenewed, renewals } }) {
+    if (unrenewed === null) return null;
+    const { name, everyMs, limitMs, forMs } = unrenewed;
+    const reference = name === null ? "Previous interval" : `Usual interval of ${readableKey(name)}`;
+    const text = `Not renewed for over ${formatDuration(limitMs)}. ${reference}: up to ${formatDuration(everyMs)}.`;
+    return { kind: "stopped_renewing", text, numbers: { forMs, limitMs, everyMs, renewals } };
+  },
+  advice: (facts) =>
+    restate(
+      "Renewals have stopped.",
+      investigate(
+        "The holder may have exited, or be paused or partitioned and still working.",
+        ...listHolderSteps(facts),
+      ),
+    ),
+};
+
+/** A family's baseline is tentative for a name that has too few holds of its own. */
+function detectOverdueWithoutBaseline(facts: LockFacts): boolean | number {
+  const { expected, usual } = facts.hold;
+  const isKnown = expected !== undefined || (usual.normal !== null && !usual.isTentative);
+  return !isKnown && detectHeldFor(facts, CLOSED_OVERDUE_MS);
+}
+
+/** Pools and proxies close the connections of healthy holders too, so a stuck lock needs a second sign. */
+function rateClosedConnection(facts: LockFacts, found: Found): Rating {
+  const { now, connection, waiting, refusals, previous } = facts;
+  const closedAt = connection?.closedAt ?? now;
+  const waitedMs = Math.min(now - closedAt, waiting?.count ? waiting.longestMs : 0);
+  const refusedFrom = Math.max(closedAt, refusals?.firstAfterCloseAt ?? now);
+  const isBlocking = Math.max(waitedMs, (refusals?.lastAt ?? refusedFrom) - refusedFrom) >= BLOCKING_MS;
+  const wasCritical = previous?.conditions.some(
+    ({ kind, severity }) => kind === "connection_closed" && severity === "critical",
+  );
+  const isOverdue =
+    (has(found, "held_long") && (facts.hold.expected !== undefined || !facts.hold.usual.isTentative)) ||
+    detectOverdueWithoutBaseline(facts) === true;
+  const hasSecondSign = isOverdue || has(found, "stopped_renewing");
+  if (wasCritical || (isBlocking && hasSecondSign && measureTimeLeft(facts) > CLEARS_SOON_MS))
+    return { status: "stuck", severity: "critical" };
+  return {
+    status: has(found, "stopped_renewing", "held_long", "queue_stalled") ? null : "suspect",
+    severity: "warning",
+  };
+}
+
+function detectAbsence(facts: LockFacts, status: "disconnected" | "unresponsive"): false | number {
+  return isHeld(facts) && facts.holder?.client.status === status && ABSENT_MS - facts.holder.statusForMs;
+}

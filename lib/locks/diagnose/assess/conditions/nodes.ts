@@ -1,0 +1,144 @@
+// The conditions in which the nodes disagree, or too few of them count.
+
+import { type Evidence, formatDuration } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
+import { measureHolderValidityMs } from "../../../holds/validity";
+import { has, type LockFacts } from "../facts";
+import { UNEVEN_MS, UNPROVEN_MS } from "../limits";
+import {
+  adviseOnNodes,
+  forceExpire,
+  hasLastingKey,
+  investigate,
+  nameHolder,
+  none,
+  type SafeAdvice,
+  workStopped,
+} from "../phrases";
+import type { ConditionRow } from "./row";
+
+/** An extension reaches one node after another, so expiries must differ for this long. */
+const UNEVEN_LASTS_MS = 1000;
+
+export const FORCE_EXPIRE_UNFINISHED: ConditionRow = {
+  kind: "force_expire_unfinished",
+  summary: "A force-expired token remains on some nodes.",
+  detect: (facts) => facts.isForceExpireUnfinished && facts.areRulesLoaded && hasLastingKey(facts),
+  rating: { status: null, severity: "warning" },
+  issue: "leftover",
+  advice: (facts) =>
+    forceExpire(
+      "An operator already force-expired this token, but some nodes still have it and cannot grant the lock. Force-expire it again to delete the remaining keys.",
+      workStopped(nameHolder(facts)),
+    ),
+};
+
+export const SPLIT: ConditionRow = {
+  kind: "split",
+  summary: "No token has a quorum, and the keys of several block the lock.",
+  detect: ({ verdict }) => verdict.kind === "split" && verdict.freeFromMs !== 0,
+  rating: { status: "split", severity: "warning" },
+  issue: "split",
+  evidence: describeMinority,
+  advice: (facts) => adviseOnMinority(facts) ?? adviseOnNodes(facts),
+};
+
+export const LEFTOVER: ConditionRow = {
+  kind: "leftover",
+  summary: "Keys remain on a minority. A warning if they block other clients.",
+  detect: ({ verdict }, found) => (verdict.kind === "leftover" || verdict.kind === "split") && !has(found, "split"),
+  rating: ({ verdict }) => ({ status: "leftover", severity: verdict.freeFromMs === 0 ? null : "warning" }),
+  issue: "leftover",
+  followsNodes: true,
+  evidence: describeMinority,
+  advice(facts) {
+    if (facts.verdict.freeFromMs !== 0 || facts.isMinorityInUse) return adviseOnMinority(facts) ?? adviseOnNodes(facts);
+    const effect = hasLastingKey(facts)
+      ? "The remaining keys block no client now. Until they expire, their nodes cannot grant this lock, so it tolerates fewer node failures."
+      : "The remaining keys block no client and will expire.";
+    const isUnknown = measureHolderValidityMs(facts) === null;
+    const doubt =
+      " It is not known whether the token was released: if other nodes lost it, its holder may still be working.";
+    return none(isUnknown ? effect + doubt : effect);
+  },
+};
+
+export const POSSIBLY_HELD: ConditionRow = {
+  kind: "possibly_held",
+  summary: "Unreachable nodes could complete a quorum.",
+  detect: ({ verdict }) => verdict.kind === "possibly_held",
+  rating: { status: "possibly_held", severity: "warning" },
+  issue: "unclear",
+  followsNodes: true,
+  advice: (facts) => adviseOnNodes(facts),
+};
+
+export const AT_RISK: ConditionRow = {
+  kind: "at_risk",
+  summary: "One more failure could admit another client. A warning with several nodes.",
+  detect: ({ verdict }) => verdict.kind === "at_risk",
+  rating: ({ nodeCount }) => ({ status: "at_risk", severity: nodeCount === 1 ? null : "warning" }),
+  issue: "at_risk",
+  followsNodes: true,
+  advice: (facts, found) => adviseOnNodes(facts, has(found, "uneven_expiry")),
+};
+
+export const UNEVEN_EXPIRY: ConditionRow = {
+  kind: "uneven_expiry",
+  summary: "The nodes' TTLs differ by over 5%. A warning while it blocks clients.",
+  detect: ({ unevenForMs }) =>
+    unevenForMs !== null && (unevenForMs >= UNEVEN_LASTS_MS || Math.max(UNPROVEN_MS, UNEVEN_LASTS_MS - unevenForMs)),
+  rating: ({ verdict }) => ({ status: "expiry", severity: verdict.freeFromMs === 0 ? null : "warning" }),
+  issue: "expiry",
+  followsNodes: true,
+  evidence({ nodes, verdict, spreadMs }) {
+    const ends = nodes().flatMap(({ node, fingerprint, remainingMs }) =>
+      fingerprint === verdict.fingerprint && remainingMs !== null ? { node, remainingMs } : [],
+    );
+    const longestMs = Math.max(0, ...ends.map(({ remainingMs }) => remainingMs));
+    const reached = ends.filter(({ remainingMs }) => longestMs - remainingMs <= UNEVEN_MS).map(({ node }) => node);
+    const text = `TTLs differ by ${formatDuration(spreadMs)}. Longest on ${reached.join(", ")} (${reached.length} of ${ends.length} nodes).`;
+    const numbers = {
+      spreadMs,
+      longestMs,
+      shortestMs: longestMs - spreadMs,
+      reached: reached.length,
+      of: ends.length,
+    };
+    return { kind: "uneven_expiry", text, numbers };
+  },
+  advice: (facts) => adviseOnNodes(facts, true),
+};
+
+function describeMinority({
+  verdict: { kind, votes },
+  nodes,
+  nodeCount,
+  lost,
+  isMinorityInUse,
+}: LockFacts): Evidence | null {
+  if (votes === 0) return null;
+  const quorum = quorumOf(nodeCount);
+  const isFree = nodes().filter(({ reading }) => reading === "free").length >= quorum;
+  const tokens = `${kind === "split" ? "No token on more than" : "Token on"} ${votes} of ${nodeCount} nodes`;
+  const text = `${tokens}, ${quorum} needed: ${lost === null && !isMinorityInUse ? `not held, ${isFree ? "can be acquired" : "but blocks other clients"}` : "no quorum"}.`;
+  return { kind: "minority", text, numbers: { votes, quorum, of: nodeCount } };
+}
+
+/** Only where every node was read and none of the keys can hold the lock by itself. */
+export function adviseOnMinority({ verdict, layout, nodes, lost, isMinorityInUse }: LockFacts): SafeAdvice | null {
+  if (isMinorityInUse && lost === null && (verdict.kind === "split" || verdict.kind === "leftover"))
+    return investigate(
+      "A client still uses a token that has no quorum on these nodes. It may have one in another list of masters, and be working: compare the clients' lists.",
+    );
+  const blocks = (verdict.kind === "split" || verdict.kind === "leftover") && verdict.freeFromMs !== 0;
+  const isCertain = nodes().every(
+    ({ reading, isEnough, quarantined, notCounted }) =>
+      (reading === "token" || reading === "free") && isEnough !== true && !quarantined && notCounted === undefined,
+  );
+  if (!blocks || verdict.votes === 0 || layout?.locksOn === "one_server" || !isCertain || lost) return null;
+  return forceExpire(
+    "No token has a quorum, but the keys block other clients.",
+    "Check that every client has stopped relying on these keys. If a node lost data, one may still be working.",
+  );
+}

@@ -1,0 +1,123 @@
+// The conditions that follow from a lock's earlier holds.
+
+import {
+  describeClient,
+  type Evidence,
+  formatDuration,
+  type HoldRecord,
+  readableKey,
+  STALLED_JOB_CURE,
+} from "@/lib/contract";
+import { SHORTENED_TTL } from "../../incidents/report";
+import { has, type LockFacts, type Rating } from "../facts";
+import { investigate, restate } from "../phrases";
+import type { ConditionRow } from "./row";
+import { ABANDONED } from "./stuck";
+
+/** A standby takes over within the first time, and a deployment ends within the second. */
+const NO_LEADER_MS = 60_000;
+const NO_LEADER_LONG_MS = 15 * 60_000;
+
+const LEADER_ENDS: Readonly<Record<NonNullable<HoldRecord["end"]>, string>> = {
+  released: "was released",
+  expired: "expired",
+  force_expired: "was force-expired",
+  revoked: "was revoked",
+  lost: "was lost",
+  unknown: "ended while unobserved",
+};
+
+export const CRASH_LOOP: ConditionRow = {
+  kind: "crash_loop",
+  summary: "Three holders died within 15 minutes, each within five of its start. Critical if anyone waited.",
+  isOfSeries: true,
+  detect: ({ series }) => series?.crashLoop != null,
+  rating: ({ series }, found) => ({
+    status: has(found, ...ABANDONED, "held_long", "queue_stalled") ? null : "crash_loop",
+    severity: series?.crashLoop?.hadWaiters ? "critical" : "warning",
+  }),
+  issue: "crash_loop",
+  evidence({ series }) {
+    const { crashes = 0, client = null } = series?.crashLoop ?? {};
+    const text = `${crashes} holders disconnected without a release, each within five minutes of its start.${client ? ` The last was ${describeClient(client)}.` : ""}`;
+    return { kind: "crash_loop", text, numbers: { crashes } };
+  },
+  advice: () =>
+    restate(
+      "The holders of this lock keep dying soon after they start, or finish without a release.",
+      investigate(
+        "",
+        "Find out why from their logs and exit codes. Removing the lock only helps until the next crash.",
+      ),
+    ),
+};
+
+export const NO_LEADER: ConditionRow = {
+  kind: "no_leader",
+  summary: `A leader's lock stays free. It is critical ${formatDuration(NO_LEADER_LONG_MS)} after its last hold, unless that was seen to be released.`,
+  isOfSeries: true,
+  detect: (facts) => rateVacancy(facts) !== null,
+  rating: (facts) => ({ status: "no_leader", severity: rateVacancy(facts) }),
+  issue: "no_leader",
+  evidence({ vacancy }) {
+    const { last, freeMs = 0 } = vacancy ?? {};
+    const impact = last?.layoutPurpose === "leader" ? "No scheduler is running" : "No leader is running";
+    const end = LEADER_ENDS[last?.end ?? "unknown"];
+    const text = `${impact}: no process was seen to take this lock since it ${end}.`;
+    return { kind: "no_leader", text, numbers: { freeMs: Math.round(freeMs) } };
+  },
+  advice: () =>
+    investigate(
+      "",
+      "Start the process that should hold this lock, unless it is running. If it is, restart it only if its log shows no progress: it may use another key or server now.",
+      { text: "If it was stopped on purpose, say so on the lock's page.", buttons: ["stopped"] },
+    ),
+};
+
+export const EXPIRING: ConditionRow = {
+  kind: "expiring",
+  summary: "Holds repeatedly expire without a release. It is critical if two holders overlapped.",
+  isOfSeries: true,
+  detect: ({ series }) => series?.expiries != null,
+  rating: ({ series }) => ({ status: "expiring", severity: series?.expiries?.hasOverlap ? "critical" : "warning" }),
+  issue: "expiring",
+  evidence({ series, resource }): Evidence | null {
+    if (series?.expiries == null) return null;
+    const { name, expired, holds, releasedLate, ttlMs, hasOverlap, reruns } = series.expiries;
+    if (reruns !== undefined) {
+      const text = `Jobs of ${readableKey(name)} stalled and were locked again at ${reruns} separate times within an hour.`;
+      return { kind: "expiring", text, numbers: { expired, holds, releasedLate, reruns } };
+    }
+    const text = [
+      `${expired} of the last ${holds} holds${name === resource ? "" : ` of ${readableKey(name)}`} expired without a release.`,
+      ttlMs === null || series.hasShortenedTtl ? [] : `TTL ${formatDuration(ttlMs)}.`,
+      releasedLate === 0
+        ? []
+        : `In ${releasedLate} of them the holder ${series.hasShortenedTtl ? "sent its release afterward" : "was still working"}.`,
+      hasOverlap ? "Another client acquired the lock meanwhile." : [],
+    ];
+    return { kind: "expiring", text: text.flat().join(" "), numbers: { expired, holds, releasedLate } };
+  },
+  advice({ series }) {
+    const { reruns, releasedLate, hasOverlap } = series?.expiries ?? {};
+    if (reruns) return investigate("", STALLED_JOB_CURE);
+    if (series?.hasShortenedTtl && !hasOverlap) return investigate(SHORTENED_TTL.text, SHORTENED_TTL.nextStep);
+    if (releasedLate)
+      return investigate(
+        "The TTL is too short: holders were still working when their locks expired.",
+        "Raise it, or renew the lock while the work runs.",
+      );
+    return investigate(
+      "Either the TTL is too short for the work, so that two holders can overlap, or the holders crash before they release, or the lock is left to expire on purpose.",
+      "Compare the TTL with the time that the work takes, and look for crashes in the logs.",
+    );
+  },
+};
+
+function rateVacancy({ vacancy }: LockFacts): Rating["severity"] {
+  if (vacancy === null) return null;
+  const { last, freeMs, wasCritical } = vacancy;
+  if (last.end === "released") return freeMs >= NO_LEADER_LONG_MS ? "warning" : null;
+  if (wasCritical || freeMs >= NO_LEADER_LONG_MS) return "critical";
+  return freeMs >= NO_LEADER_MS ? "warning" : null;
+}

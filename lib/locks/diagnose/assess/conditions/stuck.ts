@@ -1,0 +1,63 @@
+import { type ConditionKind, type Found, has, type LockFacts, measureTimeLeft, type Rating } from "../facts";
+import { findStuckLimitMs, hasBaseline, hasLongTtl, UNPROVEN_MS } from "../limits";
+
+/** Waiting behind one holder is a warning after this time. */
+export const BLOCKING_MS = 20_000;
+/** A lock that nobody renews clears before anyone could act on an alert if it expires within this time. */
+export const CLEARS_SOON_MS = 30_000;
+/** An abandoned lock with more time left is critical even without known waiters. */
+const CLEARS_LATE_MS = 10 * 60_000;
+export const HOLDER_ABSENT: readonly ConditionKind[] = ["holder_disconnected", "holder_unresponsive"];
+export const ABANDONED: readonly ConditionKind[] = [...HOLDER_ABSENT, "stopped_renewing"];
+
+/** Without a baseline, the waiters that only a trace shows may be the standbys of a leader, unless only they keep the key from expiring. */
+export function measureHarmfulWaitMs(facts: LockFacts): number {
+  const { isWaitingTraced, hold, refusals, connection } = facts;
+  const isLeft = refusals?.extendsTtl && connection?.status === "closed";
+  return isWaitingTraced && !hasBaseline(hold) && !isLeft ? 0 : measureCertainWaitMs(facts);
+}
+
+/** The part of the longest wait that is known to have been behind one hold. */
+export function measureCertainWaitMs({ waiting, hold, heldMs }: LockFacts): number {
+  const longestMs = waiting?.longestMs ?? 0;
+  return hold.certainSince === undefined ? longestMs : Math.min(longestMs, heldMs ?? 0);
+}
+
+/** The limit counts as passed only when no unread change can be an earlier release. */
+export function detectHeldFor(
+  { heldMs, unreadMs }: Pick<LockFacts, "heldMs" | "unreadMs">,
+  limitMs: number | null,
+): boolean | number {
+  if (heldMs === null || limitMs === null) return false;
+  return heldMs - unreadMs >= limitMs || Math.max(UNPROVEN_MS, limitMs - heldMs);
+}
+
+/** An outlier alone is a warning. Once it is stuck it stays so, also when its waiters give up or other holders recover. */
+export function isOverdueStuck(facts: LockFacts): boolean {
+  const { hold, previous } = facts;
+  // Its client may have asked for the long TTL because this job is long.
+  if (hasLongTtl(hold)) return false;
+  if (hold.wasCritical || wasOverdueStuck(previous) || detectHeldFor(facts, findStuckLimitMs(hold)) === true)
+    return true;
+  return !hold.usual.isTentative && measureHarmfulWaitMs(facts) >= BLOCKING_MS;
+}
+
+export function wasOverdueStuck(previous: LockFacts["previous"]): boolean {
+  return (
+    previous?.conditions.some(
+      ({ kind, status, explainedBy }) => kind === "held_long" && status === "stuck" && explainedBy === null,
+    ) === true
+  );
+}
+
+/** A stuck lock is critical unless it clears by itself before it does much harm. It then stays critical, so that its alert lasts as long as it does. */
+export function rateStuck(facts: LockFacts, found: Found): Rating {
+  const { previous, waiting, trace, hold } = facts;
+  const isAbandoned = has(found, ...ABANDONED);
+  const patienceMs = isAbandoned && !waiting?.count && !trace?.isBlocking ? CLEARS_LATE_MS : CLEARS_SOON_MS;
+  // The other holders of a shared lock keep extending its key.
+  const clears =
+    facts.purpose !== "shared" && (isAbandoned || hold.renewals === 0) && measureTimeLeft(facts) <= patienceMs;
+  const wasCritical = hold.wasCritical || (previous?.status === "stuck" && previous.issue?.severity === "critical");
+  return { status: "stuck", severity: clears && !wasCritical ? "warning" : "critical" };
+}

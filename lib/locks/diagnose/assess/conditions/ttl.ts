@@ -1,0 +1,147 @@
+// The conditions of a missing or unusual TTL.
+
+import { type Evidence, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
+import { type Found, has, type LockFacts, type Rating } from "../facts";
+import { listHolderSteps } from "../holder-steps";
+import { hasLongTtl, isOverYear } from "../limits";
+import { CHECK_UNIT, describeRemoval, forceExpire, investigate, restate, workStopped } from "../phrases";
+import { HELD_LONG, STATED_AGE } from "./age";
+import { adviseOnMinority } from "./nodes";
+import type { ConditionRow } from "./row";
+import { ABANDONED, detectHeldFor } from "./stuck";
+import { QUEUE_STALLED } from "./waiters";
+
+/** Some clients set the TTL with a second command, which gets this long to arrive. */
+const SECOND_COMMAND_MS = 5000;
+/** A smaller jump of the TTL is common where a holder extends once for a long job. */
+const SUSPECT_JUMP_FACTOR = 50;
+
+export const NO_EXPIRY: ConditionRow = {
+  kind: "no_expiry",
+  summary:
+    "A key has no TTL. It is critical if one is expected, as on several masters or in a family that always had one. Otherwise the lock is judged by its age.",
+  detect: ({ verdict }) => verdict.noExpiry,
+  worsensIn: detectMissingTtl,
+  rating: rateNoExpiry,
+  issue: "no_expiry",
+  evidence({ nodes, nodeCount }) {
+    const endless = nodes().flatMap(({ node, type, remainingMs }) =>
+      type !== null && remainingMs === null ? node : [],
+    );
+    const text = `No TTL on ${endless.join(", ")}: the key never expires.`;
+    return { kind: "no_expiry", text, numbers: { nodes: endless.length, of: nodeCount } };
+  },
+  advice: (facts) =>
+    facts.isRevoked
+      ? forceExpire(
+          "The lock was revoked and has no TTL, so it blocks every client until it is force-expired.",
+          workStopped("the old holder"),
+        )
+      : (adviseOnMinority(facts) ??
+        investigate(
+          PURPOSES[facts.purpose].firstStep !== null ? "" : "The key has no TTL, so it stays if its holder dies.",
+          ...listHolderSteps(facts),
+        )),
+};
+
+export const LONG_EXPIRY: ConditionRow = {
+  kind: "long_expiry",
+  summary: "The TTL is ten times the typical one, or over a year. It is at most a warning.",
+  detect(facts, found) {
+    if (lastsOverYear(facts)) return true;
+    if (facts.heldMs === null || (facts.purpose === "leader" && !has(found, ...ABANDONED))) return false;
+    const { ttlJump } = facts.hold;
+    if (ttlJump === undefined || facts.certainty !== "confirmed") return hasLongTtl(facts.hold);
+    return found.length > 0 || ttlJump.toMs >= SUSPECT_JUMP_FACTOR * ttlJump.fromMs;
+  },
+  rating: (facts) =>
+    lastsOverYear(facts) || hasLongTtl(facts.hold)
+      ? { status: "expiry", severity: "warning" }
+      : { status: null, severity: null },
+  issue: "expiry",
+  evidence(facts): Evidence | null {
+    const { fullMs, length, ttlJump } = facts.hold;
+    if (ttlJump) return { kind: "long_expiry", text: describeJump(facts, ttlJump), numbers: { ...ttlJump } };
+    if (lastsOverYear(facts))
+      return { kind: "long_expiry", text: CHECK_UNIT, numbers: fullMs === null ? {} : { fullMs } };
+    if (fullMs === null || length === null) return null;
+    const text = `Its TTL is ${formatDuration(fullMs)}, normally ${length.isLowerBound ? "at least " : ""}${formatDuration(length.ms)} for ${readableKey(length.name)}.`;
+    return { kind: "long_expiry", text, numbers: { fullMs, usualMs: length.ms, locks: length.locks } };
+  },
+  advice: (facts) =>
+    lastsOverYear(facts)
+      ? investigate(
+          "With a TTL of over a year, the lock stays if its holder dies.",
+          "Check the unit of the TTL in the client's code. The holder may still be working.",
+          describeRemoval(facts, "Only if its work has stopped"),
+        )
+      : restate(
+          "The TTL is unusually long.",
+          investigate(
+            "A long TTL says nothing about the holder.",
+            "Check whether a long job or a time slot needs it.",
+            describeRemoval(facts, "If not, and its holder has exited"),
+          ),
+        ),
+};
+
+export const ABOVE_MAX_TTL: ConditionRow = {
+  kind: "above_max_ttl",
+  summary: "The TTL exceeds a configured `REDLOCK_MAX_TTL_MS`. A warning while it blocks clients.",
+  detect: ({ maxTtlMs, hold: { fullMs } }) => maxTtlMs !== null && fullMs !== null && fullMs > maxTtlMs,
+  rating: ({ verdict }) => ({ status: "expiry", severity: verdict.freeFromMs === 0 ? null : "warning" }),
+  issue: "expiry",
+  evidence({ maxTtlMs, hold: { fullMs } }) {
+    if (fullMs === null || maxTtlMs === null) return null;
+    const text = `TTL ${formatDuration(fullMs)} exceeds REDLOCK_MAX_TTL_MS (${formatDuration(maxTtlMs)}): the restart quarantine does not cover it.`;
+    return { kind: "above_max_ttl", text, numbers: { fullMs, maxTtlMs } };
+  },
+  advice: () =>
+    restate(
+      "The TTL exceeds REDLOCK_MAX_TTL_MS.",
+      investigate(
+        "",
+        "Raise the setting. Lower the client's TTL only if its work always ends or renews within the shorter one.",
+      ),
+    ),
+};
+
+/** Whether a TTL is missing where one belongs. */
+function detectMissingTtl(facts: LockFacts): boolean | number {
+  const { hold, heldMs, verdict, holder, purpose, layout } = facts;
+  // A revoked key, or one without a quorum, has no age to be judged by.
+  if (heldMs === null || verdict.votes > 1 || holder !== null || hold.hadTtl === "hold") return true;
+  const isExpected = hold.hadTtl === "family" || (PURPOSES[purpose].needsTtl && !layout?.usage?.setsNoTtl);
+  return isExpected && detectHeldFor(facts, SECOND_COMMAND_MS);
+}
+
+/** A lock without a TTL has one status and one alert, whatever shows that it is overdue. */
+function rateNoExpiry(facts: LockFacts, found: Found): Rating {
+  const severities = [HELD_LONG, STATED_AGE, QUEUE_STALLED]
+    .filter(({ kind }) => has(found, kind))
+    .map(({ rating }) => (typeof rating === "function" ? rating(facts, found) : rating).severity);
+  if (detectMissingTtl(facts) === true) severities.push("critical");
+  const before = facts.previous?.conditions.find(({ kind }) => kind === "no_expiry")?.severity ?? null;
+  const hasRule = (facts.rule?.expectedHoldMs ?? facts.rule?.intent) !== undefined;
+  // Only a rule ends its alert early. An outage, or the removal of another orphan, just hides the evidence.
+  if (facts.isInOutage || (before === "critical" && !hasRule)) severities.push(before);
+  const severity = (["critical", "warning"] as const).find((each) => severities.includes(each)) ?? null;
+  return { status: severity && "no_expiry", severity };
+}
+
+function lastsOverYear({ certainty, isRevoked, verdict }: LockFacts): boolean {
+  return (
+    certainty === "confirmed" &&
+    !isRevoked &&
+    !verdict.noExpiry &&
+    isOverYear(verdict.freeFromMs ?? verdict.heldForAtLeastMs)
+  );
+}
+
+/** In whole minutes, or the lock's row would change each second. */
+function describeJump({ now, hold }: LockFacts, { fromMs, toMs }: NonNullable<LockFacts["hold"]["ttlJump"]>): string {
+  const minutes = Math.floor((now - (hold.lastRenewedAt ?? now)) / 60_000);
+  const age = minutes < 1 ? "less than a minute" : formatDuration(minutes * 60_000);
+  const count = hold.renewals === 1 ? "once," : `${hold.renewals} times, last`;
+  return `Renewed ${count} ${age} ago. The TTL jumped from ${formatDuration(fromMs)} to ${formatDuration(toMs)}: check its unit.`;
+}

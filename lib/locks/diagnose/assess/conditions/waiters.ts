@@ -1,0 +1,128 @@
+// The conditions of a lock that others wait for.
+
+import { atLeast, formatDuration } from "@/lib/contract";
+import { ANNOUNCED_MS_MAX } from "../../../holds/age-limits";
+import { hasBlocked } from "../../../holds/baselines/expectations";
+import { BLOCKING_STUCK_MS } from "../../../holds/baselines/hold-limits";
+import { type Found, has, type LockFacts } from "../facts";
+import { listHolderSteps } from "../holder-steps";
+import { findBaseline, hasBaseline, hasLongTtl } from "../limits";
+import { adviseOnDeadlock, describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "../owner-advice";
+import { investigate, restate } from "../phrases";
+import { adviseOnHolder } from "./age";
+import type { ConditionRow } from "./row";
+import { ABANDONED, BLOCKING_MS, HOLDER_ABSENT, isOverdueStuck, measureHarmfulWaitMs, rateStuck } from "./stuck";
+
+/** Waiting behind a holder that is already overdue or absent is a warning after this time. */
+const BLOCKING_WHEN_OVERDUE_MS = 2000;
+
+export const DEADLOCK: ConditionRow = {
+  kind: "deadlock",
+  summary:
+    "Responsive clients have waited for each other's locks for 5s, or in doubtful cases five minutes. Redisson's threads need 45s and a trace.",
+  detect: ({ deadlock }) => deadlock !== null,
+  explainedBy: ["outage"],
+  rating: { status: "stuck", severity: "critical" },
+  issue: "deadlock",
+  evidence: ({ deadlock }) =>
+    deadlock && {
+      kind: "deadlock",
+      text: `Possible deadlock: ${nameDeadlocked(deadlock)} have waited for each other's locks for longer than the ${formatDuration(deadlock.limitMs)} threshold. ${describeDeadlockDoubt(deadlock)}`,
+      numbers: { clients: deadlock.clients, limitMs: deadlock.limitMs },
+    },
+  advice: adviseOnDeadlock,
+};
+
+export const QUEUE_STALLED: ConditionRow = {
+  kind: "queue_stalled",
+  summary: `Clients have waited behind one holder for ${formatDuration(BLOCKING_MS)} and longer than 99% of the normal holds. Without a baseline, it can become critical after ${formatDuration(BLOCKING_STUCK_MS)}.`,
+  detect: (facts, found) => facts.waiting !== null && facts.waiting.longestMs >= findWaitLimitMs(facts, found),
+  explainedBy: ["outage"],
+  rating(facts, found) {
+    if (has(found, ...ABANDONED) || (has(found, "held_long") && isOverdueStuck(facts))) return rateStuck(facts, found);
+    const isAnnounced =
+      !facts.verdict.noExpiry &&
+      !facts.refusals?.extendsTtl &&
+      facts.hold.renewals === 0 &&
+      (facts.holder?.heldMs ?? facts.heldMs ?? 0) < ANNOUNCED_MS_MAX;
+    const isExpected = isCompared(facts)
+      ? !(facts.hold.usual.isTentative && has(found, "held_long"))
+      : followsLeader(facts);
+    const isStuck = !isAnnounced && !isExpected && measureHarmfulWaitMs(facts) >= BLOCKING_STUCK_MS;
+    return isStuck ? { status: "stuck", severity: "critical" } : { status: "blocking", severity: "warning" };
+  },
+  issue: "stuck",
+  evidence(facts, found) {
+    const { count = 0, longestMs = 0 } = facts.waiting ?? {};
+    const doubt = facts.hold.certainSince === undefined || has(found, "held_long") ? "" : ` ${ONE_OR_MANY}`;
+    const text = `${count} waiting for ${atLeast(formatDuration(longestMs))} behind this holder.${doubt}`;
+    const numbers = { waiters: count, stalledMs: longestMs, limitMs: findWaitLimitMs(facts, found) };
+    return { kind: "queue_stalled", text, numbers };
+  },
+  advice: (facts) => restate("Others are waiting, and the queue is not moving.", adviseOnHolder(facts)),
+};
+
+export const CLIENTS_REFUSED: ConditionRow = {
+  kind: "clients_refused",
+  summary: "Clients were refused throughout a trace.",
+  detect: (facts, found) =>
+    facts.trace?.isBlocking === true &&
+    facts.heldMs !== null &&
+    (!isCompared(facts) || facts.heldMs >= findWaitLimitMs(facts, found)),
+  explainedBy: ["outage"],
+  rating: { status: "blocking", severity: "warning" },
+  issue: "stuck",
+  evidence({ trace }) {
+    const { waiters = 0, waitedMs = 0, durationMs = 0 } = trace ?? {};
+    const text = `${waiters === 1 ? "1 connection" : `${waiters} connections`} kept failing to take this lock during a trace of ${formatDuration(durationMs)}.`;
+    return { kind: "clients_refused", text, numbers: { waiters, waitedMs, durationMs } };
+  },
+  advice: (facts) =>
+    investigate(
+      `Clients were refused during a trace.${facts.hold.renewals === 0 ? " Unless the key is meant to refuse duplicates, its" : " The"} holder may be slow, hung or gone.`,
+      ...listHolderSteps(facts),
+    ),
+};
+
+export const ACCESSED: ConditionRow = {
+  kind: "accessed",
+  summary: "Some client keeps accessing the key, and no hold time is known. It may only be reading.",
+  detect: ({ isAccessed, waiting, trace, hold }) =>
+    isAccessed && !waiting?.count && !trace?.isBlocking && !hasBaseline(hold),
+  explainedBy: ["outage"],
+  rating: { status: "suspect", severity: "warning" },
+  issue: "stuck",
+  evidence: () => ({
+    kind: "accessed",
+    text: "Another client keeps accessing this key. It may be waiting for the lock, or only reading it.",
+    numbers: {},
+  }),
+  advice: () =>
+    investigate("This is only a hint that a client is blocked.", {
+      text: "Trace the lock (admin role) to see which connections try, or look for failed acquires in your application's logs.",
+      buttons: ["trace"],
+    }),
+};
+
+/** Within the hold time of a rule, waiting is normal however long it takes. */
+function findWaitLimitMs(facts: LockFacts, found: Found): number {
+  const { hold } = facts;
+  if (has(found, ...HOLDER_ABSENT) || (has(found, "held_long") && isOverdueStuck(facts)))
+    return BLOCKING_WHEN_OVERDUE_MS;
+  if (!isCompared(facts) || has(found, ...ABANDONED, "held_long")) return BLOCKING_MS;
+  const { holdMs, longestMs } = findBaseline(hold) ?? {};
+  const normalMs = hold.certainSince === undefined ? holdMs?.p99 : longestMs;
+  return hold.expected ? Number.POSITIVE_INFINITY : Math.max(BLOCKING_MS, normalMs ?? 0);
+}
+
+/** Whether a rule or the normal holds say how long this hold may take. */
+function isCompared({ hold, isManual }: LockFacts): boolean {
+  return hold.expected !== undefined || (findBaseline(hold) !== null && !hasLongTtl(hold) && !isManual);
+}
+
+/** The hold before blocked a client for minutes too, and then handed over to it unasked. A hung job does not. */
+function followsLeader({ holds }: LockFacts): boolean {
+  const [before, current] = holds.flatMap(({ record }) => (record.kind === "hold" ? record : [])).slice(-2);
+  if (before?.end !== "released" || current === undefined || before.actions.length > 0) return false;
+  return hasBlocked(before) && current.startedAt - before.seenAt <= BLOCKING_MS;
+}
