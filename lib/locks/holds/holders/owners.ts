@@ -3,13 +3,13 @@
 import { PURPOSES, type RecordedConnection } from "@/lib/contract";
 import type { KeyFate } from "../../observe/mirror/continuity";
 import type { KeyState } from "../../observe/mirror/key-state";
-import { followConnection } from "../../observe/traces/connection-status";
 import type { FollowedKey } from "../../observe/traces/trace-views";
 import { findAlarmingClose } from "../apply-traces";
 import type { Slot } from "../hold-table";
 import { isProbablySameHold } from "../same-hold";
 import type { HoldState } from "../state";
 import { findWriter } from "./attribution";
+import { followConnection } from "./follow-connection";
 import { listTraced } from "./matches";
 import type { HoldersSetup } from "./setup";
 import { listWriters, type TracedHold } from "./traced-hold";

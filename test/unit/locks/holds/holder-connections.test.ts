@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type RecordedConnection, selectConnection } from "@/lib/contract";
-import { followConnection } from "@/lib/locks/observe/traces/connection-status";
+import { followConnection } from "@/lib/locks/holds/holders/follow-connection";
 import { ClientList } from "@/lib/masters/trace/client-list";
 import { Retries } from "@/lib/masters/trace/retries";
 

@@ -2,7 +2,7 @@
 
 import { append, type CloseCause, hostOf, type RecordedConnection } from "@/lib/contract";
 import type { ClientList, ListedClient } from "@/lib/masters";
-import type { ClientSnapshot } from "./server-trace";
+import type { ClientSnapshot } from "../../observe/traces/server-trace";
 
 /** The server counts ages and idle times in whole seconds. */
 const SECOND_MS = 1000;
