@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { Cluster } from "ioredis";
-import { requestRelease } from "@/lib/api/actions/request-release";
+import { requestRelease } from "@/lib/api/actions/removal/request-release";
 import { Redlock } from "@/lib/engine/redis";
 import { inputOf } from "../support/fakes/action-input";
 import type { TestServer } from "../support/servers/redis-server";

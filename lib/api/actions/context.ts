@@ -19,7 +19,7 @@ import type { Demonstration, Lab } from "@/lib/lab";
 import type { Discovery, IncidentLog, Inventory, LockRules } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
-import type { Holdings } from "./holdings";
+import type { Holdings } from "./own-locks/holdings";
 
 /** Who sends a request. */
 export interface Caller {

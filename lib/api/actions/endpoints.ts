@@ -1,17 +1,5 @@
 import type { CallsOf } from "@/lib/contract";
-import { acquire } from "./acquire";
-import { endMute, listAlerts, mute, testWebhook } from "./alerts";
-import { bootstrap } from "./bootstrap";
-import { bulkForceExpire, bulkRevoke } from "./bulk";
-import { listCauses, readCause } from "./causes";
-import { listConnections, removeConnection, sampleOtherDatabases, saveConnection } from "./connections";
-import { setDemonstration } from "./demonstration";
-import { drain, undrain } from "./drain";
-import { extend } from "./extend";
-import { listFamilies } from "./families";
-import { healFault, setFault } from "./faults";
-import { findKeys } from "./find-keys";
-import { forceExpire } from "./force-expire";
+import { setDemonstration } from "./demo/demonstration";
 import {
   commandLabRun,
   listLabScenarios,
@@ -21,8 +9,19 @@ import {
   startLabScenario,
   stopLabRun,
   takeOverLabRun,
-} from "./lab";
-import { addNote, endNote, listNotes } from "./notes";
+} from "./demo/lab";
+import { endMute, listAlerts, mute, testWebhook } from "./issues/alerts";
+import { listCauses, readCause } from "./issues/causes";
+import { addNote, endNote, listNotes } from "./issues/notes";
+import { bootstrap } from "./nodes/bootstrap";
+import { listConnections, removeConnection, sampleOtherDatabases, saveConnection } from "./nodes/connections";
+import { drain, undrain } from "./nodes/drain";
+import { healFault, setFault } from "./nodes/faults";
+import { acquire } from "./own-locks/acquire";
+import { extend } from "./own-locks/extend";
+import { release } from "./own-locks/release";
+import { listFamilies } from "./queries/families";
+import { findKeys } from "./queries/find-keys";
 import {
   discover,
   listActions,
@@ -39,13 +38,14 @@ import {
   readHoldTimes,
   readLock,
   reviewPossibleLocks,
-} from "./reads";
-import { release } from "./release";
-import { requestRelease } from "./request-release";
-import { revoke } from "./revoke";
-import { listRules, previewRule, removeRule, saveRule } from "./rules";
-import { searchHolds } from "./search-holds";
-import { checkTrace, trace, traceRefused } from "./trace";
+} from "./queries/reads";
+import { searchHolds } from "./queries/search-holds";
+import { bulkForceExpire, bulkRevoke } from "./removal/bulk";
+import { forceExpire } from "./removal/force-expire";
+import { requestRelease } from "./removal/request-release";
+import { revoke } from "./removal/revoke";
+import { listRules, previewRule, removeRule, saveRule } from "./rules/rules";
+import { checkTrace, trace, traceRefused } from "./traces/trace";
 
 /** Every endpoint that answers with JSON. If several match a path, the first one is used. */
 export const ENDPOINTS = [

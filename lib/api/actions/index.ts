@@ -1,11 +1,6 @@
 // lib/api/actions: the endpoints of the HTTP API, one file per action. Every action is recorded before it is done, and no token is recorded or logged.
 // The browser imports only types from here.
 
-export { type AcquireAnswer, type AcquireBody, acquire, acquireAnswerSchema } from "./acquire";
-export { alertsNow } from "./alerts";
-export { bootstrap, bootstrapAnswerSchema } from "./bootstrap";
-export { type BulkBody, bulkForceExpire, bulkRevoke } from "./bulk";
-export { readCauses } from "./causes";
 export type {
   ActionContext,
   Caller,
@@ -15,15 +10,20 @@ export type {
   ConsoleContext,
   ConsoleServices,
 } from "./context";
-export { drain, drainAnswerSchema, undrain } from "./drain";
 export { type Calls, ENDPOINTS } from "./endpoints";
-export { extend, extendAnswerSchema } from "./extend";
-export { readFamilies } from "./families";
-export { type FaultBody, setFault } from "./faults";
-export { type ForceExpireAnswer, forceExpire, forceExpireAnswerSchema } from "./force-expire";
-export { formatExpiry, parseHoldId } from "./hold-id";
-export { Holdings } from "./holdings";
-export { acquireForRun, releaseOwnLock } from "./own-lock";
-export { release, releaseAnswerSchema } from "./release";
-export { type RevokeAnswer, revoke, revokeAnswerSchema } from "./revoke";
-export type { Vote } from "./votes";
+export { alertsNow } from "./issues/alerts";
+export { readCauses } from "./issues/causes";
+export { bootstrap, bootstrapAnswerSchema } from "./nodes/bootstrap";
+export { drain, drainAnswerSchema, undrain } from "./nodes/drain";
+export { type FaultBody, setFault } from "./nodes/faults";
+export { type AcquireAnswer, type AcquireBody, acquire, acquireAnswerSchema } from "./own-locks/acquire";
+export { extend, extendAnswerSchema } from "./own-locks/extend";
+export { Holdings } from "./own-locks/holdings";
+export { acquireForRun, releaseOwnLock } from "./own-locks/own-lock";
+export { release, releaseAnswerSchema } from "./own-locks/release";
+export type { Vote } from "./own-locks/votes";
+export { readFamilies } from "./queries/families";
+export { type BulkBody, bulkForceExpire, bulkRevoke } from "./removal/bulk";
+export { type ForceExpireAnswer, forceExpire, forceExpireAnswerSchema } from "./removal/force-expire";
+export { formatExpiry, parseHoldId } from "./removal/hold-id";
+export { type RevokeAnswer, revoke, revokeAnswerSchema } from "./removal/revoke";

@@ -4,7 +4,7 @@ import { type Command, EXIT, type Output, type Values } from "../command";
 import { resourceOf } from "../resource";
 import { durationOf, plain, time } from "../text";
 import { tokenOf } from "../token";
-import { isConfirmed } from "./take-away";
+import { isConfirmed } from "./remove-hold";
 
 const TTL_MS = 30_000;
 const NOT_HELD = "This token did not hold the lock: it is the wrong one, or its hold had already ended.";

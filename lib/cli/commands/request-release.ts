@@ -3,7 +3,7 @@ import { type Command, EXIT, UsageError } from "../command";
 import { resourceOf } from "../resource";
 import { durationOf, plain, time } from "../text";
 import { reasonOf } from "./nodes";
-import { holderOf, isConfirmed } from "./take-away";
+import { holderOf, isConfirmed } from "./remove-hold";
 
 const WAIT_MS = 15_000;
 

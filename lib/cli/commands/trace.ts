@@ -16,7 +16,7 @@ import { type Command, EXIT, UsageError } from "../command";
 import { readAllKeys } from "../observation";
 import { formatName, resourceOf } from "../resource";
 import { durationOf, plain, table, time } from "../text";
-import { isConfirmed } from "./take-away";
+import { isConfirmed } from "./remove-hold";
 
 const CLIENTS_SHOWN = 3;
 

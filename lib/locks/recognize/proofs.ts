@@ -79,7 +79,7 @@ export const PROOFS = {
   key: { find: findKeyProof },
   removedFromMasters: { find: ({ wasOnMasters }) => (wasOnMasters ? "masters" : null) },
   contention: { find: ({ isContended, pastProof }) => (isContended || pastProof === "behavior" ? "behavior" : null) },
-  /** One connection retried throughout a timed trace. Deduplication keys refuse retries too, and outlast any work. Observed in lib/api/actions/trace-findings.ts. */
+  /** One connection retried throughout a timed trace. Deduplication keys refuse retries too, and outlast any work. Observed in lib/api/actions/traces/trace-findings.ts. */
   retries: {
     find: ({ hasRetries }) => (hasRetries ? "trace" : null),
     behavior: {

@@ -3,7 +3,7 @@ import type { Redis } from "ioredis";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { createCaller } from "@/lib/api/run-endpoint";
 import type { Values } from "@/lib/cli/command";
-import { forceExpire, revoke } from "@/lib/cli/commands/take-away";
+import { forceExpire, revoke } from "@/lib/cli/commands/remove-hold";
 import { sessionOf } from "@/lib/cli/direct-session";
 import type { Session } from "@/lib/cli/session";
 import type { Person } from "@/lib/contract";

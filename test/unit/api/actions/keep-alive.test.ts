@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { keepAlive } from "@/lib/api/actions/keep-alive";
+import { keepAlive } from "@/lib/api/actions/own-locks/keep-alive";
 import { recorded } from "@/lib/api/actions/record";
 import { type ExtendVote, type LockNode, RedlockEngine } from "@/lib/engine/core";
 import { fingerprintOf, systemRandom } from "@/lib/engine/redis";

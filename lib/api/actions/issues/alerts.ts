@@ -1,0 +1,179 @@
+import * as z from "zod";
+import {
+  type AlertList,
+  AppError,
+  alertListSchema,
+  alertTestBodySchema,
+  alertTestSchema,
+  decodeLockScope,
+  encodeLockScope,
+  endpoint,
+  mayChange,
+  maySeeEveryKey,
+  maySeeKey,
+  momentSchema,
+  refusedField,
+} from "@/lib/contract";
+import { isPatternWithin } from "@/lib/locks";
+import { type ActionContext, type Caller, keyFilterOf, share } from "../context";
+import { resourceSchema } from "../input";
+import { recorded } from "../record";
+
+/** A mute that nobody ends would hide a problem for ever, milliseconds. */
+const MUTE_MS_MAX = 30 * 24 * 60 * 60 * 1000;
+
+/** `checkScope` checks the permission, because a scope need not be a lock name. */
+const BY_SCOPE = { names: (): string[] => [] };
+
+const HIDDEN_ALERT = {
+  title: "Alert about a hidden key",
+  text: "You do not have permission to see one of its keys.",
+  nextStep: "Ask an operator to open it.",
+  page: "/",
+};
+
+const muteBodySchema = z
+  .strictObject({
+    until: momentSchema,
+    cause: z.string().max(64).optional(),
+    node: z.string().max(64).optional(),
+    /** Exact name: glob characters have no special meaning. */
+    resource: resourceSchema.optional(),
+    pattern: z.string().min(1, "enter a pattern such as orders:*").max(1000).optional(),
+    reason: z.string().trim().max(500).optional(),
+  })
+  .refine(
+    ({ cause, node, resource, pattern }) =>
+      [cause, node, resource, pattern].filter((each) => each !== undefined).length <= 1,
+    {
+      path: ["node"],
+      message: "specify at most one of cause, node, resource and pattern",
+    },
+  );
+
+export const listAlerts = endpoint("GET /alerts", {
+  summary: "List alerts, silences and webhook deliveries",
+  answer: alertListSchema,
+  run: (_, context: ActionContext) => share(context, ["alerts"], () => alertsNow(context)),
+});
+
+export const mute = endpoint("POST /alerts/mutes", {
+  summary: "Silence a lock, a pattern, a node, an alert type or all alerts",
+  changes: BY_SCOPE,
+  role: "operator",
+  body: muteBodySchema,
+  answer: alertListSchema,
+  async run({ body }, context: ActionContext) {
+    const { until, node = null, reason = null } = body;
+    const cause = body.cause ?? encodeLockScope(body);
+    const scope = decodeLockScope(cause);
+    checkScope(cause, context.caller);
+    const at = Math.round(context.cluster.wallClock());
+    if (until <= at || until > at + MUTE_MS_MAX) {
+      throw refusedField("body", "until", until, "must be a time within the next 30 days");
+    }
+    const id = context.cluster.newId();
+    const details = { id, until: new Date(until).toISOString(), cause, node, ...scope };
+    const intent = {
+      action: "alerts.muted",
+      target: scope.resource ?? scope.pattern ?? cause ?? node ?? "all",
+      reason,
+      details,
+    } as const;
+    return recorded(context, intent, async () => {
+      await context.cluster.alerts.mute({ id, at, until, person: context.caller.actor, reason, cause, node });
+      const answer = await alertsNow(context);
+      return { answer, outcome: "muted", details: { ...details, ...describeAlert(cause, answer) } };
+    });
+  },
+});
+
+export const endMute = endpoint("DELETE /alerts/mutes/{mute}", {
+  summary: "End a silence",
+  changes: BY_SCOPE,
+  role: "operator",
+  errors: ["not_found"],
+  params: z.object({ mute: z.string().max(64) }),
+  answer: alertListSchema,
+  async run({ params }, context: ActionContext) {
+    const silence = (await alertsNow(context)).mutes.find(({ id }) => id === params.mute);
+    checkScope(silence?.cause ?? null, context.caller);
+    const intent = {
+      action: "alerts.unmuted",
+      target: silence?.resource ?? silence?.pattern ?? params.mute,
+      details: { id: params.mute },
+    } as const;
+    return recorded(context, intent, async () => {
+      const ended = await context.cluster.alerts.unmute(params.mute);
+      if (ended === null) throw new AppError("not_found", "Silence not found. It may have expired.");
+      const { cause, node, person } = ended;
+      const answer = await alertsNow(context);
+      return {
+        answer,
+        outcome: "unmuted",
+        details: { id: params.mute, cause, node, mutedBy: person, ...describeAlert(cause, answer) },
+      };
+    });
+  },
+});
+
+export const testWebhook = endpoint("POST /alerts/test", {
+  summary: "Send a test notification to a webhook",
+  role: "operator",
+  errors: ["not_found"],
+  body: alertTestBodySchema,
+  answer: alertTestSchema,
+  async run({ body }, context: ActionContext) {
+    const webhook = (await alertsNow(context)).webhooks.find(({ id }) => id === body.webhook);
+    if (webhook === undefined) throw new AppError("not_found", "REDLOCK_ALERTS has no such webhook.");
+    const intent = { action: "alerts.tested", target: webhook.name, details: {} } as const;
+    return recorded(context, intent, async () => {
+      const failure = await context.cluster.alerts.test(webhook.id, Math.round(context.cluster.wallClock()));
+      const answer = { isDelivered: failure === null, failure };
+      return { answer, outcome: failure === null ? "delivered" : "not_delivered", details: { failure } };
+    });
+  },
+});
+
+/** The title of a silenced alert, for the audit log, which outlives the alert and its ID. */
+function describeAlert(cause: string | null, { alerts }: AlertList): { readonly alert?: string } {
+  const alert = alerts.find(({ id }) => id === cause);
+  return alert === undefined ? {} : { alert: alert.title };
+}
+
+function checkScope(cause: string | null, { person }: Caller): void {
+  if (person.patterns === null) return;
+  const { resource, pattern } = decodeLockScope(cause);
+  if (resource !== undefined && mayChange(person, resource)) return;
+  if (pattern !== undefined && isPatternWithin(pattern, person.patterns)) return;
+  throw new AppError("forbidden", `You may only change silences within ${person.patterns.join(", ")}.`);
+}
+
+/** An alert about a hidden key stays listed, without the words that may name it. */
+export async function alertsNow(context: ActionContext): Promise<AlertList> {
+  const { cluster } = context;
+  const list = await cluster.alerts.list(Math.round(cluster.wallClock()), (resource) =>
+    maySeeKey(context.caller.person, resource),
+  );
+  const maySee = keyFilterOf(context);
+  const alerts = list.alerts.map((alert) => {
+    const { resources = [] } = alert;
+    return resources.every(maySee) ? alert : { ...alert, ...HIDDEN_ALERT, resources: resources.filter(maySee) };
+  });
+  // A delivery does not record its locks. Where any key is hidden, only a title that the caller can read above is known to be safe.
+  const hidesKeys =
+    alerts.some((alert, index) => alert !== list.alerts[index]) ||
+    (!maySeeEveryKey(context.caller.person) && cluster.rules.all.some(({ kind }) => kind === "not_locks"));
+  const titles = new Set(alerts.map(({ title }) => title));
+  return {
+    ...list,
+    alerts: alerts.map((alert) => ({
+      ...alert,
+      family: alert.resources?.[0] && cluster.inventory.familyOf(alert.resources[0]),
+    })),
+    mutes: list.mutes.filter(({ resource }) => resource === undefined || maySee(resource)),
+    deliveries: list.deliveries.map((each) =>
+      hidesKeys && each.event !== "test" && !titles.has(each.title) ? { ...each, title: "Alert" } : each,
+    ),
+  };
+}

@@ -1,0 +1,38 @@
+import * as z from "zod";
+import { endpoint } from "@/lib/contract";
+import { describeVote } from "@/lib/engine/core";
+import type { ActionContext } from "../context";
+import { checkGuard, reasonSchema } from "../input";
+import { recorded } from "../record";
+
+export const bootstrapAnswerSchema = z.strictObject({
+  /** A node that is not admitted stays in quarantine. */
+  nodes: z.array(z.strictObject({ node: z.string(), admitted: z.boolean(), reason: z.string().nullable() })),
+});
+
+/**
+ * Lets every master vote at once. The operator declares that no lock can be held now: while locks are held, it can let two clients hold
+ * one. For the first use of fresh masters, and after a change of their list.
+ */
+export const bootstrap = endpoint("POST /cluster/bootstrap", {
+  summary: "Declare that no lock is held, so that all nodes vote immediately",
+  role: "admin",
+  errors: ["guard_off"],
+  body: z.strictObject({ reason: reasonSchema }),
+  answer: bootstrapAnswerSchema,
+  async run({ body: { reason } }, context: ActionContext) {
+    checkGuard(context);
+    const intent = { action: "cluster.bootstrapped", target: "cluster", reason, details: {} } as const;
+    return recorded(context, intent, async () => {
+      const nodes = await Promise.all(
+        context.cluster.masters.map(async (master) => {
+          const result = await master.bootstrap();
+          const admitted = result.kind === "done";
+          return { node: master.id as string, admitted, reason: admitted ? null : describeVote(result) };
+        }),
+      );
+      const admitted = nodes.filter((node) => node.admitted).length;
+      return { answer: { nodes }, outcome: `admitted ${admitted} of ${nodes.length}`, details: { nodes } };
+    });
+  },
+});

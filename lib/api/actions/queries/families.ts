@@ -1,0 +1,112 @@
+import {
+  endpoint,
+  type FamiliesQuery,
+  type FamilyList,
+  type FamilySummary,
+  familiesQuerySchema,
+  familyListSchema,
+  type LockState,
+  OTHER_PATTERNS,
+  resourceIdOf,
+} from "@/lib/contract";
+import type { HeldFamily } from "@/lib/locks";
+import { type ActionContext, share } from "../context";
+
+const FREE: Omit<HeldFamily, "family"> = {
+  ...{ held: 0, problems: 0, worst: 0, status: "free", severity: null, oldestSince: null },
+  ...{ library: null, purpose: "mutex", resources: [], normalMs: null, oldestResource: undefined },
+};
+const byName = new Intl.Collator("en", { numeric: true }).compare;
+
+export const listFamilies = endpoint("GET /families", {
+  summary: "List families of confirmed locks with their current locks, rate, typical hold and worst status",
+  query: familiesQuerySchema,
+  answer: familyListSchema,
+  run: ({ query }, context: ActionContext) =>
+    share(context, ["families", query], () => readFamilies(query, context, true)),
+});
+
+/** @param isFresh see `Inventory.causes` */
+export async function readFamilies(
+  { q, limit, open }: FamiliesQuery,
+  { cluster: { inventory, recorder, wallClock }, caller }: ActionContext,
+  isFresh: boolean,
+): Promise<FamilyList> {
+  const { byFamily, quiet, isStored } = await recorder.trends.read(Math.round(wallClock()));
+  const listed = new Map((await inventory.listFamilies(isFresh)).map((each) => [each.family, each]));
+  const readAt = Math.round(wallClock());
+  // What a viewer may not see is no confirmed lock, so it is left out for everybody.
+  const isLock = inventory.names.createKeyFilter({ role: "viewer", patterns: null });
+  const all = [...new Set([...listed.keys(), ...byFamily.keys()])].flatMap((family): FamilySummary[] => {
+    const { resources, normalMs, oldestResource: _, ...now } = listed.get(family) ?? { ...FREE, family };
+    const isListed = resources.length + now.problems > 0;
+    if (!isListed && !(byFamily.has(family) && isLock(family))) return [];
+    const trend = byFamily.get(family) ?? quiet;
+    const typicalMs = normalMs === null ? trend.typicalMs : Math.round(normalMs);
+    return [
+      { id: resourceIdOf(family), ...now, ...trend, typicalMs, lastHeldAt: now.held > 0 ? readAt : trend.lastHeldAt },
+    ];
+  });
+  // The statistics of the names beyond their limit count only towards the total.
+  const named = all.filter(({ family }) => family !== OTHER_PATTERNS || listed.has(family));
+  const matches = named.filter(({ family }) => family.toLowerCase().includes(q.toLowerCase()));
+  const isOpen = ({ family }: FamilySummary): boolean => open.includes(family);
+  const shown = matches
+    .sort((a, b) => rankIssue(a) - rankIssue(b) || Number(isOpen(b)) - Number(isOpen(a)) || compareBusiest(a, b))
+    .slice(0, limit)
+    .sort((a, b) => rankIssue(a) - rankIssue(b) || byName(a.family, b.family));
+  const listLocks = ({ family }: FamilySummary) =>
+    inventory.findListed(listed.get(family)?.resources ?? [], caller.person);
+  const findOldest = ({ family }: FamilySummary): FamilySummary["oldest"] => {
+    const { oldestResource, resources = [] } = listed.get(family) ?? {};
+    for (const resource of oldestResource === undefined ? [] : [oldestResource, ...resources]) {
+      const [lock] = inventory.findListed([resource], caller.person);
+      if (lock && ["held", "at_risk", "possibly_held"].includes(lock.verdict)) return summarizeLock(lock);
+    }
+    return undefined;
+  };
+  const rates = all.flatMap(({ perSecond }) => perSecond ?? []);
+  return {
+    readAt,
+    families: shown.map((each) => ({
+      ...each,
+      oldest: findOldest(each),
+      ...(isOpen(each) && { locks: listLocks(each) }),
+    })),
+    matches: matches.length,
+    total: {
+      families: named.length,
+      held: named.reduce((sum, { held }) => sum + held, 0),
+      perSecond: rates.length === 0 ? null : Number(rates.reduce((sum, rate) => sum + rate, 0).toPrecision(3)),
+    },
+    ...(!isStored && { historyUnavailable: true as const }),
+  };
+}
+
+function summarizeLock(lock: LockState): FamilySummary["oldest"] {
+  const { resource, readAt, verdict, status, severity, heldForAtLeastMs, fullMs, nodes } = lock;
+  const { firstSeenAt, isAgeLowerBound, holderValidityMs } = lock;
+  return {
+    resource,
+    readAt,
+    firstSeenAt,
+    isAgeLowerBound,
+    verdict,
+    status,
+    severity,
+    heldForAtLeastMs,
+    holderValidityMs,
+    fullMs,
+    nodes,
+  };
+}
+
+function rankIssue({ severity }: FamilySummary): number {
+  return severity === "critical" ? 0 : severity === "warning" ? 1 : 2;
+}
+
+/** By the order of magnitude, so that the choice does not change with every lock. */
+function compareBusiest(a: FamilySummary, b: FamilySummary): number {
+  const rate = ({ held, perSecond }: FamilySummary): number => Math.ceil(Math.log10(1 + held + 60 * (perSecond ?? 0)));
+  return rate(b) - rate(a) || byName(a.family, b.family);
+}

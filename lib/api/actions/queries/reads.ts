@@ -1,0 +1,287 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import * as z from "zod";
+import {
+  addPathId,
+  auditEntryFor,
+  auditListSchema,
+  auditQuerySchema,
+  clientDetailSchema,
+  clientListSchema,
+  clusterFor,
+  clusterListSchema,
+  clusterSchema,
+  discoverySchema,
+  endpoint,
+  explainOverlaps,
+  explainSuccession,
+  type Hold,
+  historyMomentSchema,
+  historyQuerySchema,
+  historySchema,
+  holdListSchema,
+  holdsQuerySchema,
+  holdTrendSchema,
+  type IncidentList,
+  incidentListSchema,
+  incidentsQuerySchema,
+  type LockDetail,
+  lockDetailSchema,
+  lockListSchema,
+  locksQuerySchema,
+  maskIds,
+  maySeeKey,
+  mayUse,
+  momentQuerySchema,
+  reviewSchema,
+  statsQuerySchema,
+  statsSchema,
+} from "@/lib/contract";
+import { isDatabaseFailure } from "@/lib/database";
+import {
+  readHistory,
+  readHolds,
+  readHoldsOf,
+  readHoldTrend,
+  readIncidents,
+  readIncidentsOf,
+  readMoment,
+  readReruns,
+  readStats,
+} from "@/lib/history";
+import { addAlsoHeld } from "@/lib/locks";
+import { type ActionContext, type ConsoleContext, keyFilterOf, share } from "../context";
+import { lockParamsSchema } from "../input";
+
+// Endpoints that only read.
+
+/** A lock's state is live data, and must not wait for a slow database. */
+const STORED_WAIT_MS = 250;
+const TIMELINE_HOLDS_MAX = 25;
+const HOUR_MS = 60 * 60 * 1000;
+
+export const listClusters = endpoint("GET /clusters", {
+  summary: "List clusters",
+  isOfConsole: true,
+  answer: clusterListSchema,
+  run: async (_, { console, caller }: ConsoleContext) => ({
+    clusters: console.summaries().filter(({ id }) => mayUse(caller.person, id)),
+  }),
+});
+
+export const readCluster = endpoint("GET /cluster", {
+  summary: "Get node and quorum health",
+  answer: clusterSchema,
+  run: async (_, { cluster, caller }: ActionContext) => clusterFor(caller.person, cluster.status()),
+});
+
+export const listLocks = endpoint("GET /locks", {
+  summary: "List locks found on any node",
+  query: locksQuerySchema,
+  answer: lockListSchema,
+  run: async ({ query }, { cluster, caller }: ActionContext) => cluster.inventory.list(query, caller.person),
+});
+
+export const readLock = endpoint("GET /locks/{id}", {
+  summary: "Get the per-node state of a lock, even if it is free",
+  params: lockParamsSchema,
+  query: z.strictObject({
+    /** Has no effect: concurrent requests always share a reading that begins after them. */
+    shared: z.literal("true").optional(),
+  }),
+  answer: lockDetailSchema,
+  run: ({ params: { resource } }, context: ActionContext) =>
+    share(context, ["lock", resource], () => readDetail(resource, context)),
+});
+
+async function readDetail(resource: string, { cluster, caller }: ActionContext): Promise<LockDetail> {
+  const { inventory, rules, store, wallClock } = cluster;
+  const stored = readHoldsOf(store, resource, { from: 0, to: Math.round(wallClock()), limit: TIMELINE_HOLDS_MAX });
+  const inTime = Promise.race([stored.catch(() => []), sleep(STORED_WAIT_MS, [], { ref: false })]);
+  const lock = await inventory.lookup.detail(resource, caller.person, inTime);
+  return addAlsoHeld(lock, caller.person, { namesakes: inventory.namesakes, rules });
+}
+
+export const listHolds = endpoint("GET /locks/{id}/holds", {
+  summary: "List the recorded holds of a lock, newest first, even if it is free",
+  params: lockParamsSchema,
+  query: holdsQuerySchema,
+  answer: holdListSchema,
+  async run({ params: { resource }, query }, context: ActionContext) {
+    const { inventory, incidents, recorder, rules, store, wallClock } = context.cluster;
+    const recent = await inventory.lookup.listHolds(resource);
+    if (!keyFilterOf(context)(resource)) {
+      const notes = ["You do not have permission to see the holds of this key."];
+      return {
+        readAt: Math.round(wallClock()),
+        pattern: maskIds(resource),
+        holds: [],
+        hasMore: false,
+        gaps: [],
+        sampled: false,
+        notes,
+      };
+    }
+    const now = Math.round(wallClock());
+    const [list, found] = await Promise.all([
+      readHolds(
+        store,
+        { ...query, ...recent, resource, showsAddresses: maySeeKey(context.caller.person, resource) },
+        now,
+        inventory.familyOf,
+      ),
+      readIncidentsOf(store, incidents.list(), resource, { from: query.from ?? 0, to: query.to ?? now }),
+    ]);
+    const isLeftToExpire = ({ client }: Hold): boolean =>
+      rules.match(resource)?.intent === "expire" ||
+      (client !== null && recent.holds.some((hold) => hold.isExcused && hold.client?.name === client.name));
+    const overlaps = explainOverlaps(found, list.holds, isLeftToExpire);
+    return {
+      ...list,
+      holds: inventory.conclusions.annotate(resource, list.holds),
+      saturation: recorder.busy.findSaturation(resource),
+      overlaps,
+      succession: overlaps.length === 0 ? explainSuccession(list, query.from) : undefined,
+    };
+  },
+});
+
+export const listStats = endpoint("GET /stats", {
+  summary: "Get holds, expiries and waiting by family for a time range",
+  query: statsQuerySchema,
+  answer: statsSchema,
+  async run({ query }, context: ActionContext) {
+    const { inventory, store, recorder, wallClock } = context.cluster;
+    // A database that refuses writes can still be read.
+    await recorder.flush().catch(() => undefined);
+    const now = Math.round(wallClock());
+    const { to = now } = query;
+    const from = Math.min(query.from ?? Math.max(0, to - HOUR_MS), to);
+    const range = { from, to, isTrimmed: query.trim !== undefined };
+    return readStats(store, range, now, query.pattern, keyFilterOf(context), inventory.familyOf);
+  },
+});
+
+export const listClients = endpoint("GET /clients", {
+  summary: "List client processes that use the engine, with their status",
+  answer: clientListSchema,
+  run: async (_, { cluster: { inventory } }: ActionContext) => inventory.listClients(),
+});
+
+export const readClient = endpoint("GET /clients/{id}", {
+  summary: "Get a client with the locks that it holds and waits for",
+  params: z.object({ id: z.string().max(64) }),
+  answer: clientDetailSchema,
+  async run({ params }, context: ActionContext) {
+    const client = await context.cluster.inventory.readClient(params.id);
+    const maySee = keyFilterOf(context);
+    return {
+      ...client,
+      held: client.held.filter(({ resource }) => maySee(resource)),
+      awaited: client.awaited.filter(({ resource }) => maySee(resource)),
+    };
+  },
+});
+
+export const readHoldTimes = endpoint("GET /locks/{id}/hold-times", {
+  summary: "Get hold times of similarly named locks over the last seven days",
+  params: lockParamsSchema,
+  answer: holdTrendSchema,
+  async run({ params: { resource } }, context: ActionContext) {
+    const { inventory, store, wallClock } = context.cluster;
+    if (!keyFilterOf(context)(resource)) return { name: null, times: [] };
+    return readHoldTrend(store, resource, Math.round(wallClock()), inventory.familyOf);
+  },
+});
+
+export const listIncidents = endpoint("GET /incidents", {
+  summary: "List detected overlaps and quorum outages, and on request reruns of jobs, newest first",
+  query: incidentsQuerySchema,
+  answer: incidentListSchema,
+  async run({ query }, context: ActionContext) {
+    const list = await share(context, ["incidents", query], () => incidentList(context, query.include === "reruns"));
+    const maySee = keyFilterOf(context);
+    return {
+      ...list,
+      incidents: list.incidents.filter((each) => each.kind === "outage" || maySee(each.lock.resource)),
+    };
+  },
+});
+
+async function incidentList({ cluster }: ActionContext, hasReruns: boolean): Promise<IncidentList> {
+  const { store, incidents, inventory, wallClock } = cluster;
+  const readAt = Math.round(wallClock());
+  try {
+    const list = await readIncidents(store, incidents, readAt);
+    const reruns = hasReruns ? await readReruns(store, { from: 0, to: readAt }, inventory.familyOf) : [];
+    return { ...list, incidents: [...list.incidents, ...reruns].sort((a, b) => b.at - a.at) };
+  } catch (error) {
+    if (!isDatabaseFailure(error)) throw error;
+    const seen = incidents
+      .list()
+      .map(addPathId)
+      .sort((a, b) => b.at - a.at);
+    return { readAt, since: incidents.since, incidents: seen, historyUnavailable: true };
+  }
+}
+
+export const discover = endpoint("GET /discovery", {
+  summary: "Sample each node's keys and report which look like locks; one sample at a time",
+  answer: discoverySchema,
+  run: async (_, { cluster: { discovery, inventory }, caller }: ActionContext) =>
+    discovery.run(inventory.names.createKeyFilter(caller.person, "data"), inventory.familyOf),
+});
+
+export const reviewPossibleLocks = endpoint("GET /review", {
+  summary: "List possible locks by family with their evidence, the likeliest first",
+  answer: reviewSchema,
+  run: (_, context: ActionContext) =>
+    share(context, ["review"], () => context.cluster.inventory.review(context.caller.person)),
+});
+
+export const listActions = endpoint("GET /audit", {
+  summary: "List audit log entries, newest first",
+  query: auditQuerySchema,
+  answer: auditListSchema,
+  async run({ query }, { cluster: { audit }, caller }: ActionContext) {
+    // One more than requested, to know whether another page follows.
+    const found = await audit.list({ ...query, limit: query.limit + 1 });
+    const entries = found.slice(0, query.limit).map((entry) => auditEntryFor(caller.person, entry));
+    const nextCursor = found.length > entries.length ? (entries.at(-1)?.id ?? null) : null;
+    const unreadable = await audit.unreadable();
+    return { entries, nextCursor, ...(unreadable === null ? {} : { unreadable }) };
+  },
+});
+
+const DAY_MS = 24 * HOUR_MS;
+
+export const listHistory = endpoint("GET /history", {
+  summary: "Get quorum, node states, lock counts and events for a time range",
+  query: historyQuerySchema,
+  answer: historySchema,
+  async run({ query }, context: ActionContext) {
+    const { inventory, store, wallClock } = context.cluster;
+    return share(context, ["history", query], () => {
+      const now = Math.round(wallClock());
+      const to = query.to ?? now;
+      const range = { ...query, from: Math.min(query.from ?? to - DAY_MS, to), to };
+      return readHistory(store, range, now, keyFilterOf(context), inventory.familyOf);
+    });
+  },
+});
+
+export const readHistoryMoment = endpoint("GET /history/moment", {
+  summary: "Get nodes and locks with issues at a point in time",
+  query: momentQuerySchema,
+  answer: historyMomentSchema,
+  async run({ query }, context: ActionContext) {
+    const moment = await readMoment(context.cluster.store, query.at, Math.round(context.cluster.wallClock()));
+    const maySee = keyFilterOf(context);
+    return {
+      ...moment,
+      locks: moment.locks
+        .filter(({ resource }) => maySee(resource))
+        .map((lock) => ({ ...lock, family: context.cluster.inventory.familyOf(lock.resource) })),
+      doubleHolders: moment.doubleHolders.filter(({ lock }) => maySee(lock.resource)),
+    };
+  },
+});

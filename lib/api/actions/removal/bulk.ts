@@ -1,0 +1,255 @@
+import * as z from "zod";
+import {
+  AppError,
+  BULK_ITEMS_MAX,
+  type EmergencyOffer,
+  emergencyOfferSchema,
+  endpoint,
+  HOLDER_ITEMS_MAX,
+  type Input,
+  LOCK_STATUSES,
+  mayChange,
+  refusedField,
+} from "@/lib/contract";
+import type { ActionContext } from "../context";
+import { dryRunSchema, expirySchema, fingerprintSchema, reasonSchema, resourceSchema } from "../input";
+import { type ActionName, type Done, recorded } from "../record";
+import { offerEmergencyCommand } from "./emergency";
+import { expireSeenLock, forceExpireAnswerSchema } from "./force-expire";
+import { holdIdSchema } from "./hold-id";
+import type { NodeResult } from "./read-target";
+import { revokeAnswerSchema, revokeSeenLock } from "./revoke";
+import type { ChosenLock } from "./verify-hold";
+
+// One action on a list of locks, each by the token that the operator saw. A refusal of one lock does not stop the others.
+
+/** Locks that are changed at the same time: a large selection must not flood the nodes. */
+const PARALLEL_MAX = 8;
+
+/** Room for `BULK_ITEMS_MAX` locks with the longest names, and for `HOLDER_ITEMS_MAX` with names of 100 bytes. */
+const BYTES_MAX = 2 * 1024 * 1024;
+
+const bodySchema = z.strictObject({
+  items: z
+    .array(
+      z.strictObject({
+        resource: resourceSchema,
+        fingerprint: fingerprintSchema,
+        expiry: expirySchema,
+        holdId: holdIdSchema,
+      }),
+    )
+    .min(1, "at least one lock is required")
+    .max(HOLDER_ITEMS_MAX),
+  reason: reasonSchema,
+  dryRun: dryRunSchema,
+  /** A lock that has none of these statuses when its turn comes is refused with `status_changed`. */
+  statuses: z.array(z.enum(LOCK_STATUSES)).optional(),
+  /** So is a lock that a dry run would then mark with `mayBeConnected`. */
+  skipConnected: z.boolean().optional(),
+  /** Exempts a lock from `skipConnected` if its holder's connection has closed. */
+  includeClosed: z.boolean().optional(),
+  /** Ends the action that the same person began with the same items. Its own request answers with what was done. */
+  stop: z.boolean().optional(),
+});
+export type BulkBody = z.output<typeof bodySchema>;
+type BulkInput = Pick<Input<unknown, unknown, BulkBody>, "body" | "signal">;
+
+interface BulkItem<Answer> {
+  readonly resource: string;
+  readonly answer: Answer | null;
+  readonly error: {
+    readonly code: string;
+    readonly message: string;
+    readonly details?: EmergencyOffer;
+  } | null;
+}
+
+interface Changed {
+  readonly outcome: string;
+  readonly nodes: readonly NodeResult[];
+}
+
+/** An action on one lock. */
+interface Verb<Answer> {
+  readonly action: ActionName;
+  readonly answer: z.ZodType<Answer>;
+  readonly act: (context: ActionContext, lock: ChosenLock) => Promise<Done<Answer>>;
+}
+
+/** What an endpoint needs that does the same to many locks. */
+function forEach<Answer extends Changed>(verb: Verb<Answer>) {
+  const itemSchema = z.strictObject({
+    resource: z.string(),
+    /** Null when this lock was refused, see `error`. */
+    answer: verb.answer.nullable(),
+    error: z
+      .strictObject({
+        code: z.string(),
+        message: z.string(),
+        details: emergencyOfferSchema.optional(),
+      })
+      .nullable(),
+  });
+  return {
+    role: "operator",
+    changes: { each: true, names: ({ body }: BulkInput) => body.items.map(({ resource }) => resource) },
+    body: bodySchema,
+    bodyBytesMax: BYTES_MAX,
+    /** A single fingerprint means the lock that is named `bulk`. */
+    isFor: (body: unknown) =>
+      !(typeof body === "object" && body !== null && "fingerprint" in body && !("items" in body)),
+    answer: z.strictObject({ items: z.array(itemSchema) }),
+    run: (input: BulkInput, context: ActionContext) => actOnEach(input, context, verb),
+  } as const;
+}
+
+export const bulkForceExpire = endpoint("POST /locks/bulk/force-expire", {
+  summary: "Force-expire a list of locks",
+  ...forEach({ action: "lock.force_expired", answer: forceExpireAnswerSchema, act: expireSeenLock }),
+});
+
+export const bulkRevoke = endpoint("POST /locks/bulk/revoke", {
+  summary: "Revoke a list of locks",
+  ...forEach({ action: "lock.revoked", answer: revokeAnswerSchema, act: revokeSeenLock }),
+});
+
+/** Running requests, each with the ID by which `stop` finds it. Several can have the same ID. */
+const underWay = new Map<
+  AbortController,
+  { readonly id: string; readonly masters: ActionContext["cluster"]["masters"] }
+>();
+
+/**
+ * Acts on each lock that the person may change. The others are refused one by one, as locks of clients that must not be touched are: the selection of a
+ * page often has both.
+ */
+async function actOnEach<Answer extends Changed>(
+  { body, signal }: BulkInput,
+  context: ActionContext,
+  verb: Verb<Answer>,
+): Promise<{ items: BulkItem<Answer>[] }> {
+  const items = body.items.filter(({ resource }) => mayChange(context.caller.person, resource));
+  const { actor } = context.caller;
+  const { masters } = context.cluster;
+  const locks = body.items.map(({ resource, fingerprint }) => `${fingerprint} ${resource}`).sort();
+  const id = JSON.stringify([actor, verb.action, locks]);
+  if (body.stop === true) {
+    for (const [controller, running] of underWay) {
+      // Another cluster can have the same locks.
+      if (running.id === id && running.masters === masters) controller.abort();
+    }
+    return { items: [] };
+  }
+  checkSize(body.items, context);
+  const stopped = new AbortController();
+  underWay.set(stopped, { id, masters });
+  const input = { body: { ...body, items }, signal: AbortSignal.any([signal, stopped.signal]) };
+  const done = await actOnPermitted(input, context, verb).finally(() => underWay.delete(stopped));
+  const error = { code: "forbidden", message: "You do not have permission to change this lock." };
+  const results = new Map(items.map((item, index) => [item, done.items[index]]));
+  return { items: body.items.map((item) => results.get(item) ?? { resource: item.resource, answer: null, error }) };
+}
+
+/** The locks of one holder are one decision, however many they are. A constant such as `1` says nothing about the holder. */
+function checkSize(items: BulkBody["items"], { cluster: { inventory } }: ActionContext): void {
+  if (items.length <= BULK_ITEMS_MAX) return;
+  const isOneValue = items.every(({ fingerprint }) => fingerprint === items[0]?.fingerprint);
+  if (isOneValue && items.some(({ resource, fingerprint }) => inventory.names.hasNamedHolder(resource, fingerprint)))
+    return;
+  const rule = `at most ${BULK_ITEMS_MAX} locks, unless all have the same value and it names their holder`;
+  throw refusedField("body", "items", items.length, rule);
+}
+
+/** The record gets one intent and one outcome with all locks in it. */
+async function actOnPermitted<Answer extends Changed>(
+  { body, signal }: BulkInput,
+  context: ActionContext,
+  { action, act }: Verb<Answer>,
+): Promise<{ items: BulkItem<Answer>[] }> {
+  const { items, reason, dryRun, statuses, skipConnected, includeClosed } = body;
+  const failures: unknown[] = [];
+  const run = async (): Promise<Done<BulkItem<Answer>[]>> => {
+    const results: BulkItem<Answer>[] = [];
+    const notes: Record<string, unknown>[] = [];
+    // A holder may have recovered since the last poll.
+    if (statuses !== undefined && !dryRun) await context.cluster.inventory.clients.decide(() => false);
+    // When the client is gone, the action was stopped, or the console stops, no further lock is begun.
+    while (results.length < items.length && !signal.aborted && !context.console.stopping.aborted) {
+      const next = items.slice(results.length, results.length + PARALLEL_MAX);
+      const done = await Promise.all(
+        next.map((item) =>
+          actOnOne((lock) => act(context, lock), { ...item, reason, dryRun, statuses, skipConnected, includeClosed }),
+        ),
+      );
+      results.push(...done.map(({ result }) => result));
+      notes.push(...done.map(({ note }) => note));
+      failures.push(...done.flatMap(({ failure }) => failure ?? []));
+    }
+    const why = context.console.stopping.aborted ? "The console is shutting down." : "The action was stopped.";
+    const error = { code: "stopping", message: `${why} This lock was not changed.` };
+    const rest = items.slice(results.length).map(({ resource }) => ({ resource, answer: null, error }));
+    return { answer: [...results, ...rest], outcome: outcomeOf(results, items.length), details: { items: notes } };
+  };
+  // Thrown only when the outcome is in the record, which says what was done.
+  const checked = (results: BulkItem<Answer>[]) => {
+    if (failures.length > 0) throw failures[0];
+    return { items: results };
+  };
+  if (dryRun) return checked((await run()).answer);
+  const resources = items.map(({ resource }) => resource);
+  const intent = {
+    action,
+    target: resources[0] ?? "",
+    reason,
+    details: { resources, items: items.map(({ holdId: _, ...item }) => item) },
+  };
+  try {
+    const results = await recorded(context, intent, async () => {
+      const done = await run();
+      return { ...done, details: { resources, ...done.details } };
+    });
+    return checked(results);
+  } catch (cause) {
+    // Clients expect an answer for each lock.
+    if (!AppError.is(cause) || !["record_unavailable", "not_recorded"].includes(cause.code)) throw cause;
+    const hasCommand = action === "lock.force_expired" && cause.code === "record_unavailable";
+    return {
+      items: items.map((item) => {
+        const refusal = hasCommand
+          ? offerEmergencyCommand(cause, context, { ...item, reason })
+          : { message: cause.message };
+        return { resource: item.resource, answer: null, error: { code: cause.code, ...refusal } };
+      }),
+    };
+  }
+}
+
+async function actOnOne<Answer extends Changed>(act: (lock: ChosenLock) => Promise<Done<Answer>>, lock: ChosenLock) {
+  const { resource, fingerprint } = lock;
+  try {
+    const { answer, outcome, details } = await act(lock);
+    // Without the times, which would make the entry of a large selection several times as long.
+    const nodes = answer.nodes.map(({ node, result, isRefused }) => ({
+      node,
+      result,
+      ...(isRefused && { isRefused }),
+    }));
+    return { result: { resource, answer, error: null }, note: { ...details, resource, outcome, nodes } };
+  } catch (error) {
+    const isRefused = AppError.is(error) && error.code !== "internal";
+    const { code, message } = isRefused ? error : { code: "internal", message: "The action failed." };
+    return {
+      result: { resource, answer: null, error: { code, message } },
+      note: { resource, fingerprint, outcome: isRefused ? `refused: ${code}` : "failed" },
+      failure: isRefused ? undefined : error,
+    };
+  }
+}
+
+/** The outcome that all locks share, `none` when none was changed, else `partial`. */
+function outcomeOf(results: readonly BulkItem<Changed>[], all: number): string {
+  const outcomes = new Set(results.map(({ answer }) => answer?.outcome ?? "none"));
+  const [only = "none"] = outcomes;
+  return outcomes.size <= 1 && (only === "none" || results.length === all) ? only : "partial";
+}

@@ -1,0 +1,79 @@
+import {
+  type AppError,
+  type CommandWord,
+  type EmergencyOffer,
+  formatCommand,
+  lockWord,
+  needsShellToken,
+  SHELL_TOKEN_COMMAND,
+} from "@/lib/contract";
+import type { ActionContext, ConsoleServices } from "../context";
+import type { ChosenLock } from "./verify-hold";
+
+/** Adds the emergency command to the refusal of a force-expire. It ends the message, so that no punctuation is copied with it. */
+export function offerEmergencyCommand(
+  refusal: AppError,
+  context: ActionContext,
+  { resource, fingerprint, expiry, holdId, reason }: Omit<ChosenLock, "dryRun">,
+): { readonly message: string; readonly details: EmergencyOffer } {
+  const lock = [lockWord(resource), "--holder", fingerprint, ...(expiry === undefined ? [] : ["--expiry", expiry])];
+  if (holdId !== undefined) lock.push("--hold", holdId);
+  const emergencyCommand = formatWithFlags(
+    ["force-expire", "--emergency", ...lock, ["--reason", reason], "--yes"],
+    context,
+  );
+  const checkCommand = formatWithFlags(["show", lockWord(resource)], context);
+  const prerequisites = listPrerequisites(context);
+  const steps = [
+    ...prerequisites.map(({ text }) => text),
+    `Check the holder again (${checkCommand}).`,
+    `Run: ${emergencyCommand}`,
+  ];
+  const message =
+    `${refusal.message} An emergency force-expire acts on all nodes and keeps its audit entry in the data folder until the database is back ` +
+    `(docs/emergency.md). If this cannot wait: ${steps.map((step, index) => `${index + 1}) ${step}`).join(" ")}`;
+  return { message, details: { refusal: refusal.message, emergencyCommand, checkCommand, prerequisites } };
+}
+
+/** A token created for the shell replaces the configured ones. */
+function selectSettings({ config, invocation }: ConsoleServices): ConsoleServices["invocation"] {
+  if (!needsShellToken(config)) return invocation;
+  return {
+    flags: invocation.flags.filter(({ name }) => !name.startsWith("tokens")),
+    variables: invocation.variables.filter((name) => !name.startsWith("REDLOCK_TOKENS")),
+  };
+}
+
+/** A command with the settings of this process. A flag that may hold a secret refers to a variable instead. */
+function formatWithFlags(words: readonly CommandWord[], { cluster, console }: ActionContext): string {
+  const { flags } = selectSettings(console);
+  const settings = flags.flatMap(({ name, value }) => (value === null ? [] : [`--${name}=${value}`]));
+  const hasNodesFlag = flags.some(({ name }) => name === "nodes" || name === "nodes-file");
+  return [
+    formatCommand(console.cliProgram, [...words, ...settings], hasNodesFlag ? null : cluster.config.id),
+    ...flags.filter(({ value }) => value === null).map(({ name }) => `--${name}="$${nameVariable(name)}"`),
+  ].join(" ");
+}
+
+/** Not the setting's own variable, which may name the servers that the flag overrides. If it is unset, the CLI rejects the empty flag. */
+function nameVariable(flag: string): string {
+  return `EMERGENCY_${flag.toUpperCase().replaceAll("-", "_")}`;
+}
+
+function listPrerequisites({ console }: ActionContext): EmergencyOffer["prerequisites"] {
+  const { flags, variables } = selectSettings(console);
+  const steps: EmergencyOffer["prerequisites"] = [
+    { text: "Open a shell on the console's host, as its user and in its folder. Unset REDLOCK_CONSOLE_URL there." },
+  ];
+  if (variables.length > 0) steps.push({ text: `Export the console's ${variables.join(", ")}.` });
+  for (const { name, value } of flags)
+    if (value === null)
+      steps.push({ text: `Set ${nameVariable(name)} to the value of --${name}, which may hold a secret.` });
+  if (needsShellToken(console.config))
+    steps.push({
+      text: "Create a REDLOCK_TOKEN for this shell. The CLI cannot use your login.",
+      command: SHELL_TOKEN_COMMAND,
+    });
+  else if (console.config.hasLogin) steps.push({ text: "Export an operator's or admin's API token as REDLOCK_TOKEN." });
+  return steps;
+}

@@ -1,0 +1,44 @@
+// Deletes a reentrant lock whose count rises and falls, at its lowest count. Above that, its thread is certainly
+// inside the locked code. At the lowest count it may be too, if the calls are nested.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { AppError } from "@/lib/contract";
+import type { ChangeAnswer, KeyReading } from "@/lib/masters";
+import type { ReleaseRecipe } from "@/lib/masters/layouts";
+import type { ActionContext } from "../context";
+import { readNode, type SeenLock, type SeenNode } from "./read-target";
+
+const WAIT_MS_MAX = 8000;
+const CHECK_EVERY_MS = 5;
+
+const IN_USE = `The lock's thread was working under it throughout the last ${WAIT_MS_MAX / 1000}s. Nothing was changed. Check whether it makes progress before you try again.`;
+
+/** @throws AppError lock_changed if the count does not come to rest in time */
+export async function releaseAtRest(context: ActionContext, lock: SeenLock, node: SeenNode): Promise<ChangeAnswer> {
+  const { master, recipe } = node;
+  const findCount = () => context.cluster.inventory.keys.findCyclingCount(master.id, lock.resource);
+  for (const deadline = performance.now() + WAIT_MS_MAX; performance.now() < deadline; await sleep(CHECK_EVERY_MS)) {
+    const before = findCount();
+    // The hold has ended, or the trace has.
+    if (before === null) return { kind: "changed" };
+    if (!before.isAtRest) continue;
+    const { key } = await readNode(context, master, lock.resource);
+    if (key === null) return { kind: "changed" };
+    const { keys } = context.cluster.inventory;
+    const expiresAt = lock.expiresAt && (await lock.reverify(master));
+    if (expiresAt === null) return { kind: "changed" };
+    // Once the trace has passed the reading, an unchanged count is the one that was read.
+    if (!(await keys.catchUpOnTrace(master.id, lock.resource)) || findCount()?.changedAt !== before.changedAt) continue;
+    const answer = await master.releaseLock({ ...expectCount(recipe, key), expiresAt });
+    if (answer.kind !== "changed") return answer;
+  }
+  throw new AppError("lock_changed", IN_USE);
+}
+
+function expectCount(recipe: ReleaseRecipe, { elements }: KeyReading): ReleaseRecipe {
+  const words = elements?.words ?? [];
+  const expects = recipe.expects.map((each) =>
+    each.kind === "element" ? { ...each, value: words[words.indexOf(each.element) + 1] } : each,
+  );
+  return { ...recipe, expects };
+}

@@ -1,0 +1,302 @@
+import * as z from "zod";
+import {
+  ALL_KEYS,
+  AppError,
+  type Conclusion,
+  countOf,
+  endpoint,
+  groupedBy,
+  lockIdsOf,
+  type RefusedKeys,
+  refusedKeysSchema,
+  type StoredConclusion,
+  TRACE_BYTES_MAX,
+  TRACE_MS_DEFAULT,
+  TRACE_MS_MAX,
+  type Trace,
+  toConclusion,
+  traceSchema,
+} from "@/lib/contract";
+import { concealName, type Inventory } from "@/lib/locks";
+import type { KeyReading, Master, TraceAnswer, TracedKey } from "@/lib/masters";
+import { adviseOnField } from "@/lib/masters/layouts";
+import type { ActionContext, ConsoleServices } from "../context";
+import { lockParamsSchema } from "../input";
+import { recorded } from "../record";
+import { conclude, markOutdated } from "./trace-conclusions";
+import { mayRefuse, toFinding } from "./trace-findings";
+
+const EARLY_END = {
+  byte_limit: "The trace ended early, because the node sent more than a trace can take. Clients may be missing.",
+  cancelled: "The trace was canceled. Clients may be missing.",
+  connection_lost:
+    "The trace ended early, because the connection was lost, or the server closed it when the console fell behind. Clients may be missing.",
+};
+const NONE_REFUSED =
+  "No client was refused twice. One that waits on a channel or a queue, or retries less often, sends nothing that a trace can see.";
+const REFUSED_MAX = 50;
+
+const durationSchema = z.number().int().min(1).max(TRACE_MS_MAX);
+
+/** Per console, not per cluster: several clusters may be databases of one server. */
+const tracing = new WeakSet<ConsoleServices>();
+
+type Limits = { readonly durationMs: number; readonly signal: AbortSignal; readonly isDone?: () => boolean };
+type Target = { readonly master: Master; readonly reading?: KeyReading };
+type Traced = Extract<TraceAnswer, { kind: "traced" }> & { readonly node: string };
+type Concluded = Traced & { readonly startedAt: number; readonly conclusions: readonly StoredConclusion[] };
+
+export const trace = endpoint("POST /locks/{id}/trace", {
+  summary: "Find who acquires, renews, deletes or is refused a lock, with MONITOR",
+  role: "admin",
+  changes: { names: ({ params }) => [params.resource] },
+  errors: ["trace_busy", "trace_unavailable", "quorum_unreachable"],
+  params: lockParamsSchema,
+  /** By default long enough for the next renewal. */
+  body: z.strictObject({
+    durationMs: durationSchema.optional(),
+    /** The trace ends as soon as the holder's connection is known, and by default takes up to the longest duration. */
+    untilHolder: z.boolean().optional(),
+  }),
+  answer: traceSchema,
+  async run({ params: { resource }, body, signal }, context: ActionContext): Promise<Trace> {
+    const { inventory, masters } = context.cluster;
+    const durationMs = body.durationMs ?? (body.untilHolder ? TRACE_MS_MAX : inventory.lookup.suggestTraceMs(resource));
+    const isDone = (): boolean => body.untilHolder === true && inventory.lookup.findConnection(resource) !== null;
+    const traced = await runTrace(context, { resource, durationMs, signal, isDone }, () =>
+      selectNodes(masters, resource),
+    );
+    const { node, endedBy, notes, startedAt } = traced;
+    const [key] = traced.keys as [TracedKey];
+    return {
+      steps: toSteps(key, startedAt),
+      conclusions: selectConclusions(traced, resource),
+      ...{ clients: toClients(key), node, startedAt, durationMs: traced.durationMs, endedBy },
+      notes: [...notes, ...describeLimits(key)],
+    };
+  },
+});
+
+export const traceRefused = endpoint("POST /trace", {
+  summary: "Find the keys that clients keep failing to take, with MONITOR",
+  role: "admin",
+  errors: ["not_found", "trace_busy", "trace_unavailable", "quorum_unreachable"],
+  body: z.strictObject({
+    durationMs: durationSchema.default(TRACE_MS_DEFAULT),
+    /** By default the first one that responds. */
+    node: z.string().min(1).optional(),
+  }),
+  answer: refusedKeysSchema,
+  async run({ body, signal }, context: ActionContext): Promise<RefusedKeys> {
+    const { inventory, masters } = context.cluster;
+    const chosen = masters.filter(({ id }) => id === (body.node ?? id));
+    if (chosen.length === 0) throw new AppError("not_found", `Unknown node: ${body.node}.`);
+    const targets = chosen.filter((master) => master.status().state !== "down").map((master) => ({ master }));
+    // A replica is sent only the writes that succeeded.
+    const isReplica = ({ master }: Target): number => Number(master.status().role === "replica");
+    targets.sort((a, b) => isReplica(a) - isReplica(b));
+    const request = { resource: null, durationMs: body.durationMs, signal };
+    const traced = await runTrace(context, request, async () => targets);
+    const { keys, node, durationMs, endedBy, notes } = traced;
+    const locks = await inventory.lookup.readLocks(keys.map(({ resource }) => resource));
+    const refused = keys.map((key) => ({
+      ...{ ...lockIdsOf(key.resource), resource: key.resource, field: key.field, attempts: key.refused.count },
+      fieldAdvice: key.field === null ? undefined : adviseOnField(key.resource, key.field),
+      isConfirmed: locks.get(key.resource)?.certainty === "confirmed",
+      hasSameHolder: key.hasSameHolder,
+      conclusions: selectConclusions(traced, key.resource),
+      clients: key.clients.flatMap(({ address, name, refused: { count } }) =>
+        count === 0 ? [] : { address, name, attempts: count },
+      ),
+    }));
+    const others = masters.length > 1 ? [`A client that locks on one server shows only if that is node ${node}.`] : [];
+    return {
+      refused,
+      node,
+      durationMs,
+      endedBy,
+      notes: [...notes, ...(keys.length > 0 || traced.missesScripts ? [] : [NONE_REFUSED]), ...others],
+    };
+  },
+});
+
+export const checkTrace = endpoint("GET /trace", {
+  summary: "Check whether a trace could fill a node's memory",
+  role: "admin",
+  readsPermittedNames: true,
+  answer: z.strictObject({ warnings: z.array(z.string()) }),
+  async run(_, { cluster }: ActionContext) {
+    const reachable = cluster.masters.filter((master) => master.status().state !== "down");
+    const found = await Promise.all(
+      reachable.map(async (master) =>
+        ((await master.listTraceRisks?.()) ?? []).slice(0, 1).map((risk) => ({ node: master.id, risk })),
+      ),
+    );
+    const byRisk = groupedBy(found.flat(), ({ risk }) => risk);
+    return {
+      warnings: Array.from(byRisk, ([risk, nodes]) => describeRisk(nodes.map(({ node }) => node).join(", "), risk)),
+    };
+  },
+});
+
+function describeRisk(nodes: string, risk: string): string {
+  return `Warning: on node ${nodes}, ${risk}. If the console stalls during a trace, the server may evict locks or refuse writes.`;
+}
+
+/** Runs and records a trace. Its findings reach every console through the audit log. @param resource null = every key that is refused */
+async function runTrace(
+  context: ActionContext,
+  { resource, durationMs, signal, isDone }: Limits & { readonly resource: string | null },
+  selectTargets: () => Promise<readonly Target[]>,
+): Promise<Concluded> {
+  const { inventory, layouts, wallClock } = context.cluster;
+  if (tracing.has(context.console))
+    throw new AppError("trace_busy", `Another trace is running. It takes at most ${TRACE_MS_MAX / 1000}s.`);
+  tracing.add(context.console);
+  const intent = { action: "lock.traced", target: resource ?? ALL_KEYS, details: { durationMs } } as const;
+  const { traced, findings } = await recorded(context, intent, async () => {
+    const cancelled = AbortSignal.any([signal, context.console.stopping]);
+    const all = await traceFirst(await selectTargets(), { durationMs, signal: cancelled, isDone }, inventory);
+    const startedAt = Math.round(wallClock() - all.elapsedMs);
+    const refused = all.keys.filter((key) => key.refused.count > 1 && mayRefuse(key, layouts));
+    refused.sort((a, b) => b.refused.count - a.refused.count);
+    const keys = resource === null ? refused.slice(0, REFUSED_MAX) : all.keys;
+    const { node, endedBy } = all;
+    const isComplete = resource === null && endedBy === "duration";
+    const earlier = isComplete ? inventory.traces.listBlocking(node, all.durationMs) : [];
+    const givenUp = earlier.filter((finding) => !all.keys.some((key) => key.resource === finding.resource));
+    const locks = await inventory.lookup.readLocks([...keys, ...givenUp].map((each) => each.resource));
+    const findings = [
+      ...keys.flatMap((key) => toFinding(key, locks.get(key.resource), all.durationMs, context.cluster) ?? []),
+      ...givenUp.map((finding) => ({ ...finding, waiters: 0, waitedMs: 0, isBlocking: false })),
+    ].filter((finding) => locks.get(finding.resource)?.holder?.fingerprint === finding.fingerprint);
+    const conclusions = keys.flatMap((key) => [
+      ...conclude(key, startedAt, all.durationMs, layouts),
+      ...markOutdated(inventory.conclusions.listLatest(key.resource, startedAt), key),
+    ]);
+    // Viewers can read the audit log, so it gets no addresses, and no names of keys that may not be locks.
+    const isPublic = (each: { readonly resource: string; readonly confirms?: boolean }): boolean =>
+      resource !== null || each.confirms === true || locks.get(each.resource)?.certainty === "confirmed";
+    const connections = new Set(keys.flatMap(({ clients }) => clients.map(({ address }) => address))).size;
+    const details = {
+      node,
+      endedBy,
+      durationMs: all.durationMs,
+      connections,
+      findings: findings.filter(isPublic),
+      conclusions: conclusions.map((each) => (isPublic(each) ? each : concealName(each))),
+    };
+    const outcome = endedBy === "cancelled" ? "cancelled" : "traced";
+    return { answer: { traced: { ...all, keys, startedAt, conclusions }, findings }, outcome, details };
+  }).finally(() => tracing.delete(context.console));
+  inventory.conclusions.add(traced.conclusions);
+  const run = { at: traced.startedAt + traced.durationMs, durationMs: traced.durationMs };
+  for (const key of traced.keys)
+    inventory.conclusions.runs.set(key.resource, { ...run, steps: toSteps(key, traced.startedAt) });
+  for (const finding of findings) {
+    const key = traced.keys.find((each) => each.resource === finding.resource);
+    inventory.record.noteTrace({
+      ...finding,
+      node: traced.node,
+      durationMs: traced.durationMs,
+      clients: key ? toClients(key) : [],
+    });
+  }
+  await inventory.refresh(findings.map((finding) => finding.resource));
+  return traced;
+}
+
+/** On the first node that permits it. */
+async function traceFirst(targets: readonly Target[], limits: Limits, inventory: Inventory): Promise<Traced> {
+  if (targets.length === 0) throw new AppError("quorum_unreachable", "Trace failed: no node could be read.");
+  const refusals: string[] = [];
+  let isRefused = false;
+  for (const { master, reading } of targets) {
+    const result = await master.trace?.({
+      ...limits,
+      reading,
+      maxBytes: TRACE_BYTES_MAX,
+      listen: (server) => inventory.tracing.listen(master.id, server),
+    });
+    if (result?.kind === "traced") {
+      const { endedBy, risks } = result;
+      const notes = [...risks.slice(0, 1).map((risk) => describeRisk(master.id, risk)), ...result.notes];
+      return { ...result, node: master.id, notes: endedBy === "duration" ? notes : [EARLY_END[endedBy], ...notes] };
+    }
+    isRefused ||= result?.kind !== "unanswered";
+    refusals.push(`node ${master.id}: ${result?.reason ?? "not supported"}`);
+  }
+  if (!isRefused) throw new AppError("trace_unavailable", `MONITOR did not start (${refusals.join("; ")}). Try again.`);
+  throw new AppError(
+    "trace_unavailable",
+    `MONITOR is unavailable (${refusals.join("; ")}). A trace needs the ACL permissions +monitor +client|list. Some proxies and managed services do not support it.`,
+  );
+}
+
+function toClients({ clients }: TracedKey): Trace["clients"] {
+  return clients.map(({ address, name, role, commands }) => ({ address, name, role, commands }));
+}
+
+function toSteps({ steps, clients }: TracedKey, startedAt: number): Trace["steps"] {
+  const names = new Map(clients.map(({ address, name }) => [address, name ? { name } : {}]));
+  return steps.map(({ at, until, ...step }) => ({
+    at: Math.round(startedAt + at),
+    ...step,
+    ...names.get(step.address),
+    ...(until !== undefined && { until: Math.round(startedAt + until) }),
+  }));
+}
+
+function selectConclusions({ conclusions }: Concluded, resource: string): Conclusion[] {
+  return conclusions.filter((each) => each.resource === resource && !each.isOutdated).map(toConclusion);
+}
+
+function describeLimits(key: TracedKey): string[] {
+  const { reading, hasSameHolder, clients, isTruncated, steps, stepCount, hasPlainDelete, lateHolders } = key;
+  const found = key.mistakes.map(({ kind }) => kind);
+  const notes: string[] = [];
+  const holders = clients.filter(({ role }) => role === "holder").length;
+  if (lateHolders > 0)
+    notes.push(
+      `${countOf(lateHolders, "holder")} tried to release or renew the lock after losing it, so two clients could work at once. Usually the work has outlasted the TTL: renew the lock or raise its TTL.`,
+    );
+  else if (key.expiries > 0)
+    notes.push(
+      `The lock expired under its holder ${countOf(key.expiries, "time")}. Unless it is meant to expire, the holder stopped or its work outlasted the TTL. In the second case two clients could work at once: renew the lock or raise its TTL.`,
+    );
+  else if (found.length === 0 && !key.isUncertain && !hasPlainDelete && steps.some(({ kind }) => kind === "deleted"))
+    notes.push("These steps show no mistake.");
+  if (key.isUncertain)
+    notes.push(
+      "The key was overwritten, or changed in a way that the trace cannot follow, so it cannot tell who held the lock at all times.",
+    );
+  if (reading === null) notes.push("The key could not be read again. Roles refer to the start of the trace.");
+  else if (reading.type === "none") notes.push("The key did not exist on this node when the trace ended.");
+  else if (!hasSameHolder) notes.push("The holder changed during the trace. Roles refer to its end.");
+  if (hasSameHolder && holders === 0 && !found.includes("data_key"))
+    notes.push("No renewal by the holder was recognized. It may still be running: it may renew less often, or never.");
+  if (holders > 1)
+    notes.push("Several connections look like the holder: a connection pool, a shared lock, or a constant token.");
+  if (hasPlainDelete && !found.includes("unchecked_delete"))
+    notes.push(
+      "The key was deleted with a plain command, which removes it whoever holds it. It may have come from the holder each time, since pools release over any connection.",
+    );
+  if (stepCount > steps.length) notes.push(`Only the latest ${steps.length} of ${stepCount} steps are listed.`);
+  if (isTruncated) notes.push(`Only the first ${clients.length} connections are listed.`);
+  return notes;
+}
+
+/** The nodes that have the key, those with the most common content first. Without a key: all nodes that respond. */
+async function selectNodes(masters: readonly Master[], resource: string): Promise<Target[]> {
+  const answers = await Promise.all(
+    masters.map(async (master) => {
+      const answer = await master.read([resource]);
+      return answer.kind === "readings" ? answer.readings.map((reading) => ({ master, reading })) : [];
+    }),
+  );
+  const withKey = answers.flat().filter(({ reading }) => reading.type !== "none");
+  if (withKey.length === 0) return answers.flat();
+  const content = ({ value, elements }: KeyReading): string | undefined => value ?? elements?.words[0];
+  const votes = (key: KeyReading): number => withKey.filter(({ reading }) => content(reading) === content(key)).length;
+  return withKey.toSorted((a, b) => votes(b.reading) - votes(a.reading));
+}
