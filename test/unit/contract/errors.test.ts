@@ -4,7 +4,7 @@ import { AppError } from "@/lib/contract";
 describe("AppError", () => {
   it("is recognised when another copy of the module made it, as in a production build", async () => {
     // With a query it is another module to Vite.
-    const other: typeof import("@/lib/contract") = await import(`${"@/lib/contract/errors"}?copy`);
+    const other: typeof import("@/lib/contract") = await import(`${"@/lib/contract/http/errors"}?copy`);
     const error = new other.AppError("lock_changed", "changed hands");
     expect(error).not.toBeInstanceOf(AppError);
     expect(AppError.is(error)).toBe(true);

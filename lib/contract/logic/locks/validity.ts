@@ -1,0 +1,81 @@
+// How long a holder may rely on a lock where the nodes no longer show it, in the same words on pages and in the CLI.
+
+import { formatDuration } from "../../helpers/duration";
+import { type Hold, LOSS_LABELS } from "../../schemas/history/holds";
+import { hostOf } from "../../schemas/holders/holder-connection";
+import { expectsRenewal } from "../../schemas/holders/holder-state";
+import { describeClient } from "../../schemas/issues/advice";
+import type { LockDetail, LockState } from "../../schemas/locks/answers";
+import { escapeInvisible } from "../names/readable-key";
+
+/** A sentence around a time that counts down. */
+export interface ValidityNote {
+  readonly before: string;
+  /** Null = no end. */
+  readonly remainingMs: number | null;
+  readonly after: string;
+}
+
+export const UNLIMITED = "an unlimited time";
+
+export function formatValidityNote({ before, remainingMs, after }: ValidityNote): string {
+  return before + (remainingMs === null ? UNLIMITED : formatDuration(remainingMs)) + after;
+}
+
+type Ending = Pick<Hold, "end" | "lostBy"> & Partial<Pick<Hold, "mayBeLostBy">>;
+
+/** For example "expired", "lost in a flush" or "released or evicted". */
+export function describeHoldEnd(hold: Ending & Pick<Hold, "conclusions" | "isEstimated">): string {
+  const { end, lostBy, mayBeLostBy, conclusions } = hold;
+  if (end === null) return "still held";
+  if (hold.isEstimated) return "released (estimated)";
+  if (lostBy) return LOSS_LABELS[lostBy];
+  if (conclusions?.some(({ kind }) => kind === "unchecked_delete")) return `probably ${LOSS_LABELS.deletion}`;
+  if (mayBeLostBy) return `released or ${LOSS_LABELS[mayBeLostBy]}`;
+  return end === "unknown" ? "end unknown" : end.replace("_", "-");
+}
+
+/** The process if it is known, otherwise the holder ID. */
+export function describeHolder(hold: Pick<Hold, "client" | "label" | "fingerprint" | "connection">): string {
+  const { client, label, fingerprint, connection } = hold;
+  if (client !== null) return escapeInvisible(describeClient(client));
+  const host = connection?.address && `on ${hostOf(connection.address)}`;
+  return escapeInvisible([fingerprint, label && `(${label})`, host].filter(Boolean).join(" ") || "unidentified");
+}
+
+/** A hold that was seen with a quorum, while too few nodes respond to show it. */
+export function noteUnextendable({ verdict, holderValidityMs, formerHolder }: LockState): ValidityNote | null {
+  if (verdict !== "possibly_held" || !holderValidityMs || holderValidityMs === formerHolder?.validityMs) return null;
+  return { before: "valid for ", remainingMs: holderValidityMs, after: ", cannot be extended" };
+}
+
+/** A holder whose keys were lost or taken away. */
+export function noteFormerHolder({ formerHolder: former, verdict, revoked }: LockState): ValidityNote | null {
+  if (former === undefined || former.validityMs === 0) return null;
+  const hasSuccessor = (verdict === "held" || verdict === "at_risk") && !revoked;
+  const end = `${hasSuccessor ? "an earlier hold was " : ""}${describeHoldEnd(former)}`;
+  return { before: `${end}, but its holder may rely on it for `, remainingMs: former.validityMs, after: "" };
+}
+
+/** Null unless the nodes would grant the lock within `waitMs`, while a holder may still rely on it. */
+export function noteAcquireRisk(lock: LockDetail, waitMs: number): ValidityNote | null {
+  const { inMs } = lock.nextChance;
+  if (inMs === null || inMs > waitMs) return null;
+  const former = noteFormerHolder(lock);
+  // A revoke keeps others out for the validity.
+  if (former !== null && !lock.revoked && (former.remainingMs ?? Number.POSITIVE_INFINITY) > inMs) return former;
+  if (inMs > 0 || !lock.holderValidityMs) return null;
+  const before = "the nodes would grant it, but its holder may rely on it for ";
+  return { before, remainingMs: lock.holderValidityMs, after: "" };
+}
+
+/** Replaces the time until a lock is available, where renewals keep moving it. */
+export function describeRenewing({ holderState }: LockState): string | null {
+  return holderState?.renewal === "renewing" && expectsRenewal(holderState) ? "Keeps renewing" : null;
+}
+
+/** The time of the last renewal, where the next one is overdue. */
+export function describeLastRenewal({ holderState, lastRenewedAt, readAt }: LockState): string | null {
+  if (holderState?.renewal !== "late" || lastRenewedAt == null) return null;
+  return `Last seen renewed ${formatDuration(1000 * Math.floor((readAt - lastRenewedAt) / 1000))} ago`;
+}

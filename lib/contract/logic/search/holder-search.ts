@@ -1,0 +1,76 @@
+// The search among recorded holds: by a part of a name, a full token or a client ID. A token is enough to release its lock, so it must stay out of URLs.
+
+import * as z from "zod";
+import { holdListSchema, holdSchema } from "../../schemas/history/holds";
+import { lockListSchema } from "../../schemas/locks/answers";
+import { epochMs } from "../../schemas/numbers";
+import { LOCK_IDS } from "../names/resource-id";
+import { createNameTest, type SearchWord, searchWords } from "./search-words";
+
+export const holderSearchSchema = lockListSchema.pick({ readAt: true, locks: true }).extend({
+  /** Recorded holds other than those in `locks`: the best matches first, and otherwise the latest. */
+  holds: z.array(holdSchema.extend({ ...LOCK_IDS, resource: z.string() })),
+  /** All present locks and stored holds were searched, and every match is listed. False if holds were deleted early, or after `from`. Not every hold is stored. */
+  complete: z.boolean(),
+  /** Pass it as `to` to search older holds. */
+  nextTo: epochMs.optional(),
+  /** Times of the last day, or of the requested range, that were not observed, and all searched times whose holds were deleted. */
+  gaps: holdListSchema.shape.gaps.optional(),
+  notes: z.array(z.string()),
+});
+
+export type HolderSearch = z.infer<typeof holderSearchSchema>;
+
+/** What the console keeps of a token or client ID. Any one of them identifies a hold. */
+export interface HolderMarks {
+  readonly fingerprints: readonly string[];
+  readonly clientId: string | null;
+  readonly process: string | null;
+}
+
+const HOLDER_ID_LENGTH = 8;
+/** Hexadecimal, a UUID or base64, also unfinished. */
+const TOKEN_SHAPES = [/^(?!\d{9,11}\b)[0-9a-f]{8}[0-9a-f-]/i, /^(?=.*[a-z])(?=.*[A-Z])(?=.*\d|.{16})[\w+/-]{9,}=*$/];
+/** A piece of a token, or a token inside other text. Names have these too. */
+const TOKEN_PARTS = [
+  /[0-9a-f]{20}|[0-9a-f]{4}-[0-9a-f]{4}-/i,
+  /^(?=.*\d)(?=.*[a-f])[0-9a-f-]{4,}$/i,
+  /(?=[a-z]*\d+[a-z])[a-z\d]{12}/i,
+  /(?=[a-zA-Z]*[a-z][A-Z]{2})[a-zA-Z\d]{16}/,
+  /^[a-z\d]{20}|^\d{9,}\.\d{3}/i,
+];
+
+/** Removes what logs put around a value, as in `token=b'…',`. */
+export function unwrapToken(text: string): string {
+  return text.replace(/^(\w+=(?=.{9}))?(b?['"]|[([])?|['")\],.;]+$/g, "");
+}
+
+/** The text that a word compares with a holder. */
+export function readHolderText({ qualifier, value, text }: SearchWord): string {
+  return qualifier === "holder:" ? value : text;
+}
+
+export function looksLikeToken({ qualifier, value, text }: SearchWord): boolean {
+  if (qualifier === "holder:") return value.length > HOLDER_ID_LENGTH;
+  return TOKEN_SHAPES.some((shape) => shape.test(unwrapToken(text)));
+}
+
+/** The words of a search that may be or contain a token. */
+export function listSecretWords(search: string): readonly SearchWord[] {
+  return searchWords(search).filter((word) => looksLikeToken(word) || TOKEN_PARTS.some((part) => part.test(word.text)));
+}
+
+export function mayContainToken(search: string): boolean {
+  return listSecretWords(search).length > 0;
+}
+
+/** Whether the result shows that a search only has parts of names, which are no secret. */
+export function isNameSearch(search: string, { locks, holds }: HolderSearch): boolean {
+  // Not the holder's label, which is read from the token.
+  const names = [...locks.flatMap(({ resource, holder }) => [resource, holder?.client?.name]), holds[0]?.resource];
+  const tests = listSecretWords(search).map((word) => createNameTest(readHolderText(word)));
+  return (
+    holds.every(({ resource }) => tests.every((fits) => fits(resource))) &&
+    tests.every((fits) => names.some((name) => name !== undefined && fits(name)))
+  );
+}

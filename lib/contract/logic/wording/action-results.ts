@@ -1,0 +1,58 @@
+import { groupedBy } from "../../helpers/maps";
+import { countOf } from "../../helpers/words";
+import { CONNECTION_LABELS, type HolderConnection } from "../../schemas/holders/holder-connection";
+
+/** What a force-expire or revoke will do, and did, on one node. Labels on pages and in the CLI; the API keeps its own names. */
+const NODE_RESULT_LABELS = {
+  deleted: { will: "key will be deleted", did: "key deleted" },
+  revoked: { will: "token will be replaced, TTL kept", did: "token replaced, TTL kept" },
+  changed: { will: "other token: skipped", did: "other token: skipped" },
+  gone: { will: "no key", did: "no key" },
+  unreachable: { will: "down: key may remain", did: "down: key may remain" },
+} as const;
+
+export interface NodeOutcome {
+  readonly node: string;
+  readonly result: keyof typeof NODE_RESULT_LABELS;
+  readonly reason: string | null;
+  readonly isRefused?: true;
+}
+
+export function labelNodeResult(
+  { result, isRefused }: Pick<NodeOutcome, "result" | "isRefused">,
+  isDryRun: boolean,
+): string {
+  return isRefused ? "refused: key may remain" : NODE_RESULT_LABELS[result][isDryRun ? "will" : "did"];
+}
+
+/** One sentence for each reason with which nodes refused a request. */
+export function describeRefusals(nodes: readonly Omit<NodeOutcome, "result">[] = []): string[] {
+  const refused = nodes.filter(({ isRefused }) => isRefused);
+  return [...groupedBy(refused, ({ reason }) => reason ?? "")].map(
+    ([reason, group]) => `Refused by ${group.map(({ node }) => node).join(", ")}: ${reason.replace(/\.$/, "")}.`,
+  );
+}
+
+/** A holder's connection on one line, for previews, commands and alerts. */
+export function summarizeConnection(
+  { status, closedAt, address, name, library, note }: HolderConnection,
+  formatTime: (at: number) => string = formatUtc,
+): string {
+  const state = `${CONNECTION_LABELS[status]}${closedAt === null ? "" : ` at ${formatTime(closedAt)}`}`;
+  const identity = [address, name, library].filter((part) => part !== null).join(", ");
+  return `${state}${identity && ` (${identity})`}${note === undefined ? "" : `: ${note}`}.`;
+}
+
+function formatUtc(at: number): string {
+  return new Date(at).toISOString().replace(/\.\d+/, "");
+}
+
+/** Such as "Connection open for 2 locks." Says nothing about holds without a known connection. */
+export function tallyConnections(
+  connections: readonly (Pick<HolderConnection, "status"> | null | undefined)[],
+): string[] {
+  return Object.entries(CONNECTION_LABELS).flatMap(([status, label]) => {
+    const { length } = connections.filter((each) => each?.status === status);
+    return length === 0 ? [] : `${label} for ${countOf(length, "lock")}.`;
+  });
+}

@@ -1,0 +1,123 @@
+import * as z from "zod";
+import { PURPOSES, type Purpose } from "../../logic/locks/purposes";
+import type { HolderClient } from "../holders/clients";
+
+/** Actions on the holder, traces, and then rules: `mark` says whether it is a lock, and `stopped` answers a missing leader. */
+const buttonSchema = z.enum([
+  "request_release",
+  "revoke",
+  "force_expire",
+  "find_holder",
+  "trace",
+  "hold_time",
+  "leader",
+  "expire",
+  "unique",
+  "schedule",
+  "mark",
+  "stopped",
+]);
+
+export type AdviceButton = z.infer<typeof buttonSchema>;
+
+/** What is known of a lock, in sentences for people. The server composes them; pages, CLI and alerts only show them. */
+export const diagnosisSchema = z.strictObject({
+  /** The strongest fact, without a full stop; null unless the lock has an issue. */
+  headline: z.string().nullable(),
+  /** The other facts, strongest first. */
+  facts: z.array(z.string()),
+});
+
+export type Diagnosis = z.infer<typeof diagnosisSchema>;
+
+/** What an operator should do about a lock. The server decides; pages, CLI and alerts only show it. */
+export const adviceSchema = z.strictObject({
+  /** The action in the console that the steps lead to. `revoke` is the last resort, for a holder that cannot be stopped. */
+  action: z.enum(["none", "wait", "investigate", "request_release", "revoke", "force_expire"]),
+  /** Why, and for `investigate` the next step. */
+  reason: z.string(),
+  /** What the operator must verify first. Never null for `revoke` and `force_expire`. */
+  check: z.string().nullable(),
+  /** The same advice in parts: why, and what to do in order. The check precedes its action. Left out where there is nothing to do. */
+  summary: z.string().optional(),
+  steps: z.array(z.string()).optional(),
+  /** What the steps ask an operator to do in the console, in their order. */
+  buttons: z.array(buttonSchema).optional(),
+  /** The shell command that a step names, to be run on the holder's host. Viewers get none that has an address or a port. */
+  command: z.string().optional(),
+});
+
+export type Advice = z.infer<typeof adviceSchema>;
+
+export const ADVICE_LABELS: Readonly<Record<Advice["action"], string>> = {
+  none: "No action advised",
+  wait: "Wait",
+  investigate: "Investigate",
+  request_release: "Request release",
+  revoke: "Stop the holder if it hangs",
+  force_expire: "Force-expire",
+};
+
+interface Observed {
+  readonly verdict: string;
+  readonly hasBaseline: boolean;
+  readonly firstSeenAt?: number | null;
+  readonly isAgeLowerBound?: true;
+  readonly holding?: { readonly acquiredAt: number | null } | null;
+  readonly holderValidityMs?: number | null;
+  readonly purpose: Purpose;
+}
+
+/** Without a baseline, `none` for a held lock is not an all-clear. Neither is it for one whose last holder may remain. */
+export function labelAdvice({ action }: Advice, lock: Observed): string {
+  const { verdict, hasBaseline, purpose, holderValidityMs, firstSeenAt, isAgeLowerBound, holding } = lock;
+  const isAgeUnknown = (firstSeenAt === null || isAgeLowerBound) && !holding?.acquiredAt;
+  const isHeld = verdict === "held" || verdict === "at_risk";
+  const isUnknown = isHeld
+    ? (!hasBaseline || isAgeUnknown) && !PURPOSES[purpose].ignores.includes("held_long")
+    : verdict !== "free" && holderValidityMs === null;
+  return action === "none" && isUnknown ? "Unknown" : ADVICE_LABELS[action];
+}
+
+/** How advice and alerts name a process. */
+export function describeClient({ name, pid, host }: Pick<HolderClient, "name" | "pid" | "host">): string {
+  return `${name} (PID ${pid} on ${host})`;
+}
+
+/** Advice as one line of text: its summary and its steps, which include the check. */
+export function formatSteps({
+  reason,
+  check,
+  summary = reason,
+  steps = check === null ? [] : [check],
+}: Advice): string {
+  return [summary, ...steps.map((step, index) => (steps.length > 1 ? `(${index + 1}) ${step}` : step))]
+    .join(" ")
+    .trim();
+}
+
+/** For a reader who does not see the diagnosis. */
+export function formatAdvice({ action, reason, check }: Advice, label: string = ADVICE_LABELS[action]): string {
+  return `${label}. ${reason}${check === null || reason.includes(check) ? "" : ` ${check}`}`;
+}
+
+/** Why clients may still be blocked after a force-expire, although the key is gone. */
+export const STILL_BLOCKED_LABELS = {
+  waiters_not_woken: "waiters may not have been woken",
+  queue_blocked: "dead waiters block its queue",
+} as const;
+
+export const RESTART_WAITERS =
+  "Restart a waiter only if its log shows that it still waits, and it has no other work running.";
+
+export type StillBlockedKind = keyof typeof STILL_BLOCKED_LABELS;
+
+export const STILL_BLOCKED_KINDS = Object.keys(STILL_BLOCKED_LABELS) as [StillBlockedKind, ...StillBlockedKind[]];
+
+export function listStillBlocked<Warning extends { readonly kind: string }>(
+  answer: { readonly warnings?: readonly Warning[] | undefined } | null,
+): (Warning & { readonly kind: StillBlockedKind })[] {
+  const blocks = (warning: Warning): warning is Warning & { kind: StillBlockedKind } =>
+    warning.kind in STILL_BLOCKED_LABELS;
+  return answer?.warnings?.filter(blocks) ?? [];
+}

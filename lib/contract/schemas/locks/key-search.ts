@@ -1,0 +1,98 @@
+import * as z from "zod";
+import { LOCK_IDS } from "../../logic/names/resource-id";
+import { isFilterWord, searchWords } from "../../logic/search/search-words";
+
+export const KEY_SEARCH_RESULTS_MAX = 200;
+export const KEY_SEARCH_MS_MAX = 10_000;
+/** Duration of one request of a search that shows progress. */
+const STEP_MS = 1000;
+
+export const keySearchQuerySchema = z.strictObject({
+  contains: z.string().min(1).max(4096),
+  timeoutMs: z.coerce.number().int().min(1).max(KEY_SEARCH_MS_MAX).default(KEY_SEARCH_MS_MAX),
+  cursor: z.string().min(1).max(16_000).optional(),
+});
+export type KeySearchQuery = z.output<typeof keySearchQuerySchema>;
+
+const foundKeySchema = z.strictObject({
+  ...LOCK_IDS,
+  resource: z.string(),
+  database: z.number().int(),
+  nodes: z.array(z.string()),
+  /** On a Redis Cluster: the address of the primary on which it was found. */
+  shard: z.string().optional(),
+  /** Null in the console's database. Otherwise `/locks/{id}` is a different key, and this says how to reach the right one. */
+  howToOpen: z.string().nullable(),
+});
+export type FoundKey = z.infer<typeof foundKeySchema>;
+
+export const keySearchGapSchema = z.strictObject({
+  kind: z.enum(["timeout", "result_limit", "long_name", "node", "database"]),
+  message: z.string(),
+});
+export type KeySearchGap = z.infer<typeof keySearchGapSchema>;
+
+export const keySearchSchema = z.strictObject({
+  keys: z.array(foundKeySchema),
+  complete: z.boolean(),
+  /** Why it is incomplete, including what earlier requests of the same search missed. */
+  gaps: z.array(keySearchGapSchema),
+  nextCursor: z.string().nullable(),
+  /** An estimate from 0 to 1; null if a server does not report its size. */
+  progress: z.number().nullable(),
+});
+export type KeySearchResult = z.infer<typeof keySearchSchema>;
+
+export const RESULT_LIMIT_GAP: KeySearchGap = {
+  kind: "result_limit",
+  message: `Only the ${KEY_SEARCH_RESULTS_MAX} closest matches are shown. Search for a longer text.`,
+};
+
+/** Merges duplicates and sorts the closest first: the same letter case, then names that end with the text, since frameworks add prefixes, then short names. */
+export function rankFoundKeys(keys: readonly FoundKey[], text: string): FoundKey[] {
+  const merged = new Map<string, FoundKey>();
+  for (const key of keys) {
+    const identity = `${key.database} ${key.howToOpen === null} ${key.resource}`;
+    const known = merged.get(identity);
+    merged.set(identity, known ? { ...known, nodes: [...new Set([...known.nodes, ...key.nodes])] } : key);
+  }
+  const folded = text.toLowerCase();
+  const rate = ({ resource }: FoundKey): number =>
+    2 * Number(resource.includes(text)) + Number(resource.toLowerCase().endsWith(folded));
+  return [...merged.values()].sort(
+    (a, b) =>
+      rate(b) - rate(a) ||
+      a.resource.length - b.resource.length ||
+      a.database - b.database ||
+      (a.resource < b.resource ? -1 : 1),
+  );
+}
+
+/** Follows the cursors of a search for `durationMs`, and yields everything found so far after each request. */
+export async function* followKeySearch(
+  request: (query: KeySearchQuery) => Promise<KeySearchResult>,
+  contains: string,
+  durationMs: number,
+  previous: KeySearchResult | null = null,
+): AsyncGenerator<KeySearchResult> {
+  let leftMs = durationMs;
+  let result = previous;
+  do {
+    const timeoutMs = Math.max(1, Math.min(STEP_MS, Math.ceil(leftMs)));
+    leftMs -= timeoutMs;
+    const page = await request({ contains, timeoutMs, cursor: result?.nextCursor ?? undefined });
+    const keys = rankFoundKeys([...(result?.keys ?? []), ...page.keys], contains);
+    const isLimit = ({ kind }: KeySearchGap): boolean => kind === "result_limit";
+    const isTruncated = keys.length > KEY_SEARCH_RESULTS_MAX || result?.gaps.some(isLimit);
+    const gaps = isTruncated && !page.gaps.some(isLimit) ? [...page.gaps, RESULT_LIMIT_GAP] : page.gaps;
+    result = { ...page, keys: keys.slice(0, KEY_SEARCH_RESULTS_MAX), gaps, complete: gaps.length === 0 };
+    yield result;
+  } while (result.nextCursor !== null && leftMs > 0);
+}
+
+/** The longest part of a list search, without wildcards, that may be part of a key name; empty if there is none. */
+export function nameInSearch(search: string): string {
+  const names = searchWords(search).filter((word) => !isFilterWord(word));
+  const parts = names.flatMap(({ text }) => (/[*?]/.test(text) ? text.split(/[*?\\]|\[[^\]]*\]?/) : text));
+  return parts.reduce((longest, part) => (part.length > longest.length ? part : longest), "");
+}
