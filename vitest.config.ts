@@ -35,7 +35,7 @@ const PROJECTS: Record<string, TestUserConfig> = {
   integration: { ...SHARED, ...WITH_SERVERS, include: ["test/integration/**/*.test.ts"] },
   ci: { ...long("ci"), ...WITH_SERVERS, include: ["test/ci/!(simulation)/*.test.ts"] },
   simulation: { ...SHARED, ...long("ci"), include: ["test/ci/simulation/*.test.ts"] },
-  soak: { ...long("soak"), ...WITH_SERVERS, include: ["test/soak/*.test.ts"] },
+  soak: { ...long("soak"), ...WITH_SERVERS, include: ["test/soak/!(load)/*.test.ts"] },
   load: { ...long("soak"), maxWorkers: 1, include: ["test/soak/load/*.test.ts"] },
 };
 

@@ -51,11 +51,11 @@ const VERBS = {
   prepare,
   programs: getPrograms,
   screenshots: () => tool("test/support/browser/screenshots.mjs", [...REDIS, "chromium"]),
-  fault: () => tool("test/fault/main.mjs"),
-  lab: () => tool("test/lab/main.mjs"),
-  simulate: () => tool("test/simulation/main.mjs"),
-  versions: () => tool("test/versions/main.mjs", process.argv.length < 4 ? ["redis"] : []),
-  bench: () => tool("test/bench/main.mjs", [...REDIS, ...(BENCH_PROGRAMS[process.argv[3] ?? ""] ?? [])]),
+  fault: () => tool("test/tools/fault/main.mjs"),
+  lab: () => tool("test/tools/lab/main.mjs"),
+  simulate: () => tool("test/tools/simulation/main.mjs"),
+  versions: () => tool("test/tools/versions/main.mjs", process.argv.length < 4 ? ["redis"] : []),
+  bench: () => tool("test/tools/bench/main.mjs", [...REDIS, ...(BENCH_PROGRAMS[process.argv[3] ?? ""] ?? [])]),
 };
 
 /**

@@ -1,4 +1,4 @@
-import { sleep } from "../bench/support/bench";
+import { sleep } from "../tools/bench/support/bench";
 
 const PAUSE_MS = 20;
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { headlineOf } from "../bench/headline.mjs";
-import { publishedOf } from "../bench/published.mjs";
+import { headlineOf } from "../tools/bench/headline.mjs";
+import { publishedOf } from "../tools/bench/published.mjs";
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
 

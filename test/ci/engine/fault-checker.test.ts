@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
-import { runFaultChecker } from "../../fault/run";
 import { runFault } from "../../support/engine/run-fault";
+import { runFaultChecker } from "../../tools/fault/run";
 
 // The fault checker in short. fault-scenarios.test.ts has all scenarios, and `test/soak` random faults for a minute.
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { startContention } from "../../support/engine/master-change";
 import { until } from "../../support/until";
 
-// The procedures of docs/maintenance.md. The others are in test/soak/master-change.test.ts.
+// The procedures of docs/maintenance.md. The others are in test/soak/engine/master-change.test.ts.
 
 test("one master becomes three, one at a time, without two holders", async () => {
   const { deploy, holdWithout, waitForTtl, expectExclusion } = await startContention();

@@ -2,11 +2,11 @@
 
 import { afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { requireProgram } from "@/lib/setup/programs/find.mjs";
-import { userOnPage } from "../../versions/operators-page";
-import { tryRights } from "../../versions/rights";
-import { runVersions } from "../../versions/run";
-import { versionOf } from "../../versions/server-program";
-import { STEPS, tryProgram } from "../../versions/try-program";
+import { userOnPage } from "../../tools/versions/operators-page";
+import { tryRights } from "../../tools/versions/rights";
+import { runVersions } from "../../tools/versions/run";
+import { versionOf } from "../../tools/versions/server-program";
+import { STEPS, tryProgram } from "../../tools/versions/try-program";
 
 process.env.REDLOCK_LOG_LEVEL = "error";
 let program: string;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { SCENARIOS } from "../../fault/scenario-run";
 import { runFault } from "../../support/engine/run-fault";
+import { SCENARIOS } from "../../tools/fault/scenario-run";
 
 test("the engine stays green in every scripted fault", async () => {
   const { code, output, lastLine } = await runFault("--scenario", "all", "--client", "engine", "--seed", "1");

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { loadStage } from "../../mutants/load-mutant";
-import { MUTANTS } from "../../mutants/mutants";
+import { loadStage } from "../../tools/mutants/load-mutant";
+import { MUTANTS } from "../../tools/mutants/mutants";
 
 /** Runs a unit test over an engine. @returns whether it passes */
 async function passes({ tests }: Awaited<ReturnType<typeof loadStage>>, name: string): Promise<boolean> {

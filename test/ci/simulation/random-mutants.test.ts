@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { loadStage } from "../../mutants/load-mutant";
-import { RANDOM_FAULTS, RANDOM_STEPS } from "../../mutants/mutant";
-import { MUTANTS } from "../../mutants/mutants";
+import { loadStage } from "../../tools/mutants/load-mutant";
+import { RANDOM_FAULTS, RANDOM_STEPS } from "../../tools/mutants/mutant";
+import { MUTANTS } from "../../tools/mutants/mutants";
 
 describe("random faults catch an engine without one of its rules", () => {
   for (const { name, edits, isSeenBy } of MUTANTS) {

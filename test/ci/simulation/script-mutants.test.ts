@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { loadRealStage } from "../../mutants/load-mutant";
-import { SCRIPT_MUTANTS } from "../../mutants/script-mutants";
+import { loadRealStage } from "../../tools/mutants/load-mutant";
+import { SCRIPT_MUTANTS } from "../../tools/mutants/script-mutants";
 
 describe("scripts and guard without one of their rules are caught on a real server", () => {
   test.for(SCRIPT_MUTANTS)("$name", async ({ edit, caughtBy }) => {

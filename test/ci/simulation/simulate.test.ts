@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { loadStage } from "../../mutants/load-mutant";
-import { MUTANTS } from "../../mutants/mutants";
-import { simulate } from "../../simulation/run";
+import { loadStage } from "../../tools/mutants/load-mutant";
+import { MUTANTS } from "../../tools/mutants/mutants";
+import { simulate } from "../../tools/simulation/run";
 
 let output = "";
 beforeEach(() => {

@@ -3,11 +3,11 @@
 import { readdirSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { type HoldRecord, isPossibleOverlap, toApiHold } from "@/lib/contract";
-import { compareOverlaps, findBurst, findRecorded, judgeHolder } from "@/test/bench/frameworks/attribution";
-import { type Entry, listLoggedHolds } from "@/test/bench/frameworks/log";
 import { replayTraced, type TracedReplay, type TracedSample } from "@/test/support/frameworks/replay-traced";
 import type { Addresses } from "@/test/support/frameworks/replayed-server";
 import { readTracedRecording, TRACED_EXTENSION, TRACED_RECORDINGS } from "@/test/support/frameworks/traced-recording";
+import { compareOverlaps, findBurst, findRecorded, judgeHolder } from "@/test/tools/bench/frameworks/attribution";
+import { type Entry, listLoggedHolds } from "@/test/tools/bench/frameworks/log";
 
 const RECORDINGS = readdirSync(TRACED_RECORDINGS)
   .filter((file) => file.endsWith(TRACED_EXTENSION))

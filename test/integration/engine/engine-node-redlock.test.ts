@@ -3,10 +3,10 @@ import { createRequire } from "node:module";
 import { Cluster, Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import * as engine from "@/lib/engine/package";
-import { sleep } from "../../bench/support/bench";
 import { type Library, runNodeRedlockProgram } from "../../support/engine/node-redlock-program";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
+import { sleep } from "../../tools/bench/support/bench";
 
 // Programs that were written for node-redlock, and both libraries on the same keys.
 

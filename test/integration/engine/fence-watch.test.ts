@@ -2,9 +2,9 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { RedlockEngine } from "@/lib/engine/core";
 import { noGuard, systemClock, systemRandom } from "@/lib/engine/redis";
 import { createMasters } from "@/lib/masters";
-import { watchFences } from "../../fault/fence-watch";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
+import { watchFences } from "../../tools/fault/fence-watch";
 
 test("a fault run excuses the order of fences only after a quorum has lost its counters", async () => {
   const { servers, stop } = await startRedisServers(3);

@@ -4,7 +4,7 @@ import { createMasters } from "@/lib/masters";
 import { MasterWorld, request, untilVoting } from "../../support/engine/test-master";
 import { until } from "../../support/until";
 
-// The faults themselves are in test/fault/scenarios.
+// The faults themselves are in test/tools/fault/scenarios.
 
 const LONG_MS = 60_000;
 

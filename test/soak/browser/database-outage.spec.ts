@@ -2,7 +2,6 @@
 
 import { expect, test } from "@playwright/test";
 import type { AlertList, AuditEntry, History } from "@/lib/contract";
-import { sleep } from "../../bench/support/bench";
 import { listPages, visitPage } from "../../support/browser/pages";
 import { startConsole } from "../../support/console/console";
 import { startAlertmanager } from "../../support/servers/alertmanager";
@@ -11,6 +10,7 @@ import { startPgBouncer } from "../../support/servers/pgbouncer";
 import { startPostgres } from "../../support/servers/postgres";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
+import { sleep } from "../../tools/bench/support/bench";
 
 const PATH = "/locks-console";
 const LIVE_READS = ["/cluster", "/locks", "/locks/orders%3A42", "/causes", "/alerts", "/clients"];

@@ -10,7 +10,7 @@ async function bench(name: string, ...words: readonly string[]): Promise<unknown
   const folder = mkdtempSync(join(tmpdir(), "redlock-bench-test-"));
   try {
     const file = join(folder, "result.json");
-    const child = spawn(process.execPath, ["test/bench/main.mjs", name, "--json", file, ...words], {
+    const child = spawn(process.execPath, ["test/tools/bench/main.mjs", name, "--json", file, ...words], {
       stdio: ["ignore", "ignore", "inherit"],
     });
     expect(await new Promise((resolve) => child.once("close", resolve))).toBe(0);

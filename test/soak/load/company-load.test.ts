@@ -2,7 +2,6 @@ import { chromium, type Page } from "@playwright/test";
 import { expect, test } from "vitest";
 import { LOCK_STATUS_LABELS, type LockList } from "@/lib/contract";
 import { requireProgram } from "@/lib/setup/programs/find.mjs";
-import { sleep } from "../../bench/support/bench";
 import { CHROMIUM_ARGS } from "../../support/browser/chromium";
 import { type RunningConsole, startConsole } from "../../support/console/console";
 import { occupyCores } from "../../support/load/busy-cores";
@@ -11,6 +10,7 @@ import { measureIdleHeapMb, REPORT_HEAP, sampleHeapMb } from "../../support/load
 import { listedLocks, StreamPage } from "../../support/load/load-pages";
 import { disturbNodes, type Ledger, ledgerOf, phasesOf, readRecord, useLocks } from "../../support/load/load-people";
 import { until } from "../../support/until";
+import { sleep } from "../../tools/bench/support/bench";
 
 const MINUTES = Number(process.env.LOAD_SOAK_MINUTES ?? 5);
 const FOR_MS = MINUTES * 60_000;

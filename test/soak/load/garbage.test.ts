@@ -1,7 +1,7 @@
 import { getHeapSpaceStatistics } from "node:v8";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { cycle, openSubject, type Subject } from "../../bench/support/bench-subjects";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
+import { cycle, openSubject, type Subject } from "../../tools/bench/support/bench-subjects";
 
 const WORKERS = 50;
 const WARM_UP = 20_000;

@@ -1,14 +1,14 @@
 // HEALTHY_MINUTES shortens the run. Every case needs two minutes to occur.
 
 import { expect, test } from "vitest";
-import { findRecorded, judgeHolder, readHolds } from "../../bench/frameworks/attribution";
-import { listLoggedHolds, readLog } from "../../bench/frameworks/log";
-import { type Defer, isIdentifying, type Rig, startRig, withCleanup } from "../../bench/frameworks/rig";
-import type { Command } from "../../bench/frameworks/subjects";
-import { Supervised } from "../../bench/frameworks/supervised";
-import { sleep } from "../../bench/support/bench";
 import { startHaproxy } from "../../support/servers/haproxy";
 import type { TestServer } from "../../support/servers/redis-server";
+import { findRecorded, judgeHolder, readHolds } from "../../tools/bench/frameworks/attribution";
+import { listLoggedHolds, readLog } from "../../tools/bench/frameworks/log";
+import { type Defer, isIdentifying, type Rig, startRig, withCleanup } from "../../tools/bench/frameworks/rig";
+import type { Command } from "../../tools/bench/frameworks/subjects";
+import { Supervised } from "../../tools/bench/frameworks/supervised";
+import { sleep } from "../../tools/bench/support/bench";
 
 const DURATION_MS = 60_000 * Number(process.env.HEALTHY_MINUTES ?? 20);
 /** The pool's limit is below both, so each closes the connections of its own case. */

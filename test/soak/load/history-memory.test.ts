@@ -6,9 +6,9 @@ import { afterAll, expect, test } from "vitest";
 import type { AuditEntry, IssuePeriod } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { ActionRecord, Measurements, readHistory } from "@/lib/history";
-import { heapBytes } from "../../bench/support/bench";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { paced } from "../../support/paced";
+import { heapBytes } from "../../tools/bench/support/bench";
 
 /** Set it to 60 for an hour. */
 const MINUTES = Number(process.env.HISTORY_SOAK_MINUTES ?? 3);

@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { LockList } from "@/lib/contract";
-import { sleep } from "../../bench/support/bench";
 import { startConsole } from "../../support/console/console";
 import { listedLocks, StreamPage } from "../../support/load/load-pages";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
+import { sleep } from "../../tools/bench/support/bench";
 
 const LOCKS = 2400;
 

@@ -12,7 +12,7 @@ export interface FaultRun {
 
 /** Runs `npm run fault` as a user would, without npm around it. */
 export async function runFault(...args: readonly string[]): Promise<FaultRun> {
-  const child = spawn(process.execPath, ["test/fault/main.mjs", ...args], { cwd: root });
+  const child = spawn(process.execPath, ["test/tools/fault/main.mjs", ...args], { cwd: root });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {
     stream.on("data", (chunk: Buffer) => {

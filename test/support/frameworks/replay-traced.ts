@@ -4,7 +4,7 @@ import { append, type DoubleHolder, type HoldRecord, isSameHold, type LockDetail
 import type { Inventory } from "@/lib/locks";
 import { unescapeBytes } from "@/lib/masters";
 import { CONNECTION_NAME } from "@/lib/masters/own-connections";
-import type { Entry } from "../../bench/frameworks/log";
+import type { Entry } from "../../tools/bench/frameworks/log";
 import { type Issue, isAboutNodes, readIssues } from "../scorecard/observe";
 import { type Settings, Simulation } from "../scorecard/simulation";
 import { applyWrite } from "./apply-write";

@@ -2,7 +2,7 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
-import type { Entry } from "../../bench/frameworks/log";
+import type { Entry } from "../../tools/bench/frameworks/log";
 
 /** A command in lower case and its arguments, as MONITOR prints them. */
 export type Words = readonly [name: string, ...args: string[]];

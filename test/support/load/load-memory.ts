@@ -1,4 +1,4 @@
-import { sleep } from "../../bench/support/bench";
+import { sleep } from "../../tools/bench/support/bench";
 import type { RunningConsole } from "../console/console";
 import { until } from "../until";
 

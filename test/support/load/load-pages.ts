@@ -1,5 +1,5 @@
 import type { LockList, LockState, StreamEvents } from "@/lib/contract";
-import { sleep } from "../../bench/support/bench";
+import { sleep } from "../../tools/bench/support/bench";
 import type { RunningConsole } from "../console/console";
 
 /** As a browser does, after the `retry` of the stream. */

@@ -1,5 +1,5 @@
 import type { AuditEntry, AuditList } from "@/lib/contract";
-import { sleep } from "../../bench/support/bench";
+import { sleep } from "../../tools/bench/support/bench";
 import type { RunningConsole } from "../console/console";
 
 /** Answered actions by their target, in order: `action outcome`. */

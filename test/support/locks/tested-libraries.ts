@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { basename } from "node:path";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
-import { SUBJECTS } from "../../bench/frameworks/subjects";
+import { SUBJECTS } from "../../tools/bench/frameworks/subjects";
 import { APPLICATION_LOCKS } from "../applications/locks";
 import { RUNNING_LOCKS } from "../applications/queues";
 import { RECORDINGS, readRecording, type Write } from "../frameworks/recording";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { checkHistory, type InflictedFault } from "../../fault/checker";
-import type { FaultRecord } from "../../fault/history";
+import { checkHistory, type InflictedFault } from "../../tools/fault/checker";
+import type { FaultRecord } from "../../tools/fault/history";
 
 function grant(id: string, fromMs: number, untilMs: number, resource = "a"): FaultRecord {
   return { kind: "granted", id, resource, askedMs: fromMs - 1, atMs: fromMs, untilMs };

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { checkHistory } from "../../fault/checker";
-import type { FaultRecord } from "../../fault/history";
-import { describeViolation } from "../../fault/report";
-import { isFenced } from "../../fault/worker-task";
+import { checkHistory } from "../../tools/fault/checker";
+import type { FaultRecord } from "../../tools/fault/history";
+import { describeViolation } from "../../tools/fault/report";
+import { isFenced } from "../../tools/fault/worker-task";
 
 /** A lock that lived for no time at all once it was on record, so that only its fence can be wrong. */
 function fenced(

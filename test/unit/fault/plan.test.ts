@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { faultArguments } from "../../fault/arguments";
+import { faultArguments } from "../../tools/fault/arguments";
 import {
   describeFault,
   mustTakeTurns,
@@ -8,8 +8,8 @@ import {
   type PlanRequest,
   planFaults,
   REMEMBERING,
-} from "../../fault/plan";
-import { closingLine, describeViolation, whyBlind } from "../../fault/report";
+} from "../../tools/fault/plan";
+import { closingLine, describeViolation, whyBlind } from "../../tools/fault/report";
 
 const sizes = { nodes: 5, workers: 2, ttlMs: 1500, nodeTimeoutMs: 100 };
 const request: PlanRequest = { seed: 7, spanMs: 20_000, nemeses: NEMESES, ...sizes };

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { faultArguments } from "../../fault/arguments";
-import { CLIENTS } from "../../fault/clients";
-import { type ScenarioOutcome, violated } from "../../fault/scenario";
-import { isRed, SCENARIOS, type ScenarioCell } from "../../fault/scenario-run";
-import { scenarioSummary, scenarioTable } from "../../fault/scenario-table";
 import { markedText } from "../../support/marked-text.mjs";
+import { faultArguments } from "../../tools/fault/arguments";
+import { CLIENTS } from "../../tools/fault/clients";
+import { type ScenarioOutcome, violated } from "../../tools/fault/scenario";
+import { isRed, SCENARIOS, type ScenarioCell } from "../../tools/fault/scenario-run";
+import { scenarioSummary, scenarioTable } from "../../tools/fault/scenario-table";
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
 const table = markedText(read("docs/fault-tests.md"), "scenarios").split("\n\n")[1] ?? "";

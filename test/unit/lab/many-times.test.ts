@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { SCENARIOS } from "@/lib/lab";
-import { labArguments } from "../../lab/arguments";
-import { closingLine, labTable, type Tally } from "../../lab/report";
+import { labArguments } from "../../tools/lab/arguments";
+import { closingLine, labTable, type Tally } from "../../tools/lab/report";
 
 describe("what npm run lab is asked for", () => {
   test("is every scenario that has an end of its own, once, unless it is said", () => {

@@ -1,9 +1,0 @@
-// `npm run fault`: the checker, and the programs it starts.
-
-import { ROOT, runBundled } from "../support/run-bundled.mjs";
-
-const programs = { run: "test/fault/run.ts", worker: "test/fault/worker.ts", holder: "test/fault/holder.ts" };
-
-await runBundled(programs, ({ runFaultChecker }, pathOf) =>
-  runFaultChecker(process.argv.slice(2), { root: ROOT, worker: pathOf("worker"), holder: pathOf("holder") }),
-);

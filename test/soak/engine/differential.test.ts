@@ -1,0 +1,2 @@
+// The same comparison, with many more random steps.
+import "../../ci/engine/differential.test";

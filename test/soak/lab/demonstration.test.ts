@@ -1,0 +1,105 @@
+import { execFileSync } from "node:child_process";
+import { expect, test } from "vitest";
+import {
+  alertListSchema,
+  causeListSchema,
+  clusterSchema,
+  lockDetailSchema,
+  lockListSchema,
+  resourceIdOf,
+  statsSchema,
+} from "@/lib/contract";
+import { bundleDemonstrationClient } from "../../../lib/setup/bundle.mjs";
+import { callApi, dataOf } from "../../support/console/api";
+import { startConsoleForFile } from "../../support/console/api-console";
+import { redisCli } from "../../support/console/console";
+
+startConsoleForFile(() => bundleDemonstrationClient(process.cwd()));
+
+const POLL = { timeout: 45_000, interval: 500 };
+const INVOICES = Array.from({ length: 12 }, (_, index) => `invoices:${2041 + index}`);
+const REPORT = "reports:daily-sales";
+
+const readLock = (resource: string) => dataOf(callApi(`locks/${resourceIdOf(resource)}`), lockDetailSchema);
+const readCluster = () => dataOf(callApi("cluster"), clusterSchema);
+const listLocks = async () => (await dataOf(callApi("locks"), lockListSchema)).locks.map(({ resource }) => resource);
+const listKinds = async (): Promise<string[]> =>
+  (await dataOf(callApi("causes"), causeListSchema)).causes.map(({ kind }) => kind);
+/** Without the mail worker's issue, which no action resolves. */
+const listIssues = async () => (await listKinds()).filter((kind) => kind !== "expiring");
+const readAdvice = async (resources: string[]) =>
+  (await Promise.all(resources.map(readLock))).map(({ advice }) => advice?.action).sort();
+
+async function post(path: string, body: object): Promise<void> {
+  const response = await callApi(path, { method: "POST", body });
+  expect(response.ok, await response.text()).toBe(true);
+}
+const setRunning = (running: boolean): Promise<void> => post("demonstration", { running });
+
+function countProcesses(): number {
+  const lines = execFileSync("ps", ["-Aww", "-o", "ppid=,args="], { encoding: "utf8" }).split("\n");
+  return lines.filter((line) => Number.parseInt(line, 10) === process.pid && line.includes("demonstration-client"))
+    .length;
+}
+
+test("following the advice resolves the crashed holder, which comes first, and the hung holder", {
+  timeout: 120_000,
+}, async () => {
+  await setRunning(true);
+  await expect.poll(() => readAdvice(INVOICES.slice(0, 2)), POLL).toEqual(["force_expire", "force_expire"]);
+  await expect.poll(() => readAdvice([REPORT]), POLL).toEqual(["request_release"]);
+  await expect.poll(listKinds, POLL).toEqual(["client", "stuck", "expiring"]);
+  expect((await readLock("invoices:2041")).heldForAtLeastMs).toBeGreaterThan(30 * 60_000);
+  expect((await readCluster()).guard.quarantineMs).toBeLessThan(120_000);
+  expect((await readLock(REPORT)).waiters?.clients).toMatchObject([{ name: "checkout-api" }, { name: "checkout-api" }]);
+
+  for (const { id, advice, holder } of await Promise.all([...INVOICES, REPORT].map(readLock))) {
+    const body = { fingerprint: holder?.fingerprint, reason: "as advised" };
+    if (advice?.action === "request_release") await post(`locks/${id}/request-release`, body);
+    if (holder?.client?.name !== "invoice-worker") continue;
+    expect(() => process.kill(Number(holder?.client?.pid), 0)).toThrow("ESRCH");
+    await post(`locks/${id}/force-expire`, body);
+  }
+  const listHolders = async () =>
+    (await Promise.all([...INVOICES, REPORT].map(readLock))).flatMap(({ holder }) =>
+      holder === null || holder.client?.name === "checkout-api" ? [] : [holder.client?.name],
+    );
+  await expect.poll(listHolders, POLL).toEqual([]);
+  await expect.poll(listIssues, POLL).toEqual([]);
+});
+
+test("the holder of a plain lock is identified, and healthy work fills the statistics", async () => {
+  await setRunning(true);
+  const readConnection = async () =>
+    (await dataOf(callApi("locks?q=shop:lock:image:*"), lockListSchema)).locks[0]?.holder?.connection;
+  await expect.poll(readConnection, POLL).toMatchObject({ name: "image-resizer", status: "open" });
+  const listHealthy = async () => {
+    const { patterns } = await dataOf(callApi("stats"), statsSchema);
+    return patterns.filter(({ holds, expired }) => holds > 0 && expired === 0).map(({ pattern }) => pattern);
+  };
+  await expect
+    .poll(listHealthy, POLL)
+    .toEqual(
+      expect.arrayContaining(["shop:lock:cart:*", "shop:lock:payment:*", "shop:lock:export:*", "shop:lock:image:*"]),
+    );
+});
+
+test("stopping leaves no process, lock, issue or alert, including those of the crashed holder", {
+  timeout: 60_000,
+}, async () => {
+  await setRunning(false);
+  await setRunning(true);
+  await expect.poll(countProcesses, POLL).toBe(5);
+  await expect.poll(listLocks, POLL).toEqual(expect.arrayContaining([...INVOICES, REPORT]));
+  await setRunning(false);
+  expect(countProcesses()).toBe(0);
+  for (const resource of [...INVOICES, REPORT, "newsletter:weekly"])
+    expect((await readLock(resource)).verdict).toBe("free");
+  await expect.poll(listKinds, POLL).toEqual([]);
+  await expect.poll(listLocks, POLL).toEqual([]);
+  for (const { address } of (await readCluster()).nodes)
+    await expect.poll(() => redisCli(address, "CLIENT", "LIST"), POLL).not.toMatch(/flags=\w*O/);
+  const listFiring = async () =>
+    (await dataOf(callApi("alerts"), alertListSchema)).alerts.filter(({ endedAt }) => endedAt === null);
+  await expect.poll(listFiring, POLL).toEqual([]);
+});

@@ -1,5 +1,0 @@
-// `npm run versions -- PATH…`: the console's main job on each of these server programs.
-
-import { runBundled } from "../support/run-bundled.mjs";
-
-await runBundled({ run: "test/versions/run.ts" }, ({ runVersions }) => runVersions(process.argv.slice(2)));
