@@ -33,10 +33,10 @@ const PROJECTS: Record<string, TestUserConfig> = {
   },
   isolated: { include: ["test/isolated/**/*.test.ts"] },
   integration: { ...SHARED, ...WITH_SERVERS, include: ["test/integration/**/*.test.ts"] },
-  ci: { ...long("ci"), ...WITH_SERVERS, include: ["test/ci/!(simulation)/*.test.ts"] },
-  simulation: { ...SHARED, ...long("ci"), include: ["test/ci/simulation/*.test.ts"] },
-  soak: { ...long("soak"), ...WITH_SERVERS, include: ["test/soak/!(load)/*.test.ts"] },
-  load: { ...long("soak"), maxWorkers: 1, include: ["test/soak/load/*.test.ts"] },
+  ci: { ...long("ci"), ...WITH_SERVERS, include: ["test/ci/**/*.test.ts"], exclude: ["test/ci/simulation/**"] },
+  simulation: { ...SHARED, ...long("ci"), include: ["test/ci/simulation/**/*.test.ts"] },
+  soak: { ...long("soak"), ...WITH_SERVERS, include: ["test/soak/**/*.test.ts"], exclude: ["test/soak/load/**"] },
+  load: { ...long("soak"), maxWorkers: 1, include: ["test/soak/load/**/*.test.ts"] },
 };
 
 /** The seed of a random order of files and tests. Vitest's own flags for that would replace each project's `groupOrder`. */
