@@ -2,12 +2,11 @@
 
 import { CircleCheck, CircleQuestionMark } from "lucide-react";
 import type { ReactNode } from "react";
-import { type CauseList, type Cluster, countOf } from "@/lib/contract";
+import { type CauseList, type Cluster, countOf, mayLackLocks } from "@/lib/contract";
 import { belowProxy, useClusterState, withCluster } from "@/lib/web";
 import { OutageBanner } from "../layout/banners";
 import { clusterStatus } from "../nodes/cluster-status";
 import { QuorumPips, QuorumWords } from "../nodes/quorum-pips";
-import { mayMissHeldLocks } from "../nodes/scan-coverage";
 import { assessAllClear } from "../overview/all-clear";
 import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
 import { Badge } from "../ui/badge";
@@ -135,9 +134,7 @@ function Attention({ cluster, causes: { causes, total, possible } }: Parameters<
       {total > CAUSES_MAX && <li className="text-mute">and {total - CAUSES_MAX} more</li>}
       {databaseOutage?.rulesLoaded === false && <Caveat>Rules not loaded: issues may be missing or wrong</Caveat>}
       {possible > 0 && <Caveat>{countOf(possible, "possible lock")} to review</Caveat>}
-      {(mayMissHeldLocks(cluster) || cluster.nodes.some(({ mirror }) => mirror.discovery)) && (
-        <Caveat>Scan incomplete: locks may be missing</Caveat>
-      )}
+      {mayLackLocks(cluster, ["unreachable_minority"]) && <Caveat>Scan incomplete: locks may be missing</Caveat>}
     </ul>
   );
 }

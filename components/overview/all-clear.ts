@@ -1,4 +1,4 @@
-import type { Cluster } from "@/lib/contract";
+import { type Cluster, mayLackLocks, SLOW_SCAN_GAPS } from "@/lib/contract";
 
 interface AllClear {
   readonly isClear: boolean;
@@ -8,11 +8,11 @@ interface AllClear {
 /**
  * What an empty issue list means. It is an all-clear only when the rules are loaded, nothing awaits a review and every key is read.
  */
-export function assessAllClear({ databaseOutage, reading, nodes }: Cluster, needsReview: boolean): AllClear {
-  if (databaseOutage?.rulesLoaded === false) return { isClear: false, title: "Rules not loaded" };
+export function assessAllClear(cluster: Cluster, needsReview: boolean): AllClear {
+  if (cluster.databaseOutage?.rulesLoaded === false) return { isClear: false, title: "Rules not loaded" };
   if (needsReview) return { isClear: false, title: "Review needed" };
-  if (!reading.complete) return { isClear: false, title: "Scan incomplete" };
-  if (nodes.some(({ mirror }) => mirror.discovery)) return { isClear: false, title: "No issues in known locks" };
+  if (mayLackLocks(cluster, SLOW_SCAN_GAPS)) return { isClear: false, title: "Scan incomplete" };
+  if (mayLackLocks(cluster)) return { isClear: false, title: "No issues in known locks" };
   return { isClear: true, title: "No issues" };
 }
 

@@ -41,7 +41,7 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   const [worst] = list.causes;
   const waiting = list.causes.reduce((sum, cause) => sum + (cause.waiting?.count ?? 0), 0);
   const rate = scaleRate(total?.perSecond ?? 0);
-  const missesLocks = cluster.nodes.some(({ mirror }) => mirror.mode === "polling" && mirror.discovery);
+  const missesLocks = cluster.gaps?.includes("new_names") ?? true;
   const isBlind = mayHideLocks(cluster);
   const held = total && atLeast(total.held.toLocaleString("en-US"), missesLocks);
   const figures = [

@@ -1,12 +1,11 @@
 import { useEffect, useState } from "react";
-import { type Cluster, countOf } from "@/lib/contract";
+import { type Cluster, countOf, mayLackLocks } from "@/lib/contract";
 import { useCauses, useReview, useServerTime } from "@/lib/web";
 import { useClusters } from "../clusters/clusters-context";
 import { REVIEW_PATH } from "../locks/possible-locks";
 import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
-import { mayMissHeldLocks } from "../nodes/scan-coverage";
 import { assessAllClear } from "../overview/all-clear";
 import { describeCandidates } from "../overview/candidates";
 import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
@@ -44,7 +43,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
   };
   const { look, text } = summarize();
   // Nobody scrolls a wallboard, so notices take the place of issues.
-  const notices = [candidates, cluster.databaseOutage, !cluster.reading.complete].filter(Boolean).length;
+  const notices = [candidates, cluster.databaseOutage, mayLackLocks(cluster)].filter(Boolean).length;
   const shown = Math.max(1, CAUSES_MAX - notices);
   return (
     <div className={styles.wall} data-state={look} data-idle={useIsPointerIdle() || undefined}>
@@ -84,7 +83,9 @@ export function Wallboard({ cluster, staleBecause }: Props) {
           </li>
         )}
         {staleBecause === null && cluster.databaseOutage && <li>Database unavailable. Locks and nodes are live.</li>}
-        {mayMissHeldLocks(cluster) && <li>Some keys could not be read, so locks may be missing.</li>}
+        {mayLackLocks(cluster, ["unreachable_minority"]) && (
+          <li>Some keys have not been read, so locks may be missing.</li>
+        )}
       </ul>
       <DayStrip />
       <Link href="/stage" className={styles.leave}>

@@ -38,6 +38,7 @@ export * from "./schemas/access/login";
 export * from "./schemas/access/person";
 export * from "./schemas/cluster/cluster-answer";
 export * from "./schemas/cluster/connections";
+export * from "./schemas/cluster/gaps";
 export * from "./schemas/history/history";
 export * from "./schemas/history/holds";
 export * from "./schemas/history/incidents";

@@ -99,7 +99,8 @@ async function factsOf({ cluster, inventory, rules, wallClock }: AlertingParts):
   const issues = (await inventory.causes(clusterNow, false)).all();
   return {
     ...{ now, cluster: clusterNow, issues },
-    areCausesWhole: inventory.progress.scan().unjudged === undefined,
+    // Other gaps can last for good, so an alert checks its own nodes and locks instead.
+    areCausesWhole: !inventory.progress.scan().gaps.includes("pending_locks"),
     lacksOnlyPossibleLocks: (node) => inventory.progress.lacksOnlyPossibleLocks(node),
     lockOf: (resource) => inventory.findListed([resource])[0],
     findConnection: (resource) => inventory.lookup.findConnection(resource),

@@ -1,4 +1,12 @@
-import { type Cluster, type ClusterNode, capitalize, type ReadingReport, type Scan } from "@/lib/contract";
+import {
+  type Cluster,
+  type ClusterNode,
+  capitalize,
+  mayLackLocks,
+  type ReadingReport,
+  type Scan,
+  SLOW_SCAN_GAPS,
+} from "@/lib/contract";
 import type { EmbeddedCluster, ProcessView } from "@/lib/embedded";
 import { quorumOf } from "@/lib/engine/core";
 import type { Guard, MasterStatus } from "@/lib/engine/redis";
@@ -65,6 +73,7 @@ export function clusterOf(
         ? []
         : [{ ...nodeOf(master, topology, embedded, mirror), identification: describeIdentification?.(master.id) }];
     }),
+    gaps: scan.gaps,
     reading: { ...readingReportOf(scan, masters), behindMs },
   };
 }
@@ -191,7 +200,7 @@ function faultsOf(found: readonly string[], process: ProcessView["state"] | null
  * that the console does not read.
  */
 export function readingReportOf(
-  { nodes, unjudged = 0, failure }: Scan,
+  { nodes, gaps, failure }: Scan,
   masters: readonly Pick<Master, "id" | "status">[],
 ): ReadingReport {
   const unread = nodes.flatMap(({ node, problem, reason }) =>
@@ -206,7 +215,6 @@ export function readingReportOf(
   for (const problem of unread) {
     if (masters.find(({ id }) => id === problem.node)?.status().isBehindProxy) problem.message += ` ${BEHIND_PROXY}`;
   }
-  const isRead = unjudged === 0 && nodes.every(({ state }) => state === "complete");
   const failed = failure === undefined ? [] : [{ node: null, kind: "internal_error" as const, message: failure }];
-  return { complete: isRead && unknown.length + failed.length === 0, problems: [...failed, ...unread, ...unknown] };
+  return { complete: !mayLackLocks({ gaps }, SLOW_SCAN_GAPS), problems: [...failed, ...unread, ...unknown] };
 }

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import type { LockStatusKind } from "@/lib/contract";
+import { type LockStatusKind, mayLackLocks } from "@/lib/contract";
 import { readLock, type TakeAwayVerb, useCluster } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { Dialog } from "../../ui/dialog";
@@ -46,7 +46,7 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
   );
   const cluster = useCluster().data;
   const isProduction = cluster?.environment === "production";
-  const mayLackLocks = only === undefined && cluster?.nodes.some(({ mirror }) => mirror.discovery);
+  const isListIncomplete = only === undefined && cluster !== undefined && mayLackLocks(cluster);
   return (
     <Dialog
       // A typed confirmation needs room beside the reason.
@@ -66,7 +66,7 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
           <Target item={only} onToken={(fingerprint) => setItems([{ ...only, fingerprint }])} />
         )}
         {step.kind === "loading" && <Progress label="Loading preview…" done={step.done} total={items.length} />}
-        {isConfirmable && mayLackLocks && (
+        {isConfirmable && isListIncomplete && (
           <p className="text-mute">Not every key was read, so the list may lack similar locks.</p>
         )}
         {isConfirmable && <ActionForm verb={verb} preview={step.preview} wasRefused={wasRefused} onConfirm={confirm} />}

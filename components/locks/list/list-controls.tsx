@@ -1,8 +1,7 @@
 import { CircleCheck, CircleDashed, Search, X } from "lucide-react";
 import { type ReactNode, useRef } from "react";
-import { append, PRESETS, type Preset, type Scan } from "@/lib/contract";
+import { append, mayLackLocks, PRESETS, type Preset, type Scan, SLOW_SCAN_GAPS } from "@/lib/contract";
 import { type LockPage, presetCounts, QUALIFIERS } from "@/lib/web";
-import { isQuorumUnread } from "../../nodes/scan-coverage";
 import { badgeLook } from "../../ui/badge";
 import { inputLook } from "../../ui/field";
 import { ShortName } from "../../ui/short-name";
@@ -126,8 +125,8 @@ function formatCount(preset: Preset, page: LockPage): string {
 
 /** Whether all nodes were read completely. */
 export function ScanStatus({ scan }: { readonly scan: Scan }) {
-  const isComplete = scan.complete === scan.n && scan.unjudged === undefined && reasonsOf(scan).length === 0;
-  const Icon = isComplete && !scan.nodes.some(({ discovery }) => discovery) ? CircleCheck : CircleDashed;
+  const isComplete = !mayLackLocks(scan, SLOW_SCAN_GAPS) && reasonsOf(scan).length === 0;
+  const Icon = isComplete && !mayLackLocks(scan) ? CircleCheck : CircleDashed;
   return (
     <p className={`flex items-start gap-1.5 text-[13px] ${isComplete ? "text-mute" : "text-risk"}`}>
       <Icon aria-hidden className="mt-0.5 size-4 shrink-0" />
@@ -140,12 +139,13 @@ export function ScanStatus({ scan }: { readonly scan: Scan }) {
   );
 }
 
-function describeScan({ complete, n, nodes }: Scan): string {
+function describeScan(scan: Scan): string {
+  const { complete, n, nodes, gaps } = scan;
   if (complete === n && nodes.some(({ problem }) => problem != null)) return "Some keys were not scanned";
-  const slow = nodes.find(({ discovery }) => discovery);
-  if (complete === n && slow) return `New ${slow.mode === "tracking" ? "families" : "locks"} may be missing`;
+  if (complete === n && gaps?.includes("new_names")) return "New locks may be missing";
+  if (complete === n && gaps?.includes("new_families")) return "New families may be missing";
   if (complete === n) return n === 1 ? "Scan complete" : `All ${n} nodes scanned`;
-  return `${n === 1 ? "Scan incomplete" : `${complete} of ${n} nodes scanned`}${isQuorumUnread(nodes) ? ", so locks may be missing" : ""}`;
+  return `${n === 1 ? "Scan incomplete" : `${complete} of ${n} nodes scanned`}${mayLackLocks(scan, ["unreachable_minority"]) ? ", so locks may be missing" : ""}`;
 }
 
 /** Why nodes are not read completely, with the nodes grouped by reason. */

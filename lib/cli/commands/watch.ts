@@ -1,6 +1,6 @@
-import { describeRenewing, formatLockStatus, type LockState, resourceOfId } from "@/lib/contract";
+import { describeRenewing, formatLockStatus, type LockState, mayLackLocks, resourceOfId } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
-import { hasGaps, listLateNodes, printGaps } from "../gaps";
+import { printGaps } from "../gaps";
 import { findHistoryTerms, READING_LIMITS, readAllKeys } from "../observation";
 import { formatName } from "../resource";
 import type { LockListener } from "../session";
@@ -38,10 +38,9 @@ export const watch: Command = {
       },
       onCluster(cluster) {
         const wasIncomplete = isIncomplete;
-        const late = listLateNodes(cluster);
-        isIncomplete = hasGaps(cluster, late);
+        isIncomplete = mayLackLocks(cluster);
         const gaps = [isIncomplete, ...cluster.reading.problems.map(({ node }) => node)].join();
-        if (gaps !== reportedGaps) printGaps(cluster, late, output);
+        if (gaps !== reportedGaps) printGaps(cluster, output);
         reportedGaps = gaps;
         if (wasIncomplete && !isIncomplete) output.note("All nodes are readable again.");
       },

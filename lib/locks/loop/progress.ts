@@ -1,4 +1,5 @@
 import type { Scan } from "@/lib/contract";
+import { findGaps } from "../query/gaps";
 import type { Parts } from "./wiring";
 
 /** The list says that it is behind when more locks than this wait, or when it has taken longer than this to assess them. */
@@ -27,7 +28,15 @@ export class Progress {
     const complete = nodes.filter(({ state }) => state === "complete").length;
     const failure = failures.describe();
     const unjudged = Math.max(this.unjudged, Number(failures.isVital));
-    return { complete, n: nodes.length, nodes, ...(unjudged > 0 ? { unjudged } : {}), ...(failure && { failure }) };
+    const scan = {
+      complete,
+      n: nodes.length,
+      nodes,
+      ...(unjudged > 0 ? { unjudged } : {}),
+      ...(failure && { failure }),
+    };
+    const statuses = mirror.columns.map(({ master }) => master.status());
+    return { ...scan, gaps: findGaps(scan, statuses) };
   }
 
   /** Whether the scan of a node is incomplete only because possible locks were left out. */

@@ -1,4 +1,4 @@
-import { mayLackLocks, type NamedEvent, type StreamEvents } from "@/lib/contract";
+import type { NamedEvent, StreamEvents } from "@/lib/contract";
 import { type Clock, repeat } from "@/lib/engine/core";
 import type { EventWriter, OutgoingEvent } from "./writer";
 
@@ -39,5 +39,5 @@ export function slowFigures(writer: EventWriter, clock: Clock): EventWriter {
 function encodeState({ name, data }: NamedEvent<StreamEvents>): string | null {
   if (name === "cluster") return JSON.stringify(data, (key, value) => (FIGURES.has(key) ? undefined : value));
   if (name !== "locks" || data.changed.length + data.removed.length > 0) return null;
-  return JSON.stringify([data.page?.ids, data.scan.complete, mayLackLocks(data.scan), data.scan.failure]);
+  return JSON.stringify([data.page?.ids, data.scan.complete, data.scan.gaps, data.scan.failure]);
 }

@@ -135,6 +135,7 @@ export function causeList(causes: readonly Cause[], over: Partial<CauseList> = {
     total: causes.length,
     confirmed: causes.length,
     possible: 0,
+    gaps: [],
     followed: [],
     ...over,
   };
@@ -142,6 +143,7 @@ export function causeList(causes: readonly Cause[], over: Partial<CauseList> = {
 
 export function scanOf(complete: number, reason = "connection refused"): Scan {
   return {
+    gaps: complete === 5 ? [] : [complete >= 3 ? "unreachable_minority" : "unread_keys"],
     complete,
     n: 5,
     nodes: NODE_IDS.map((node, index) => {
@@ -241,6 +243,7 @@ export function clusterOf(over: Partial<Cluster> = {}): Cluster {
     guard: { mode: "full", quarantineMs: 60_602 },
     demonstration: { available: true, running: false, clients: 0 },
     nodes: NODE_IDS.map((id) => clusterNode(id)),
+    gaps: [],
     reading: { complete: true, problems: [] },
     ...over,
   };

@@ -64,7 +64,7 @@ export function run([words]: readonly string[]): readonly string[] {
   const query = locksQuerySchema.parse({});
   const feeds = Array.from({ length: 50 }, (_, index) => {
     const view = { ...query, offset: index * 100, limit: 200, watch: [] };
-    return new PageFeed(store, view, { context: contextNow, scan: () => ({ complete: 5, n: 5, nodes: [] }) });
+    return new PageFeed(store, view, { context: contextNow, scan: () => ({ complete: 5, n: 5, nodes: [], gaps: [] }) });
   });
   for (const feed of feeds) feed.first();
   const tellAll = () => {

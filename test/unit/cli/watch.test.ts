@@ -8,9 +8,8 @@ import { clusterOf } from "../../support/fakes/view-fixtures";
 import { contextOver } from "../api/actions/context-over";
 
 const whole = clusterOf();
-const unread = { ...whole, reading: { ...whole.reading, complete: false } };
-const discovery = { reason: "the background scan has not read every value yet", passAgeMs: 0 };
-const sampled = { ...whole, nodes: whole.nodes.map((node) => ({ ...node, mirror: { ...node.mirror, discovery } })) };
+const unread = clusterOf({ gaps: ["unread_keys"] });
+const sampled = clusterOf({ gaps: ["new_families"] });
 
 test.each([
   ["no all-clear after only a sample", [unread, sampled], 3],

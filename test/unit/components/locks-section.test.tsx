@@ -75,7 +75,7 @@ describe("the list of locks", () => {
   });
 
   it("says when a node's word changed and not every lock is judged again yet", async () => {
-    open(list(lockList([held], { scan: { ...scanOf(5), unjudged: 61_500 } })));
+    open(list(lockList([held], { scan: { ...scanOf(5), gaps: ["pending_locks"], unjudged: 61_500 } })));
     expect(await screen.findByText("All 5 nodes scanned · 61,500 locks pending")).toBeTruthy();
   });
 

@@ -365,7 +365,7 @@ describe("the Overview", () => {
     const problems = ["a", "b"].map((node, index) => ({
       ...{ node, kind: "other_database" as const, message: `Database 3 is read, and database 0 has ${index} keys.` },
     }));
-    await open({ now: [] }, { cluster: clusterOf({ reading: { complete: false, problems } }) });
+    await open({ now: [] }, { cluster: clusterOf({ gaps: ["unread_keys"], reading: { complete: false, problems } }) });
     const notice = screen.getByRole("region", { name: "Scan warnings" });
     expect(notice.textContent).toContain("Locks may be in another database");
     expect(notice.textContent?.match(/Database 3/g)).toHaveLength(1);
@@ -377,7 +377,7 @@ describe("the Overview", () => {
       { node: "a", kind: "other_database" as const, message },
       { node: "b", kind: "unreachable" as const, message: "Connection refused." },
     ];
-    const cluster = clusterOf({ reading: { complete: false, problems } });
+    const cluster = clusterOf({ gaps: ["unread_keys"], reading: { complete: false, problems } });
     const scan = { state: "complete", problem: "other_database", reason: message } as const;
     const nodes = cluster.nodes.map((node) =>
       node.id === "a" ? { ...node, mirror: { ...node.mirror, ...scan } } : node,

@@ -11,7 +11,7 @@ afterEach(clearBrowser);
 function open(kind: Cluster["reading"]["problems"][number]["kind"]): void {
   navigation.path = "/locks";
   const problems = [{ node: "a", kind, message: "Its user may not read the key x; grant it." }];
-  stubApi({ "GET /cluster": () => [clusterOf({ reading: { complete: false, problems } })] });
+  stubApi({ "GET /cluster": () => [clusterOf({ gaps: ["unread_keys"], reading: { complete: false, problems } })] });
   show(<UnreadBanner />);
 }
 

@@ -26,6 +26,7 @@ export async function readCauses(context: ActionContext, isFresh: boolean): Prom
   const maySee = keyFilterOf(context);
   const reading = notes.list().catch(() => null);
   const list = (await inventory.causes(status, isFresh)).list();
+  const { gaps } = inventory.progress.scan();
   const written = await Promise.race([reading, sleep(NOTES_WAIT_MS, null, { ref: false })]);
   const causes = list.causes.map((cause) => {
     const note = written?.find(({ resource }) => cause.items.some((item) => item.resource === resource));
@@ -34,6 +35,7 @@ export async function readCauses(context: ActionContext, isFresh: boolean): Prom
   return {
     ...list,
     causes,
+    gaps,
     followed: list.followed.filter(({ resource }) => maySee(resource)),
     ...(written === null && { notesUnavailable: true as const }),
     ...(!rules.isLoaded && { rulesUnavailable: true as const }),

@@ -3,6 +3,7 @@ import {
   AppError,
   endpoint,
   hasRole,
+  mayLackLocks,
   RULES_MAX,
   type Rule,
   type RuleList,
@@ -113,11 +114,7 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
     kind === "not_locks" ? await previewHiddenLocks({ draft, applies, confirmed, possible }, context) : null;
   const dataNames = kind === "locks" ? possible.filter((name) => hasDataWord(name, pattern)) : [];
   // Keys in other databases or outside the key patterns are not listed, with or without the rule.
-  const hasUnreadNode = scan.nodes.some(
-    ({ state, problem, discovery }) =>
-      discovery !== undefined || (state !== "complete" && problem !== "other_database" && problem !== "pattern"),
-  );
-  const mayMatchMore = !isFullyListed && (hasUnreadNode || scan.unjudged !== undefined);
+  const mayMatchMore = !isFullyListed && mayLackLocks(scan, ["out_of_scope"]);
   const notes = [
     ...(unlisted?.notes ?? []),
     ...(kind === "locks" && mayMatchMore ? ["The list is incomplete, so more locks may match."] : []),

@@ -1,6 +1,7 @@
 // The requests of an action on all matches. The pages and the CLI supply only the transport.
 
-import { type LockList, mayLackLocks } from "../../schemas/locks/answers";
+import { mayLackLocks } from "../../schemas/cluster/gaps";
+import type { LockList } from "../../schemas/locks/answers";
 import type { LocksQuery } from "../../schemas/locks/inputs";
 import type { LockStatusKind } from "../locks/lock-status";
 import { readLockPages } from "./batches";

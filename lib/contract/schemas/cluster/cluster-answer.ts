@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { identificationSchema } from "../holders/holder-connection";
 import { epochMs, remainingMs } from "../numbers";
+import { gapsSchema } from "./gaps";
 
 // The answer of `GET /cluster`. The rules in answers.ts apply here as well.
 
@@ -118,7 +119,7 @@ export const nodeSchema = z.strictObject({
 });
 
 const readingReportSchema = z.strictObject({
-  /** Every key of every node was read: only then does an empty list mean that there are no locks. */
+  /** Every node was read. New locks can still be missing, which `gaps` includes. */
   complete: z.boolean(),
   /** How far the console lags behind the nodes that respond. It is about 0 while the console keeps up, and the age of the last scan on a polled node. */
   behindMs: z.number().int().nonnegative().optional(),
@@ -156,6 +157,7 @@ export const clusterSchema = z.strictObject({
     clients: z.number().int().nonnegative(),
   }),
   nodes: z.array(nodeSchema),
+  gaps: gapsSchema,
   /** Problems because of which locks may be missing in every list. */
   reading: readingReportSchema,
 });

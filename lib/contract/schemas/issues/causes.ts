@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { PURPOSE_KINDS } from "../../logic/locks/purposes";
 import { LOCK_IDS } from "../../logic/names/resource-id";
+import { gapsSchema } from "../cluster/gaps";
 import { EVIDENCE_KINDS } from "../history/past";
 import { holderClientSchema } from "../holders/clients";
 import { holderConnectionSchema } from "../holders/holder-connection";
@@ -183,6 +184,7 @@ export const causeListSchema = z.strictObject({
   /** Number of causes, listed or not. */
   total: z.number().int().nonnegative(),
   ...certaintyCountFields,
+  gaps: gapsSchema,
   /** Actions of the last minute, newest first. */
   followed: z.array(followedSchema),
   /** The database did not return the notes in time. */

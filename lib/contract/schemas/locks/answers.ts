@@ -3,6 +3,7 @@ import { LOCK_STATUSES } from "../../logic/locks/lock-status";
 import { PURPOSE_KINDS } from "../../logic/locks/purposes";
 import { LOCK_IDS } from "../../logic/names/resource-id";
 import { nodeScanSchema } from "../cluster/cluster-answer";
+import { gapsSchema } from "../cluster/gaps";
 import { holdSchema } from "../history/holds";
 import { evidenceSchema, lockEventSchema, usualSchema } from "../history/past";
 import { blockingSchema } from "../holders/blocking";
@@ -126,6 +127,7 @@ export const lockSchema = z.strictObject({
 });
 
 export const scanSchema = z.strictObject({
+  gaps: gapsSchema,
   /** Nodes whose keys were all read. */
   complete: z.number().int().nonnegative(),
   n: z.number().int().positive(),
@@ -295,8 +297,3 @@ export type Scan = z.infer<typeof scanSchema>;
 export type AuditEntry = z.infer<typeof auditEntrySchema>;
 export type AuditList = z.infer<typeof auditListSchema>;
 export type ErrorBody = z.infer<typeof errorBodySchema>;
-
-/** Whether a list with this scan may lack locks. Such a list is no all-clear. */
-export function mayLackLocks({ complete, n, nodes, unjudged }: Scan): boolean {
-  return complete < n || unjudged !== undefined || nodes.some(({ discovery }) => discovery !== undefined);
-}

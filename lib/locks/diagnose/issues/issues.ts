@@ -57,7 +57,7 @@ export class Causes {
     return {
       /** Every issue, most urgent first. */
       all: group,
-      list: (): CauseList => {
+      list: (): Omit<CauseList, "gaps"> => {
         const issues = group();
         const causes = issues.slice(0, CAUSES_MAX).map((issue) => issue.describe(NAMED_MAX));
         const outcomes = [...store.holds.listActedOn()].flatMap((name) =>

@@ -59,9 +59,9 @@ export function describeExample(name: string): string {
 }
 
 /** What must have changed before a scan is published by itself: not its age, and its progress only in steps of 10 %. */
-export function scanSignature({ nodes, unjudged = 0, failure }: Scan): string {
+export function scanSignature({ nodes, gaps, failure }: Scan): string {
   return JSON.stringify([
-    unjudged > 0,
+    gaps,
     failure,
     ...nodes.map(({ state, reason, mode, modeReason, narrowedReason, progress, discovery }) => [
       discovery === undefined,

@@ -10,7 +10,7 @@ beforeEach(() => {
   now = 1000;
 });
 
-const scan = { complete: 5, n: 5, nodes: [] };
+const scan = { complete: 5, n: 5, nodes: [], gaps: [] };
 const judge = (resource: string, text: string) => store.judge(resource, statesAt(now, text), contextAt(now), true);
 const feedOf = (view: Partial<PageView>) =>
   new PageFeed(

@@ -1,0 +1,23 @@
+import type { ListGap, Scan } from "@/lib/contract";
+import type { MasterStatus } from "@/lib/masters";
+
+/** Why locks may be missing. Lists, issues and the cluster all carry this answer. */
+export function findGaps(
+  { nodes, unjudged, failure }: Omit<Scan, "gaps">,
+  statuses: readonly Pick<MasterStatus, "unknown">[],
+): ListGap[] {
+  const gaps = new Set<ListGap>();
+  const doubtful = nodes.filter(({ state, problem }) => state !== "complete" || problem !== undefined);
+  const isMinorityDown =
+    doubtful.length <= nodes.length / 2 && doubtful.every(({ problem }) => problem === "unreachable");
+  for (const { state, problem, mode, discovery } of nodes) {
+    if (discovery !== undefined) gaps.add(mode === "tracking" ? "new_families" : "new_names");
+    if (state === "complete") continue;
+    if (problem === "other_database" || problem === "pattern") gaps.add("out_of_scope");
+    else gaps.add(isMinorityDown ? "unreachable_minority" : "unread_keys");
+  }
+  if (unjudged !== undefined) gaps.add("pending_locks");
+  if (failure !== undefined) gaps.add("internal_error");
+  if (statuses.some(({ unknown }) => unknown != null)) gaps.add("unchecked_node");
+  return [...gaps];
+}
