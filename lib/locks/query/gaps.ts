@@ -1,10 +1,9 @@
 import type { ListGap, Scan } from "@/lib/contract";
-import type { MasterStatus } from "@/lib/masters";
 
 /** Why locks may be missing. Lists, issues and the cluster all carry this answer. */
 export function findGaps(
   { nodes, unjudged, failure }: Omit<Scan, "gaps">,
-  statuses: readonly Pick<MasterStatus, "unknown">[],
+  statuses: readonly { readonly unknown?: string | null }[],
 ): ListGap[] {
   const gaps = new Set<ListGap>();
   const doubtful = nodes.filter(({ state, problem }) => state !== "complete" || problem !== undefined);
