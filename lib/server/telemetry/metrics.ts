@@ -153,7 +153,7 @@ function lockFamilies(inventory: Inventory): Family[] {
     gauge(
       "redlock_locks_may_be_missing",
       "1 while the list may lack locks, as before a background scan has ended.",
-      // Users alert on this gauge, and a restricted Redis user would keep it at 1.
+      // Users alert on this gauge, and the keys of an unchecked node are still read.
       Number(mayLackLocks(scan, ["unchecked_node"])),
     ),
   ];

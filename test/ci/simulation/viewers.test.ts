@@ -61,7 +61,10 @@ async function startIncident() {
 async function countWork(viewers: number) {
   const { simulation, inventory, open } = await startIncident();
   const cluster = () => readCluster(simulation, inventory);
-  const readCauses = async (isFresh: boolean) => (await inventory.causes(cluster, isFresh)).list();
+  const readCauses = async (isFresh: boolean) => ({
+    ...(await inventory.causes(cluster, isFresh)).list(),
+    gaps: inventory.progress.scan().gaps,
+  });
   for (let index = 0; index < viewers; index += 1) {
     void followTopic({ clock: simulation.clock, inventory, reader: ADMIN, writer: open() }, "causes", "", () =>
       readCauses(false),

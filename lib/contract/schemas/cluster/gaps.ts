@@ -12,7 +12,7 @@ export const gapsSchema = z.array(
     // Some locks wait to be read or assessed.
     "pending_locks",
     "internal_error",
-    // The Redis user may not check the state of a node.
+    // The Redis user may not check whether a node refuses writes.
     "unchecked_node",
     // Only a slow scan finds new families on a tracked node, or any new name on a polled one.
     "new_families",
