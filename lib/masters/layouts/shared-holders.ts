@@ -53,7 +53,7 @@ const symfony: Layout = {
 };
 
 /** Covers the round trip and the error in the node's estimated time. */
-const EXPIRY_TOLERANCE_MS = 5000;
+const SCORE_TO_EXPIRY_TOLERANCE_MS = 5000;
 
 /** Symfony makes the key expire at its highest score. An index of sessions or hashes has the same members, but not this expiry. */
 function expiresWithLastMember(sighting: Sighting): boolean {
@@ -61,7 +61,7 @@ function expiresWithLastMember(sighting: Sighting): boolean {
   const lastMs = Math.max(...pairsOf(sighting).map(([, score]) => livesUntil(score)));
   if (!hasExpiry || !Number.isFinite(lastMs)) return false;
   if (at === undefined || typeof remainingMs !== "number") return true;
-  return isComplete(sighting) ? Math.abs(at + remainingMs - lastMs) < EXPIRY_TOLERANCE_MS : lastMs > at;
+  return isComplete(sighting) ? Math.abs(at + remainingMs - lastMs) < SCORE_TO_EXPIRY_TOLERANCE_MS : lastMs > at;
 }
 
 const redisSemaphore: Layout = {
