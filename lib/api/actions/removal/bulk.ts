@@ -14,12 +14,12 @@ import {
 import type { ActionContext } from "../context";
 import { dryRunSchema, expirySchema, fingerprintSchema, reasonSchema, resourceSchema } from "../input";
 import { type ActionName, type Done, recorded } from "../record";
+import type { NodeResult } from "./answer";
 import { offerEmergencyCommand } from "./emergency";
-import { expireSeenLock, forceExpireAnswerSchema } from "./force-expire";
+import { forceExpireAnswerSchema, forceExpireHold } from "./force-expire";
 import { holdIdSchema } from "./hold-id";
-import type { NodeResult } from "./read-target";
-import { revokeAnswerSchema, revokeSeenLock } from "./revoke";
-import type { ChosenLock } from "./verify-hold";
+import type { RemovalRequest } from "./request";
+import { revokeAnswerSchema, revokeHold } from "./revoke";
 
 // One action on a list of locks, each by the token that the operator saw. A refusal of one lock does not stop the others.
 
@@ -74,7 +74,7 @@ interface Changed {
 interface Verb<Answer> {
   readonly action: ActionName;
   readonly answer: z.ZodType<Answer>;
-  readonly act: (context: ActionContext, lock: ChosenLock) => Promise<Done<Answer>>;
+  readonly act: (context: ActionContext, lock: RemovalRequest) => Promise<Done<Answer>>;
 }
 
 /** What an endpoint needs that does the same to many locks. */
@@ -106,12 +106,12 @@ function forEach<Answer extends Changed>(verb: Verb<Answer>) {
 
 export const bulkForceExpire = endpoint("POST /locks/bulk/force-expire", {
   summary: "Force-expire a list of locks",
-  ...forEach({ action: "lock.force_expired", answer: forceExpireAnswerSchema, act: expireSeenLock }),
+  ...forEach({ action: "lock.force_expired", answer: forceExpireAnswerSchema, act: forceExpireHold }),
 });
 
 export const bulkRevoke = endpoint("POST /locks/bulk/revoke", {
   summary: "Revoke a list of locks",
-  ...forEach({ action: "lock.revoked", answer: revokeAnswerSchema, act: revokeSeenLock }),
+  ...forEach({ action: "lock.revoked", answer: revokeAnswerSchema, act: revokeHold }),
 });
 
 /** Running requests, each with the ID by which `stop` finds it. Several can have the same ID. */
@@ -225,7 +225,10 @@ async function actOnPermitted<Answer extends Changed>(
   }
 }
 
-async function actOnOne<Answer extends Changed>(act: (lock: ChosenLock) => Promise<Done<Answer>>, lock: ChosenLock) {
+async function actOnOne<Answer extends Changed>(
+  act: (lock: RemovalRequest) => Promise<Done<Answer>>,
+  lock: RemovalRequest,
+) {
   const { resource, fingerprint } = lock;
   try {
     const { answer, outcome, details } = await act(lock);

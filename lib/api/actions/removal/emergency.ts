@@ -8,13 +8,13 @@ import {
   SHELL_TOKEN_COMMAND,
 } from "@/lib/contract";
 import type { ActionContext, ConsoleServices } from "../context";
-import type { ChosenLock } from "./verify-hold";
+import type { RemovalRequest } from "./request";
 
 /** Adds the emergency command to the refusal of a force-expire. It ends the message, so that no punctuation is copied with it. */
 export function offerEmergencyCommand(
   refusal: AppError,
   context: ActionContext,
-  { resource, fingerprint, expiry, holdId, reason }: Omit<ChosenLock, "dryRun">,
+  { resource, fingerprint, expiry, holdId, reason }: Omit<RemovalRequest, "dryRun">,
 ): { readonly message: string; readonly details: EmergencyOffer } {
   const lock = [lockWord(resource), "--holder", fingerprint, ...(expiry === undefined ? [] : ["--expiry", expiry])];
   if (holdId !== undefined) lock.push("--hold", holdId);

@@ -1,32 +1,25 @@
+// README.md in this folder lists every check between the request and the deletion.
+
 import * as z from "zod";
 import { AppError, endpoint, listStillBlocked, RESTART_WAITERS } from "@/lib/contract";
 import { explainFairQueue, type FairQueue, readFairQueues } from "@/lib/locks";
 import type { ActionContext } from "../context";
 import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "../input";
 import { type Done, recorded } from "../record";
+import { type NodeResult, removalAnswerFields, type Warning } from "./answer";
+import { changeNodes } from "./change-nodes";
 import { offerEmergencyCommand } from "./emergency";
 import { holdIdSchema } from "./hold-id";
 import { auditClient, notifyHolder } from "./holder";
-import {
-  auditToken,
-  changeNodes,
-  findLongestTtlMs,
-  freeFromMs,
-  mayRemain,
-  type NodeResult,
-  oldHolderMayActForMs,
-  readSeenLock,
-  type SeenLock,
-  type SeenNode,
-  seenLockAnswer,
-  type Warning,
-} from "./read-target";
+import { readTarget, type TargetNode } from "./read-target";
 import { releaseAtRest } from "./release-at-rest";
-import type { ChosenLock } from "./verify-hold";
+import { captureStateBefore, findLongestTtlMs, freeFromMs, mayRemain, type StateBefore } from "./report";
+import type { RemovalRequest } from "./request";
+import { type VerifiedTarget, verifyTarget } from "./verify-target";
 
 export const forceExpireAnswerSchema = z.strictObject({
   outcome: z.enum(["expired", "partial", "none"]),
-  ...seenLockAnswer,
+  ...removalAnswerFields,
 });
 export type ForceExpireAnswer = z.infer<typeof forceExpireAnswerSchema>;
 
@@ -52,7 +45,7 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
   answer: forceExpireAnswerSchema,
   async run({ params: { resource }, body }, context: ActionContext) {
     const { fingerprint, reason, nodes = "all", dryRun } = body;
-    const expire = () => expireSeenLock(context, { ...body, resource, isSingle: true });
+    const expire = () => forceExpireHold(context, { ...body, resource, allowsNumber: true });
     const intent = { action: "lock.force_expired", target: resource, reason, details: { fingerprint, nodes } } as const;
     if (dryRun) return (await expire()).answer;
     try {
@@ -60,7 +53,7 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
     } catch (error) {
       if (!AppError.is(error) || error.code !== "record_unavailable" || context.caller.isEmergency) throw error;
       // Without the audit log, only its expiry identifies a lock that has no unique token.
-      const preview = await expireSeenLock(context, { ...body, resource, isSingle: true, dryRun: true }).catch(
+      const preview = await forceExpireHold(context, { ...body, resource, allowsNumber: true, dryRun: true }).catch(
         () => null,
       );
       const expiry = body.expiry ?? preview?.answer.expiry;
@@ -70,92 +63,130 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
   },
 });
 
-/** The same without the record. */
-export async function expireSeenLock(
+interface ForceExpireRequest extends RemovalRequest {
+  readonly nodes?: readonly string[] | "all";
+  /** Accepts a number that only a rule calls a lock. A bulk action never does. */
+  readonly allowsNumber?: boolean;
+}
+
+interface Deletion {
+  readonly selected: readonly TargetNode[];
+  readonly results: NodeResult[];
+  /** The nodes on which waiters could not be woken, each with the reason. */
+  readonly wakeFailures: string[];
+}
+
+/** Reads, verifies, deletes and reports. The caller checks permissions and writes the audit entries. */
+export async function forceExpireHold(
   context: ActionContext,
-  request: ChosenLock & { readonly nodes?: readonly string[] | "all"; readonly isSingle?: boolean },
+  request: ForceExpireRequest,
 ): Promise<Done<ForceExpireAnswer>> {
-  const { resource, fingerprint, nodes = "all", dryRun } = request;
-  const lock = await readSeenLock(context, request, request.isSingle);
-  const chosen = nodes === "all" ? lock.nodes : chosenNodes(lock.nodes, nodes);
-  const oldHolderMs = oldHolderMayActForMs(context, lock);
-  const token = auditToken(lock, context.cluster.wallClock());
-  const queue = await findBlockingQueue(context, lock);
-  const asleep: string[] = [];
-  const results = await changeNodes(context, lock, chosen, {
+  const { resource, nodes = "all", dryRun } = request;
+  const found = await readTarget(context, request, request.allowsNumber);
+
+  const target = await verifyTarget(context, request, found);
+  const selected = nodes === "all" ? target.nodes : selectNodes(target.nodes, nodes);
+
+  const before = captureStateBefore(context, request, target);
+  const queue = await findBlockingQueue(context, target);
+  const deletion = await deleteKeys(context, request, target, selected);
+
+  const report = reportDeletion(request, target, { ...before, queue }, deletion);
+  if (!dryRun) await Promise.all([notifyHolder(context, target), context.cluster.inventory.refresh([resource])]);
+  return report;
+}
+
+/** @throws AppError not_found for a name that is not configured */
+function selectNodes(nodes: readonly TargetNode[], names: readonly string[]): readonly TargetNode[] {
+  const unknown = names.find((name) => !nodes.some(({ master }) => master.id === name));
+  if (unknown !== undefined) throw new AppError("not_found", `Unknown node: ${unknown}.`);
+  return nodes.filter(({ master }) => names.includes(master.id));
+}
+
+/** The queue whose dead waiters still block the other waiters after the key is gone. */
+async function findBlockingQueue(
+  { cluster }: ActionContext,
+  { resource, nodes }: VerifiedTarget,
+): Promise<FairQueue | undefined> {
+  if (!nodes.some(({ recipe }) => recipe.steps.some(({ kind }) => kind === "publish_to_each"))) return undefined;
+  const masters = nodes.filter(({ hasTarget }) => hasTarget).map(({ master }) => master);
+  const queues = await readFairQueues(resource, { masters, layouts: cluster.layouts }, cluster.wallClock());
+  return queues.find(({ dead }) => dead > 0);
+}
+
+async function deleteKeys(
+  context: ActionContext,
+  request: RemovalRequest,
+  target: VerifiedTarget,
+  selected: readonly TargetNode[],
+): Promise<Deletion> {
+  const { resource, dryRun } = request;
+  const wakeFailures: string[] = [];
+  const results = await changeNodes(context, target, selected, {
     done: "deleted",
     async apply(node, expiresAt) {
       const { master, recipe } = node;
+      // A reentrant lock whose count rises and falls is deleted only at its lowest count.
       const isCycling =
         request.expiry !== "any" && context.cluster.inventory.keys.findCyclingCount(master.id, resource);
       const released = isCycling
-        ? await releaseAtRest(context, lock, node)
+        ? await releaseAtRest(context, target, node)
         : await master.releaseLock({ ...recipe, expiresAt });
-      if (released.kind === "done" && released.wakeFailure) asleep.push(`${master.id} (${released.wakeFailure})`);
+      if (released.kind === "done" && released.wakeFailure) wakeFailures.push(`${master.id} (${released.wakeFailure})`);
       return released;
     },
     isDryRun: dryRun,
   });
-  const keysFreeMs = freeFromMs(lock, results);
+  return { selected, results, wakeFailures };
+}
+
+function reportDeletion(
+  { fingerprint, dryRun }: RemovalRequest,
+  target: VerifiedTarget,
+  { cautions, oldHolderMayActForMs, auditToken, queue }: StateBefore & { readonly queue: FairQueue | undefined },
+  { selected, results, wakeFailures }: Deletion,
+): Done<ForceExpireAnswer> {
+  const keysFreeMs = freeFromMs(target, results);
   const queueFreeMs = queue === undefined ? 0 : queue.clearsInMs;
-  const warnings = [...lock.cautions.warnings];
-  if (asleep.length > 0) warnings.push(warnOfSleepers(asleep.sort()));
+  const warnings = [...cautions.warnings];
+  if (wakeFailures.length > 0) warnings.push(warnOfWakeFailures(wakeFailures.sort()));
   if (queue !== undefined) warnings.push({ kind: "queue_blocked", text: explainFairQueue(queue) });
   const answer = {
-    outcome: outcomeOf(lock, chosen, results),
+    outcome: outcomeOf(target, selected, results),
     dryRun,
-    oldHolderMayActForMs: oldHolderMs,
+    oldHolderMayActForMs,
     freeFromMs: keysFreeMs === null || queueFreeMs === null ? null : Math.max(keysFreeMs, queueFreeMs),
     nodes: results,
-    ...lock.cautions,
+    ...cautions,
     warnings,
   };
-  if (!dryRun) await Promise.all([notifyHolder(context, lock), context.cluster.inventory.refresh([resource])]);
   const kinds = listStillBlocked(answer).map(({ kind }) => kind);
   // A waiter that was not woken sleeps until the key would have expired, at most.
-  const sleepsMs = asleep.length === 0 ? 0 : findLongestTtlMs(lock);
+  const sleepsMs = wakeFailures.length === 0 ? 0 : findLongestTtlMs(target);
   const forMs = Math.max(sleepsMs, queueFreeMs ?? Number.POSITIVE_INFINITY);
   const blocked = kinds.length > 0 && { stillBlocked: { kinds, forMs: Number.isFinite(forMs) ? forMs : null } };
   return {
     answer,
     outcome: answer.outcome,
-    details: { fingerprint, nodes: results, ...token, ...blocked, ...auditClient(lock.client) },
+    details: { fingerprint, nodes: results, ...auditToken, ...blocked, ...auditClient(target.client) },
   };
 }
 
-function warnOfSleepers(places: readonly string[]): Warning {
+function warnOfWakeFailures(places: readonly string[]): Warning {
   const text = `Waiters may not have been woken on ${places.join(", ")}. They retry at their own timeout, which can take as long as the old TTL. ${RESTART_WAITERS} To wake them next time, grant the console's Redis user the library's channels and keys, such as &redisson_* for Redisson.`;
   return { kind: "waiters_not_woken", text };
 }
 
-/** The queue whose dead waiters keep the lock from the living ones once its key is gone. */
-async function findBlockingQueue(
-  { cluster }: ActionContext,
-  { resource, nodes }: SeenLock,
-): Promise<FairQueue | undefined> {
-  if (!nodes.some(({ recipe }) => recipe.steps.some(({ kind }) => kind === "publish_to_each"))) return undefined;
-  const masters = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
-  const queues = await readFairQueues(resource, { masters, layouts: cluster.layouts }, cluster.wallClock());
-  return queues.find(({ dead }) => dead > 0);
-}
-
-/** @throws AppError not_found for a name that is not configured */
-function chosenNodes(nodes: readonly SeenNode[], names: readonly string[]): readonly SeenNode[] {
-  const stranger = names.find((name) => !nodes.some(({ master }) => master.id === name));
-  if (stranger !== undefined) throw new AppError("not_found", `Unknown node: ${stranger}.`);
-  return nodes.filter(({ master }) => names.includes(master.id));
-}
-
 /** expired: the token is on no node any more. partial: it is, or may be, on some node. none: nothing was deleted. */
 function outcomeOf(
-  lock: SeenLock,
-  chosen: readonly SeenNode[],
+  target: VerifiedTarget,
+  selected: readonly TargetNode[],
   results: readonly NodeResult[],
 ): ForceExpireAnswer["outcome"] {
   if (!results.some(({ result }) => result === "deleted")) return "none";
-  const mayStay = results.some((result) => mayRemain(lock, result));
-  const staysElsewhere = lock.counted.some(
-    (node) => !chosen.includes(node) && (node.isSeen || node.reading.kind === "unknown"),
+  const mayStay = results.some((result) => mayRemain(target, result));
+  const staysElsewhere = target.counted.some(
+    (node) => !selected.includes(node) && (node.hasTarget || node.reading.kind === "unknown"),
   );
   return mayStay || staysElsewhere ? "partial" : "expired";
 }

@@ -6,7 +6,9 @@ import { AppError } from "@/lib/contract";
 import type { ChangeAnswer, KeyReading } from "@/lib/masters";
 import type { ReleaseRecipe } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
-import { readNode, type SeenLock, type SeenNode } from "./read-target";
+import { readNode } from "./read-nodes";
+import type { TargetNode } from "./read-target";
+import type { VerifiedTarget } from "./verify-target";
 
 const WAIT_MS_MAX = 8000;
 const CHECK_EVERY_MS = 5;
@@ -14,7 +16,11 @@ const CHECK_EVERY_MS = 5;
 const IN_USE = `The lock's thread was working under it throughout the last ${WAIT_MS_MAX / 1000}s. Nothing was changed. Check whether it makes progress before you try again.`;
 
 /** @throws AppError lock_changed if the count does not come to rest in time */
-export async function releaseAtRest(context: ActionContext, lock: SeenLock, node: SeenNode): Promise<ChangeAnswer> {
+export async function releaseAtRest(
+  context: ActionContext,
+  lock: VerifiedTarget,
+  node: TargetNode,
+): Promise<ChangeAnswer> {
   const { master, recipe } = node;
   const findCount = () => context.cluster.inventory.keys.findCyclingCount(master.id, lock.resource);
   for (const deadline = performance.now() + WAIT_MS_MAX; performance.now() < deadline; await sleep(CHECK_EVERY_MS)) {

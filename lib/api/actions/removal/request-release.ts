@@ -7,7 +7,7 @@ import type { ActionContext } from "../context";
 import { fingerprintSchema, lockParamsSchema, reasonSchema } from "../input";
 import { recorded } from "../record";
 import { auditClient } from "./holder";
-import { type NodeRead, notHeld, readNodes } from "./read-target";
+import { createNotHeldError, type NodeRead, readNodes } from "./read-nodes";
 
 const WAIT_MS = 5000;
 const WAIT_MS_MAX = 60_000;
@@ -80,7 +80,7 @@ export const requestRelease = endpoint("POST /locks/{id}/request-release", {
       const holder = await inventory.lookup.findHolder(resource, body.fingerprint);
       const nodes = await readNodes(context, resource);
       const expiresAt = findExpiry(nodes, body.fingerprint);
-      if (expiresAt === null) throw notHeld(resource, nodes);
+      if (expiresAt === null) throw createNotHeldError(resource, nodes);
       const answer =
         holder === null
           ? ANSWERS.unidentified

@@ -6,19 +6,14 @@ import { revokedValue } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
 import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "../input";
 import { type Done, recorded } from "../record";
+import { type NodeResult, removalAnswerFields, type Warning } from "./answer";
+import { changeNodes } from "./change-nodes";
 import { holdIdSchema } from "./hold-id";
 import { auditClient, notifyHolder } from "./holder";
-import {
-  auditToken,
-  changeNodes,
-  freeFromMs,
-  mayRemain,
-  oldHolderMayActForMs,
-  readSeenLock,
-  seenLockAnswer,
-  type Warning,
-} from "./read-target";
-import type { ChosenLock } from "./verify-hold";
+import { readTarget } from "./read-target";
+import { captureStateBefore, freeFromMs, mayRemain, type StateBefore } from "./report";
+import type { RemovalRequest } from "./request";
+import { type VerifiedTarget, verifyTarget } from "./verify-target";
 
 const NOT_SWAPPABLE = "This lock cannot be revoked: its key has no replaceable token. Force-expire is supported.";
 
@@ -35,14 +30,14 @@ const NO_TTL: Warning = {
 export const revokeAnswerSchema = z.strictObject({
   /** revoked: the holder can no longer extend the lock. */
   outcome: z.enum(["revoked", "partial", "none"]),
-  ...seenLockAnswer,
+  ...removalAnswerFields,
 });
 export type RevokeAnswer = z.infer<typeof revokeAnswerSchema>;
 
 /**
- * Revokes a lock: swaps the token that the operator saw for another value and keeps the remaining time. The holder's next
- * extension fails, and others can acquire the lock only after the holder's time is over.
- * When it is refused, nothing was changed.
+ * Revokes a lock: swaps the token that the operator saw for another value and keeps the remaining time. The holder's
+ * next extension fails, and others can acquire the lock only after the holder's time is over. When it is refused,
+ * nothing was changed.
  */
 export const revoke = endpoint("POST /locks/{id}/revoke", {
   summary: "Revoke a lock: replace the given token and keep the TTL",
@@ -60,50 +55,65 @@ export const revoke = endpoint("POST /locks/{id}/revoke", {
   answer: revokeAnswerSchema,
   async run({ params: { resource }, body }, context: ActionContext) {
     const { fingerprint, reason, dryRun } = body;
-    const swap = () => revokeSeenLock(context, { ...body, resource });
+    const swap = () => revokeHold(context, { ...body, resource });
     const intent = { action: "lock.revoked", target: resource, reason, details: { fingerprint } } as const;
     return dryRun ? (await swap()).answer : recorded(context, intent, swap);
   },
 });
 
-/** The same without the record. */
-export async function revokeSeenLock(context: ActionContext, request: ChosenLock): Promise<Done<RevokeAnswer>> {
-  const { resource, fingerprint, dryRun } = request;
-  const lock = await readSeenLock(context, request);
-  const { swappable, nodes, counted } = lock;
+/** Reads, verifies, swaps the token and reports. The caller checks permissions and writes the audit entries. */
+export async function revokeHold(context: ActionContext, request: RemovalRequest): Promise<Done<RevokeAnswer>> {
+  const { resource, dryRun } = request;
+  const found = await readTarget(context, request);
+
+  const target = await verifyTarget(context, request, found);
+  const { swappable, nodes } = target;
   if (swappable === null) throw new AppError("layout_refused", NOT_SWAPPABLE);
+
   const replacement = Buffer.from(revokedValue(context.cluster.newToken()));
-  const oldHolderMs = oldHolderMayActForMs(context, lock);
-  const token = auditToken(lock, context.cluster.wallClock());
-  const results = await changeNodes(context, lock, nodes, {
+  const before = captureStateBefore(context, request, target);
+  const results = await changeNodes(context, target, nodes, {
     done: "revoked",
     apply: ({ master }, expiresAt) => master.compareAndSwap(resource, swappable, replacement, expiresAt),
     isDryRun: dryRun,
   });
-  // Every node that answered refuses an extension: the token is gone there. Without these nodes no majority is left to grant one.
-  const isEnough = results.filter((result) => mayRemain(lock, result)).length < quorumOf(counted.length);
+
+  const report = reportSwap(request, target, before, { results, replacement });
+  if (!dryRun) await Promise.all([notifyHolder(context, target), context.cluster.inventory.refresh([resource])]);
+  return report;
+}
+
+function reportSwap(
+  { fingerprint, dryRun }: RemovalRequest,
+  target: VerifiedTarget,
+  { cautions, oldHolderMayActForMs, auditToken }: StateBefore,
+  { results, replacement }: { readonly results: NodeResult[]; readonly replacement: Buffer },
+): Done<RevokeAnswer> {
+  const { nodes, counted } = target;
+  // Every node that answered refuses an extension: the token is gone there. Without these nodes no majority is left to
+  // grant one.
+  const isEnough = results.filter((result) => mayRemain(target, result)).length < quorumOf(counted.length);
   const isRevoked = results.some(({ result }) => result === "revoked");
-  const hasNoTtl = nodes.some(({ isSeen, key }) => isSeen && key?.remainingMs === null);
+  const hasNoTtl = nodes.some(({ hasTarget, key }) => hasTarget && key?.remainingMs === null);
   const answer: RevokeAnswer = {
     outcome: !isRevoked ? "none" : isEnough ? "revoked" : "partial",
     dryRun,
-    oldHolderMayActForMs: oldHolderMs,
-    freeFromMs: freeFromMs(lock, results),
+    oldHolderMayActForMs,
+    freeFromMs: freeFromMs(target, results),
     nodes: results,
-    ...lock.cautions,
+    ...cautions,
     warnings: [
-      ...lock.cautions.warnings,
+      ...cautions.warnings,
       ...(hasNoTtl ? [NO_TTL] : []),
-      ...(lock.client?.status === "responsive" ? [] : [NOT_NOTIFIED]),
+      ...(target.client?.status === "responsive" ? [] : [NOT_NOTIFIED]),
     ],
   };
   const details = {
     fingerprint,
     replacement: fingerprintOf(replacement),
     nodes: results,
-    ...token,
-    ...auditClient(lock.client),
+    ...auditToken,
+    ...auditClient(target.client),
   };
-  if (!dryRun) await Promise.all([notifyHolder(context, lock), context.cluster.inventory.refresh([resource])]);
   return { answer, outcome: answer.outcome, details };
 }

@@ -1,0 +1,131 @@
+// What the operator should know before a removal. Nothing here refuses one.
+
+import { describeClient, type HolderClient, type HolderConnection, type LockDetail } from "@/lib/contract";
+import { processExited, type ValueScope, workStopped } from "@/lib/locks";
+import { isDocument } from "@/lib/masters/layouts";
+import type { ActionContext } from "../context";
+import type { Warning } from "./answer";
+import { NO_TTL } from "./hold-decision";
+import { formatExpiry } from "./hold-id";
+import type { Target } from "./read-target";
+import type { RemovalRequest } from "./request";
+import { needsOptIn, type VerifiedTarget } from "./verify-target";
+
+const MAY_NOT_BE_LOCK =
+  "This key may not be a lock. If it is a session, credential or cache entry, this action destroys its value permanently.";
+
+const MAY_BE_COUNTER =
+  "The value is a number, and only a rule calls it a lock. If it is a semaphore, latch or counter, deleting it corrupts the count.";
+
+const MAY_BE_VERSION =
+  "Only its behavior suggests that this key is a lock. A cache's version key can be written and deleted in the same way.";
+const MAY_DEDUPLICATE =
+  "Only a trace suggests that this key is a lock. An idempotency key refuses a retry in the same way, and deleting it lets the duplicate run.";
+
+const UNCHECKED_RELEASE: Warning = {
+  kind: "unchecked_release",
+  text: "By default, this library does not compare the token when it extends or releases a lock. The old job can therefore overwrite or delete its successor's lock.",
+};
+
+const CHECK_QUEUE = "Check that the job is no longer queued, delayed, retrying or running.";
+
+const CONNECTION_WARNINGS: Readonly<Record<"open" | "unknown", Warning>> = {
+  open: {
+    kind: "connection_open",
+    text: "The holder is still connected, and may be working. If it makes no progress, stop its process first.",
+  },
+  unknown: {
+    kind: "connection_unknown",
+    text: "The state of the holder's connection is unknown: treat it as connected.",
+  },
+};
+
+const NOT_WATCHED: Warning = {
+  kind: "not_watched",
+  text: "The key is not watched after the preview, so only its value is compared. The value looks unique, but if its client uses it again, this action can affect a later hold.",
+};
+
+/** Fields of the response, described in `removalAnswerFields`. */
+export interface Cautions {
+  readonly warnings: Warning[];
+  readonly check: string | null;
+  readonly expiry?: string;
+  readonly holdId?: string;
+  readonly mayRepeat?: true;
+  readonly family?: string;
+  readonly connection?: HolderConnection;
+  readonly mayBeConnected?: true;
+}
+
+export function describeCautions(context: ActionContext, request: RemovalRequest, target: VerifiedTarget): Cautions {
+  const { fingerprint, client, identity, scope, detail, expiresAt, holdId, isWatched } = target;
+  const caution =
+    findDoubt(target) ??
+    (detail.confirmedBy === "cycles" ? MAY_BE_VERSION : null) ??
+    (detail.confirmedBy === "trace" && detail.renewals === 0 ? MAY_DEDUPLICATE : null);
+  const warnings: Warning[] = caution === null ? [] : [{ kind: "may_not_be_lock", text: caution }];
+  warnings.push(...warnOfLaterHolds(scope, isWatched, expiresAt));
+  if (identity?.recognition.ignoresToken) warnings.push(UNCHECKED_RELEASE);
+  const connection = (detail.holder?.fingerprint === fingerprint && detail.holder.connection) || undefined;
+  // The process that took a unique lock has only queued the job.
+  if (connection && connection.status !== "closed" && detail.purpose !== "unique")
+    warnings.push(CONNECTION_WARNINGS[connection.status]);
+  return {
+    warnings,
+    check: detail.advice.check ?? chooseCheck(client, connection, detail),
+    expiry: scope === "constant" ? formatExpiry(expiresAt) : undefined,
+    holdId,
+    mayRepeat: (scope !== "engine" && scope !== "unique") || undefined,
+    family: request.dryRun ? detail.family : undefined,
+    connection,
+    mayBeConnected: needsOptIn(context, client, connection && detail.holderState) || undefined,
+  };
+}
+
+/** Why the key may not be a lock; null if it is one. */
+export function findDoubt({ isNumber, key, identity, detail }: Target): string | null {
+  if (isNumber) return MAY_BE_COUNTER;
+  const { rule, certainty, confirmedBy, trace } = detail;
+  const hasDocument = isDocument(key.value, identity?.recognition ?? null);
+  if (trace?.conclusions[0]?.kind === "data_key") return `A trace found data under this name. ${MAY_NOT_BE_LOCK}`;
+  if (rule?.kind === "not_locks")
+    return `The rule ${rule.pattern} marks matching keys as not locks. ${MAY_NOT_BE_LOCK}`;
+  if (hasDocument && (confirmedBy === "rule" || confirmedBy === "configuration"))
+    return `The name matches ${rule ? `the rule ${rule.pattern}` : "a configured key pattern"}, but the value looks like a document. ${MAY_NOT_BE_LOCK}`;
+  return certainty === "possible" ? MAY_NOT_BE_LOCK : null;
+}
+
+/** What the value leaves open about the hold. @param expiresAt the expiry times that are compared, if any */
+function warnOfLaterHolds(
+  scope: ValueScope,
+  isWatched: boolean | undefined,
+  expiresAt: readonly number[] | undefined,
+): Warning[] {
+  if (scope === "engine" || (scope !== "constant" && isWatched !== false)) return [];
+  if (scope === "unique") return [NOT_WATCHED];
+  if (expiresAt !== undefined && !expiresAt.includes(NO_TTL)) {
+    const text =
+      "The value is not a unique token, so the holder ID cannot tell holds apart. Only a comparison with a preview can, and a renewal may also count as a change.";
+    return [{ kind: "constant_value", text }];
+  }
+  const cause = expiresAt === undefined ? "its expiry is not compared" : "the key has no TTL";
+  const text =
+    isWatched && expiresAt !== undefined
+      ? "The value is not a unique token and the key has no TTL, so only a running console can tell this hold from a later one, by the hold ID of this preview."
+      : `The console cannot tell holders apart: the value is not a unique token and ${cause}. If the lock has a new holder, this action affects that holder.`;
+  return [{ kind: "holders_indistinguishable", text }];
+}
+
+/** What to verify before any action whose advice names nothing. The console never knows that a holder has stopped. */
+function chooseCheck(
+  client: HolderClient | null | undefined,
+  connection: HolderConnection | undefined,
+  { purpose }: LockDetail,
+): string {
+  if (purpose === "unique") return CHECK_QUEUE;
+  // Such a lock outlives the process that acquired it, which may be a console or a command.
+  if (purpose === "expire") return workStopped("whoever uses this lock");
+  if (client?.status === "disconnected") return processExited(describeClient(client));
+  if (connection?.status === "closed") return processExited("the holder's process");
+  return workStopped(client ? describeClient(client) : "the holder");
+}

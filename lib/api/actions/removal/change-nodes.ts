@@ -1,0 +1,129 @@
+// Step 3 of a removal: applies the change on each node, except on replicas.
+
+import type { ChangeAnswer } from "@/lib/masters";
+import type { ActionContext } from "../context";
+import type { NodeResult } from "./answer";
+import type { TargetNode } from "./read-target";
+import { ATTEMPTS_MAX } from "./verify-hold";
+import type { VerifiedTarget } from "./verify-target";
+
+/** How one action changes one node. */
+interface Change {
+  /** Result of a node on which it was done. */
+  readonly done: "deleted" | "revoked";
+  readonly apply: (node: TargetNode, expiresAt: VerifiedTarget["expiresAt"]) => Promise<ChangeAnswer>;
+  /** Only report what would happen. */
+  readonly isDryRun: boolean;
+}
+
+/**
+ * Changes a lock on nodes in parallel, also on those without a reply: each change compares first, so it only affects
+ * the lock that was seen.
+ */
+export async function changeNodes(
+  { cluster: { inventory } }: ActionContext,
+  target: VerifiedTarget,
+  nodes: readonly TargetNode[],
+  change: Change,
+): Promise<NodeResult[]> {
+  const { resource } = target;
+  const { done, isDryRun } = change;
+  const followsSelectedNode = ({ original }: TargetNode): boolean => nodes.some(({ master }) => master.id === original);
+  const results = await Promise.all(
+    nodes.map(async (node) => {
+      const expected = predictResult(node, done);
+      const hasWork = expected.result === done || expected.result === "unreachable";
+      let result = expected;
+      if (hasWork && !followsSelectedNode(node)) {
+        // Not even a writable replica is changed: its primary would keep the lock.
+        result = refuseOnReplica(node) ?? (isDryRun ? expected : await changeNode(target, node, change));
+      }
+      // A revoke keeps the TTL.
+      if (result.result === "revoked") return { ...result, remainingMs: expected.remainingMs };
+      if (result.result !== "unreachable") return result;
+      const remainingMs = inventory.keys.lastKnownRemaining(node.master.id, resource);
+      return { ...result, remainingMs: remainingMs === null ? null : Math.round(remainingMs) };
+    }),
+  );
+  // A replica, or a second address of a server, reports the result of the node that it follows.
+  return results.map((result, index) => {
+    const node = nodes[index];
+    const original = results.find((other) => other.node === node?.original);
+    if (node === undefined || original === undefined || !node.hasTarget) return result;
+    const { replica } = node.master.status();
+    if (replica?.isLinked === false)
+      return {
+        ...result,
+        result: "unreachable",
+        reason: `replica of ${original.node}, not connected to it`,
+        isRefused: true,
+      };
+    const reason = replica ? `by replication from ${original.node}` : `the same server as ${original.node}`;
+    return { ...original, node: result.node, reason };
+  });
+}
+
+async function changeNode(target: VerifiedTarget, node: TargetNode, { done, apply }: Change): Promise<NodeResult> {
+  let answer = await apply(node, target.expiresAt);
+  // A renewal between the reading and the change also fails the comparison of the expiry.
+  const mayBeRenewed = node.hasTarget && target.expiresAt !== undefined;
+  for (let attempt = 1; attempt < ATTEMPTS_MAX && mayBeRenewed && answer.kind === "changed"; attempt += 1) {
+    const expiresAt = await target.reverify(node.master);
+    if (expiresAt === null) break;
+    answer = await apply(node, expiresAt);
+  }
+  if (answer.kind !== "error" || !answer.reason.includes("READONLY")) return toNodeResult(node, done, answer);
+  // It was demoted since the last probe.
+  await node.master.probe();
+  return refuseOnReplica(node) ?? toNodeResult(node, done, answer);
+}
+
+function refuseOnReplica({ master }: TargetNode): NodeResult | null {
+  const { replica, state } = master.status();
+  if (!replica || state === "down") return null;
+  const reason = `a replica, read-only for the console: to change locks, connect to its primary${replica.primary === null ? "" : `, ${replica.primary}`}`;
+  return { node: master.id, result: "unreachable", remainingMs: null, reason, isRefused: true };
+}
+
+function predictResult({ master, reading, hasTarget, fault }: TargetNode, done: Change["done"]): NodeResult {
+  const remainingMs = "remainingMs" in reading && reading.remainingMs !== null ? Math.round(reading.remainingMs) : null;
+  const common = { node: master.id, remainingMs, reason: null };
+  if (hasTarget) return { ...common, result: done };
+  switch (reading.kind) {
+    case "free":
+      return { ...common, result: "gone" };
+    case "unknown":
+      return {
+        ...common,
+        result: "unreachable",
+        reason: reading.reason,
+        ...(fault === "error" && { isRefused: true }),
+      };
+    case "token":
+      return { ...common, result: "changed", reason: `held by ${reading.fingerprint}` };
+    case "foreign":
+      return { ...common, result: "changed", reason: `holds a key of type ${reading.type}` };
+    default:
+      return reading satisfies never;
+  }
+}
+
+function toNodeResult({ master }: TargetNode, done: Change["done"], answer: ChangeAnswer): NodeResult {
+  const common = { node: master.id, remainingMs: null, reason: null };
+  switch (answer.kind) {
+    case "done":
+      return { ...common, result: done };
+    case "changed":
+    case "gone":
+      return { ...common, result: answer.kind };
+    case "timeout":
+      return { ...common, result: "unreachable", reason: "timeout" };
+    case "unreachable":
+    case "quarantined":
+      return { ...common, result: "unreachable", reason: answer.reason };
+    case "error":
+      return { ...common, result: "unreachable", reason: answer.reason, isRefused: true };
+    default:
+      return answer satisfies never;
+  }
+}

@@ -1,0 +1,74 @@
+// Reads one key directly from the nodes, bypassing the mirror.
+
+import { AppError, describeRefusals, readableKey } from "@/lib/contract";
+import { type Fault, type NodeReading, quorumOf } from "@/lib/engine/core";
+import { fingerprintOfBytes } from "@/lib/engine/redis";
+import { asSighting, type KeyReading, type Master } from "@/lib/masters";
+import type { Identity } from "@/lib/masters/layouts";
+import type { ActionContext } from "../context";
+
+const KEY_DENIED = "the console's Redis user has no permission to read this key (NOPERM)";
+
+/** One node as it was read for this action. */
+export interface NodeRead {
+  readonly master: Master;
+  readonly reading: NodeReading;
+  /** With the key's value, which must not leave lib/api/actions. */
+  readonly key: KeyReading | null;
+  readonly identity: Identity | null;
+  /** Why it did not answer; null when it did. */
+  readonly fault: Fault["kind"] | null;
+}
+
+export function readNodes(context: ActionContext, resource: string): Promise<NodeRead[]> {
+  return Promise.all(context.cluster.masters.map((master) => readNode(context, master, resource)));
+}
+
+export async function readNode(
+  { cluster: { layouts } }: ActionContext,
+  master: Master,
+  resource: string,
+): Promise<NodeRead> {
+  const answer = await master.read([resource]);
+  const nothing = { master, key: null, identity: null, fault: null };
+  if (answer.kind !== "readings") {
+    const reason = "reason" in answer ? answer.reason : "timeout";
+    return { ...nothing, reading: { kind: "unknown", reason }, fault: answer.kind };
+  }
+  const key = answer.readings[0];
+  if (key === undefined || key.type === "none") return { ...nothing, reading: { kind: "free" } };
+  if (key.type === "unknown") return { ...nothing, reading: { kind: "unknown", reason: KEY_DENIED }, fault: "error" };
+  const { type, remainingMs } = key;
+  const sighting = asSighting(key, Date.now() + (master.status().clockOffsetMs ?? 0));
+  const identity = layouts.identify(sighting);
+  const owner = identity?.owner ?? sighting.value;
+  const reading: NodeReading =
+    owner === null
+      ? { kind: "foreign", type, remainingMs }
+      : { kind: "token", fingerprint: fingerprintOfBytes(owner), remainingMs };
+  return { master, key, identity, reading, fault: null };
+}
+
+/** The error for a token that no reading shows: `lock_changed`, or `quorum_unreachable` if too few nodes answered. */
+export function createNotHeldError(resource: string, nodes: readonly NodeRead[]): AppError {
+  const answered = nodes.filter(({ reading }) => reading.kind !== "unknown").length;
+  const votes = nodes.map(({ master, reading: { kind, ...facts }, fault }) => {
+    return { node: master.id, vote: fault ?? kind, ...facts };
+  });
+  if (answered < quorumOf(nodes.length)) {
+    const message =
+      nodes.length === 1
+        ? `The server could not be read, so it is unknown whether ${readableKey(resource)} is still held.`
+        : `Only ${answered} of ${nodes.length} nodes could be read, so it is unknown whether ${readableKey(resource)} is still held.`;
+    const refusals = describeRefusals(
+      nodes.flatMap(({ master, reading, fault }) =>
+        fault === "error" && reading.kind === "unknown"
+          ? { node: master.id, reason: reading.reason, isRefused: true }
+          : [],
+      ),
+    );
+    return new AppError("quorum_unreachable", [message, ...refusals].join(" "), { details: { votes } });
+  }
+  const message = "No node holds this token anymore. Nothing was changed.";
+  return new AppError("lock_changed", message, { details: { votes } });
+}

@@ -1,0 +1,97 @@
+// Step 4 of a removal: what the response and the audit log say about it.
+
+import { type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
+import { boundValidityMs } from "@/lib/locks";
+import type { ActionContext } from "../context";
+import type { NodeResult } from "./answer";
+import { type Cautions, describeCautions, findDoubt } from "./cautions";
+import type { TargetNode } from "./read-target";
+import type { RemovalRequest } from "./request";
+import type { VerifiedTarget } from "./verify-target";
+
+/** The part of a report that describes the lock before the change. */
+export interface StateBefore {
+  readonly cautions: Cautions;
+  readonly oldHolderMayActForMs: number | null;
+  readonly auditToken: { readonly tokenExpiresAt?: number | null };
+}
+
+/** Call it before the change, which alters what the console knows of the holder. */
+export function captureStateBefore(
+  context: ActionContext,
+  request: RemovalRequest,
+  target: VerifiedTarget,
+): StateBefore {
+  return {
+    cautions: describeCautions(context, request, target),
+    oldHolderMayActForMs: oldHolderMayActForMs(context, target),
+    auditToken: auditToken(target, context.cluster.wallClock()),
+  };
+}
+
+/**
+ * How long the old holder may still rely on the lock, at most: the q-th largest remaining time, or the largest where
+ * its client locks on one server. A node without a reply counts with its last known time, or as without end. If too few
+ * nodes have the lock now, their earlier remaining times count too.
+ *
+ * @returns milliseconds; null = no end known
+ */
+function oldHolderMayActForMs({ cluster: { inventory } }: ActionContext, target: VerifiedTarget): number | null {
+  const seen = target.counted.filter(({ hasTarget }) => hasTarget);
+  const quorum = target.isOneServer ? 1 : quorumOf(target.counted.length);
+  const promisedMs = seen.length < quorum ? inventory.keys.promisedForMs(target.resource, target.fingerprint) : 0;
+  // If the lock's past is not known, a node without it may have just been flushed, and may have had it for as long as
+  // the others.
+  const elsewhereMs = promisedMs === null ? Math.max(...seen.map(remainingOf)) : 0;
+  const times = (target.isOneServer ? seen : target.counted).map((node) => {
+    if (node.hasTarget) return remainingOf(node);
+    if (node.reading.kind !== "unknown") return elsewhereMs;
+    return inventory.keys.lastKnownRemaining(node.master.id, target.resource) ?? Number.POSITIVE_INFINITY;
+  });
+  const mayActMs = Math.max(boundValidityMs(times, quorum), promisedMs ?? 0);
+  return Number.isFinite(mayActMs) ? Math.round(mayActMs) : null;
+}
+
+function remainingOf({ reading }: TargetNode): number {
+  return reading.kind === "token" ? (reading.remainingMs ?? Number.POSITIVE_INFINITY) : 0;
+}
+
+/**
+ * The expiry tells a key that outlives the action from a renewed one. Left out unless this is a confirmed lock with a
+ * unique token.
+ */
+function auditToken(target: VerifiedTarget, now: number): StateBefore["auditToken"] {
+  if (target.scope === "constant" || findDoubt(target) !== null) return {};
+  const expiresAt = Math.round(now + findLongestTtlMs(target));
+  return { tokenExpiresAt: Number.isFinite(expiresAt) ? expiresAt : null };
+}
+
+/** Infinite if a key has no TTL. */
+export function findLongestTtlMs({ nodes }: VerifiedTarget): number {
+  return Math.max(
+    ...nodes.map(({ hasTarget, key }) => (hasTarget ? (key?.remainingMs ?? Number.POSITIVE_INFINITY) : 0)),
+  );
+}
+
+/**
+ * Whether the holder may still have its key on a node. Where the expiry is compared, `changed` can also mean a renewal.
+ */
+export function mayRemain({ expiresAt, counted: nodes }: VerifiedTarget, { node, result }: NodeResult): boolean {
+  if (!nodes.some(({ master }) => master.id === node)) return false;
+  if (result !== "changed" || expiresAt === undefined) return result === "unreachable";
+  return nodes.some(({ master, hasTarget, fault }) => master.id === node && (hasTarget || fault !== null));
+}
+
+/** When other clients can acquire the lock after these results, milliseconds; null = never by itself, or not known. */
+export function freeFromMs({ counted: nodes }: VerifiedTarget, results: readonly NodeResult[]): number | null {
+  const { freeFromMs: free } = verdictOf(
+    nodes.map(({ master, reading }): NodeReading => {
+      const result = results.find(({ node }) => node === master.id);
+      if (result?.result === "deleted" || result?.result === "gone") return { kind: "free" };
+      if (result?.result === "unreachable") return { kind: "unknown", reason: result.reason ?? "no response" };
+      // The key stays as long as before: the node was not chosen, the token was swapped, or it is another client's.
+      return reading;
+    }),
+  );
+  return free === null ? null : Math.round(free);
+}
