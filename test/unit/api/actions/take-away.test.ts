@@ -246,8 +246,9 @@ test.each([
     context = { ...context, cluster: { ...context.cluster, config: { ...context.cluster.config, identifyHolders } } };
     const connection = { address: "192.0.2.7:4000", name: null, library: null, status, closedAt: null };
     const lock = await inventory.lookup.detail("stuck");
-    const evidence = hasMissedRenewal ? [{ kind: "stopped_renewing" as const, text: "", numbers: {} }] : [];
-    const traced = { ...lock, evidence, holder: lock.holder && { ...lock.holder, connection } };
+    const states = { open: "connected", closed: "disconnected", unknown: "unknown" } as const;
+    const holderState = { connection: states[status], renewal: hasMissedRenewal ? "stopped" : "unknown" } as const;
+    const traced = { ...lock, holderState, holder: lock.holder && { ...lock.holder, connection } };
     vi.spyOn(inventory.lookup, "detail").mockResolvedValue(traced);
     vi.spyOn(inventory, "findListed").mockReturnValue([traced]);
     const preview = await expire({ dryRun: true });
