@@ -1,4 +1,4 @@
-import type { HoldRecord } from "@/lib/contract";
+import { findExactTtl, type HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { RecentMap } from "../common/recent-map";
 import { earliestEnd, JUMP_MS, latestEnd, type NodeKeyState } from "../observe/mirror/key-state";
@@ -124,12 +124,13 @@ export interface Rhythm {
   readonly lateAt: number;
 }
 
-/** Null for a hold that was not seen to be renewed. */
+/** Null unless the time of a renewal is known. */
 export function findRhythm(hold: HoldRecord): Rhythm | null {
   const { renewals, renewedAt, expiresAt, ttlMs, firstSeenAt, seenAt } = hold;
-  if (renewals === 0 || expiresAt === null) return null;
-  // A renewal while the hold was not observed shows only in its expiry.
-  const lastAt = Math.max(renewedAt.at(-1)?.at ?? firstSeenAt, Math.min(seenAt, expiresAt - (ttlMs ?? 0)));
+  if (renewals === 0 || expiresAt === null || (renewedAt.length === 0 && findExactTtl(hold) === null)) return null;
+  // A renewal while the hold was not observed shows only in its expiry, unless refused clients move that.
+  const impliedAt = hold.refusals?.extendsTtl ? firstSeenAt : Math.min(seenAt, expiresAt - (ttlMs ?? 0));
+  const lastAt = Math.max(renewedAt.at(-1)?.at ?? firstSeenAt, impliedAt);
   const intervalsMs = listIntervals(hold).toSorted((a, b) => a - b);
   // Renewals in quick succession leave no intervals.
   const longestMs = intervalsMs.at(-1) ?? (lastAt - firstSeenAt) / renewals;
