@@ -442,7 +442,7 @@ export class LockStore {
       mayLackHolder: this.holds.table.mayLackHolder(resource, now),
       lost: lost && { client: context.clients?.findById(lost.record.client?.id ?? "") ?? null, ...lost },
       heldMs:
-        mayBeHeld(verdict) && !isRevoked && firstSeenAt !== null ? now - (hold.certainSince ?? firstSeenAt) : null,
+        mayBeHeld(verdict) && !isRevoked && firstSeenAt !== null ? now - (hold.maybeRetakenAt ?? firstSeenAt) : null,
       readAt: context.readAt,
       unreadMs: unreadFor(resource, states, context),
       spreadMs,

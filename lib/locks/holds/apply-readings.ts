@@ -5,10 +5,10 @@ import { quorumOf } from "@/lib/engine/core";
 import { isRenewed } from "../observe/mirror/key-state";
 import type { Upset } from "../observe/servers/upset";
 import { endCondition } from "./apply-reports";
-import { applyRenewal } from "./apply-traces";
+import { doubtClosedConnection } from "./apply-traces";
 import { isTtlJump } from "./baselines/usual-ttls";
 import { hasToken, trackDepartures } from "./departures";
-import { decideEnd } from "./ending";
+import { decideEnd, replacesEnd } from "./ending";
 import { findEarliestEnd, findFate } from "./fates";
 import { isHeld, type Observation, type Reading, type Sight } from "./observation";
 import { proveActivity, proveByReading, proveByRelease } from "./proven-span";
@@ -68,9 +68,9 @@ export function continues(hold: HoldState, seen: Reading, upsets: readonly Upset
     // The expiry of a hold that is being renewed has always moved since it was stored.
     const { from = 0, until = 0 } = seen.sight.stall ?? {};
     const stalledMs = from >= record.seenAt ? until - from : 0;
-    const isRenewing = record.renewals > 0 && seen.at - record.seenAt - stalledMs <= FRESH_MS;
+    const mayHaveRenewedSince = record.renewals > 0 && seen.at - record.seenAt - stalledMs <= FRESH_MS;
     const isUnmoved = Math.abs(measureMove(hold, seen)) < MERGE_EVENTS_MS;
-    const isSameKey = isProbablySameHold("gap", seen.scope) || (seen.isFound && (isUnmoved || isRenewing));
+    const isSameKey = isProbablySameHold("gap", seen.scope) || (seen.isFound && (isUnmoved || mayHaveRenewedSince));
     return record.kind !== "unseen" && record.fingerprint === seen.fingerprint && isSameKey;
   }
   if (seen.fingerprint !== null && record.fingerprint !== null && seen.fingerprint !== record.fingerprint) return false;
@@ -150,13 +150,12 @@ export function applyAbsence(
   if (!hold.isObserved || (!isDispossessed(record) && !hold.ending?.kept.length)) hold.keys = NONE;
 }
 
-/** Decides again how the hold ended. The upset that proved a loss may have been forgotten since, so only an action or another event changes that. */
+/** Decides again how the hold ended. */
 export function explainEnd(hold: Draft, upsets: readonly Upset[]): void {
   const { record, ending, departures } = hold;
   if (ending === null) return;
   const decided = decideEnd(hold, ending, upsets);
-  const isKnown = (record.loss?.event ?? (record.loss === null ? record.releasedAt : null)) !== null;
-  if (!isKnown || decided.loss?.cause === "forced" || decided.loss?.event) {
+  if (replacesEnd(decided, record)) {
     Object.assign(record, decided);
     hold.lastedUntil = Math.min(
       decided.seenAt,
@@ -235,7 +234,7 @@ function followExpiry(hold: Draft, seen: Reading): void {
   const isRenewal = seen.isRenewed && hasQuorum && hold.keys.length > 0;
   if (isRenewal) {
     record.renewals += 1;
-    applyRenewal(hold, seen.writtenAt);
+    doubtClosedConnection(hold, seen.writtenAt);
   }
   if (isRenewal || (remainingMs === null && hold.fullMs !== null)) recordRenewal(record, ttl, at);
   if (hasQuorum || record.kind !== "hold") {
@@ -256,7 +255,7 @@ function resume(hold: Draft, seen: Reading): void {
   if (movedMs >= MERGE_EVENTS_MS) {
     record.renewals += 1;
     record.expiresAt = seen.expiresAt;
-    applyRenewal(hold, seen.at);
+    doubtClosedConnection(hold, seen.at);
   }
   // What was stored says nothing about the present.
   record.connections = record.connections.map((each) =>

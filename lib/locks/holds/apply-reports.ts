@@ -2,6 +2,7 @@
 
 import { driftMs } from "@/lib/engine/core";
 import type { HolderFacts, HoldReport } from "../observe/clients/directory";
+import { decideEndByRelease } from "./ending";
 import type { Assessed, Waiter } from "./observation";
 import { append, type Draft, ENTRIES_MAX, isLasting } from "./state";
 import { WAIT_GAP_MS } from "./watched";
@@ -78,8 +79,9 @@ export function applyLateRelease(hold: Draft, { at, latestAt }: Pick<HoldReport,
   const isOverdue = expiresAt !== null && at >= expiresAt - driftMs(ttlMs ?? 0) - ACQUIRE_MS;
   // The holder finished in time, but its release did not reach the nodes.
   if (!isOverdue && (end === null || end === "expired")) return;
-  if ((end ?? "unknown") === "unknown" && record.mayBeLostBy === null && expiresAt !== null && expiresAt <= at) {
-    Object.assign(record, { end: "expired", endedAt: expiresAt, seenAt: expiresAt });
+  const decided = decideEndByRelease(record, at);
+  if (decided !== null) {
+    Object.assign(record, decided);
     hold.isObserved = true;
   }
   record.releasedAt = Math.max(at, record.releasedAt ?? record.seenAt);

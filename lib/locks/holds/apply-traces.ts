@@ -21,7 +21,7 @@ export function applyConnections({ record, quorum }: Draft, connections: readonl
 }
 
 /** Someone renews the lock, so a connection that had closed before says nothing about its holder. */
-export function applyRenewal({ record }: Draft, renewedAt: number): void {
+export function doubtClosedConnection({ record }: Draft, renewedAt: number): void {
   const { status, closedAt } = selectConnection(record.connections) ?? {};
   if (status === "closed" && renewedAt > (closedAt ?? renewedAt))
     record.connections = record.connections.map((each) => ({ ...each, status: "unknown" }));

@@ -36,11 +36,27 @@ function preferTrace(read: ReadEnd, { tracedEnd, record, quorum }: HoldState, { 
   return { ...read, end, endedAt, lostBy: "deletion", loss };
 }
 
-/** How a hold ended according to one trace. That is all that is known of a hold that no reading saw. */
+/** How a hold ended according to one trace. For a hold that no reading saw, it decides only whether that is counted. */
 export function decideTracedEnd({ cause, lastTtlAt }: TracedEnd): "released" | "expired" | "lost" | "unknown" {
   if (cause === "expired") return lastTtlAt === null ? "expired" : "released";
   if (cause === "deleted_by_earlier_holder") return "lost";
   return cause === "deleted" ? "released" : "unknown";
+}
+
+/** Whether a new answer replaces the recorded end. What proved a loss or a late release may have been forgotten since. */
+export function replacesEnd(decided: End, { loss, releasedAt }: HoldRecord): boolean {
+  const isProven = (loss === null ? releasedAt : loss.event) !== null;
+  return !isProven || decided.loss?.cause === "forced" || Boolean(decided.loss?.event);
+}
+
+/** A release after the expiry shows that a hold with an unknown end has expired. Null for any other hold. */
+export function decideEndByRelease(
+  { end, mayBeLostBy, expiresAt }: HoldRecord,
+  releasedAt: number,
+): Pick<End, "end" | "endedAt" | "seenAt"> | null {
+  if ((end ?? "unknown") !== "unknown" || mayBeLostBy !== null || expiresAt === null || expiresAt > releasedAt)
+    return null;
+  return { end: "expired", endedAt: expiresAt, seenAt: expiresAt };
 }
 
 interface TtlChange {

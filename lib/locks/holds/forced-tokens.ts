@@ -9,7 +9,7 @@ import { type HoldState, NONE } from "./state";
 import type { Claim } from "./verdict/claims";
 
 /** Covers round trips and clock differences between two readings of one expiry. */
-const EXPIRY_TOLERANCE_MS = 1000;
+const EXPIRY_READING_ERROR_MS = 1000;
 
 /** Newest first. */
 type Forced = readonly TakeAway[];
@@ -47,7 +47,7 @@ export function hasReturned(
   return states.some(({ node, key, silent }) => {
     if (silent !== null || key?.fingerprint !== fingerprint || key.sentAt <= token.at) return false;
     const movedMs = Math.abs(earliestEnd(key) - (token.tokenExpiresAt ?? Number.POSITIVE_INFINITY));
-    return movedMs > EXPIRY_TOLERANCE_MS && token.nodes.some((each) => each.node === node && isRemoved(each));
+    return movedMs > EXPIRY_READING_ERROR_MS && token.nodes.some((each) => each.node === node && isRemoved(each));
   });
 }
 
@@ -88,10 +88,10 @@ export function isForceExpireUnfinished(forced: Forced, { verdict, nodes, now, h
   return nodes().every(({ node, reading, fingerprint, remainingMs }) => {
     if (reading !== "token") return true;
     const endsAt = now + (remainingMs ?? Number.POSITIVE_INFINITY);
-    if (fingerprint !== token.fingerprint || endsAt > expiresAt + EXPIRY_TOLERANCE_MS) return false;
+    if (fingerprint !== token.fingerprint || endsAt > expiresAt + EXPIRY_READING_ERROR_MS) return false;
     const result = token.nodes.find((each) => each.node === node)?.result;
     // A node that restarts from an older snapshot restores a deleted key with its expiry.
-    const isRestored = result === "deleted" && !isHeld && Math.abs(endsAt - expiresAt) <= EXPIRY_TOLERANCE_MS;
+    const isRestored = result === "deleted" && !isHeld && Math.abs(endsAt - expiresAt) <= EXPIRY_READING_ERROR_MS;
     return result === "unreachable" || isRestored;
   });
 }

@@ -153,6 +153,29 @@ test("a force-expire of a reentrant lock waits for its lowest count", async () =
   expect(keptLock).not.toContain(false);
 });
 
+test("on several masters, a count that stays high on one does not hide the deletion on the others", async () => {
+  const world = await AlertWorld.start(3, ["stuck"]);
+  const { call, read, cluster } = await startWatching(world);
+  for (const [index, { url }] of world.servers.entries()) {
+    const thread = createThread((await connectWorker([url])).redis);
+    await thread.lock();
+    if (index > 0) continue;
+    for (let pair = 0; pair < 3; pair += 1) await thread.lock().then(thread.unlock);
+    await thread.lock();
+  }
+  await expect
+    .poll(() => cluster.inventory.keys.findCyclingCount(cluster.masters[0]?.id ?? "", KEY))
+    .toMatchObject({ isAtRest: false });
+  const body = { fingerprint: (await read(KEY)).holder?.fingerprint ?? "", reason: "Its job is gone." };
+  const { outcome } = await call("POST /locks/{id}/force-expire", { params: { id: resourceIdOf(KEY) }, body });
+  expect([outcome, ...(await Promise.all(world.servers.map(({ client }) => client.exists(KEY))))]).toEqual([
+    "partial",
+    1,
+    0,
+    0,
+  ]);
+});
+
 test("a process that takes a force-expired lock again with its own ID does not write it back", async () => {
   const key = "lock:billing";
   const { world, connect, preview, pause, read, readConnection } = await start(key);

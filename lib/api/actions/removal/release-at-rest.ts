@@ -15,7 +15,7 @@ const CHECK_EVERY_MS = 5;
 
 const IN_USE = `The lock's thread was working under it throughout the last ${WAIT_MS_MAX / 1000}s. Nothing was changed. Check whether it makes progress before you try again.`;
 
-/** @throws AppError lock_changed if the count does not come to rest in time */
+/** @throws AppError lock_changed if the count on a single server does not come to rest in time */
 export async function releaseAtRest(
   context: ActionContext,
   lock: VerifiedTarget,
@@ -38,6 +38,8 @@ export async function releaseAtRest(
     const answer = await master.releaseLock({ ...expectCount(recipe, key), expiresAt });
     if (answer.kind !== "changed") return answer;
   }
+  // Other nodes may have deleted their keys meanwhile, which the answer and the audit log must show.
+  if (lock.counted.length > 1) return { kind: "error", reason: "its thread kept working under the lock" };
   throw new AppError("lock_changed", IN_USE);
 }
 

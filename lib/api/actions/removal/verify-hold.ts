@@ -87,7 +87,7 @@ async function decideWithAuditLog(
   const { resource, fingerprint, reason } = request;
   const period = previewed ? { periodMs: measureAgeMs(context, previewed) } : { periodMs: REPEAT_WINDOW_MS, reason };
   const removed = await findEarlierRemovals(context, { resource, fingerprint, ...period }).catch((cause) => {
-    // An emergency force-expire runs without the audit log, so only a request that identifies nothing is refused.
+    // Without a readable log, as in an emergency, only a request that identifies nothing is refused.
     if (scope === "constant" && (previewed ?? seenExpiry) === undefined)
       throw new AppError("record_unavailable", NO_AUDIT_LOG, { cause });
     return new Set<string>();

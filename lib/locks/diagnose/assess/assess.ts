@@ -20,7 +20,7 @@ import {
   type LockIssue,
   type Rating,
 } from "./facts";
-import { findHolderState } from "./holder-state";
+import { findHolderState, hasMissedRenewal } from "./holder-state";
 
 const NEVER = Number.POSITIVE_INFINITY;
 const NO_CONDITIONS: readonly Condition[] = [];
@@ -117,8 +117,7 @@ function isNormalForPurpose(
   if (kind === "held_long" && hold.expected && !(holder?.holding.intent ?? rule?.intent)) return false;
   if (purpose !== "expire") return !has(found, ...ABANDONED);
   // A single extension may just set the final expiry.
-  const hasStopped = hold.unrenewed !== null && hold.unrenewed.forMs >= hold.unrenewed.limitMs;
-  return (holder?.client.status ?? "responsive") !== "responsive" || hold.renewals <= 1 || hasStopped;
+  return (holder?.client.status ?? "responsive") !== "responsive" || hold.renewals <= 1 || hasMissedRenewal(hold);
 }
 
 function chooseStatus({ certainty, verdict, isRevoked }: LockFacts, active: readonly Condition[]): LockStatusKind {

@@ -130,7 +130,7 @@ function describeLongHold(facts: LockFacts): Statement {
       `${age}, expected at most ${formatDuration(hold.expected.holdMs)}`,
       impact,
       `The rule ${readableKey(hold.expected.pattern)} sets the expected hold time.`,
-      hold.certainSince === undefined ? null : ONE_OR_MANY,
+      hold.maybeRetakenAt === undefined ? null : ONE_OR_MANY,
     ];
   const baseline = findBaseline(hold);
   if (baseline === null)

@@ -190,7 +190,7 @@ export function measureTimeLeft({ verdict, refusals }: Pick<LockFacts, "verdict"
 
 /** For how long the key has had its value. That is longer than `heldMs` where it may have been released and taken again. */
 export function measureValueAgeMs({ heldMs, hold, now }: LockFacts): number | null {
-  return heldMs === null || hold.certainSince === undefined ? heldMs : now - (hold.firstSeenAt ?? now);
+  return heldMs === null || hold.maybeRetakenAt === undefined ? heldMs : now - (hold.firstSeenAt ?? now);
 }
 
 export function isSilent({ holder }: Pick<LockFacts, "holder">): boolean {

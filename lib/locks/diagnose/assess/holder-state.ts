@@ -31,7 +31,7 @@ function findRenewalState(facts: LockFacts): HolderState["renewal"] {
   // After a jump of the TTL, no further renewal is due for long.
   if (hold.renewals === 0 || hold.ttlJump !== undefined || verdict.noExpiry) return "unknown";
   if (hold.renewals === 1) return "once";
-  if (refusals?.extendsTtl || hold.certainSince !== undefined) return "ttl_reset";
+  if (refusals?.extendsTtl || hold.maybeRetakenAt !== undefined) return "ttl_reset";
   return hold.rhythm !== null && now >= hold.rhythm.lateAt ? "late" : "renewing";
 }
 
@@ -43,6 +43,11 @@ export function detectStoppedRenewal(facts: LockFacts): boolean | number {
 /** The same for a pause that not even slower renewals explain. */
 export function detectLongPause(facts: LockFacts): boolean | number {
   return detectUnrenewedFor(facts, findSlowRenewalMs(facts));
+}
+
+/** Whether a regular renewal is missing, even if the library or the purpose explains that. */
+export function hasMissedRenewal({ unrenewed }: LockFacts["hold"]): boolean {
+  return unrenewed !== null && unrenewed.forMs >= unrenewed.limitMs;
 }
 
 /** A pause between renewals that is normal for the purpose. BullMQ's timer skips a renewal whenever it fires a moment early. */

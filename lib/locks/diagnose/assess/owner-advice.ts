@@ -51,7 +51,7 @@ export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
       ...listHolderSteps(facts),
       "Unless each attempt is meant to extend it, acquire with one command, SET with NX and PX, in place of SETNX and EXPIRE.",
     );
-  if (facts.hold.certainSince === undefined) return null;
+  if (facts.hold.maybeRetakenAt === undefined) return null;
   return investigate(
     `${ONE_OR_MANY} Only a trace tells a renewal from a release and a new acquire.`,
     { text: "Trace the lock (admin role), or turn on Identify holders.", buttons: ["trace"] },

@@ -27,7 +27,7 @@ export interface ResourceFacts {
   /** When the present token, or the oldest holder of a shared lock, was seen first. */
   readonly firstSeenAt: number | null;
   /** Set if the lock may have been released and taken again with the same value since `firstSeenAt`: when that was last possible. */
-  readonly certainSince?: number | undefined;
+  readonly maybeRetakenAt?: number | undefined;
   readonly renewals: number;
   /** When the present token was last seen renewed on a quorum; null if it never was. */
   readonly lastRenewedAt: number | null;
@@ -88,7 +88,7 @@ export class Baselines {
     const isTtlUsual = fullMs === null && !layout?.usage?.setsNoTtl && this.#ttls.isTtlUsual(ttlFamily);
     return {
       firstSeenAt,
-      certainSince: valueSince === null ? undefined : record?.firstSeenAt,
+      maybeRetakenAt: valueSince === null ? undefined : record?.firstSeenAt,
       renewals,
       lastRenewedAt,
       rhythm: record === undefined ? null : findRhythm(record),

@@ -1,6 +1,6 @@
 import { pushBounded } from "@/lib/contract";
 import type { ServerTraceView } from "../../observe/traces/trace-views";
-import { mayBeReleasedLate } from "../ending";
+import { decideTracedEnd, mayBeReleasedLate } from "../ending";
 import type { Slot } from "../hold-table";
 import { describeValue } from "./attribution";
 import type { HoldersSetup } from "./setup";
@@ -44,7 +44,8 @@ function rulesOutEarlier(
 
 export function recordLateRelease(setup: HoldersSetup, release: LateRelease, now: number): void {
   const { hold, at, token } = release;
-  const followsLastTtl = hold.end?.cause === "expired" && hold.end.lastTtlAt !== null;
+  // Its holder did not delete the key, so only a last TTL can have counted as its release.
+  const followsLastTtl = hold.end !== null && decideTracedEnd(hold.end) === "released";
   if (hold.recorded === undefined || !mayBeReleasedLate(hold.recorded.hold, followsLastTtl)) return;
   recordSuccessor(setup, release, hold.recorded);
   setup.holds.noteTraced(

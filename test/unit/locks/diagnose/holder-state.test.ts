@@ -27,7 +27,7 @@ test.each<[string, string, FactChanges]>([
     { layout: { id: "redisson-lock" } as FactChanges["layout"], hold: renewed(60_000) },
   ],
   ["whose TTL jumped", "unknown unknown", { hold: { ...renewed(0), ttlJump: { fromMs: 1000, toMs: 1_000_000 } } }],
-  ["that may have acquired again", "unknown ttl_reset running", { hold: { ...renewed(0), certainSince: 0 } }],
+  ["that may have acquired again", "unknown ttl_reset running", { hold: { ...renewed(0), maybeRetakenAt: 0 } }],
   ["with an open connection", "connected unknown running", traced("open")],
   ["that has only disconnected", "disconnected renewing", { ...traced("closed"), hold: renewed(4000) }],
   ["that has also stopped renewing", "disconnected stopped exited", { ...traced("closed"), hold: renewed(60_000) }],

@@ -33,7 +33,7 @@ export const HELD_LONG: ConditionRow = {
     const { impact } = PURPOSES[facts.purpose];
     return {
       kind: "held_long",
-      text: [impact ?? [], text, facts.hold.certainSince === undefined ? [] : ONE_OR_MANY].flat().join(" "),
+      text: [impact ?? [], text, facts.hold.maybeRetakenAt === undefined ? [] : ONE_OR_MANY].flat().join(" "),
       numbers: { heldMs: Math.round(facts.heldMs ?? 0), ...numbers },
     };
   },

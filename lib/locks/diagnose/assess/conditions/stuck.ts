@@ -20,7 +20,7 @@ export function measureHarmfulWaitMs(facts: LockFacts): number {
 /** The part of the longest wait that is known to have been behind one hold. */
 export function measureCertainWaitMs({ waiting, hold, heldMs }: LockFacts): number {
   const longestMs = waiting?.longestMs ?? 0;
-  return hold.certainSince === undefined ? longestMs : Math.min(longestMs, heldMs ?? 0);
+  return hold.maybeRetakenAt === undefined ? longestMs : Math.min(longestMs, heldMs ?? 0);
 }
 
 /** The limit counts as passed only when no unread change can be an earlier release. */

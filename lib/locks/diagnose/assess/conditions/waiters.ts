@@ -54,7 +54,7 @@ export const QUEUE_STALLED: ConditionRow = {
   issue: "stuck",
   evidence(facts, found) {
     const { count = 0, longestMs = 0 } = facts.waiting ?? {};
-    const doubt = facts.hold.certainSince === undefined || has(found, "held_long") ? "" : ` ${ONE_OR_MANY}`;
+    const doubt = facts.hold.maybeRetakenAt === undefined || has(found, "held_long") ? "" : ` ${ONE_OR_MANY}`;
     const text = `${count} waiting for ${atLeast(formatDuration(longestMs))} behind this holder.${doubt}`;
     const numbers = { waiters: count, stalledMs: longestMs, limitMs: findWaitLimitMs(facts, found) };
     return { kind: "queue_stalled", text, numbers };
@@ -111,7 +111,7 @@ function findWaitLimitMs(facts: LockFacts, found: Found): number {
     return BLOCKING_WHEN_OVERDUE_MS;
   if (!isCompared(facts) || has(found, ...ABANDONED, "held_long")) return BLOCKING_MS;
   const { holdMs, longestMs } = findBaseline(hold) ?? {};
-  const normalMs = hold.certainSince === undefined ? holdMs?.p99 : longestMs;
+  const normalMs = hold.maybeRetakenAt === undefined ? holdMs?.p99 : longestMs;
   return hold.expected ? Number.POSITIVE_INFINITY : Math.max(BLOCKING_MS, normalMs ?? 0);
 }
 
