@@ -15,11 +15,7 @@ export function printGaps(cluster: Cluster, output: Output, ignored: readonly Li
     if (mirror.discovery)
       output.note(plain(`${id}: new locks can be listed late, because ${mirror.discovery.reason}.`));
   }
-  output.note(
-    cluster.gaps === undefined
-      ? "The list may be incomplete: the console is older than this command. Upgrade the console."
-      : "The list is incomplete: a lock that is not in it may still be held.",
-  );
+  output.note("The list is incomplete: a lock that is not in it may still be held.");
 }
 
 /** Says which keys could not be read. @returns whether there are any */

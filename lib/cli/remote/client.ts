@@ -6,6 +6,7 @@ import { type Config, isLoopback } from "@/lib/config";
 import { errorBodySchema, formatRequest, type NamedEvent, STREAM_PING_MS, type StreamEvents } from "@/lib/contract";
 import { createOutboundFetch } from "@/lib/server";
 import { ConsoleError, explainOtherResponse, explainRefusal, explainTransportError } from "./failures";
+import { addGaps } from "./older-console";
 
 const READ_TIMEOUT_MS = 15_000;
 const CHANGE_TIMEOUT_MS = 30_000;
@@ -93,7 +94,7 @@ export class ConsoleClient {
         deadline.timer.refresh();
         if (line.startsWith("event: ")) name = line.slice("event: ".length);
         if (line.startsWith("data: "))
-          yield { name, data: JSON.parse(line.slice("data: ".length)) } as NamedEvent<StreamEvents>;
+          yield { name, data: addGaps(JSON.parse(line.slice("data: ".length))) } as NamedEvent<StreamEvents>;
       }
     } catch (error) {
       throw explainTransportError(error, this.#url);
@@ -124,7 +125,7 @@ export class ConsoleClient {
     });
     const envelope = envelopeSchema.safeParse(json).data;
     if (envelope === undefined || "data" in envelope !== response.ok) throw explainOtherResponse(response, this.#url);
-    return envelope;
+    return "data" in envelope ? { ...envelope, data: addGaps(envelope.data) } : envelope;
   }
 }
 

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { readCauses } from "@/lib/api/actions";
 import { reportGaps } from "@/lib/cli/gaps";
+import { addGaps } from "@/lib/cli/remote/older-console";
 import type { Session } from "@/lib/cli/session";
 import type { ListGap, Scan } from "@/lib/contract";
 import { findGaps } from "@/lib/locks/query/gaps";
@@ -51,7 +52,7 @@ test("the list and the issues report the same gaps", async () => {
 test.each<[string, object | null, ListGap[] | undefined, boolean]>([
   ["trusts a console without gaps", null, [], false],
   ["warns of a console's slow scan", null, ["new_names"], true],
-  ["warns of an older console", null, undefined, true],
+  ["warns of an answer without gaps", null, undefined, true],
   ["trusts its own scan, however slow", {}, ["new_names"], false],
   ["warns of a node that it could not read", {}, ["unreachable_minority"], true],
 ])("a command %s", async (_, direct, gaps, isIncomplete) => {
@@ -62,4 +63,15 @@ test.each<[string, object | null, ListGap[] | undefined, boolean]>([
     isIncomplete,
   );
   expect(notes.join().includes("incomplete")).toBe(isIncomplete);
+});
+
+test.each([
+  [true, undefined, []],
+  [false, undefined, ["unread_keys"]],
+  [true, { reason: "a large server" }, ["unread_keys"]],
+])("an older console (read: %s, slow scan: %j) has the gaps %j", (isRead, discovery, gaps) => {
+  expect(addGaps({ reading: { complete: isRead }, nodes: [{ mirror: { discovery } }] })).toMatchObject({ gaps });
+  expect(addGaps({ scan: { complete: Number(isRead), n: 1, nodes: [{ discovery }] } })).toMatchObject({
+    scan: { gaps },
+  });
 });
