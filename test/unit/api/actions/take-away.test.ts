@@ -50,8 +50,11 @@ describe("force-expire", () => {
       "unreachable",
       "unreachable",
     ]);
-    expect(answer.nodes[4]?.remainingMs).toBeGreaterThan(9000);
-    expect(answer.oldHolderMayActForMs).toBeGreaterThan(9000);
+    const elapsedMs = 10_000 - ((masters[4]?.keys.get("stuck")?.endAt ?? Number.NaN) - performance.now());
+    // A TTL counts from when its request was sent, so a slow reading is subtracted twice.
+    const leastMs = 10_000 - 2 * elapsedMs - 2;
+    expect(answer.nodes[4]?.remainingMs).toBeGreaterThan(leastMs);
+    expect(answer.oldHolderMayActForMs).toBeGreaterThan(leastMs);
   });
 
   test("with three silent nodes cannot say when the lock is free", async () => {

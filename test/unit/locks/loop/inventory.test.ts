@@ -1,5 +1,6 @@
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { locksQuerySchema } from "@/lib/contract";
+import { VirtualClock } from "@/lib/engine/testing/virtual-clock";
 import type { Inventory, InventoryOptions } from "@/lib/locks";
 import { type FakeMaster, fakeMasters } from "../../../support/fakes/fake-master";
 import { inventoryOver } from "../../../support/locks/inventory-over";
@@ -52,13 +53,17 @@ test("a list asked for once shows a leftover that was set just before, though su
 
 test("locks renewed since the last reading do not end for the mirror when their old time is over, however many they are", async () => {
   const names = Array.from({ length: 300 }, (_, index) => `jobs:${index}`);
+  const clock = new VirtualClock();
+  // The fake masters read this clock.
+  const now = vi.spyOn(performance, "now").mockImplementation(() => clock.now());
+  onTestFinished(() => now.mockRestore());
+  inventory = inventoryOf({ clock, wallClock: () => Date.UTC(2026, 0, 1) + clock.now() });
   for (const name of names) setOn("abcde", name, TOKEN, 2500);
-  await inventory.start();
-  const startedAt = performance.now();
+  await clock.until(inventory.start());
   for (const name of names) setOn("abcde", name);
   // Before the next reading of everything.
-  await until(() => performance.now() - startedAt > 3000, "the old time to be over");
-  const { timeline } = await inventory.lookup.detail("jobs:299");
+  await clock.advance(3000);
+  const { timeline } = await clock.until(inventory.lookup.detail("jobs:299"));
   expect(timeline.map(({ kind }) => kind)).toEqual(["seen", "renewed"]);
 });
 
