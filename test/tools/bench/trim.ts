@@ -46,7 +46,7 @@ export async function run(words: readonly string[]): Promise<readonly Record<str
         actions: waits.length,
         medianWaitMs: Math.round(waits[Math.floor(waits.length / 2)] ?? 0),
         longestWaitMs: Math.round(waits.at(-1) ?? 0),
-        nightlyHoldsOf7: (await readHoldsOf(store, "nightly", { from: 0, to: now, limit: 9 })).length,
+        nightlyHoldsKept: (await readHoldsOf(store, "nightly", { from: 0, to: now, limit: 9 })).length,
       },
     ];
   } finally {
