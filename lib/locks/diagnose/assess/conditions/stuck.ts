@@ -1,3 +1,5 @@
+// When a hold is stuck, and how severe that is. Several conditions share these rules.
+
 import { type ConditionKind, type Found, has, type LockFacts, measureTimeLeft, type Rating } from "../facts";
 import { findStuckLimitMs, hasBaseline, hasLongTtl, UNPROVEN_MS } from "../limits";
 
