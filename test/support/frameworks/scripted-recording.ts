@@ -10,7 +10,7 @@ export interface ScriptedClient {
   close(at: number): void;
 }
 
-interface Options extends Omit<Parameters<typeof replayTraced>[1], "addresses" | "onSample"> {
+interface Options extends Omit<Parameters<typeof replayTraced>[1], "addresses"> {
   /** The lock whose page is read, and at which times. */
   readonly read?: readonly [resource: string, ...times: number[]];
 }
@@ -55,7 +55,8 @@ export class Script {
     const replay = await replayTraced(recording, {
       ...settings,
       addresses: "own",
-      async onSample(_, inventory, simulation) {
+      async onSample(at, inventory, simulation) {
+        await settings.onSample?.(at, inventory, simulation);
         second += 1;
         if (times.includes(second)) pages.push(await simulation.clock.until(inventory.lookup.detail(resource)));
       },

@@ -4,9 +4,9 @@ import { atLeast, formatDuration } from "@/lib/contract";
 import { ANNOUNCED_MS_MAX } from "../../../holds/age-limits";
 import { hasBlocked } from "../../../holds/baselines/expectations";
 import { BLOCKING_STUCK_MS } from "../../../holds/baselines/hold-limits";
-import { type Found, has, type LockFacts } from "../facts";
+import { type Found, has, type LockFacts, measureValueAgeMs } from "../facts";
 import { listHolderSteps } from "../holder-steps";
-import { findBaseline, hasBaseline, hasLongTtl } from "../limits";
+import { findBaseline, findHoldLimitMs, hasBaseline, hasLongTtl } from "../limits";
 import { adviseOnDeadlock, describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "../owner-advice";
 import { investigate, restate } from "../phrases";
 import { adviseOnHolder } from "./age";
@@ -15,6 +15,8 @@ import { ABANDONED, BLOCKING_MS, HOLDER_ABSENT, isOverdueStuck, measureHarmfulWa
 
 /** Waiting behind a holder that is already overdue or absent is a warning after this time. */
 const BLOCKING_WHEN_OVERDUE_MS = 2000;
+/** The layouts whose value names one thread. */
+const THREAD_LAYOUTS: readonly string[] = ["redisson-lock", "redisson-write"];
 
 export const DEADLOCK: ConditionRow = {
   kind: "deadlock",
@@ -35,7 +37,7 @@ export const DEADLOCK: ConditionRow = {
 
 export const QUEUE_STALLED: ConditionRow = {
   kind: "queue_stalled",
-  summary: `Clients have waited behind one holder for ${formatDuration(BLOCKING_MS)} and longer than 99% of the normal holds. Without a baseline, it can become critical after ${formatDuration(BLOCKING_STUCK_MS)}.`,
+  summary: `Clients have waited behind one holder for ${formatDuration(BLOCKING_MS)} and longer than 99% of the normal holds. Without a baseline, or if one Redisson thread is the only owner seen, it can become critical after ${formatDuration(BLOCKING_STUCK_MS)}.`,
   detect: (facts, found) => facts.waiting !== null && facts.waiting.longestMs >= findWaitLimitMs(facts, found),
   explainedBy: ["outage"],
   rating(facts, found) {
@@ -49,13 +51,15 @@ export const QUEUE_STALLED: ConditionRow = {
       ? !(facts.hold.usual.isTentative && has(found, "held_long"))
       : followsLeader(facts);
     const isStuck = !isAnnounced && !isExpected && measureHarmfulWaitMs(facts) >= BLOCKING_STUCK_MS;
-    return isStuck ? { status: "stuck", severity: "critical" } : { status: "blocking", severity: "warning" };
+    if (isStuck) return { status: "stuck", severity: "critical" };
+    return { status: "blocking", severity: isKeptByOneThread(facts) ? "critical" : "warning" };
   },
   issue: "stuck",
   evidence(facts, found) {
     const { count = 0, longestMs = 0 } = facts.waiting ?? {};
     const doubt = facts.hold.maybeRetakenAt === undefined || has(found, "held_long") ? "" : ` ${ONE_OR_MANY}`;
-    const text = `${count} waiting for ${atLeast(formatDuration(longestMs))} behind this holder.${doubt}`;
+    const onlyOwner = isKeptByOneThread(facts) ? ", and no other owner was seen" : "";
+    const text = `${count} waiting for ${atLeast(formatDuration(longestMs))} behind this holder${onlyOwner}.${doubt}`;
     const numbers = { waiters: count, stalledMs: longestMs, limitMs: findWaitLimitMs(facts, found) };
     return { kind: "queue_stalled", text, numbers };
   },
@@ -113,6 +117,18 @@ function findWaitLimitMs(facts: LockFacts, found: Found): number {
   const { holdMs, longestMs } = findBaseline(hold) ?? {};
   const normalMs = hold.maybeRetakenAt === undefined ? holdMs?.p99 : longestMs;
   return hold.expected ? Number.POSITIVE_INFINITY : Math.max(BLOCKING_MS, normalMs ?? 0);
+}
+
+/**
+ * One long hold and many holds by one thread starve the waiters alike. A constant or a process's ID proves nothing,
+ * because the workers that share it may be taking turns.
+ */
+function isKeptByOneThread(facts: LockFacts): boolean {
+  const { hold, layout, waiting, isWaitingTraced } = facts;
+  if (hold.maybeRetakenAt === undefined || !THREAD_LAYOUTS.includes(layout?.id ?? "")) return false;
+  if (isWaitingTraced || !isCompared(facts) || (waiting?.longestMs ?? 0) < BLOCKING_STUCK_MS) return false;
+  const limitMs = findHoldLimitMs(hold);
+  return limitMs !== null && (measureValueAgeMs(facts) ?? 0) >= limitMs;
 }
 
 /** Whether a rule or the normal holds say how long this hold may take. */
