@@ -1,16 +1,19 @@
 import clsx from "clsx";
-import { type CSSProperties, Fragment, memo } from "react";
+import { type CSSProperties, memo, type ReactNode } from "react";
 import type { LockState, Reading } from "@/lib/contract";
-import { quorumOf } from "@/lib/engine/core";
+import { abbreviateNodes } from "./abbreviate-nodes";
 import { isPossibleLock, LOCK_STATUS_LOOKS } from "./verdicts";
 
 /** OKLCH hues of competing tokens. None is green, amber or red, which mean state. */
 const OTHER_TOKEN_HUES = [305, 225, 345, 265] as const;
 
-/** After the votes: what may yet be one comes first. */
-const LATER_READINGS: readonly Reading["reading"][] = ["unknown", "token", "foreign", "free"];
+/** A square and the gap after it. */
+const STEP_PX = 16;
+/** More nodes take two lines. */
+const ONE_LINE_MAX = 5;
+const SQUARES = "flex flex-wrap gap-[3px]";
 
-type PipReading = Pick<Reading, "node" | "reading" | "fingerprint" | "quarantined" | "isEnough" | "notCounted"> &
+type PipReading = Pick<Reading, "node" | "reading" | "fingerprint" | "quarantined" | "notCounted"> &
   Partial<Pick<Reading, "reason">>;
 
 type Props = {
@@ -20,31 +23,58 @@ type Props = {
   readonly holder: string | null;
   /** Background class of the leading token. */
   readonly fill?: string;
+  /** By default, the masters that have the leading token. */
+  readonly votes?: number;
 };
 
-/** A meter that fills from the left with the leading token, with a line after as many nodes as a quorum needs. */
-export function Pips({ readings, holder, fill }: Props) {
+/** Width in pixels of a lock's squares, without their count. */
+export function measurePips(nodeCount: number): number {
+  return STEP_PX * (nodeCount <= ONE_LINE_MAX ? nodeCount : Math.ceil(nodeCount / 2));
+}
+
+/** One square for each node, in the order of the nodes, and a count such as "3/5". */
+export function Pips({ readings, holder, fill, votes }: Props): ReactNode {
   if (readings.length === 0) return null;
   const tokens = tokensOf(readings, holder);
-  // Where one key is enough, a quorum decides nothing.
-  const quorum = readings.some(({ isEnough }) => isEnough) ? null : quorumOf(readings.length);
-  const place = ({ reading, fingerprint, notCounted }: PipReading): number =>
-    reading === "token" && notCounted === undefined
-      ? tokens.indexOf(fingerprint ?? "")
-      : tokens.length + LATER_READINGS.indexOf(reading);
+  const isVote = ({ reading, fingerprint, notCounted }: PipReading): boolean =>
+    reading === "token" && fingerprint === tokens[0] && notCounted === undefined;
   return (
-    <span role="img" aria-label={spoken(readings)} className="inline-flex flex-wrap items-center gap-1 align-middle">
-      {readings
-        .toSorted((a, b) => place(a) - place(b))
-        .map((reading, index) => (
-          <Fragment key={reading.node}>
-            <Pip reading={reading} fill={fill} rank={tokens.indexOf(reading.fingerprint ?? "")} />
-            {index + 1 === quorum && index + 1 < readings.length && (
-              <span data-quorum aria-hidden className="mx-px h-[19px] w-[2px] rounded-full bg-mute" />
-            )}
-          </Fragment>
+    <span className="inline-flex items-center gap-0.5 align-middle">
+      <span
+        role="img"
+        aria-label={spoken(readings)}
+        style={{ maxWidth: measurePips(readings.length) }}
+        className={`${SQUARES} pr-0.5`}
+      >
+        {readings.map((reading) => (
+          <Pip key={reading.node} reading={reading} fill={fill} rank={tokens.indexOf(reading.fingerprint ?? "")} />
         ))}
+      </span>
+      {readings.length > 1 && (
+        <span className="text-[12px] text-mute tabular-nums">{`${votes ?? readings.filter(isVote).length}/${readings.length}`}</span>
+      )}
     </span>
+  );
+}
+
+/** For a column's header: each node's name in the place of its square. */
+export function PipNames({ nodes }: { readonly nodes: readonly string[] }): ReactNode {
+  const labels = abbreviateNodes(nodes);
+  return (
+    <>
+      <span className="sr-only">{nodes.join(", ")}</span>
+      <span
+        aria-hidden
+        style={{ width: measurePips(nodes.length) }}
+        className={`${SQUARES} shrink-0 font-mono font-normal text-[11px] leading-none`}
+      >
+        {nodes.map((node, index) => (
+          <span key={node} title={node} className="w-[13px] whitespace-nowrap text-center">
+            {labels[index]}
+          </span>
+        ))}
+      </span>
+    </>
   );
 }
 
@@ -54,7 +84,9 @@ export function getPipFill(lock: LockState): string {
 }
 
 export const LockPips = memo(function LockPips({ lock }: { readonly lock: LockState }) {
-  return <Pips readings={lock.nodes} holder={lock.holder?.fingerprint ?? null} fill={getPipFill(lock)} />;
+  return (
+    <Pips readings={lock.nodes} holder={lock.holder?.fingerprint ?? null} fill={getPipFill(lock)} votes={lock.votes} />
+  );
 });
 
 type PipProps = {

@@ -12,6 +12,7 @@ import {
 } from "@/lib/contract";
 import { type Timed, timedWithin, useServerTime } from "@/lib/web";
 import { getShortLibraryName } from "../locks/library-names";
+import { PipNames } from "../locks/pips";
 import { getLockLook } from "../locks/verdicts";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
@@ -21,7 +22,7 @@ import { VotesAndValidity } from "./votes-and-validity";
 
 /** The columns have fixed widths, so that no figure moves another. Narrow screens get several lines. */
 export const ROW =
-  "grid grid-cols-[minmax(0,1fr)_auto_auto] items-center gap-x-3 px-4 md:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem] lg:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem_18.5rem] xl:grid-cols-[minmax(0,1fr)_10rem_11rem_6rem_22rem]";
+  "grid grid-cols-[minmax(0,1fr)_auto_auto] items-center gap-x-3 px-4 md:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem] lg:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem_19.5rem] xl:grid-cols-[minmax(0,1fr)_10rem_11rem_6rem_23rem]";
 
 export function hasManyNames(family: string): boolean {
   return family.includes("*");
@@ -99,6 +100,16 @@ export function FamilyRow({ family, list, missesLocks, isExpanded, onToggle }: P
       </td>
       <HoldCell lock={oldest && timedWithin(list, oldest)} hasLink={!isOneName} />
     </tr>
+  );
+}
+
+/** The header of `HoldCell`, with each node's name above its square. */
+export function HoldHead({ nodes }: { readonly nodes: readonly string[] }): ReactNode {
+  return (
+    <th scope="col" className="flex items-center gap-2 whitespace-nowrap font-medium">
+      <span className="w-22 shrink-0">Oldest lock</span> {nodes.length > 1 && <PipNames nodes={nodes} />}{" "}
+      <span className="ml-6">Validity</span>
+    </th>
   );
 }
 

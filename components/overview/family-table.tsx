@@ -12,7 +12,7 @@ import { inputLook } from "../ui/field";
 import { Loaded } from "../ui/states";
 import { mayHideLocks } from "./all-clear";
 import { FamilyLocks } from "./family-locks";
-import { ExpandButton, FamilyRow, hasManyNames, ROW } from "./family-row";
+import { ExpandButton, FamilyRow, HoldHead, hasManyNames, ROW } from "./family-row";
 
 /** The server takes no more. */
 const EXPANDED_MAX = 50;
@@ -72,11 +72,12 @@ export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNo
             <table aria-label="Families" className="block" {...listeners}>
               <thead className="block">
                 <tr className={`${ROW} h-8 text-left text-[12.5px] text-mute max-lg:sr-only`}>
-                  {[...COLUMNS, `Oldest lock: age, ${cluster.quorum > 1 ? "votes, " : ""}validity`].map((name) => (
+                  {COLUMNS.map((name) => (
                     <th key={name} scope="col" className="truncate font-medium">
                       {name}
                     </th>
                   ))}
+                  <HoldHead nodes={cluster.nodes.map(({ id }) => id)} />
                 </tr>
               </thead>
               {ordered.filter((family) => !folded.includes(family)).map((family) => renderFamily(family, list))}

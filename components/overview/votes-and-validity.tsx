@@ -17,7 +17,7 @@ export function VotesAndValidity({ lock, note = null }: Props): ReactNode {
   const { verdict, status, heldForAtLeastMs: remainingMs, holderValidityMs, fullMs, takenAt } = lock;
   const { bar } = LOCK_STATUS_LOOKS[status === "possible" ? status : verdict];
   return (
-    <span className="flex min-w-0 items-center gap-2.5 *:first:max-w-32 *:first:shrink-0 whitespace-nowrap tabular-nums">
+    <span className="flex min-w-0 items-center gap-2.5 *:first:shrink-0 whitespace-nowrap tabular-nums">
       <Pips readings={lock.nodes} holder={null} fill={bar} />
       {note !== null ? (
         <span>{note}</span>

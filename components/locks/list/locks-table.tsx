@@ -1,9 +1,9 @@
-import { memo, type ReactNode, useMemo, useRef } from "react";
+import { type CSSProperties, memo, type ReactNode, useMemo, useRef } from "react";
 import { type Sort, type SortColumn, useHeldLocks } from "@/lib/web";
 import { ColumnHead, SortableColumnHead } from "../../ui/table";
 import { HeldFor, HolderName, ResourceLink, SeenSince, StatusDetails, WaitingCount } from "../lock-cells";
 import { StatusLabel } from "../lock-status";
-import { LockPips } from "../pips";
+import { LockPips, measurePips, PipNames } from "../pips";
 import { useRowTimes } from "../row-times";
 import { useDrawnRows } from "./drawn-rows";
 import { RowActions } from "./row-actions";
@@ -21,7 +21,7 @@ const COLUMNS = {
   select: "w-8 shrink-0 pl-1.5",
   resource: "min-w-0 flex-6 pl-2.5",
   verdict: "w-[184px] shrink-0 pl-2.5",
-  votes: "w-[104px] shrink-0 pl-2.5 max-[60rem]:hidden",
+  votes: "w-[calc(var(--pips)+36px)] min-w-20 shrink-0 pl-2.5 max-[60rem]:hidden",
   holder: "min-w-[168px] flex-5 truncate pl-2.5 max-[70rem]:hidden",
   waiting: "w-[72px] shrink-0 pl-2.5 max-[52rem]:hidden",
   remaining: "w-[104px] shrink-0 pl-2.5",
@@ -42,9 +42,15 @@ export function LocksTable({ sort, onSort, ...props }: RowsProps & Omit<HeadProp
   const body = useRef<HTMLTableSectionElement>(null);
   const drawn = useDrawnRows(props, body, ROW_PX);
   const layout = useLayout(props.rows);
+  const nodes = useNodeNames(props.rows);
   return (
-    <table aria-label="Locks" aria-rowcount={props.total + 1} className="block max-md:hidden">
-      <Head {...layout} all={props.all} sort={sort} onSort={onSort} />
+    <table
+      aria-label="Locks"
+      aria-rowcount={props.total + 1}
+      style={{ "--pips": `${measurePips(nodes.length)}px` } as CSSProperties}
+      className="block max-md:hidden"
+    >
+      <Head {...layout} nodes={nodes} all={props.all} sort={sort} onSort={onSort} />
       <tbody ref={body} style={{ height: props.total * ROW_PX }} className="relative block">
         {drawn.map(({ index, key, row }) =>
           row === undefined ? (
@@ -64,6 +70,14 @@ function placeRow(index: number) {
   return { "data-index": index, "aria-rowindex": index + 2, style: { top: index * ROW_PX } };
 }
 
+/** Kept while no row is loaded, so that the columns do not move. */
+function useNodeNames(rows: RowsProps["rows"]): readonly string[] {
+  const kept = useRef<readonly string[]>([]);
+  const names = rows[0]?.nodes.map(({ node }) => node) ?? kept.current;
+  if (names.join() !== kept.current.join()) kept.current = names;
+  return kept.current;
+}
+
 /** A column is hidden while it would say nothing but "unknown" and 0. Once shown it stays, so that the others move only once. */
 function useLayout(rows: RowsProps["rows"]): Layout {
   const held = useHeldLocks();
@@ -79,8 +93,17 @@ function useLayout(rows: RowsProps["rows"]): Layout {
   }, [rows, held, seen]);
 }
 
-const Head = memo(function Head({ all, sort, onSort, hasNodes, hasWaiting, hasAge, actions }: HeadProps & Layout) {
-  const head = (column: SortColumn & keyof typeof COLUMNS, label: string) => {
+const Head = memo(function Head({
+  all,
+  sort,
+  onSort,
+  nodes,
+  hasNodes,
+  hasWaiting,
+  hasAge,
+  actions,
+}: HeadProps & Layout & { readonly nodes: readonly string[] }) {
+  const head = (column: SortColumn & keyof typeof COLUMNS, label: ReactNode) => {
     const isSorted = sort.column === column;
     // `since` orders by the start, so the age runs the other way.
     const direction = sort.isDescending !== (column === "since") ? "descending" : "ascending";
@@ -102,7 +125,13 @@ const Head = memo(function Head({ all, sort, onSort, hasNodes, hasWaiting, hasAg
         </ColumnHead>
         {head("resource", "Resource")}
         {head("verdict", "Status")}
-        {hasNodes && head("votes", "Nodes")}
+        {hasNodes &&
+          head(
+            "votes",
+            <span className="text-left leading-[13px]">
+              Nodes <PipNames nodes={nodes} />
+            </span>,
+          )}
         {head("holder", "Holder")}
         {hasWaiting && head("waiting", "Waiting")}
         {head("remaining", "Validity left")}

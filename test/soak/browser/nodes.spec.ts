@@ -31,8 +31,8 @@ test("on Nodes alone: a quorum survives two stopped nodes but not three, and a l
     const readVotes = (name: string) =>
       row(name)
         .getByRole("img")
-        .locator("[data-pip], [data-quorum]")
-        .evaluateAll((marks) => marks.map((mark) => mark.getAttribute("data-pip") ?? "|").join(" "));
+        .locator("[data-pip]")
+        .evaluateAll((marks) => marks.map((mark) => mark.getAttribute("data-pip")).join(" "));
 
     await openPage(page, `${running.url}/nodes`);
     await acquire("orders:42", "Acquired");
@@ -45,7 +45,7 @@ test("on Nodes alone: a quorum survives two stopped nodes but not three, and a l
     const widths = await readWidths();
     for (const node of ["a", "b"]) await press("Stop", node);
     await expect(page.getByText("3 of 5 nodes voting, 3 needed")).toBeVisible();
-    await expect.poll(() => readVotes("orders:42")).toBe("token token token | unknown unknown");
+    await expect.poll(() => readVotes("orders:42")).toBe("unknown unknown token token token");
     await expect(row("orders:42").getByText("down", { exact: true })).toHaveCount(2);
     await acquire("orders:43", "Acquired");
     await expect(row("orders:43")).toContainText("at risk");
@@ -63,7 +63,7 @@ test("on Nodes alone: a quorum survives two stopped nodes but not three, and a l
 
     for (const node of ["a", "b", "c"]) await press("Start", node);
     await expect(page.getByText("5 of 5 nodes voting")).toBeVisible();
-    await expect.poll(() => readVotes("orders:42")).toBe("token token token | token token");
+    await expect.poll(() => readVotes("orders:42")).toBe("token token token token token");
     await expect(row("orders:43").getByText("no key")).toHaveCount(2);
 
     await row("orders:42")

@@ -203,5 +203,6 @@ describe("the list of locks", () => {
     open(list(lockList(locks)));
     expect(await screen.findAllByText("node-redlock or similar")).toHaveLength(2);
     expect(screen.queryByRole("columnheader", { name: "Waiting" })).toBeNull();
+    expect(screen.getByRole("columnheader", { name: "Nodes a, b, c, d, e" })).toBeTruthy();
   });
 });

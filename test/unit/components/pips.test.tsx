@@ -1,22 +1,49 @@
 import { screen } from "@testing-library/react";
 import { afterEach, describe, expect, it } from "vitest";
-import { Pips } from "@/components/locks/pips";
+import { PipNames, Pips } from "@/components/locks/pips";
 import { clearBrowser, show } from "../../support/browser/browser-rig";
 import { lockView } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 
 function kinds(container: HTMLElement) {
-  return [...container.querySelectorAll("[data-pip], [data-quorum]")].map(
-    (element) => element.getAttribute("data-pip") ?? "|",
-  );
+  return [...container.querySelectorAll("[data-pip]")].map((element) => element.getAttribute("data-pip"));
 }
 
 describe("the pips", () => {
-  it("fill from the left, with the line after as many as a quorum needs", () => {
+  it("are in the order of the nodes, with the count beside them", () => {
     const { nodes } = lockView("at_risk", [["8f3a91c2", 1000], "-", "?", "!", ["8f3a91c2", 1000]]);
     const { container } = show(<Pips readings={nodes} holder="8f3a91c2" />);
-    expect(kinds(container)).toEqual(["token", "token", "unknown", "|", "foreign", "free"]);
+    expect(kinds(container)).toEqual(["token", "free", "unknown", "foreign", "token"]);
+    expect(screen.getByText("2/5")).toBeTruthy();
+  });
+
+  it("count neither other tokens nor the copy on a replica", () => {
+    const { nodes } = lockView("split", [
+      ["22", 1000],
+      ["11", 1000],
+      ["11", 1000],
+    ]);
+    show(
+      <Pips
+        readings={nodes.map((node) => (node.node === "c" ? { ...node, notCounted: "a replica" } : node))}
+        holder="11"
+      />,
+    );
+    expect(screen.getByText("1/3")).toBeTruthy();
+  });
+
+  it.each([
+    ["a b c d e f g h i", "a b c d e f g h i"],
+    ["redis-locks-9 redis-locks-10 redis-locks-11", "9 10 11"],
+    ["prod-eu-west-1a prod-eu-west-1b prod-eu-west-1c", "a b c"],
+    ["frankfurt dublin paris", "fr du pa"],
+    ["local-6379 local-6380 local-6381", "79 80 81"],
+    ["east-1 east-2 west-1", "1 2 3"],
+  ])("of the nodes %s have the header %s, with the full names", (names, labels) => {
+    const nodes = names.split(" ");
+    show(<PipNames nodes={nodes} />);
+    expect(nodes.map((node) => screen.getByTitle(node).textContent).join(" ")).toBe(labels);
   });
 
   it("say in words what they show", () => {
@@ -39,9 +66,10 @@ describe("the pips", () => {
     expect(new Set(colors("11", "11", "22", "33")).size).toBe(3);
   });
 
-  it("keep one node without a mark: there is no line inside of one", () => {
+  it("have no count for one node", () => {
     const { nodes } = lockView("held", [["8f3a91c2", 1000]]);
     const { container } = show(<Pips readings={nodes} holder="8f3a91c2" />);
     expect(kinds(container)).toEqual(["token"]);
+    expect(container.textContent).toBe("");
   });
 });
