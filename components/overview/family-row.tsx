@@ -118,7 +118,7 @@ type HoldProps = Partial<ComponentProps<typeof VotesAndValidity>> & { readonly h
 export function HoldCell({ lock, hasLink }: HoldProps): ReactNode {
   return (
     <td className="relative flex min-h-6 items-center gap-2 text-[13px] tabular-nums max-lg:col-span-full">
-      <span className="w-22 shrink-0 whitespace-nowrap">
+      <span className="w-22 shrink-0 whitespace-nowrap max-[23rem]:w-auto">
         {lock?.firstSeenAt && <Age since={lock.firstSeenAt} isLowerBound={lock.isAgeLowerBound} />}
       </span>
       {lock && <VotesAndValidity lock={lock} />}
