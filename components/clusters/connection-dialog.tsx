@@ -68,7 +68,7 @@ function Form({ saved, taken }: FormProps): ReactNode {
   const nameError = taken.includes(form.id)
     ? "another connection has this name"
     : (connectionIdSchema.safeParse(form.id).error?.issues[0]?.message ?? null);
-  const isDegraded = test?.outcome === "minority_unreachable";
+  const isDegraded = test?.outcome === "minority_unreachable" || test?.outcome === "quorum_unreachable";
   const releases = test?.releases ?? [];
   const submit = (dryRun: boolean): void =>
     act(async () => {

@@ -88,20 +88,21 @@ export function judgeProbes(
   ];
   if (errors.length === 0) return { findings, outcome: "passed" };
   const isOutage = conflicts.length === 0 && failures.every(({ code }) => UNREACHABLE.includes(code));
-  return {
-    findings,
-    outcome: isOutage && servers.length >= quorumOf(probes.length) ? "minority_unreachable" : "failed",
-  };
+  if (!isOutage || servers.length === 0) return { findings, outcome: "failed" };
+  if (servers.length >= quorumOf(probes.length)) return { findings, outcome: "minority_unreachable" };
+  const text = `The console reaches ${servers.length} of ${probes.length} nodes, which is no quorum. Clients may reach more.`;
+  return { findings: [{ level: "error", text }, ...findings], outcome: "quorum_unreachable" };
 }
 
 function describeServers(servers: readonly Server[], count: number): string[] {
   if (servers.length === 0) return [];
   const products = [...new Set(servers.map(({ product }) => product ?? "Redis"))].join(" and ");
   const single = servers[0]?.isClusterMember ? "one Redis Cluster" : "one server";
+  const hasQuorum = servers.length >= quorumOf(count);
   const slowestMs = Math.max(...servers.map(({ roundTripMs }) => roundTripMs));
   return [
     `${products}, ${count === 1 ? single : `${servers.length} of ${count} servers`}, ${slowestMs.toFixed(1)} ms`,
-    ...(servers.every(({ canFree, isReplica }) => canFree && !isReplica) ? ["Locks can be freed"] : []),
+    ...(hasQuorum && servers.every(({ canFree, isReplica }) => canFree && !isReplica) ? ["Locks can be freed"] : []),
     ...(servers.every(({ canTrack }) => canTrack) ? ["Tracking works, so changes show at once"] : []),
   ];
 }

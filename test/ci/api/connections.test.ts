@@ -169,9 +169,22 @@ test.each([`HTTP/1.1 400 ${SECRET}\r\n`, `-ERR ${SECRET}\r\n`, `+${SECRET}\r\n`,
   },
 );
 
+test("one of three masters is saved on request, and shows the outage", async () => {
+  const down = `redis://127.0.0.1:${await freePort()},redis://127.0.0.1:${await freePort()}`;
+  const nodes = `${a.url},${down}`;
+  await expectRefusal({ nodes }, /reaches 1 of 3 nodes, which is no quorum. Clients may reach more/);
+  await expectRefusal({ nodes: down, allowUnreachable: true }, /refused/);
+  const wrongLogin = `redis://app:wrong@127.0.0.1:${b.port}`;
+  await expectRefusal({ nodes: `${nodes},${wrongLogin}`, allowUnreachable: true }, /Authentication failed/);
+  const { data } = await connect({ nodes, allowUnreachable: true });
+  expect(JSON.stringify(data.findings)).not.toContain("can be freed");
+  const read = async (path: string) => (await send("GET", `${path}?cluster=own`)).data;
+  await expect.poll(() => read("cluster"), { timeout: 20_000 }).toMatchObject({ n: 3, voting: 1 });
+  await expect.poll(async () => JSON.stringify((await read("causes")).causes), { timeout: 20_000 }).toMatch(/quorum/i);
+});
+
 test("a minority that is down is saved only on request", async () => {
   const down = `redis://127.0.0.1:${await freePort()}`;
-  await expectRefusal({ nodes: `${a.url},${down}`, allowUnreachable: true }, /refused/);
   await expectRefusal({ nodes: `${a.url},${b.url},${down}` }, /refused/);
   await connect({ nodes: `${a.url},${b.url},${down}`, allowUnreachable: true });
   expect((await send("GET", "cluster?cluster=own")).data).toMatchObject({ n: 3, embedded: false });

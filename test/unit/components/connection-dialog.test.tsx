@@ -30,3 +30,21 @@ it("names the locks that a change or removal releases", { timeout: 20_000 }, asy
   await userEvent.click(screen.getByText("Remove…"));
   expect((await screen.findByText(/Removing releases/)).textContent).toContain("deploy");
 });
+
+it("offers to connect without a quorum", { timeout: 20_000 }, async () => {
+  const details = { outcome: "quorum_unreachable", findings: [{ level: "error", text: "No quorum." }] };
+  const requests = stubApi({
+    "GET /connections": () => [{ connections: [] }],
+    "POST /connections": () => [{ code: "connection_failed", message: "", requestId: "r", details }, 422],
+  });
+  show(<div />);
+  act(() => openConnectionDialog());
+  await userEvent.type(await screen.findByLabelText("Addresses"), "a,b,c");
+  await userEvent.click(screen.getByText("Connect"));
+  await screen.findByText("No quorum.");
+  await userEvent.click(await screen.findByText("Connect anyway"));
+  expect(requests.filter(({ method }) => method === "POST")).toMatchObject([
+    { body: { allowUnreachable: false } },
+    { body: { allowUnreachable: true, dryRun: false } },
+  ]);
+});

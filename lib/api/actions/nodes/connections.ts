@@ -59,7 +59,7 @@ export const saveConnection = endpoint("POST /connections", {
         const tested = await test();
         const releases = listReleases();
         const result = { ...tested, ...(releases.length > 0 && { releases }) };
-        if (result.outcome === "failed" || (result.outcome === "minority_unreachable" && !body.allowUnreachable)) {
+        if (result.outcome === "failed" || (result.outcome !== "passed" && !body.allowUnreachable)) {
           const errors = result.findings.flatMap(({ level, text }) => (level === "error" ? text : []));
           throw new AppError("connection_failed", errors.join(" "), { details: result });
         }

@@ -30,7 +30,7 @@ export const connectionBodySchema = z.strictObject({
   readOnly: z.boolean().default(false),
   /** If left out, the saved choice stays, but is not turned on for other servers. Without a choice, REDLOCK_IDENTIFY_HOLDERS applies. */
   identifyHolders: z.boolean().optional(),
-  /** Saves it although a minority of its nodes is unreachable. */
+  /** Saves it although nodes are unreachable, if at least one works. */
   allowUnreachable: z.boolean().default(false),
   /** If given, nothing is saved that would release a kept-alive lock on any other resource. */
   mayRelease: z.array(z.string()).optional(),
@@ -58,8 +58,8 @@ export type Connection = z.infer<typeof connectionSchema>;
 
 export const connectionTestSchema = z.strictObject({
   findings: z.array(z.strictObject({ level: z.enum(["ok", "warning", "error"]), text: z.string() })),
-  /** `minority_unreachable` can be saved with `allowUnreachable`. */
-  outcome: z.enum(["passed", "minority_unreachable", "failed"]),
+  /** `minority_unreachable` and `quorum_unreachable` can be saved with `allowUnreachable`. */
+  outcome: z.enum(["passed", "minority_unreachable", "quorum_unreachable", "failed"]),
   /** The resources whose kept-alive locks saving releases, if any. */
   releases: z.array(z.string()).optional(),
 });
