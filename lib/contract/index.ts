@@ -32,6 +32,7 @@ export * from "./logic/wording/action-results";
 export * from "./logic/wording/explain-overlaps";
 export { describeShardOutage } from "./logic/wording/shard-outage";
 export { type CommandWord, formatCommand, lockWord } from "./logic/wording/shell-command";
+export * from "./logic/wording/trace-clients";
 export * from "./logic/wording/trace-steps";
 export * from "./schemas/access/emergency";
 export * from "./schemas/access/login";

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
-import { countOf, hasWaiterCount, type LockDetail, type Trace } from "@/lib/contract";
+import { describeHolderSearch, describeRefused, hasWaiterCount, type LockDetail, type Trace } from "@/lib/contract";
 import { change, formatDuration } from "@/lib/web";
+import { IdentityNote } from "../../clients/client-identity";
 import { Badge } from "../../ui/badge";
 import { ClockTime } from "../../ui/clock-time";
 import { openOverlay } from "../../ui/overlay";
@@ -47,12 +48,16 @@ export function useTraceAction(lock: LockDetail): MenuAction {
 /** Its conclusions stand above, with the advice. */
 export function LastTrace({ trace }: { readonly trace: NonNullable<LockDetail["trace"]> }): ReactNode {
   const { at, durationMs, waiters, clients, steps } = trace;
+  const holders = clients?.filter(({ role }) => role === "holder") ?? [];
+  // For one connection, the advice has the command.
+  const search = holders.length > 1 ? describeHolderSearch(holders) : null;
   return (
     <>
       <p>
         <ClockTime at={at} />, for {formatDuration(durationMs)}
-        {hasWaiterCount(trace) && `: ${countOf(waiters, "connection")} refused`}.
+        {hasWaiterCount(trace) && `: ${describeRefused(waiters)}`}.
       </p>
+      {search !== null && <IdentityNote text={search} />}
       <StepLanes steps={steps} startedAt={at - durationMs} durationMs={durationMs} />
       {clients === null ? (
         steps.length === 0 && (

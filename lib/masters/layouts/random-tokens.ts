@@ -56,7 +56,7 @@ export const hexTokens: readonly Layout[] = [
     waiters: (key) => ({
       sources: [ownQueue(key), { kind: "sorted_set", key: `${bytesOf(key)}:queue` }],
       isComplete: false,
-      note: "From the fair lock queue of this engine or redlock4j. Other clients do not record waiters.",
+      note: "From the fair lock queue of this engine or redlock4j, which other clients do not use.",
       nameOf: ownWaiter,
     }),
   }),
@@ -68,7 +68,7 @@ export const hexTokens: readonly Layout[] = [
     waiters: (key) => ({
       sources: [ownQueue(key)],
       isComplete: false,
-      note: "From this engine's fair lock queue. Other clients do not record waiters.",
+      note: "From this engine's fair lock queue, which other clients do not use.",
       nameOf: ownWaiter,
     }),
   }),
@@ -133,7 +133,7 @@ export const uuidTokens: readonly Layout[] = [
           isShared: true,
         })),
         isComplete: false,
-        note: "Subscribers of Spring's lock registry, which may be waiting for any of its locks. Other clients do not record waiters.",
+        note: "Subscribers of Spring's lock registry may be waiting for any of its locks.",
         nameOf: () => null,
       };
     },

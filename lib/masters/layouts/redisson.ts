@@ -156,7 +156,7 @@ export const redisson: readonly Layout[] = [lock, readLock, writeLock];
 /** Common to all its ways of reading waiters. */
 export const PROBE = {
   isComplete: true,
-  note: "From the lock's channel or fair lock queue, where a dead waiter stays until it times out. A process subscribes once for all its threads. Spin locks do not record waiters.",
+  note: "Counts subscribed processes or fair queue entries, which may be dead, but no waiters of a spin lock.",
   nameOf(entry: Bytes): string | null {
     const match = HOLDER.exec(entry);
     return match === null ? null : nameOf(match);

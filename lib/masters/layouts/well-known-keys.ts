@@ -160,7 +160,7 @@ function signalWaiters(): WaiterProbe {
   return {
     sources: [{ kind: "blocked_clients" }],
     isComplete: true,
-    note: "Blocked clients on one node. They may be waiting for other keys.",
+    note: "This library's clients wait in BLPOP, so only blocked clients are counted.",
     nameOf: () => null,
   };
 }

@@ -133,6 +133,20 @@ test.each([
   }
 });
 
+test("trace says how to tell a pool from two leaders, and that clients may wait silently", async () => {
+  const name = "rq:scheduler-lock:default";
+  const clients = [1, 2].flatMap(() => cli.servers[0]?.client.duplicate() ?? []);
+  await clients[0]?.set(name, "4242", "EX", 61);
+  const timer = setInterval(() => Promise.allSettled(clients.map((client) => client.expire(name, 61))), 100);
+  onTestFinished(() => {
+    clearInterval(timer);
+    for (const client of clients) client.disconnect();
+  });
+  const { err } = await cli.run(["trace", name, "--yes", "--duration", "2s"], { REDLOCK_NODES: cli.nodes[0] ?? "" });
+  expect(err).toMatch(/pool.*two leaders.*PIDs.*may be waiting/s);
+  for (const { stream } of clients) expect(err).toContain(`sport = :${stream.localPort}`);
+});
+
 test("trace --until-holder names a holder that renews, and gives no all-clear for a silent one", async () => {
   const env = { REDLOCK_NODES: cli.nodes[0] ?? "" };
   const [client, token] = [cli.servers[0]?.client, randomUUID()];

@@ -211,7 +211,10 @@ test("refuses a second trace, and ends with its request", async () => {
 test("ends after its duration, and does not take silence for a dead holder", async () => {
   await api.setByHand("job");
   const trace = await dataOf(api.act("job", "trace", { durationMs: 20 }), traceSchema);
-  expect(trace).toMatchObject({ endedBy: "duration", notes: [expect.stringContaining("may still be running")] });
+  expect(trace).toMatchObject({
+    endedBy: "duration",
+    notes: [expect.stringContaining("may still be running"), expect.stringContaining("may be waiting")],
+  });
   expect((await api.act("job", "trace", { durationMs: 30_001 })).status).toBe(400);
 });
 

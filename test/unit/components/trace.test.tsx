@@ -2,6 +2,7 @@ import { screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it } from "vitest";
 import { LockSection } from "@/components/locks/detail/lock-section";
+import { LastTrace } from "@/components/locks/trace/lock-trace";
 import { RefusedKeysButton } from "@/components/locks/trace/refused-keys";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
@@ -71,6 +72,21 @@ it("a lock's page keeps its last trace, and proposes a duration that spans a ren
   await userEvent.click(screen.getByRole("button", { name: "More actions" }));
   await userEvent.click(await screen.findByRole("menuitem", { name: "Trace…" }));
   expect(await screen.findByRole("combobox", { name: "Duration" })).toHaveProperty("value", "12000");
+});
+
+it("the last trace explains two renewing connections, and does not take silence for no waiters", () => {
+  const clients = ["10.0.0.7:50211", "[fd00::8]:50212"].map((address) => ({
+    address,
+    name: null,
+    role: "holder" as const,
+    commands: 2,
+  }));
+  show(
+    <LastTrace trace={{ at: 6000, durationMs: 5000, waiters: 0, waitedMs: 0, clients, steps: [], conclusions: [] }} />,
+  );
+  expect(screen.getByRole("note").textContent).toMatch(/pool.*two leaders.*PIDs.*'sport = :50211 or sport = :50212'/);
+  expect(document.body.textContent).toContain("may be waiting");
+  expect(document.body.textContent).not.toContain("0 connections");
 });
 
 it("asks before a trace that could fill the server's memory", async () => {

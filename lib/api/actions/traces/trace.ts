@@ -3,7 +3,10 @@ import {
   ALL_KEYS,
   AppError,
   type Conclusion,
+  capitalize,
   countOf,
+  describeHolderSearch,
+  describeRefused,
   endpoint,
   groupedBy,
   lockIdsOf,
@@ -264,7 +267,13 @@ function describeLimits(key: TracedKey): string[] {
     notes.push(
       `The lock expired under its holder ${countOf(key.expiries, "time")}. Unless it is meant to expire, the holder stopped or its work outlasted the TTL. In the second case two clients could work at once: renew the lock or raise its TTL.`,
     );
-  else if (found.length === 0 && !key.isUncertain && !hasPlainDelete && steps.some(({ kind }) => kind === "deleted"))
+  else if (
+    found.length === 0 &&
+    holders <= 1 &&
+    !key.isUncertain &&
+    !hasPlainDelete &&
+    steps.some(({ kind }) => kind === "deleted")
+  )
     notes.push("These steps show no mistake.");
   if (key.isUncertain)
     notes.push(
@@ -275,8 +284,9 @@ function describeLimits(key: TracedKey): string[] {
   else if (!hasSameHolder) notes.push("The holder changed during the trace. Roles refer to its end.");
   if (hasSameHolder && holders === 0 && !found.includes("data_key"))
     notes.push("No renewal by the holder was recognized. It may still be running: it may renew less often, or never.");
-  if (holders > 1)
-    notes.push("Several connections look like the holder: a connection pool, a shared lock, or a constant token.");
+  const search = describeHolderSearch(toClients(key));
+  if (search !== null && !found.includes("data_key")) notes.unshift(search);
+  if (hasSameHolder && key.refused.count === 0) notes.push(`${capitalize(describeRefused(0))}.`);
   if (hasPlainDelete && !found.includes("unchecked_delete"))
     notes.push(
       "The key was deleted with a plain command, which removes it whoever holds it. It may have come from the holder each time, since pools release over any connection.",

@@ -1,4 +1,4 @@
-import type { HolderClient, LockDetail, LockState, WaitingClient } from "@/lib/contract";
+import { countOf, type HolderClient, type LockDetail, type LockState, type WaitingClient } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import type { Master, WaiterAnswer } from "@/lib/masters";
 import type { Layouts, WaiterProbe, WaiterSource } from "@/lib/masters/layouts";
@@ -11,8 +11,8 @@ type Seen = Extract<WaiterAnswer, { readonly kind: "waiters" }>;
 
 const NOT_VISIBLE = "Waiters unknown: this library does not record them.";
 
-const REPORTED = "Reported by clients of this engine. Other clients may be waiting too.";
-const NONE_REPORTED = "No client has reported a wait. Clients that do not identify themselves may be waiting.";
+const REPORTED = "Reported by clients of this engine; others may be waiting too.";
+const NONE_REPORTED = "No client has reported a wait, but unidentified clients may be waiting.";
 const NOT_ASKED = "Waiters unknown: some clients may not have been reached.";
 const CLIENTS_MAX = 1000;
 
@@ -37,7 +37,7 @@ export async function waitersOf(
     if (most === null) continue;
     hasAnswer = true;
     missingGrant ??= most.missingGrant;
-    if (most.count > 0) return seen(most, probe, !isOwn(source));
+    if (most.count > 0) return seen(most, probe, source);
   }
   if (missingGrant !== undefined) return hidden(`Waiters unknown: grant the console's Redis user ${missingGrant}.`);
   if (!hasAnswer) return hidden("Waiters unknown: no node responded, or the console's Redis user lacks permission.");
@@ -113,11 +113,15 @@ function longest(answers: readonly Seen[]): Seen | null {
   return answers.reduce<Seen | null>((best, one) => (best === null || one.count > best.count ? one : best), null);
 }
 
-function seen({ count, entries, scores }: Seen, probe: WaiterProbe, atMost: boolean): Waiters {
+function seen({ count, entries, scores }: Seen, probe: WaiterProbe, source: WaiterSource): Waiters {
   const nameOf = (entry: Buffer, index: number): string =>
     probe.nameOf(entry.toString("latin1"), scores?.[index] ?? null) ?? fingerprintOf(entry);
   const names = entries?.map(nameOf) ?? null;
-  return { visible: true, count, atMost, order: names, note: probe.note };
+  const note =
+    source.kind === "blocked_clients"
+      ? `Waiters unknown: this library's clients wait silently, and the server has ${countOf(count, "blocked client")}.`
+      : probe.note;
+  return { visible: true, count, atMost: !isOwn(source), order: names, note };
 }
 
 function hidden(note: string): Waiters {

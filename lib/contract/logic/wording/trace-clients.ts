@@ -1,0 +1,34 @@
+// What a trace shows about the holders and waiters of one key.
+
+import { countOf } from "../../helpers/words";
+import type { Trace } from "../../schemas/holders/trace";
+
+const ADDRESSES_MAX = 10;
+const PORT = /:[1-9]\d*$/;
+
+/** A phrase for the number of refused connections. Zero does not show that nobody waits. */
+export function describeRefused(connections: number): string {
+  return connections === 0
+    ? "no refusal was seen, but clients may be waiting without sending commands"
+    : `${countOf(connections, "connection")} refused`;
+}
+
+/**
+ * How to find the process behind the connections that acquired or renewed a hold; null without any.
+ * It has addresses, so keep it from viewers and the audit log.
+ */
+export function describeHolderSearch(clients: Trace["clients"]): string | null {
+  // A Unix socket has no port.
+  const addresses = clients.flatMap(({ role, address }) => (role === "holder" && PORT.test(address) ? address : []));
+  if (addresses.length === 0) return null;
+  const shown = addresses.slice(0, ADDRESSES_MAX);
+  const command = `ss -tnp '${shown.map((address) => `sport = ${PORT.exec(address)?.[0]}`).join(" or ")}'`;
+  if (addresses.length === 1) return `To find the process behind ${shown[0]}, run on its host: ${command}`;
+  const more = addresses.length > shown.length ? ` and ${addresses.length - shown.length} more` : "";
+  return [
+    `${addresses.length} connections act as the holder: ${shown.join(", ")}${more}.`,
+    "One process with a connection pool is normal.",
+    "Separate processes are two leaders or holders at once, unless the lock is shared.",
+    `Compare their PIDs, unless they belong to a proxy. On their hosts, run: ${command}`,
+  ].join(" ");
+}
