@@ -17,9 +17,13 @@ function tell(news: HolderNews): void {
   process.send?.(news);
 }
 
+/**
+ * A write is dated just before its check. The process may be paused between the check and the write, which no client
+ * can detect and only a fencing token makes safe. A late write is therefore one whose check passed after the pause.
+ */
 async function writeWhile(mayWrite: () => boolean): Promise<void> {
-  while (mayWrite()) {
-    tell({ kind: "wrote", atMs: nowMs() });
+  for (let atMs = nowMs(); mayWrite(); atMs = nowMs()) {
+    tell({ kind: "wrote", atMs });
     await pauseMs(WRITE_EVERY_MS);
   }
 }
