@@ -29,20 +29,20 @@ export function formatHolding({ label, acquiredAt, intent, releaseRequestedAt }:
     .join(", ");
 }
 
-/** Who holds a lock, as far as that is known, and what the holder waits for. */
-export function describeHolderProcess(lock: LockDetail): readonly string[] {
-  const connection = lock.holder?.connection;
-  return [...describeHolderClient(lock), ...(connection ? [summarizeConnection(connection)] : [])];
-}
-
-function describeHolderClient(lock: LockDetail): string[] {
-  const lines: string[] = [];
-  if (lock.holder?.client) lines.push(`Held by ${formatClient(lock.holder.client)}`);
-  const holding = lock.holding && formatHolding(lock.holding, lock.readAt);
-  if (holding) lines.push(`  ${holding}`);
+/** What the holder reports and waits for. The facts name it, except those of a console before 0.7. */
+export function describeHolderProcess(lock: LockDetail): string[] {
+  const { client, connection } = (lock.facts === undefined && lock.holder) || {};
+  const lines = [
+    client ? `Held by ${formatClient(client)}` : [],
+    connection ? summarizeConnection(connection) : [],
+  ].flat();
+  const holding = lock.holding && formatHolding({ ...lock.holding, acquiredAt: null }, lock.readAt);
+  if (holding) lines.push(`The holder reports: ${holding}`);
   for (const { resource, depth, client, state } of lock.blocking?.locks.slice(1) ?? []) {
     const holder = client === null ? "holder unknown" : `held by ${formatClient(client)}`;
-    lines.push(`${"  ".repeat(depth)}waits for ${formatName(resource)}, ${holder}${BLOCKER_NOTES[state]}`);
+    lines.push(
+      `${"  ".repeat(depth - 1)}Its holder waits for ${formatName(resource)}, ${holder}${BLOCKER_NOTES[state]}`,
+    );
   }
   if (lock.blocking?.truncated) lines.push("  Further blockers are not shown.");
   if (lock.identityNote) lines.push(lock.identityNote);
@@ -51,7 +51,7 @@ function describeHolderClient(lock: LockDetail): string[] {
 
 /** Lines about the process that holds a lock and those that wait for it. */
 export function describeClients(lock: LockDetail): readonly string[] {
-  const lines = describeHolderClient(lock);
+  const lines = describeHolderProcess(lock);
   const waiters = (lock.waiters.clients ?? []).map(({ name, host, pid, waitingMs, label }) => [
     name,
     host,
@@ -75,21 +75,10 @@ const OFFERS = {
   identify: "A console with Identify holders on (REDLOCK_IDENTIFY_HOLDERS=1) names the holders that it sees acquire.",
 } as const;
 
-/** Lines about a holder and waiters that do not report themselves. */
-export function describeConnections({
-  holder,
-  unknownHolder,
-  waiting,
-  waiters,
-  refusals,
-}: LockDetail): readonly string[] {
+/** How to find a holder that does not report itself, and how often it kept others out. */
+export function describeConnections({ unknownHolder, refusals }: LockDetail): readonly string[] {
   const lines: string[] = [];
-  if (holder?.connection) lines.push(summarizeConnection(holder.connection));
   if (unknownHolder) lines.push([unknownHolder.text, ...unknownHolder.offers.map((offer) => OFFERS[offer])].join(" "));
-  if (waiting && waiting.count > (waiters.clients?.length ?? 0)) {
-    const hosts = refusals?.hosts.length ? ` Hosts that retry: ${refusals.hosts.join(", ")}.` : "";
-    lines.push(`Waiters: ${waiting.count}.${hosts}`);
-  }
   if (refusals?.count) lines.push(`Clients were refused at least ${countOf(refusals.count, "time")} during this hold.`);
   return lines.map(plain);
 }

@@ -4,15 +4,14 @@ import {
   CONCLUSION_IS_OUTDATED,
   countOf,
   describeHolder,
-  describeLastRenewal,
-  describeRenewing,
   formatAdvice,
+  formatLockStatus,
   hasWaiterCount,
+  KEY_FACT_LABELS,
   type LockDetail,
   labelAdvice,
   PURPOSES,
   readableKey,
-  seenForMs,
 } from "@/lib/contract";
 import { validityText } from "./commands/list";
 import { time } from "./text";
@@ -24,18 +23,27 @@ export interface Scope {
 }
 
 export function describeDiagnosis({ diagnosis: { headline, facts } }: LockDetail): string[] {
-  return headline === null ? facts : [`${headline}.`, ...facts.map((fact) => `- ${fact}`)];
+  return [headline === null ? [] : `${headline}.`, facts.length === 0 ? [] : facts.join(" ")].flat();
 }
 
-/** Its validity, rule and age. */
+/** The six facts, one on each line. */
+export function describeFacts({ facts }: LockDetail): string[] {
+  const width = Math.max(...KEY_FACT_LABELS.map(([, label]) => label.length)) + 1;
+  return facts ? KEY_FACT_LABELS.map(([name, label]) => `${`${label}:`.padEnd(width)} ${facts[name].text}`) : [];
+}
+
+/** Its status, and for a held key its TTL. */
+export function describeStatus(lock: LockDetail): string {
+  const status = lock.looksLikeData && lock.severity === null ? "looks like data" : formatLockStatus(lock);
+  const ttlsMs = lock.nodes.flatMap(({ remainingMs }) => remainingMs ?? []);
+  return lock.noExpiry || ttlsMs.length === 0 ? status : `${status}, TTL ${time(Math.max(...ttlsMs))}`;
+}
+
+/** Its validity, rule and purpose. */
 export function describeState(lock: LockDetail): string[] {
   const { rule, formerHolder } = lock;
   const lines: string[] = [];
   if (lock.holderValidityMs !== 0 && !lock.mayNotBeLock) lines.push(`Validity: ${validityText(lock)}`);
-  const renewing = describeRenewing(lock);
-  if (renewing !== null) lines.push(`${renewing}, so the TTL does not say when it will be available.`);
-  const lastRenewal = describeLastRenewal(lock);
-  if (lastRenewal !== null) lines.push(`${lastRenewal}.`);
   if (formerHolder) lines.push(`Former holder: ${describeHolder(formerHolder)}`);
   if (rule)
     lines.push(
@@ -43,9 +51,6 @@ export function describeState(lock: LockDetail): string[] {
     );
   if (lock.purpose !== "mutex") lines.push(`Purpose: ${PURPOSES[lock.purpose].label}`);
   if (rule?.expectedHoldMs) lines.push(`Expected hold time: ${time(rule.expectedHoldMs)}`);
-  if (lock.mayNotBeLock && !rule) lines.push("Possible lock: nothing confirms that this key is a lock.");
-  const ageMs = lock.holder === null || lock.holding?.acquiredAt ? 0 : seenForMs(lock);
-  if (ageMs >= 1000) lines.push(`First seen ${time(ageMs)} ago.`);
   return lines;
 }
 
@@ -74,5 +79,5 @@ export function describeAdvice(lock: LockDetail, scope: Scope | null): string[] 
   const label = labelAdvice(advice, lock);
   if (advice.steps === undefined) return [`Advice: ${formatAdvice(advice, label)}`];
   const steps = advice.steps.map((step, index) => `  ${index + 1}. ${step}`);
-  return [`Advice: ${label}. ${advice.summary ?? ""}`.trim(), ...steps];
+  return [`Advice: ${label === null ? "" : `${label}. `}${advice.summary ?? ""}`.trim(), ...steps];
 }

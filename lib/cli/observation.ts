@@ -16,7 +16,7 @@ import {
   searchWords,
   spelledValues,
 } from "@/lib/contract";
-import { ABSENT_MS, addAlsoHeld, type Inventory } from "@/lib/locks";
+import { ABSENT_MS, addAlsoHeld, describeConnection, type Inventory } from "@/lib/locks";
 import { checkTracking } from "@/lib/masters";
 import type { Arguments, Output } from "./command";
 import { reportGaps } from "./gaps";
@@ -80,7 +80,10 @@ export async function observeLock(
     lock = await session.readLock(resource);
   }
   const [traced = lock] = await addTracedHolders([lock], session);
-  if (traced.holder?.connection) lock = { ...traced, unknownHolder: undefined };
+  if (traced.holder?.connection && !lock.holder?.connection) {
+    const holder = { text: describeConnection(traced.holder.connection, lock.readAt), isKnown: true };
+    lock = { ...traced, unknownHolder: undefined, facts: lock.facts && { ...lock.facts, holder } };
+  }
   const { readHoldsOf } = await import("@/lib/history");
   const range = { from: 0, to: Date.now(), limit: 1 };
   const [latest] = store.isAvailable ? await readHoldsOf(store, resource, range).catch(() => []) : [];

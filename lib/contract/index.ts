@@ -62,6 +62,7 @@ export * from "./schemas/lab/lab-work";
 export * from "./schemas/locks/answers";
 export * from "./schemas/locks/certainty";
 export * from "./schemas/locks/inputs";
+export { KEY_FACT_LABELS, type KeyFact, type KeyFacts } from "./schemas/locks/key-facts";
 export * from "./schemas/locks/key-search";
 export * from "./schemas/locks/notes";
 export * from "./schemas/recognition/discovery";

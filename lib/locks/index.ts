@@ -17,6 +17,7 @@ export type { KeyFate } from "./observe/mirror/continuity";
 export { contentOf } from "./observe/mirror/key-state";
 export { readTopology, type Topology } from "./observe/topology";
 export { addAlsoHeld } from "./query/detail/also-held";
+export { describeConnection } from "./query/detail/key-facts";
 export { Discovery } from "./query/discovery/discovery";
 export type { HeldFamily } from "./query/held-families";
 export { findDataKeys } from "./query/key-search/find-data-keys";

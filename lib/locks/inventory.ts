@@ -61,7 +61,7 @@ export class Inventory {
 
   constructor(options: InventoryOptions) {
     const parts = new Parts(options);
-    const { mirror, store, clients, holders, traces, tracing } = parts;
+    const { mirror, store, clients, holders, traces, tracing, opened, possible } = parts;
     this.#parts = parts;
     this.#loop = new Loop(parts);
     this.#causes = new Causes(store);
@@ -70,7 +70,7 @@ export class Inventory {
     this.freshness = new CatchUp(parts, this.shared);
     this.names = new KnownNames(store, mirror.patterns);
     const { names, freshness } = this;
-    this.lookup = new LockLookup({ options, mirror, clients, tracing, store, names, freshness });
+    this.lookup = new LockLookup({ options, mirror, clients, tracing, store, names, opened, possible, freshness });
     this.keys = new KeyHistory({ clock: options.clock, mirror, store, holders, traces });
     this.record = new RecordExchange(parts);
     this.namesakes = new NamesakeReader(options);

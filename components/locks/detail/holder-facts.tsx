@@ -1,15 +1,20 @@
 import type { ReactNode } from "react";
-import { describeHolder, type LockDetail, noteFormerHolder, PURPOSES } from "@/lib/contract";
+import {
+  describeHolder,
+  KEY_FACT_LABELS,
+  type KeyFact,
+  type LockDetail,
+  noteFormerHolder,
+  PURPOSES,
+} from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { ClientIdentity, IdentityNote } from "../../clients/client-identity";
 import { STATUS_LOOKS, StatusBadge, StatusSince } from "../../clients/client-status";
 import { ClockTime } from "../../ui/clock-time";
 import { CopyButton } from "../../ui/copy-button";
 import { Link } from "../../ui/link";
-import { Duration, TimeLeft, TimeSince } from "../../ui/time-left";
-import { ConnectionAddress, ConnectionStatus } from "../holder-connection";
+import { TextWithDurations, TimeLeft, TimeSince } from "../../ui/time-left";
 import { ClientName, getHolderLabel } from "../lock-cells";
-import { useTraceAction } from "../trace/lock-trace";
 import { ValiditySentence } from "../validity-note";
 import { Facts } from "./facts";
 import { LockWaiters } from "./lock-waiters";
@@ -38,27 +43,17 @@ export function OldHolderWarning({ lock }: Props): ReactNode {
   );
 }
 
-/** The holder and what it reports about this lock, or why that is unknown. */
+/** The six facts of a key, and what its holder reports. */
 export function LockHolder({ lock }: Props): ReactNode {
   const { holder, holding, identityNote, readAt, takenAt, verdict, revoked, ownedByConsole, sharers = [] } = lock;
   const client = holder?.client ?? null;
   const owned = revoked || verdict === "free" || verdict === "leftover" ? null : ownedByConsole;
-  const connection = holder?.connection ?? null;
   const identity = client && <ClientIdentity client={client} />;
   const name = getHolderLabel(lock);
-  const traced = lock.trace?.clients?.filter(({ role }) => role === "holder").slice(0, 3) ?? [];
-  const nobody = revoked
-    ? "Revoked"
-    : verdict === "free"
-      ? "None on the nodes"
-      : verdict === "leftover" || verdict === "split"
-        ? "None: no token has a quorum"
-        : null;
-  const trace = useTraceAction(lock);
-  // The first sentence about a healthy lock has its age and purpose.
-  const isTroubled = lock.status !== "held" || lock.severity !== null;
-  const since = holding?.acquiredAt ?? lock.firstSeenAt;
-  const isLowerBound = holding?.acquiredAt == null && lock.isAgeLowerBound === true;
+  const hasHolder = !revoked && verdict !== "free" && verdict !== "leftover" && verdict !== "split";
+  const facts = Object.fromEntries(
+    KEY_FACT_LABELS.map(([key, label]) => [label, <Fact key={key} of={lock.facts?.[key]} />]),
+  );
   const formatTime = (at: number | null | undefined): ReactNode =>
     at != null && (
       <>
@@ -69,62 +64,32 @@ export function LockHolder({ lock }: Props): ReactNode {
     <>
       <Facts
         facts={{
-          Holder:
-            nobody ??
-            (owned
-              ? "This console"
-              : (identity ?? (
-                  <>
-                    {name !== null && <p>{name}</p>}
-                    {connection ? <ConnectionAddress connection={connection} /> : name === null && "not identified"}
-                    <UnknownHolder key={lock.id} lock={lock} />
-                  </>
-                ))),
-          Connection: nobody === null && connection && <ConnectionStatus connection={connection} />,
+          ...facts,
+          Holder: owned
+            ? "This console"
+            : (hasHolder && identity) || (
+                <div className="flex flex-wrap items-baseline gap-x-3 gap-y-1">
+                  {facts.Holder}
+                  <UnknownHolder lock={lock} />
+                </div>
+              ),
+          Waiting: (
+            <>
+              {facts.Waiting}
+              <LockWaiters waiters={lock.waiters} takenAt={takenAt} />
+            </>
+          ),
           Process: client !== null && (
             <span title={STATUS_LOOKS[client.status].meaning} className="flex flex-wrap items-center gap-x-2">
               <StatusBadge status={client.status} holds={lock.severity === null ? 0 : undefined} />{" "}
               <StatusSince at={client.statusSince} />
             </span>
           ),
-          Waiting: (verdict !== "free" || Boolean(lock.waiters.count)) && (
-            <>
-              <LockWaiters waiters={lock.waiters} refusals={lock.refusals} takenAt={takenAt} />{" "}
-              {lock.waiters.count === null && trace.disabledReason === null && (
-                <button
-                  type="button"
-                  onClick={trace.open}
-                  className="min-h-6 font-semibold text-[13px] text-accent hover:underline"
-                >
-                  Find waiters…
-                </button>
-              )}
-            </>
-          ),
           "Former holder": lock.formerHolder && describeHolder(lock.formerHolder),
-          "Acquired by": nobody && lock.formerHolder?.fingerprint !== holder?.fingerprint && (identity ?? name),
+          "Acquired by": !hasHolder && lock.formerHolder?.fingerprint !== holder?.fingerprint && (identity ?? name),
           Label: holding?.label,
           Note: ownedByConsole?.note,
-          Held: verdict !== "free" && since !== null && (
-            <>
-              {isTroubled && (
-                <TimeSince ageMs={Math.max(0, readAt - since)} takenAt={takenAt} isLowerBound={isLowerBound} />
-              )}{" "}
-              <span className={isTroubled ? "text-mute" : undefined}>
-                {isLowerBound ? "first seen" : "since"} <ClockTime at={since} />
-              </span>
-              {lock.usualHoldMs && (
-                <span className="text-mute">
-                  , normally <Duration ms={lock.usualHoldMs.p50} />
-                </span>
-              )}
-              {!isTroubled && !lock.hasBaseline && PURPOSES[lock.purpose].age !== null && (
-                <p className="text-[13px] text-mute">Typical hold not known yet: a long hold may go unnoticed.</p>
-              )}
-            </>
-          ),
-          "Last renewed": formatTime(lock.lastRenewedAt),
-          Purpose: lock.purpose !== "mutex" && isTroubled && (
+          Purpose: lock.purpose !== "mutex" && (
             <span title={PURPOSES[lock.purpose].meaning}>{PURPOSES[lock.purpose].label}</span>
           ),
           Holders: sharers.length > 0 && (
@@ -149,16 +114,10 @@ export function LockHolder({ lock }: Props): ReactNode {
               />
             )
           ),
-          "Holder ID": holder && (
+          "Holder ID": holder && !lock.looksLikeData && (
             <>
               <code>{holder.fingerprint}</code>
               <CopyButton text={holder.fingerprint} what="holder ID" />
-            </>
-          ),
-          "Seen in a trace": connection === null && traced.length > 0 && lock.trace && (
-            <>
-              <code>{traced.map(({ address, name }) => (name ? `${address} (${name})` : address)).join(", ")}</code> at{" "}
-              <ClockTime at={lock.trace.at} />
             </>
           ),
           "From token": !revoked && holder?.label !== name && holder?.label,
@@ -167,10 +126,18 @@ export function LockHolder({ lock }: Props): ReactNode {
               All locks of this holder
             </Link>
           ),
-          Library: holder && !revoked && client === null && <ClientName lock={lock} />,
+          Library: holder && !lock.looksLikeData && !revoked && client === null && <ClientName lock={lock} />,
         }}
       />
       {identityNote != null && <IdentityNote text={identityNote} />}
     </>
+  );
+}
+
+function Fact({ of }: { readonly of: KeyFact | undefined }): ReactNode {
+  return (
+    <span className={of?.isKnown ? undefined : "text-mute"}>
+      <TextWithDurations>{of?.text ?? "Unknown"}</TextWithDurations>
+    </span>
   );
 }

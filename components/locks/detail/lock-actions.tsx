@@ -14,7 +14,7 @@ import { useTraceAction } from "../trace/lock-trace";
 import { useBlockedReason } from "../use-blocked-reason";
 import { hasButtons } from "./lock-advice";
 
-/** The manual controls. Force-expire is in the menu while the advice has buttons of its own. The tray has the actions for locks held by this tab. */
+/** The manual controls. Force-expire is in the menu for data, and while the advice has its button or answers an issue with others. The tray has the actions for locks held by this tab. */
 export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
   const { verdict, advice } = lock;
   const blocked = useBlockedReason(lock.resource);
@@ -28,7 +28,9 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
     ...action,
     disabledReason: blocked ?? action.disabledReason,
   }));
-  const buttons = actions.filter(({ kind }) => kind === "force-expire" && !hasButtons(advice));
+  const isInMenu =
+    lock.looksLikeData || (lock.severity === null ? advice.buttons?.includes("force_expire") : hasButtons(advice));
+  const buttons = actions.filter(({ kind }) => kind === "force-expire" && !isInMenu);
   const trace = useTraceAction(lock);
   const isSilenced = matchSilencedLocks(useAlerts().data?.mutes ?? [])(lock.resource);
   const silence = {

@@ -1,4 +1,4 @@
-import { CONFIRMATION_TEXTS, type LockDetail, PURPOSES, suggestPattern } from "@/lib/contract";
+import { CONFIRMATION_TEXTS, escapeGlob, type LockDetail, PURPOSES, suggestPattern } from "@/lib/contract";
 import { AddRuleButton, EditRuleButton, MarkButtons } from "../../rules/rule-buttons";
 import { formatHoldTime, RULE_LABELS } from "../../rules/rule-form";
 import { ResourceName } from "../../ui/resource-name";
@@ -8,7 +8,7 @@ export function LockCertainty({ lock }: { readonly lock: LockDetail }) {
   const { rule, confirmedBy, resource, nodes } = lock;
   const hasKey = nodes.some(({ reading }) => reading === "token" || reading === "foreign");
   if (!hasKey && rule == null) return null;
-  const pattern = suggestPattern(resource, lock.family);
+  const pattern = lock.looksLikeData ? escapeGlob(resource) : suggestPattern(resource, lock.family);
   return (
     <section
       aria-label="Classification"

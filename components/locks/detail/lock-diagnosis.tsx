@@ -1,11 +1,8 @@
 import type { ReactNode } from "react";
-import { type Blocker, countOf, type LockDetail, PURPOSES, seenForMs } from "@/lib/contract";
+import type { Blocker, LockDetail } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
-import { Button } from "../../ui/button";
-import { TimeSince } from "../../ui/time-left";
 import { Conclusions } from "../trace/conclusions";
-import { useTraceAction } from "../trace/lock-trace";
-import { isPossibleLock, meaningOf } from "../verdicts";
+import { meaningOf } from "../verdicts";
 import { DeadlockCycle, findCycle } from "./deadlock-cycle";
 import { Fold } from "./fold";
 import { OldHolderWarning } from "./holder-facts";
@@ -17,9 +14,8 @@ type Props = { readonly lock: Timed<LockDetail> };
 
 /** One sentence for a healthy lock; for another one, also what is wrong and what to do. */
 export function LockDiagnosis({ lock }: Props): ReactNode {
-  const { severity, advice, verdict } = lock;
-  const trace = useTraceAction(lock);
-  const isHealthy = severity === null && advice.action === "none";
+  const { severity, advice } = lock;
+  const isHealthy = severity === null && advice.action === "none" && advice.steps === undefined && !lock.looksLikeData;
   const cycle = getCycle(lock);
   const { folded } = splitFacts(lock);
   const findings = (
@@ -39,14 +35,7 @@ export function LockDiagnosis({ lock }: Props): ReactNode {
       <div className="wrap-anywhere grid gap-1.5">
         <Summary lock={lock} />
         {findings}
-        <Fold label={verdict === "free" ? "Is a client still blocked?" : "Is it blocking something?"}>
-          <div className="grid justify-items-start gap-2 py-1 pl-5">
-            <AdviceSteps advice={advice} />
-            <Button size="small" disabledReason={trace.disabledReason} onClick={trace.open}>
-              Trace this lock…
-            </Button>
-          </div>
-        </Fold>
+        <AdviceSteps advice={advice} />
       </div>
     );
   return (
@@ -57,7 +46,7 @@ export function LockDiagnosis({ lock }: Props): ReactNode {
           {findings}
           <AdviceSteps advice={advice} />
           <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
-            <StepButtons lock={lock} />
+            <StepButtons lock={lock} hasTrace={lock.unknownHolder === undefined} />
             {folded.length > 0 && (
               <Fold label="Evidence">
                 <Sentences of={folded} />
@@ -71,33 +60,14 @@ export function LockDiagnosis({ lock }: Props): ReactNode {
   );
 }
 
-/** What the lock is, and how it is doing. */
+/** What its status means, where the advice and the facts do not say that. */
 function Summary({ lock }: Props): ReactNode {
-  const { status, purpose, renewals, firstSeenAt, sharers = [], quorum, margin, nodes, takenAt } = lock;
-  if (lock.rule?.kind === "not_locks") return <p>A rule marks this key as not a lock.</p>;
-  if (status === "free") return null;
+  const { status, quorum, margin, nodes } = lock;
   // One key that holds a lock among several nodes needs its explanation.
-  const isPlain = status === "held" && firstSeenAt !== null && (margin !== null || quorum === 1 || nodes.length === 1);
-  if (!isPlain || isPossibleLock(lock)) return <p>{meaningOf(lock, quorum === 1)}</p>;
-  return (
-    <p>
-      <span title={PURPOSES[purpose].meaning}>{KINDS[purpose]}</span>, held{" "}
-      {sharers.length > 1 && `by ${countOf(sharers.length, "client")} `}for{" "}
-      <TimeSince ageMs={seenForMs(lock)} takenAt={takenAt} isLowerBound={lock.isAgeLowerBound === true} />
-      {renewals > 0 && ` and renewed at least ${renewals === 1 ? "once" : countOf(renewals, "time")}`}.
-    </p>
-  );
+  const isPlain = status === "held" && (margin !== null || quorum === 1 || nodes.length === 1);
+  if (isPlain || status === "free" || status === "possible" || lock.looksLikeData) return null;
+  return <p>{meaningOf(lock, quorum === 1)}</p>;
 }
-
-const KINDS: Readonly<Record<LockDetail["purpose"], string>> = {
-  mutex: "A mutex",
-  job: "The lock of a queue job",
-  schedule: "The lock of a scheduled task",
-  unique: "The lock of a unique job",
-  leader: "A leader lock",
-  expire: "A lock that is left to expire",
-  shared: "A shared lock",
-};
 
 /** Holders that wait for each other only for a moment are no deadlock, so the server's evidence decides. */
 export function getCycle({ blocking, evidence }: LockDetail): readonly Blocker[] {

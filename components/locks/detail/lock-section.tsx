@@ -5,6 +5,7 @@ import type { ReactNode } from "react";
 import { hasWaiterCount, type LockDetail, readableKey } from "@/lib/contract";
 import { type Timed, useConnection, useLock } from "@/lib/web";
 import { RunbookLink } from "../../rules/runbook-link";
+import { Badge } from "../../ui/badge";
 import { CopyButton, CopyView } from "../../ui/copy-button";
 import { Panel, PanelLink } from "../../ui/panel";
 import { ResourceName } from "../../ui/resource-name";
@@ -13,7 +14,6 @@ import { HoldFindings, LockHolds } from "../holds/lock-holds";
 import { KeySearch } from "../key-search";
 import { LockStatus } from "../lock-status";
 import { LastTrace } from "../trace/lock-trace";
-import { isPossibleLock } from "../verdicts";
 import { BlockingTree } from "./blocking-tree";
 import { LockHolder } from "./holder-facts";
 import { LockActions } from "./lock-actions";
@@ -81,7 +81,11 @@ export function LockSection({ id, resource }: { readonly id: string; readonly re
         {state.kind === "ready" && (
           <>
             <section aria-label="Status" className={clsx("mr-auto", state.staleBecause !== null && "stale-look")}>
-              <LockStatus lock={state.data} />
+              {state.data.looksLikeData && state.data.severity === null ? (
+                <Badge>looks like data</Badge>
+              ) : (
+                <LockStatus lock={state.data} />
+              )}
             </section>
             <RunbookLink url={state.data.rule?.runbookUrl} />
             <LockActions lock={state.data} />
@@ -107,9 +111,9 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
   return (
     <>
       <LockDiagnosis lock={lock} />
-      {(isUnseen || isPossibleLock(lock)) && (
+      {isUnseen && (
         <div className={`${CARD} empty:hidden`}>
-          {isUnseen ? <KeySearch text={lock.resource} /> : <LockCertainty lock={lock} />}
+          <KeySearch text={lock.resource} />
         </div>
       )}
       <div className={clsx("grid min-w-0 grid-cols-1 rounded-xl border border-line bg-panel", layout.panel)}>
@@ -145,11 +149,9 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
       <Panel title="Notes" aside={<CopyView value={lock} />}>
         <LockNotes lock={lock} />
       </Panel>
-      {!isPossibleLock(lock) && (
-        <div className={`${CARD} empty:hidden`}>
-          <LockCertainty lock={lock} />
-        </div>
-      )}
+      <div className={`${CARD} empty:hidden`}>
+        <LockCertainty lock={lock} />
+      </div>
     </>
   );
 }

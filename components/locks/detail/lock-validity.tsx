@@ -1,10 +1,4 @@
-import {
-  describeLastRenewal,
-  describeRenewing,
-  type LockDetail,
-  noteFormerHolder,
-  noteUnextendable,
-} from "@/lib/contract";
+import { describeRenewing, type LockDetail, noteFormerHolder, noteUnextendable } from "@/lib/contract";
 import { driftMs } from "@/lib/engine/core";
 import { formatDuration, type Timed } from "@/lib/web";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";
@@ -39,7 +33,7 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
           />
           {note !== null && <span className="text-risk">{note.after}</span>}
         </h2>
-        <p className="font-semibold empty:hidden">{renewing ?? describeLastRenewal(lock)}</p>
+        <p className="font-semibold empty:hidden">{renewing}</p>
         {renewing === null && !endsTogether && (free !== 0 || isSafeToAcquire) && (
           <p className="font-semibold tabular-nums">
             {free === 0 ? (

@@ -10,13 +10,12 @@ const UNFOLDED_MAX = 4;
 
 type Props = {
   readonly waiters: LockDetail["waiters"];
-  readonly refusals?: LockDetail["refusals"];
   readonly takenAt?: number | null;
 };
 
-/** Waiters that clients report, that their library stores in Redis, or that a trace sees retry. */
-export function LockWaiters({ waiters, refusals, takenAt = null }: Props) {
-  const { visible, count, atMost, order, note, clients = [] } = waiters;
+/** The waiters by name, where clients report them or their library stores them in Redis. */
+export function LockWaiters({ waiters, takenAt = null }: Props) {
+  const { count, atMost, order, note, clients = [] } = waiters;
   if (clients.length > 0) {
     const list = <WaitingClients clients={clients} takenAt={takenAt} />;
     const total = Math.max(count ?? 0, clients.length);
@@ -27,26 +26,10 @@ export function LockWaiters({ waiters, refusals, takenAt = null }: Props) {
       </div>
     );
   }
-  const refused = refusals?.count
-    ? `refused at least ${refusals.count === 1 ? "once" : countOf(refusals.count, "time")}`
-    : null;
-  if (refused !== null && !count)
-    return (
-      <p>
-        {refused} <span className="text-mute">during this hold</span>
-      </p>
-    );
-  const hosts = refusals?.hosts ?? [];
-  if (!visible || count === null) return <span className="text-mute">{note}</span>;
+  if (count === null) return null;
   const listed = order?.slice(0, LISTED_MAX) ?? [];
   return (
     <>
-      <p>
-        {atMost && <span className="text-mute">at most </span>}
-        {count.toLocaleString("en-US")}
-        {!atMost && <span className="text-mute"> observed</span>}
-        {hosts.length > 0 && <span className="text-mute">, from {hosts.join(", ")}</span>}
-      </p>
       {listed.length > 0 && (
         <ol aria-label="Queue" className="list-decimal pl-5">
           {listed.map((name) => (
@@ -55,7 +38,6 @@ export function LockWaiters({ waiters, refusals, takenAt = null }: Props) {
         </ol>
       )}
       {count > listed.length && listed.length > 0 && <p className="text-mute">and {count - listed.length} more</p>}
-      <p className="text-[13px] text-mute">{note}</p>
     </>
   );
 }

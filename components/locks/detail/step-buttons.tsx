@@ -7,8 +7,8 @@ import { toRulePattern } from "../../rules/rule-form";
 import { Button } from "../../ui/button";
 import { CopyButton } from "../../ui/copy-button";
 import { ADVISED_ACTIONS, listQuickActions } from "../quick-actions";
-import { useTraceAction } from "../trace/lock-trace";
 import { useBlockedReason } from "../use-blocked-reason";
+import { TraceButton } from "./unknown-holder";
 
 type Props = { readonly lock: LockDetail };
 
@@ -17,10 +17,12 @@ type ButtonsProps = Props & {
   readonly shown?: Advice | null;
   /** An issue's own button, in place of the actions on this lock's holder. */
   readonly action?: ReactNode;
+  /** False where the page has the trace button beside the holder. */
+  readonly hasTrace?: boolean;
 };
 
 /** The buttons of the steps in a lock's advice, in their order. */
-export function StepButtons({ lock, shown = lock.advice, action }: ButtonsProps): ReactNode {
+export function StepButtons({ lock, shown = lock.advice, action, hasTrace = true }: ButtonsProps): ReactNode {
   const kinds = lock.advice.buttons?.filter((kind) => action === undefined || !(kind in ADVISED_ACTIONS)) ?? [];
   const toButton = (kind: AdviceButton): ReactNode => <StepButton key={kind} kind={kind} lock={lock} />;
   return (
@@ -30,16 +32,15 @@ export function StepButtons({ lock, shown = lock.advice, action }: ButtonsProps)
           Copy command
         </CopyButton>
       )}
-      {kinds.filter((kind) => kind === "find_holder").map(toButton)}
+      {hasTrace && kinds.some((kind) => kind === "find_holder" || kind === "trace") && <TraceButton lock={lock} />}
       {action}
-      {kinds.filter((kind) => kind !== "find_holder").map(toButton)}
+      {kinds.map(toButton)}
     </div>
   );
 }
 
 function StepButton({ kind, lock }: Props & { readonly kind: AdviceButton }): ReactNode {
   const blocked = useBlockedReason(lock.resource);
-  const trace = useTraceAction(lock);
   const pattern = escapeGlob(lock.resource);
   switch (kind) {
     case "request_release":
@@ -57,11 +58,7 @@ function StepButton({ kind, lock }: Props & { readonly kind: AdviceButton }): Re
     }
     case "find_holder":
     case "trace":
-      return (
-        <Button disabledReason={trace.disabledReason} onClick={trace.open}>
-          {kind === "trace" ? "Trace this lock…" : "Find the holder…"}
-        </Button>
-      );
+      return null;
     case "hold_time":
       return <HoldTimeButton lock={lock} />;
     case "mark":

@@ -1,7 +1,14 @@
 import { CONFIRMATION_TEXTS, codedIdOf, formatLockStatus, type LockDetail } from "@/lib/contract";
 import { describeClients, describeConnections } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
-import { describeAdvice, describeDiagnosis, describeFindings, describeState, type Scope } from "../lock-text";
+import {
+  describeAdvice,
+  describeDiagnosis,
+  describeFacts,
+  describeFindings,
+  describeState,
+  type Scope,
+} from "../lock-text";
 import { observeLock, READING_LIMITS } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
@@ -70,9 +77,9 @@ function printLock(lock: LockDetail, scope: Scope | null, output: Output): void 
   output.print(`${formatName(resource)}: ${formatLockStatus(lock)}${scope === null ? "" : ` in ${scope.place}`}`);
   for (const line of describeDiagnosis(lock)) output.print(plain(line));
   if (revoked) output.print("Revoked by an operator.");
-  if (lock.holder !== null) {
+  if (lock.holder !== null && !lock.looksLikeData) {
     const votes = quorum === 1 ? "" : `, on ${nodesText(lock)} nodes; quorum ${quorum}`;
-    output.print(`Holder: ${plain(holderText(lock))}${votes}`);
+    output.print(`Holder ID: ${plain(holderText(lock))}${votes}`);
   }
   if (lock.confirmedBy !== null) output.print(`Confirmed by: ${CONFIRMATION_TEXTS[lock.confirmedBy]}`);
   if (layout !== null) output.print(`${lock.mayNotBeLock ? "Possible library:" : "Library:"} ${plain(layout.label)}`);
@@ -89,7 +96,9 @@ function printLock(lock: LockDetail, scope: Scope | null, output: Output): void 
     reason ?? "",
   ]);
   printTable(["NODE", "KEY", "TTL", ""], rows, output);
-  const details = [describeState, describeClients, describeConnections, describeFindings].flatMap((part) => part(lock));
+  const details = [describeFacts, describeState, describeClients, describeConnections, describeFindings].flatMap(
+    (part) => part(lock),
+  );
   for (const line of [...details, ...describeAdvice(lock, scope)]) output.print(plain(line));
 }
 

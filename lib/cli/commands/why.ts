@@ -1,8 +1,16 @@
-import { countOf, formatLockStatus, groupedBy, type HoldList, type LockDetail } from "@/lib/contract";
+import { countOf, groupedBy, type HoldList, type LockDetail } from "@/lib/contract";
 import { findAdvisedCommand } from "../advised-command";
 import { describeClients, describeConnections, describeHolderProcess } from "../client-text";
 import type { Command } from "../command";
-import { describeAdvice, describeDiagnosis, describeFindings, describeState, type Scope } from "../lock-text";
+import {
+  describeAdvice,
+  describeDiagnosis,
+  describeFacts,
+  describeFindings,
+  describeState,
+  describeStatus,
+  type Scope,
+} from "../lock-text";
 import { readRecordedSaturation } from "../observation";
 import { printPast, printRuleOffer, readPast } from "../ran-twice";
 import { formatName } from "../resource";
@@ -44,8 +52,10 @@ export const why: Command = {
     noteLimits(lock, output, session);
     output.answer({ ...selectFields(lock), overlaps, recorded: past, saturation, similarKeys }, () => {
       print(describeDiagnosis(lock));
-      if (lock.status !== "free" || isRightName) print([`${formatName(lock.resource)}: ${formatLockStatus(lock)}`]);
-      if (isVerbose || !hasIssue || lock.verdict !== "held") print(describeAvailability(lock, scope, isRedisCluster));
+      if (lock.status !== "free" || isRightName) print([`${formatName(lock.resource)}: ${describeStatus(lock)}`]);
+      if (isVerbose || (lock.verdict !== "held" && !lock.looksLikeData))
+        print(describeAvailability(lock, scope, isRedisCluster));
+      print(describeFacts(lock));
       if (isVerbose || !hasIssue) print(describeState(lock));
       print(isVerbose ? [...describeClients(lock), ...describeConnections(lock)] : describeHolderProcess(lock));
       print([...describeSaturation(saturation), ...describeFindings(lock)]);
@@ -55,7 +65,8 @@ export const why: Command = {
       } else if (overlaps.length > 0) print(["A job under this lock may have run twice: --verbose explains why."]);
       else if (lock.verdict === "free" && own.holds.length > 0) print(["For its recorded holds, add --verbose."]);
       print(describeAdvice(lock, scope));
-      printRuleOffer(lock, past, session, output);
+      if (!lock.looksLikeData && (isVerbose || lock.advice.steps === undefined || lock.confirmedBy !== null))
+        printRuleOffer(lock, past, session, output);
       if (next !== null) print([`${next.label}:`, `  ${next.command}`]);
     });
     return exitOf(lock);
@@ -64,6 +75,8 @@ export const why: Command = {
 
 const JSON_FIELDS = [
   "verdict",
+  "facts",
+  "looksLikeData",
   "status",
   "severity",
   "waiting",

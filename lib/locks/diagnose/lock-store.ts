@@ -42,7 +42,7 @@ import {
 import type { Client } from "../observe/clients/client";
 import { epochOffsetOf, type ViewContext } from "../observe/context";
 import type { KeyChange } from "../observe/mirror/column";
-import { earliestEnd, type NodeKeyState } from "../observe/mirror/key-state";
+import { earliestEnd, type KeyState, latestEnd, type NodeKeyState } from "../observe/mirror/key-state";
 import { Confirmations, type Declarations, type Proof } from "../recognize/confirmations";
 import { isConfirmedByCycles } from "../recognize/proofs";
 import { assess, findRow, listEvidenceKinds } from "./assess/assess";
@@ -428,6 +428,7 @@ export class LockStore {
       certainty: proof.confirmedBy === null ? "possible" : "confirmed",
       confirmedBy: proof.confirmedBy,
       layout: recognition,
+      key: selectKey(states, fingerprint, now),
       isRevoked,
       nodeCount: states.length,
       nodes,
@@ -546,6 +547,16 @@ function combineWaiting(one: Waiting | null | undefined, other: Waiting | null |
 /** A client that is refused a scheduled task or a unique job skips it, however often it tries. */
 function findTracedWaiting({ refusals, purpose }: HoldRecord): Waiting | null {
   return purpose === "mutex" || purpose === "leader" ? (refusals?.waiting ?? null) : null;
+}
+
+function selectKey(states: readonly NodeKeyState[], fingerprint: string | null, now: number): KeyState | null {
+  let other: KeyState | null = null;
+  for (const { key, silent } of states) {
+    if (key === null || silent !== null || latestEnd(key) < now) continue;
+    if (key.fingerprint === fingerprint) return key;
+    other ??= key;
+  }
+  return other;
 }
 
 function mayBeHeld({ kind }: Verdict): boolean {

@@ -22,6 +22,7 @@ export const ASSESS: readonly Stage[] = [
   { name: "reread where nodes disagree", area: "assessment", isBackground: true, run: (p) => p.assessor.recheck() },
   { name: "follow traces and connections", area: "clients", isBackground: true, run: (p) => p.tracing.turn() },
   { name: "read the keys beside locks", area: "clients", isBackground: true, run: (p) => p.poller.pollNeighbors() },
+  { name: "read the opened keys", area: "clients", isBackground: true, run: (p) => p.opened.readIfDue() },
   { name: "count the ended holds", area: "assessment", run: (p) => p.assessor.settleHolds() },
   { name: "choose the idle or active pace", area: "assessment", run: adjustPace },
   { name: "poll clients and waiters", area: "clients", isBackground: true, run: (p) => p.poller.pollIfDue() },

@@ -12,6 +12,7 @@ import { OwnDelay } from "../observe/own-delay";
 import { IDLE_CHECK_MS, Pace } from "../observe/pace";
 import { ServerEvents } from "../observe/servers/server-events";
 import { ServerTraces } from "../observe/traces/server-traces";
+import { OpenedKeys } from "../query/detail/opened-keys";
 import { PossibleLocks } from "../query/review/review";
 import { CycleWatch } from "../recognize/cycles/cycle-watch";
 import { findTokenProof } from "../recognize/proofs";
@@ -50,6 +51,7 @@ export class Parts {
   readonly store: LockStore;
   // query
   readonly possible: PossibleLocks;
+  readonly opened: OpenedKeys;
   // loop
   readonly view = new View(this);
   readonly progress = new Progress(this);
@@ -80,6 +82,7 @@ export class Parts {
     const { holds, rows } = store;
     this.store = store;
     this.possible = new PossibleLocks(store, options.rules);
+    this.opened = new OpenedKeys({ ...options, isListed: (name) => rows.all.has(name), context: () => view.context() });
 
     const interest = this.#createInterest();
     const { isClient } = interest;

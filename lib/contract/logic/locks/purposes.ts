@@ -16,6 +16,8 @@ export interface PurposeRow {
   readonly impact: string | null;
   /** The first step for an overdue hold, where the general advice would mislead. */
   readonly firstStep: string | null;
+  /** What to do if that step finds work that hangs. */
+  readonly ifItHangs?: string;
   /** Null if the length of a hold says nothing: it is then not learned, and only a rule limits it. */
   readonly age: AgeLimits | null;
   /** Whether a key without a TTL is a fault at any age. */
@@ -67,8 +69,8 @@ export const PURPOSES: Readonly<Record<Purpose, PurposeRow>> = {
     label: "Queue job",
     meaning: "A worker has the job. Without this key, the queue runs the job again.",
     impact: "The job has not finished, and no other worker can take it.",
-    firstStep:
-      "Look for the job in its worker's log. If it hangs, stop that worker: the lock then expires, and the queue gives the job to another one.",
+    firstStep: "Look for the job in its worker's log.",
+    ifItHangs: "stop that worker: the lock then expires, and the queue gives the job to another one.",
     age: RUNNING_WORK,
     needsTtl: true,
     ignores: ["accessed"],
@@ -77,7 +79,8 @@ export const PURPOSES: Readonly<Record<Purpose, PurposeRow>> = {
     label: "Scheduled task",
     meaning: "A scheduled task is running, and its next runs are skipped meanwhile.",
     impact: "This task's runs are being skipped.",
-    firstStep: "Check on each scheduler host whether the task is still running, and stop it if it hangs.",
+    firstStep: "Check on each scheduler host whether the task is still running.",
+    ifItHangs: "stop it.",
     age: { ...RUNNING_WORK, byFamily: "none", isUnbounded: true, probeMs: 10 },
     needsTtl: false,
     ignores: REFUSALS,
@@ -129,8 +132,8 @@ export const PURPOSES: Readonly<Record<Purpose, PurposeRow>> = {
     label: "Shared",
     meaning: "Several clients can hold it at once.",
     impact: "Its oldest holder has not released it.",
-    firstStep:
-      "Look in your application's logs for work that began when the oldest holder was first seen, and stop that process if it hangs.",
+    firstStep: "Look in your application's logs for work that began when the oldest holder was first seen.",
+    ifItHangs: "stop that process.",
     age: null,
     needsTtl: false,
     ignores: ["accessed", "renewed_long", "expiring", "connection_closed"],

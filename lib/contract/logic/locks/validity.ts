@@ -73,9 +73,3 @@ export function noteAcquireRisk(lock: LockDetail, waitMs: number): ValidityNote 
 export function describeRenewing({ holderState }: LockState): string | null {
   return holderState?.renewal === "renewing" && expectsRenewal(holderState) ? "Keeps renewing" : null;
 }
-
-/** The time of the last renewal, where the next one is overdue. */
-export function describeLastRenewal({ holderState, lastRenewedAt, readAt }: LockState): string | null {
-  if (holderState?.renewal !== "late" || lastRenewedAt == null) return null;
-  return `Last seen renewed ${formatDuration(1000 * Math.floor((readAt - lastRenewedAt) / 1000))} ago`;
-}

@@ -38,7 +38,7 @@ export const adviceSchema = z.strictObject({
   reason: z.string(),
   /** What the operator must verify first. Never null for `revoke` and `force_expire`. */
   check: z.string().nullable(),
-  /** The same advice in parts: why, and what to do in order. The check precedes its action. Left out where there is nothing to do. */
+  /** The same advice in parts: why, and what to do in order. The check precedes its action. With `none`, the steps apply only if work is blocked. */
   summary: z.string().optional(),
   steps: z.array(z.string()).optional(),
   /** What the steps ask an operator to do in the console, in their order. */
@@ -68,15 +68,15 @@ interface Observed {
   readonly purpose: Purpose;
 }
 
-/** Without a baseline, `none` for a held lock is not an all-clear. Neither is it for one whose last holder may remain. */
-export function labelAdvice({ action }: Advice, lock: Observed): string {
+/** Null where `none` is no all-clear: with steps for blocked work, without a baseline, or if the last holder may remain. */
+export function labelAdvice({ action, steps }: Advice, lock: Observed): string | null {
   const { verdict, hasBaseline, purpose, holderValidityMs, firstSeenAt, isAgeLowerBound, holding } = lock;
   const isAgeUnknown = (firstSeenAt === null || isAgeLowerBound) && !holding?.acquiredAt;
   const isHeld = verdict === "held" || verdict === "at_risk";
   const isUnknown = isHeld
     ? (!hasBaseline || isAgeUnknown) && !PURPOSES[purpose].ignores.includes("held_long")
     : verdict !== "free" && holderValidityMs === null;
-  return action === "none" && isUnknown ? "Unknown" : ADVICE_LABELS[action];
+  return action === "none" && (isUnknown || steps !== undefined) ? null : ADVICE_LABELS[action];
 }
 
 /** How advice and alerts name a process. */
@@ -97,8 +97,8 @@ export function formatSteps({
 }
 
 /** For a reader who does not see the diagnosis. */
-export function formatAdvice({ action, reason, check }: Advice, label: string = ADVICE_LABELS[action]): string {
-  return `${label}. ${reason}${check === null || reason.includes(check) ? "" : ` ${check}`}`;
+export function formatAdvice({ action, reason, check }: Advice, label: string | null = ADVICE_LABELS[action]): string {
+  return `${label === null ? "" : `${label}. `}${reason}${check === null || reason.includes(check) ? "" : ` ${check}`}`;
 }
 
 /** Why clients may still be blocked after a force-expire, although the key is gone. */

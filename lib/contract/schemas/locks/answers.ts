@@ -17,6 +17,7 @@ import { epochMs, remainingMs } from "../numbers";
 import { ruleSchema } from "../recognition/rules";
 import { CERTAINTIES, certaintyCountFields, confirmationSchema } from "./certainty";
 import { VERDICTS } from "./inputs";
+import { keyFactsSchema } from "./key-facts";
 
 // Schemas of the API's answers. Strict, so that tests find fields that are not documented.
 // Times are remaining milliseconds as of `readAt` (epoch ms of the server); null = never by itself. An absolute time would be wrong in a
@@ -161,6 +162,10 @@ export const lockListSchema = z.strictObject({
 });
 
 export const lockDetailSchema = lockSchema.extend({
+  /** A console before 0.7 sends none. */
+  facts: keyFactsSchema.optional(),
+  /** Its value, its name, a trace or a rule suggests that the key is not a lock. The advice then removes nothing. */
+  looksLikeData: z.literal(true).optional(),
   diagnosis: diagnosisSchema,
   advice: adviceSchema,
   /** The rules are not loaded, so one may apply although `rule` is null. */

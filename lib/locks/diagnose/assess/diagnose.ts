@@ -79,6 +79,8 @@ const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: str
 /** Two holders do the most harm. A missing TTL is mostly an issue only because of another condition. */
 const RANKS: Partial<Record<ConditionKind, number>> = { two_holders: -2, connection_closed: -1, no_expiry: 1 };
 const ABOUT_AGE: readonly ConditionKind[] = ["held_long", "stated_age", "renewed_long"];
+/** Without an issue, the six facts of a key say all that these would. */
+const IN_KEY_FACTS: readonly ConditionKind[] = [...ABOUT_AGE, "no_expiry", "stopped_renewing"];
 /** These already say who waits. */
 const ABOUT_WAITERS: readonly ConditionKind[] = ["queue_stalled", "clients_refused", "deadlock"];
 
@@ -89,14 +91,13 @@ export function diagnose(
   count: number = facts.waiting?.count ?? 0,
 ): Diagnosis {
   const conditions = listShownConditions(assessment)
-    .filter(({ kind, severity }) => kind !== "no_expiry" || severity !== null || assessment.issue !== null)
+    .filter(({ kind }) => assessment.issue !== null || !IN_KEY_FACTS.includes(kind))
     .sort((a, b) => rank(a) - rank(b));
   const sentences = conditions.flatMap((condition) => describeCondition(condition, facts, assessment));
-  sentences.push(...describeStated(facts, conditions), ...describeTraffic(facts, conditions));
+  sentences.push(...describeNeighbor(facts), ...describeTraffic(facts, conditions));
   const waiters = `${count.toLocaleString("en-US")} ${count === 1 ? "is" : "are"} waiting`;
   const restarts = describeRestarts(facts);
-  if (assessment.issue === null)
-    return { headline: null, facts: [...sentences, ...(count > 0 ? [`${waiters}.`] : []), ...restarts] };
+  if (assessment.issue === null) return { headline: null, facts: [...sentences, ...restarts] };
   const [first = "", ...others] = sentences;
   const isAboutHolder = [...ABOUT_AGE, "queue_stalled", "clients_refused"].includes(conditions[0]?.kind ?? "");
   const holder = isAboutHolder ? describeHolderState(facts, conditions) : null;
@@ -180,21 +181,14 @@ function describeTraffic({ refusals, countChangedAt, now }: LockFacts, condition
     : [];
 }
 
-/** What the lock's value and its neighboring key say, as far as no condition does. */
-function describeStated(facts: LockFacts, conditions: readonly Condition[]): string[] {
-  const { neighbor, readAt, showsAddresses } = facts;
-  const addsAge = measureStatedAgeMs(facts) !== null && !conditions.some(({ kind }) => ABOUT_AGE.includes(kind));
-  const sentences = addsAge ? [`${describeAge(facts)}.`] : [];
-  if (neighbor === undefined) return sentences;
+/** What the key beside the lock says about its job. */
+function describeNeighbor({ neighbor, readAt, showsAddresses }: LockFacts): string[] {
+  if (neighbor === undefined) return [];
   const { holder, job, startedAt } = neighbor;
-  if (job === null && startedAt === null)
-    return holder === null ? sentences : [...sentences, `Its holder is ${holder}.`];
+  if (job === null && startedAt === null) return holder === null ? [] : [`Its holder is ${holder}.`];
   const name = job !== null && showsAddresses ? ` "${job}"` : "";
   const when = startedAt !== null && startedAt <= readAt ? ` about ${formatAge(readAt - startedAt)} ago` : "";
-  return [
-    ...sentences,
-    `The job${name} started${when}${holder === null ? "" : ` on ${holder}`}, according to its queue.`,
-  ];
+  return [`The job${name} started${when}${holder === null ? "" : ` on ${holder}`}, according to its queue.`];
 }
 
 /** The uptime also tells a command, which has not watched the servers. */

@@ -3,6 +3,7 @@ import type {
   Evidence,
   HolderClient,
   HolderSummary,
+  HoldRecord,
   IssueKind,
   LockState,
   LockStatusKind,
@@ -24,6 +25,7 @@ import type { HoldState } from "../../holds/state";
 import type { Vacancy } from "../../holds/vacancies";
 import type { LostHold } from "../../holds/validity";
 import type { HolderFacts } from "../../observe/clients/directory";
+import type { KeyState } from "../../observe/mirror/key-state";
 import type { NeighborFacts } from "../neighbors";
 import type { FairQueue } from "../waits/fair-queues";
 import type { Traced } from "../waits/traces";
@@ -37,6 +39,8 @@ export interface LockFacts {
   readonly certainty: Certainty;
   readonly confirmedBy: LockState["confirmedBy"];
   readonly layout: Recognition | null;
+  /** The holder's key on one node, or else any key of this name; null if no readable node has one. */
+  readonly key: KeyState | null;
   readonly isRevoked: boolean;
   readonly nodeCount: number;
   /** Costly, and only needed for texts and advice. */
@@ -97,6 +101,14 @@ export interface LockFacts {
   readonly fairQueue?: FairQueue | undefined;
   /** A force-expire failed to wake its waiters, and none has acquired since. Also only for the detail. */
   readonly hasSleepers?: boolean;
+  /** The latest hold that has ended, with Unix times. This and the next three are also only for the detail. */
+  readonly previousHold?: HoldRecord | undefined;
+  /** The review of possible locks has this sign for it. */
+  readonly keepsExpiring?: boolean;
+  /** It is not listed, and only read at intervals since someone opened it. */
+  readonly isSampled?: boolean;
+  /** When its last trace ended, also if that saw nothing. */
+  readonly tracedAt?: number | undefined;
   /** The latest trace of this hold. */
   readonly trace: Traced | null;
   /** A trace found data under this name, and the key still holds no token. */
@@ -191,6 +203,11 @@ export function measureTimeLeft({ verdict, refusals }: Pick<LockFacts, "verdict"
 /** For how long the key has had its value. That is longer than `heldMs` where it may have been released and taken again. */
 export function measureValueAgeMs({ heldMs, hold, now }: LockFacts): number | null {
   return heldMs === null || hold.maybeRetakenAt === undefined ? heldMs : now - (hold.firstSeenAt ?? now);
+}
+
+/** Whether a trace has run during this hold, so that the advice moves on. */
+export function wasTraced({ trace, tracedAt, hold, now }: LockFacts): boolean {
+  return trace !== null || (tracedAt !== undefined && tracedAt >= (hold.firstSeenAt ?? now));
 }
 
 export function isSilent({ holder }: Pick<LockFacts, "holder">): boolean {

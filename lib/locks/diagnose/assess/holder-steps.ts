@@ -1,8 +1,8 @@
 // What to do about a holder. One that has gone leaves a lock to remove, and one that hangs leaves a process to stop.
 
-import { expectsRenewal, formatDuration, PURPOSES, summarizeHolder } from "@/lib/contract";
+import { expectsRenewal, formatDuration, hostOf, PURPOSES, summarizeHolder, TRACE_MS_MAX } from "@/lib/contract";
 import { listActions } from "./actions";
-import type { LockFacts } from "./facts";
+import { type LockFacts, wasTraced } from "./facts";
 import { findHolderState } from "./holder-state";
 import { describeRemoval, nameHolder, nameHost, processExited, type Step, withoutCode } from "./phrases";
 
@@ -18,7 +18,8 @@ export const THREAD_DUMP = "`jcmd PID Thread.dump_to_file FILE` (before Java 21,
 /** From finding the holder to a free lock. */
 export function listHolderSteps(facts: LockFacts): (string | Step)[] {
   const { holder, connection, purpose, hold } = facts;
-  const { firstStep } = PURPOSES[purpose];
+  const { firstStep: look, ifItHangs } = PURPOSES[purpose];
+  const firstStep: string | Step | null = look && ifItHangs ? { look, check: "If it hangs", action: ifItHangs } : look;
   // Removing a shared lock would also take it from its healthy holders.
   if (firstStep !== null && purpose === "shared") return [firstStep];
   // The process that took a unique lock has only queued the job.
@@ -30,7 +31,8 @@ export function listHolderSteps(facts: LockFacts): (string | Step)[] {
     listActions(facts).request_release.allowed && holder?.releaseRequestedMsAgo === null
       ? [
           {
-            text: "If it makes no progress, request a release, which interrupts its job.",
+            check: "If it makes no progress",
+            action: "request a release, which interrupts its job.",
             buttons: ["request_release"],
           },
         ]
@@ -38,15 +40,15 @@ export function listHolderSteps(facts: LockFacts): (string | Step)[] {
   // Its process is a console.
   if (facts.isManual) return ["Ask the operator who acquired it in the console to release it.", ...request];
   const steps = request.length > 0 ? [`Find the process: ${nameHolder(facts)}.`, ...request] : [describeSearch(facts)];
-  const stop =
+  const stop: Step =
     request.length > 0
-      ? "If it ignores the request and still makes no progress, stop it."
-      : `${describeThreadDump(facts)}If it runs this job and makes no progress, stop it.`;
+      ? { check: "If it ignores the request and still makes no progress", action: "stop it." }
+      : { look: describeThreadDump(facts), check: "If it runs this job and makes no progress", action: "stop it." };
   if ((state !== "renewing" && state !== "late") || hold.fullMs === null)
     return [...steps, stop, describeRemoval(facts)];
   const ttl = formatDuration(1000 * Math.max(1, Math.ceil(Math.round(hold.fullMs / 100) / 10)));
   const rerun = purpose === "job" ? ", and the queue gives the job to another worker" : "";
-  steps.push(`${stop} The lock then frees itself within ${ttl}${rerun}.`);
+  steps.push({ ...stop, action: `${stop.action} The lock then frees itself within ${ttl}${rerun}.` });
   return hold.fullMs > SHORT_TTL_MS ? [...steps, describeRemoval(facts)] : steps;
 }
 
@@ -66,24 +68,40 @@ export function describeSearch(facts: LockFacts): string | Step {
     const text = `Find the process, ${nameHolder(facts)}. On its host, or inside its container: \`${command}\`. ${NOT_FOUND}: check its logs too.`;
     return { text, buttons: [], command };
   }
-  if (connection !== undefined) {
-    const sourcePort = connection.address.match(/:(\d+)$/)?.[1];
-    // The port of a closed connection may belong to another process by now.
-    if (connection.closedAt !== null || sourcePort === undefined)
-      return `Find the process on ${nameHost(facts)}: search its logs for the lock.`;
-    if (!facts.showsAddresses) return "Find the process. The lock's page shows operators its host and the command.";
-    // The server's port is left out, since the console may reach it through a tunnel. Alpine has only netstat.
-    const command = `ss -tnp 'sport = :${sourcePort}' || netstat -tnp | awk '$4~/:${sourcePort}$/'`;
-    const text = `Find the process. On ${nameHost(facts)}: \`${command}\`. ${NOT_FOUND}: behind a proxy or NAT, search the logs for the lock instead.`;
-    return { text, buttons: [], command };
-  }
-  if (trace?.clients?.some(({ role }) => role === "holder"))
-    return "Find the process by the connection that the lock's last trace names.";
-  const isRenewed = expectsRenewal(findHolderState(facts));
+  // The port of a closed connection may belong to another process by now.
+  if (connection !== undefined)
+    return describeSearchByPort(facts, nameHost(facts), connection.closedAt === null ? connection.address : "");
+  const traced = trace?.clients?.find(({ role }) => role === "holder")?.address;
+  if (traced !== undefined)
+    return describeSearchByPort(facts, facts.showsAddresses ? hostOf(traced) : nameHost(facts), traced);
+  const inLogs = "search your application's logs for the lock or its job.";
+  // Only the process that ran a trace knows its addresses.
+  if (trace?.clients === null)
+    return `Find the process by its address, if the last trace showed a holder. Otherwise ${inLogs}`;
+  if (wasTraced(facts) || !mayRenewSoon(facts)) return `Find the process: ${inLogs}`;
   return {
-    text: `Find the process: ${isRenewed ? "trace its next renewal (admin role), or " : ""}search your application's logs for the lock or its job.`,
-    buttons: isRenewed ? ["find_holder"] : [],
+    text: `Find the process: trace the lock to see who renews it (admin role), or ${inLogs}`,
+    buttons: ["find_holder"],
   };
+}
+
+function describeSearchByPort({ showsAddresses }: LockFacts, host: string, address: string): string | Step {
+  const sourcePort = address.match(/:(\d+)$/)?.[1];
+  if (sourcePort === undefined) return `Find the process on ${host}: search its logs for the lock.`;
+  if (!showsAddresses) return "Find the process. The lock's page shows operators its host and the command.";
+  // The server's port is left out, since the console may reach it through a tunnel. Alpine has only netstat.
+  const command = `ss -tnp 'sport = :${sourcePort}' || netstat -tnp | awk '$4~/:${sourcePort}$/'`;
+  const text = `Find the process. On ${host}: \`${command}\`. ${NOT_FOUND}: behind a proxy or NAT, search the logs for the lock instead.`;
+  return { text, buttons: [], command };
+}
+
+/** Whether a trace has a chance to see a renewal. It has none if the key was already observed for as long without one. */
+export function mayRenewSoon(facts: LockFacts): boolean {
+  const { hold, now, verdict } = facts;
+  const state = findHolderState(facts);
+  if (state === null || verdict.noExpiry || state.renewal === "stopped") return false;
+  if (expectsRenewal(state) && state.renewal !== "late") return true;
+  return now - (hold.rhythm?.lateAt ?? hold.maybeRetakenAt ?? hold.firstSeenAt ?? now) < TRACE_MS_MAX;
 }
 
 /** A JVM has many threads, and only one of them holds the lock. Empty for other holders. */
@@ -91,5 +109,5 @@ export function describeThreadDump({ layout, connection, showsAddresses }: LockF
   if (!JAVA_LAYOUT.test(layout?.id ?? "") && !(showsAddresses && JAVA_CLIENT.test(connection?.library ?? "")))
     return "";
   const thread = layout?.id.startsWith("redisson-") && layout.holderProcess ? ` (${layout.holderLabel})` : "";
-  return `Look at its thread${thread} a few times with ${THREAD_DUMP}. Judge its progress by its logs: a working thread can keep one stack, and asynchronous code has no thread. `;
+  return `Look at its thread${thread} a few times with ${THREAD_DUMP}. Judge its progress by its logs: a working thread can keep one stack, and asynchronous code has no thread.`;
 }

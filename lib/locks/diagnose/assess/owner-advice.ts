@@ -1,7 +1,7 @@
 // Advice that follows from what the owner of a lock, or its waiters, were seen to send.
 
 import type { Deadlock } from "../waits/wait-graph";
-import type { LockFacts } from "./facts";
+import { type LockFacts, wasTraced } from "./facts";
 import { describeSearch, describeThreadDump, listHolderSteps, THREAD_DUMP } from "./holder-steps";
 import { investigate, type SafeAdvice } from "./phrases";
 
@@ -31,7 +31,11 @@ export function adviseOnDeadlock(facts: LockFacts): SafeAdvice {
   return investigate(
     "Possible deadlock between threads, whose watchdog keeps their locks from expiring.",
     `Check with ${THREAD_DUMP} that these threads wait in lock(), and not in a tryLock(), which gives up by itself: ${named.join("; ")}.`,
-    "If they all do, restart one of the processes, and no other. The deadlock is shown until its locks expire, and the other threads then continue.",
+    {
+      check: "If they all do",
+      action:
+        "restart one of the processes, and no other. The deadlock is shown until its locks expire, and the other threads then continue.",
+    },
     "To prevent it, take these locks in the same order everywhere.",
   );
 }
@@ -42,8 +46,11 @@ export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
     return investigate(
       "This is a long outer hold with nested calls, or a missing unlock(): both send the same commands.",
       describeSearch(facts),
-      `${describeThreadDump(facts)}If it is inside the locked code and makes progress, leave it alone.`,
-      "Stop the process only if repeated dumps show its thread outside the locked code, or its logs show no progress. The lock then expires.",
+      `${describeThreadDump(facts)} If it is inside the locked code and makes progress, leave it alone.`.trim(),
+      {
+        check: "Only if repeated dumps show its thread outside the locked code, or its logs show no progress",
+        action: "stop the process. The lock then expires.",
+      },
     );
   if (facts.refusals?.extendsTtl)
     return investigate(
@@ -52,9 +59,13 @@ export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
       "Unless each attempt is meant to extend it, acquire with one command, SET with NX and PX, in place of SETNX and EXPIRE.",
     );
   if (facts.hold.maybeRetakenAt === undefined) return null;
+  if (wasTraced(facts) || facts.connection !== undefined) return investigate(ONE_OR_MANY, ...listHolderSteps(facts));
   return investigate(
     `${ONE_OR_MANY} Only a trace tells a renewal from a release and a new acquire.`,
     { text: "Trace the lock (admin role), or turn on Identify holders.", buttons: ["trace"] },
-    "If nobody releases it and its holder makes no progress, stop its process: the lock then expires.",
+    {
+      check: "If nobody releases it and its holder makes no progress",
+      action: "stop its process: the lock then expires.",
+    },
   );
 }

@@ -21,12 +21,25 @@ export const EXPIRES_SOON_MS = 10_000;
 export type SafeAdvice = Advice &
   ({ readonly action: Exclude<Advice["action"], "revoke" | "force_expire"> } | { readonly check: string });
 
-/** A step of advice that can be carried out in the console or in a shell. */
-export interface Step {
+type DestructiveButton = "request_release" | "revoke" | "force_expire";
+
+/** A step that stops no process and changes no key. */
+interface HarmlessStep {
   readonly text: string;
-  readonly buttons: readonly AdviceButton[];
+  readonly buttons: readonly Exclude<AdviceButton, DestructiveButton>[];
   readonly command?: string;
 }
+
+/** A step that interrupts or stops a process, or takes a lock away. It reads as "LOOK CHECK, ACTION". */
+interface DestructiveStep {
+  /** Sentences on how to make the check. */
+  readonly look?: string;
+  readonly check: `${"If" | "Only if" | "Once"} ${string}`;
+  readonly action: string;
+  readonly buttons?: readonly DestructiveButton[];
+}
+
+export type Step = HarmlessStep | DestructiveStep;
 
 export const none = (reason: string): SafeAdvice => ({ action: "none", reason, check: null });
 export const wait = (reason: string): SafeAdvice => ({ action: "wait", reason, check: null });
@@ -56,19 +69,20 @@ export function addStep(advice: SafeAdvice, step: string | Step): SafeAdvice {
     reason: `${reason} ${toText(step)}`.trim(),
     summary,
     steps: [...steps, toText(step)],
-    buttons: typeof step === "string" ? buttons : [...buttons, ...step.buttons],
-    ...(typeof step !== "string" && step.command !== undefined && { command: step.command }),
+    buttons: typeof step === "string" ? buttons : [...buttons, ...(step.buttons ?? [])],
+    ...(typeof step !== "string" && "command" in step && { command: step.command }),
   };
 }
 
-export function toText(step: string | Step): string {
-  return typeof step === "string" ? step : step.text;
+function toText(step: string | Step): string {
+  if (typeof step === "string") return step;
+  return "text" in step ? step.text : `${step.look ?? ""} ${step.check}, ${step.action}`.trim();
 }
 
 /** How to remove a lock whose work has ended. It never names an action that the console refuses. */
 export function describeRemoval(
   { layout, verdict, refusals }: LockFacts,
-  condition = "Once it has exited, and no other process continues its work",
+  check: DestructiveStep["check"] = "Once it has exited, and no other process continues its work",
 ): Step {
   const { howToClear, tip } = layout?.usage ?? {};
   if (layout?.refusal !== undefined && howToClear === undefined)
@@ -78,7 +92,8 @@ export function describeRemoval(
     howToClear ?? (verdict.noExpiry || refusals?.extendsTtl ? [] : "wait for its TTL"),
   ];
   return {
-    text: `${condition}, ${ways.flat().join(" or ")}.${tip === undefined ? "" : ` ${tip}`}`,
+    check,
+    action: `${ways.flat().join(" or ")}.${tip === undefined ? "" : ` ${tip}`}`,
     buttons: layout?.refusal === undefined ? ["force_expire"] : [],
   };
 }

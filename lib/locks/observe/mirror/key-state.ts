@@ -13,6 +13,7 @@ import {
   type ValueKind,
 } from "@/lib/masters/layouts";
 import { readHolderName } from "./holder-name";
+import { findValueShape, type ValueShape } from "./value-shape";
 
 /** A jump of the remaining time counts as one from this size on, milliseconds: below it is rounding and network. */
 export const JUMP_MS = 50;
@@ -21,7 +22,7 @@ export const JUMP_MS = 50;
 export interface KeyState
   extends Pick<
       KeyContent,
-      "type" | "fingerprint" | "recognition" | "clientTag" | "valueKind" | "valueForm" | "holderName"
+      "type" | "fingerprint" | "recognition" | "clientTag" | "valueKind" | "valueForm" | "valueShape" | "holderName"
     >,
     Pick<ReplyTimes, "sentAt" | "receivedAt" | "isFound"> {
   /** The node's own fingerprint, where `unifyFingerprints` replaced it. */
@@ -125,6 +126,10 @@ export class StoredKey implements KeyState {
     return this.content.valueForm;
   }
 
+  get valueShape(): ValueShape | undefined {
+    return this.content.valueShape;
+  }
+
   get holderName(): string | null | undefined {
     return this.content.holderName;
   }
@@ -219,6 +224,7 @@ export interface KeyContent {
   readonly valueKind?: ValueKind | undefined;
   /** See `findValueForm`. */
   readonly valueForm?: number | undefined;
+  readonly valueShape?: ValueShape | undefined;
   /** See `readHolderName`. Null: the value may have one, but the key was not known to be a lock when it was read. */
   readonly holderName?: string | null | undefined;
   /** Of a short string: a hash of its value and of whether it expires; null for other keys. */
@@ -249,8 +255,9 @@ export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyConte
     identity === null ? null : sharedRecognition(addSharers(escapeHolder(addRefusals(identity)), identity));
   const valueKind = classifyValue(value, recognition?.id);
   const valueForm = findValueForm(value);
+  const valueShape = findValueShape(reading);
   const clientTag = value === null ? null : parseToken(value);
-  const content = { type, fingerprint, recognition, clientTag, valueKind, valueForm, mark, isForbidden };
+  const content = { type, fingerprint, recognition, clientTag, valueKind, valueForm, valueShape, mark, isForbidden };
   // A layout knows what its values say, so ordinary tokens cost neither a field nor a test.
   const isUnparsed =
     value !== null && owner === value && !clientTag && (recognition === null || mayHideName(recognition));

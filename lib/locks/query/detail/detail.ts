@@ -3,6 +3,7 @@ import { quorumOf } from "@/lib/engine/core";
 import { boundValidityMs } from "../../diagnose/assess/actions";
 import { advise } from "../../diagnose/assess/advice";
 import { assess } from "../../diagnose/assess/assess";
+import { findDataSign } from "../../diagnose/assess/data-signs";
 import { diagnose } from "../../diagnose/assess/diagnose";
 import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
 import { findBaseline, hasBaseline } from "../../diagnose/assess/limits";
@@ -41,14 +42,19 @@ export async function detailOf(
   const facts = { ...assessed.facts, fairQueue };
   const assessment = fairQueue === undefined ? assessed.assessment : assess(facts);
   const lock = toLockState({ ...assessed, facts, assessment }, context);
-  const obstacles = obstaclesOf(lock, (node) => topology.statuses.get(node), queues, facts.isData);
+  const looksLikeData = ![null, "hidden"].includes(findDataSign(facts));
+  const obstacles = obstaclesOf(lock, (node) => topology.statuses.get(node), queues, looksLikeData);
   const deciding = { ...lock, nodes: [...selectDeciding(lock.nodes, topology)] };
   const waiters = fairQueue ? describeQueued(fairQueue) : await waitersOf(lock, { masters, layouts });
   // The queue of a name without a key may have only dead waiters.
   const queued = waiters.atMost || fairQueue ? 0 : (waiters.count ?? 0);
   return {
     ...lock,
-    diagnosis: diagnose(facts, assessment, Math.max(queued, facts.waiting?.count ?? 0)),
+    diagnosis:
+      looksLikeData && assessment.issue === null
+        ? { headline: null, facts: [] }
+        : diagnose(facts, assessment, Math.max(queued, facts.waiting?.count ?? 0)),
+    looksLikeData: looksLikeData || undefined,
     rule: facts.rule,
     rulesUnavailable: facts.areRulesLoaded ? undefined : true,
     holding: facts.holder?.holding ?? null,
@@ -60,7 +66,7 @@ export async function detailOf(
     hasBaseline: hasBaseline(facts.hold) && facts.purpose !== "shared",
     sharers: listSharers(facts, context),
     oldHolderMayActForMs: lock.revoked ? boundOldHolderMs(deciding) : undefined,
-    hints: [...hintsOf(deciding, layouts), ...describeSharing(facts)],
+    hints: looksLikeData ? [] : [...hintsOf(deciding, layouts), ...describeSharing(facts)],
     obstacles,
     nextChance: nextChanceOf([...selectDeciding(obstacles, topology)], fairQueue),
     quorum: quorumOf(deciding.nodes.length),

@@ -12,6 +12,7 @@ import {
 } from "@/lib/contract";
 import { findNeighbor } from "@/lib/masters/layouts";
 import { waitAtMost } from "../../common/timing";
+import type { LockFacts } from "../../diagnose/assess/facts";
 import { listActionOutcomes } from "../../diagnose/issues/action-outcomes";
 import { type AssessedLock, nameHolder, toLockState } from "../../diagnose/lock-state";
 import { LockStore } from "../../diagnose/lock-store";
@@ -26,8 +27,11 @@ import type { Mirror } from "../../observe/mirror/mirror";
 import type { Sources } from "../../observe/sources";
 import type { Freshness } from "../freshness";
 import type { KnownNames } from "../known-names";
+import type { PossibleLocks } from "../review/review";
 import { type DetailSources, detailOf } from "./detail";
 import { describeForcedLeftovers } from "./hints";
+import { describeKeyFacts, HIDDEN_FACTS } from "./key-facts";
+import type { Followed, OpenedKeys } from "./opened-keys";
 import { addTracedWaiters, adviseAfterTrace, describeTrace, suggestTraceMs } from "./trace";
 import { describeUnknownHolder } from "./unknown-holder";
 import { addWaitingClients } from "./waiters";
@@ -42,6 +46,8 @@ interface LookupSetup {
   readonly tracing: { describe(node: string): Identification | undefined; checkConnections(): Promise<void> };
   readonly store: LockStore;
   readonly names: KnownNames;
+  readonly opened: OpenedKeys;
+  readonly possible: PossibleLocks;
   readonly freshness: Freshness;
 }
 
@@ -111,15 +117,15 @@ export class LockLookup {
     const outcomes = listActionOutcomes(assessed.facts.holds, context.now);
     const hasSleepers = outcomes.some(({ stillBlocked }) => stillBlocked.includes("waiters_not_woken"));
     const showsAddresses = shownTo !== undefined && maySeeKey(shownTo, resource);
-    const facts = { ...assessed.facts, hasSleepers, showsAddresses };
+    const facts = { ...this.#addPast(assessed, holds, context, reader), hasSleepers, showsAddresses };
     const wasForced = (token: string): boolean => findForceExpire(listForced(facts.holds), token) !== undefined;
     const detail = await detailOf({ ...assessed, facts }, holds, context, options);
     const maySeeAddresses = reader === undefined || maySeeKey(reader, resource);
     const identifications = options.masters.map(({ id }) => tracing.describe(id));
     const lastTrace = describeTrace(facts, store.conclusions, context, maySeeAddresses);
-    return {
+    const described: LockDetail = {
       ...nameHolder(detail, states, facts.connection, shownTo),
-      unknownHolder: describeUnknownHolder(facts, identifications),
+      unknownHolder: detail.looksLikeData ? undefined : describeUnknownHolder(facts, identifications),
       refusals: facts.refusals
         ? { count: facts.refusals.count, hosts: showsAddresses ? [...facts.refusals.hosts] : [] }
         : undefined,
@@ -135,6 +141,32 @@ export class LockLookup {
       advice: adviseAfterTrace(detail.advice, lastTrace),
       traceMs: suggestTraceMs(holds.at(-1)),
     };
+    return { ...described, facts: describeKeyFacts(facts, described) };
+  }
+
+  /** Adds what is known of a key's past, and decides no status. */
+  #addPast(assessed: AssessedLock, holds: readonly HoldRecord[], context: ViewContext, reader?: Reader): LockFacts {
+    const { store, possible } = this.#setup;
+    const followed = this.#follow(assessed, holds, reader);
+    const facts = { ...assessed.facts, ...followed?.facts };
+    const { resource, verdict, hold } = facts;
+    const run = store.conclusions.runs.get(resource);
+    return {
+      ...facts,
+      previousHold: [...holds, ...(followed?.holds ?? [])].findLast(({ kind, end }) => kind === "hold" && end !== null),
+      keepsExpiring: facts.rule === null && possible.keepsExpiring(resource, context.now),
+      trace: store.traces.find(resource, verdict.fingerprint, hold.firstSeenAt),
+      tracedAt: run && run.at - epochOffsetOf(context),
+    };
+  }
+
+  /** Null for a key that the mirror follows, and unless a person has opened it who may see any key of this name. */
+  #follow({ facts, states }: AssessedLock, holds: readonly HoldRecord[], reader?: Reader): Followed | null {
+    const { store, opened, freshness } = this.#setup;
+    const { resource, key, certainty } = facts;
+    if (reader === undefined || !maySeeKey(reader, resource) || !freshness.isOpen) return null;
+    const isKnownLock = key === null && (certainty === "confirmed" || holds.length > 0) && !opened.has(resource);
+    return store.rows.all.has(resource) || isKnownLock ? null : opened.open(resource, states);
   }
 
   /** Reads locks from every node, without their holders and waiters. */
@@ -232,8 +264,6 @@ export class LockLookup {
     const store = new LockStore({ isShared: options.isShared, listsEverything: false, maxTtlMs: null });
     const context = { ...freshness.context(), clients: undefined };
     const detail = await detailOf(store.inspect(resource, context, states.map(withoutContent)), [], context, options);
-    const reason = "This key is not a lock that you have permission to inspect. Ask an operator to open it.";
-    if (!detail.mayNotBeLock) return detail;
-    return { ...detail, advisedAction: undefined, advice: { action: "investigate", reason, check: null } };
+    return { ...detail, advisedAction: undefined, facts: HIDDEN_FACTS };
   }
 }

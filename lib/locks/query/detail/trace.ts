@@ -1,6 +1,6 @@
 import { type HoldRecord, type LockDetail, TRACE_MS_DEFAULT, TRACE_MS_MAX, toConclusion } from "@/lib/contract";
 import type { LockFacts } from "../../diagnose/assess/facts";
-import { investigate } from "../../diagnose/assess/phrases";
+import { addStep, investigate } from "../../diagnose/assess/phrases";
 import type { Conclusions } from "../../diagnose/waits/conclusions";
 import { toEpoch, type ViewContext } from "../../observe/context";
 
@@ -45,7 +45,8 @@ export function describeTrace(
 /** A lock that is fine at this moment gets no all-clear while its code has a known mistake. */
 export function adviseAfterTrace(advice: LockDetail["advice"], trace: LockDetail["trace"]): LockDetail["advice"] {
   if (advice.action !== "none" || !trace?.conclusions.some(({ isOutdated }) => !isOutdated)) return advice;
-  return investigate("Change the application as the trace concludes, then trace again to check the fix.");
+  const change = "Change the application as the trace concludes, then trace again to check the fix.";
+  return advice.steps === undefined ? investigate(change) : addStep({ ...advice, action: "investigate" }, change);
 }
 
 /** What a library or a client says of the present comes before a trace. */

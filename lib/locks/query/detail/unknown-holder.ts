@@ -1,6 +1,7 @@
-import { expectsRenewal, type Identification, type LockDetail, TRACE_MS_MAX } from "@/lib/contract";
+import { type Identification, type LockDetail, TRACE_MS_MAX } from "@/lib/contract";
 import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
 import { findHolderState } from "../../diagnose/assess/holder-state";
+import { mayRenewSoon } from "../../diagnose/assess/holder-steps";
 
 /** What can still be found out about a holder that no trace has seen. @param nodes undefined where a command cannot know */
 export function describeUnknownHolder(
@@ -23,14 +24,14 @@ export function describeUnknownHolder(
   const isOn = nodes.some((node) => node?.state === "on") || (!isOff && stopped === undefined);
   if (!isOn && stopped)
     sentences.push(`Identify holders is ${stopped.state === "paused" ? "paused" : "unavailable"}: ${stopped.reason}.`);
-  if (!expectsRenewal(state))
+  if (!mayRenewSoon(facts))
     sentences.push(
-      `${state?.renewal === "stopped" ? "Its renewals have stopped" : "It was not seen to renew regularly"}, so ${isOff ? "Identify holders helps" : "tracing helps"} only with later holds.`,
+      `${state?.renewal === "stopped" ? "Its renewals have stopped" : "It was not seen to renew lately"}, so ${isOff ? "Identify holders helps" : "tracing helps"} only with later holds.`,
       "Search your application's logs for its name.",
     );
-  else if (isOn) sentences.push("Its next renewal can name its connection.");
+  else if (isOn) sentences.push("A renewal can name its connection.");
   else {
-    const isRare = (hold.unrenewed?.everyMs ?? 0) > TRACE_MS_MAX;
+    const isRare = hold.renewals === 0 || (hold.unrenewed?.everyMs ?? 0) > TRACE_MS_MAX;
     sentences.push(
       `A trace can find its connection at the next renewal${isRare ? `, if that comes within ${TRACE_MS_MAX / 1000}s` : ""}.`,
     );

@@ -124,7 +124,7 @@ function isCounter({ holds }: Candidate): boolean {
 }
 
 /** A cooldown or a rate limit expires and returns as well, but has no token. */
-function keepsExpiring({ holds, isToken }: Candidate): boolean {
+export function keepsExpiring({ holds, isToken }: Pick<Candidate, "holds" | "isToken">): boolean {
   const retaken = holds.filter(({ end, endedAt, ttlMs }, index) => {
     const gapMs = (holds[index + 1]?.startedAt ?? Number.POSITIVE_INFINITY) - (endedAt ?? 0);
     return end === "expired" && gapMs <= Math.min(SOON_MS_MAX, ttlMs ?? 0);

@@ -18,7 +18,7 @@ import { isPublic } from "../../diagnose/rows/traits";
 import type { Holds } from "../../holds/holds";
 import { isCoveredByCycles } from "../../recognize/proofs";
 import type { LockRules } from "../../recognize/rules";
-import { type Candidate, ratePattern } from "./evidence";
+import { type Candidate, keepsExpiring, ratePattern } from "./evidence";
 
 const GROUPS_MAX = 100;
 /** Names whose holds are examined, of each pattern. As many more may have a sign. */
@@ -64,6 +64,15 @@ export class PossibleLocks {
     names.set(resource, { ...describeShape(row), goneAt: now });
     if (names.size > RECENT_NAMES_MAX) names.delete(names.keys().next().value);
     this.#recent.set(pattern, names);
+  }
+
+  /** Whether the review gives a possible lock the sign `expiring`. */
+  keepsExpiring(resource: string, now: number): boolean {
+    const gone = this.#recent.get(this.#suggest(resource))?.get(resource);
+    const row = this.#rows.all.get(resource);
+    const shape = row ? describeShape(row) : gone && now - gone.goneAt <= RECENT_MS ? gone : undefined;
+    if (shape === undefined || shape.isData || this.#holds.listStates(resource).at(-1)?.isConfirmed) return false;
+    return keepsExpiring({ isToken: shape.isToken, holds: this.#holds.list(resource) });
   }
 
   /** Whether cycles or a trace have confirmed its family. */

@@ -23,7 +23,11 @@ export const TWO_HOLDERS: ConditionRow = {
       "",
       purpose === "unique"
         ? FIND_DUPLICATE
-        : "Check whether two processes are doing the same work. If so, stop one. Removing a key does not stop its holder.",
+        : {
+            look: "Check whether two processes are doing the same work.",
+            check: "If so",
+            action: "stop one. Removing a key does not stop its holder.",
+          },
       ONE_LIST,
     ),
 };
@@ -50,7 +54,11 @@ export const LOST: ConditionRow = {
       `The lock was lost before its holder was seen to release it. ${describeRisk(facts)}`,
       facts.purpose === "unique"
         ? FIND_DUPLICATE
-        : "Check whether the first holder is still working, and stop it if the work must not run twice.",
+        : {
+            look: "Check whether the first holder is still working.",
+            check: "If it is, and the work must not run twice",
+            action: "stop it.",
+          },
       LOSS_WORDS[facts.lost?.loss.cause ?? "deleted"].cure,
     ),
 };

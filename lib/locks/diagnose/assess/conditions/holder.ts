@@ -33,7 +33,7 @@ export const TOKEN_RETURNED: ConditionRow = {
     investigate(
       "Either the holder writes its key back, so that a revoke or force-expire does not last, or a new job uses the same value.",
       describeSearch(facts),
-      "Stop that process only if its log shows that it still runs the old job.",
+      { check: "Only if its log shows that it still runs the old job", action: "stop that process." },
       describeRemoval(facts),
     ),
 };
@@ -73,7 +73,11 @@ export const HOLDER_UNRESPONSIVE: ConditionRow = {
       "The holder does not respond.",
       investigate(
         "It may resume at any time.",
-        `Check whether ${nameHolder(facts)} is paused, busy or partitioned. Stop it only if it cannot be resumed and makes no progress.`,
+        {
+          look: `Check whether ${nameHolder(facts)} is paused, busy or partitioned.`,
+          check: "Only if it cannot be resumed and makes no progress",
+          action: "stop it.",
+        },
         describeRemoval(facts),
       ),
     ),

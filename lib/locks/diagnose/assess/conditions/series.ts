@@ -69,7 +69,11 @@ export const NO_LEADER: ConditionRow = {
   advice: () =>
     investigate(
       "",
-      "Start the process that should hold this lock, unless it is running. If it is, restart it only if its log shows no progress: it may use another key or server now.",
+      {
+        look: "Start the process that should hold this lock, unless it is running: it may use another key or server now.",
+        check: "Only if its log shows no progress",
+        action: "restart it.",
+      },
       { text: "If it was stopped on purpose, say so on the lock's page.", buttons: ["stopped"] },
     ),
 };

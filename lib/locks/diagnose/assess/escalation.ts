@@ -1,0 +1,91 @@
+// What to do about a running holder that blocks others: ask it, stop it, and only then revoke.
+
+import { expectsRenewal } from "@/lib/contract";
+import { listActions } from "./actions";
+import { has, type LockFacts } from "./facts";
+import { findHolderState } from "./holder-state";
+import { listHolderSteps } from "./holder-steps";
+import { investigate, nameHolder, restate, type SafeAdvice, wait, workStopped } from "./phrases";
+import type { AdviceRow, Situation } from "./situation";
+
+/** How long a holder gets to clean up before a release request counts as ignored. */
+const CLEANUP_MS = 10_000;
+
+/** Rows of the table in `advice.ts`. */
+export const ESCALATION: readonly AdviceRow[] = [
+  {
+    when: (s) => isBlocking(s) && findRequestAgeMs(s.facts) === null && listActions(s.facts).request_release.allowed,
+    advise: (s) => ({ ...adviseRequest(s), action: "request_release" }),
+  },
+  {
+    when: (s) => isBlocking(s) && (findRequestAgeMs(s.facts) ?? CLEANUP_MS) < CLEANUP_MS,
+    advise: () => wait("A release was requested. Give the holder time to clean up."),
+  },
+  {
+    when: (s) => wouldRevokeHelp(s) && findRequestAgeMs(s.facts) !== null,
+    advise: ({ facts }) => stopOrRevoke(facts, "The holder has ignored a release request."),
+  },
+  {
+    when: (s) => wouldRevokeHelp(s) && has(s.conditions, "deadlock"),
+    advise: ({ facts }) =>
+      restate(
+        "Possible deadlock.",
+        stopOrRevoke(facts, "The holder cannot be asked to release. Ending one hold breaks the cycle."),
+      ),
+  },
+  {
+    when: (s) => wouldRevokeHelp(s) && isOverdue(s),
+    advise: ({ facts }) =>
+      restate("The lock has been renewed for unusually long while others wait.", stopOrRevoke(facts, "")),
+  },
+];
+
+function isOverdue({ conditions }: Situation): boolean {
+  return conditions.some(
+    ({ kind, status, explainedBy }) => kind === "held_long" && status === "stuck" && explainedBy === null,
+  );
+}
+
+function isBlocking(situation: Situation): boolean {
+  const { facts, conditions } = situation;
+  if (facts.verdict.noExpiry || has(conditions, "token_returned")) return false;
+  // A trace shows a few seconds, so it only counts against a holder that is overdue anyway.
+  return has(conditions, "queue_stalled", "deadlock") || (has(conditions, "clients_refused") && isOverdue(situation));
+}
+
+/** A revoke only ends renewals: a lock that nobody renews is not free any sooner. */
+function wouldRevokeHelp(situation: Situation): boolean {
+  const { facts } = situation;
+  return isBlocking(situation) && listActions(facts).revoke.allowed && expectsRenewal(findHolderState(facts));
+}
+
+function findRequestAgeMs({ holder }: LockFacts): number | null {
+  return holder?.client.status === "responsive" ? holder.releaseRequestedMsAgo : null;
+}
+
+function adviseRequest({ facts, conditions }: Situation): SafeAdvice {
+  if (!has(conditions, "deadlock"))
+    return restate(
+      "The holder responds, but has kept others waiting for a long time.",
+      investigate("", ...listHolderSteps(facts)),
+    );
+  return restate(
+    "Possible deadlock.",
+    investigate("", {
+      check: "If the logs of these processes show no progress",
+      action: `request a release from ${nameHolder(facts)}: that interrupts its job, and breaks the cycle.`,
+      buttons: ["request_release"],
+    }),
+  );
+}
+
+function stopOrRevoke(facts: LockFacts, summary: string): SafeAdvice {
+  const check = workStopped(nameHolder(facts));
+  const advice = investigate(summary, ...listHolderSteps(facts), {
+    look: `If you cannot stop it: ${check}`,
+    check: "If so",
+    action: "revoke the lock.",
+    buttons: ["revoke"],
+  });
+  return { ...advice, action: "revoke", check };
+}

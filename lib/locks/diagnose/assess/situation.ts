@@ -1,0 +1,43 @@
+// What the rows of the advice table test.
+
+import { findRow } from "./assess";
+import { type DataSign, findDataSign } from "./data-signs";
+import type { Assessment, Condition, LockFacts } from "./facts";
+import type { SafeAdvice } from "./phrases";
+
+export interface Situation extends Pick<Assessment, "conditions" | "issue"> {
+  readonly facts: LockFacts;
+  readonly dataSign: DataSign | null;
+  readonly isFree: boolean;
+  /** The conditions that have a severity and no explanation. */
+  readonly raised: readonly Condition[];
+  /** The worst of them about earlier holds, unless one about the current hold comes first. */
+  readonly series: Condition | undefined;
+  /** The worst of them about the current hold; otherwise the missing TTL of a key that may be an orphan. */
+  readonly worst: Condition | undefined;
+}
+
+export interface AdviceRow {
+  when(situation: Situation): boolean;
+  advise(situation: Situation): SafeAdvice;
+}
+
+export function toSituation(facts: LockFacts, { conditions, issue }: Assessment): Situation {
+  const active = conditions.filter(({ explainedBy }) => explainedBy === null);
+  const raised = active.filter(({ severity }) => severity !== null);
+  const own = raised.filter(({ kind }) => kind !== "force_expire_unfinished");
+  const series = own.find((condition) => findRow(condition).isOfSeries);
+  // The current hold comes before earlier ones, and those before a node's failure.
+  const current = own.find((each) => !findRow(each).isOfSeries && !(series && findRow(each).followsNodes));
+  const mayBeOrphan = !facts.hold.isStartExact || facts.certainty === "possible";
+  return {
+    facts,
+    conditions,
+    issue,
+    dataSign: findDataSign(facts),
+    isFree: facts.verdict.kind === "free",
+    raised,
+    series: current === undefined ? series : undefined,
+    worst: current ?? (mayBeOrphan ? active.find(({ kind }) => kind === "no_expiry") : undefined),
+  };
+}

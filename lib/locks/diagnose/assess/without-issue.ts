@@ -1,0 +1,71 @@
+// Advice for a held key that has no issue. The thresholds of issues keep alerts quiet, so their silence is no all-clear.
+
+import { PURPOSES } from "@/lib/contract";
+import { isSilent, type LockFacts, measureValueAgeMs } from "./facts";
+import { findHolderState } from "./holder-state";
+import { listHolderSteps } from "./holder-steps";
+import { findBaseline, hasBaseline } from "./limits";
+import { investigate, type SafeAdvice } from "./phrases";
+import { describeAgeDoubt } from "./stated-age";
+
+/** A hold is far beyond its baseline at this multiple of the longest normal one, and at this age at the earliest. */
+const FAR_BEYOND_FACTOR = 3;
+const FAR_BEYOND_MS_MIN = 30_000;
+
+const ONLY_IF_BLOCKED = "Act only if work is blocked.";
+const LOCK_OR_DATA = "This may be a lock, or data such as an idempotency key.";
+export const CHECK_NAME = "Check that your application uses this name as a lock.";
+
+/** An observation that deserves a look, although healthy holders can cause it too; null without one. */
+function describeConcern(facts: LockFacts): string | null {
+  const { purpose, hold, holder } = facts;
+  const { connection, renewal } = findHolderState(facts) ?? {};
+  if (connection === "disconnected" && !PURPOSES[purpose].ignores.includes("connection_closed"))
+    return "The holder disconnected, which also happens to holders that are still working.";
+  if (holder?.client.status !== "responsive" && purpose !== "shared") {
+    if (renewal === "late" || renewal === "stopped")
+      return "Its next renewal is overdue. The holder may have exited or hung, or only renew less often now.";
+    if (purpose === "leader" && hold.renewals === 0 && !hold.isStartExact)
+      return "No renewal by this leader was seen yet, which does not prove that it has stopped.";
+  }
+  const longestMs = hold.expected === undefined ? findBaseline(hold)?.longestMs : undefined;
+  if (longestMs === undefined || PURPOSES[purpose].age === null) return null;
+  return (facts.heldMs ?? 0) > Math.max(FAR_BEYOND_MS_MIN, FAR_BEYOND_FACTOR * longestMs)
+    ? "It has been held for far longer than usual."
+    : null;
+}
+
+/** The observation that shows a lock to be in normal use; null without one. */
+export function describeNormalUse(facts: LockFacts): string | null {
+  const { purpose, hold, holder } = facts;
+  if (describeConcern(facts) !== null || isSilent(facts)) return null;
+  if (purpose === "leader")
+    return findHolderState(facts)?.renewal === "renewing" ? `It is renewed on time. ${PURPOSES.leader.meaning}` : null;
+  const ageMs = holder?.heldMs ?? (hold.isStartExact ? measureValueAgeMs(facts) : null);
+  const limitMs = hold.expected?.holdMs ?? findBaseline(hold)?.longestMs;
+  if (ageMs === null || limitMs === undefined || ageMs > limitMs) return null;
+  return `Its age is within ${hold.expected === undefined ? "what is normal for this lock" : "the hold time of its rule"}.`;
+}
+
+/** What to establish first, then the steps for the holder's state, which end with the removal that the layout allows. */
+export function adviseWithSteps(facts: LockFacts, hasCondition: boolean): SafeAdvice {
+  const concern = describeConcern(facts);
+  const isConfirmed = facts.certainty === "confirmed";
+  const reasons = isConfirmed ? [concern ?? describeDoubt(facts)] : [LOCK_OR_DATA, concern ?? []].flat();
+  const first = isConfirmed ? [] : [CHECK_NAME];
+  const advice = investigate([...reasons, ONLY_IF_BLOCKED].join(" "), ...first, ...listHolderSteps(facts));
+  return concern !== null || hasCondition ? advice : { ...advice, action: "none" };
+}
+
+function describeDoubt(facts: LockFacts): string {
+  const { purpose, hold, holder } = facts;
+  const { meaning, age } = PURPOSES[purpose];
+  if (purpose === "leader") return `${meaning} Too few renewals were seen to tell whether they are on time.`;
+  if (age === null && !hasBaseline(hold))
+    return `${meaning} A holder that hangs is found only by a rule with a hold time.`;
+  if (!hold.isStartExact && holder?.heldMs == null)
+    return `${describeAgeDoubt(facts)}, so it may be in use or left behind.`;
+  return hasBaseline(hold)
+    ? "Its value has stayed for longer than the normal holds did, which a slow job also explains."
+    : "Too few holds were observed to tell whether this one is unusually long.";
+}

@@ -1,0 +1,17 @@
+import type { KeyReading } from "@/lib/masters";
+
+/** What kind of string a key has, or the size of its collection. `long` is a string that is too long to be read. */
+export type ValueShape = "json" | "number" | "long" | number;
+
+/** Only its first and last characters are tested, since this runs for every key of a scan. */
+const JSON_START = /^(?:\{\s*["}]|\[\s*(?:["{[\]]|(?:-?[\d.]+|true|false|null)\s*[,\]]))/;
+const JSON_END = /[}\]]\s*$/;
+const NUMBER = /^-?\d{1,19}(?:\.\d+)?$/;
+
+/** Undefined for any other string, and for a collection of unknown size. */
+export function findValueShape({ type, value, elements }: KeyReading): ValueShape | undefined {
+  if (type !== "string") return elements?.size;
+  if (value === null) return "long";
+  if (JSON_START.test(value) && JSON_END.test(value)) return "json";
+  return NUMBER.test(value) ? "number" : undefined;
+}

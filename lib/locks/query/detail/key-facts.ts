@@ -1,0 +1,204 @@
+// The six facts that a lock's page, the API and `why` give about every key. No threshold decides which are told.
+
+import {
+  atLeast,
+  capitalize,
+  countOf,
+  describeClient,
+  describeHoldEnd,
+  escapeInvisible,
+  formatDuration,
+  type HolderConnection,
+  type KeyFact,
+  type KeyFacts,
+  type LockDetail,
+} from "@/lib/contract";
+import { isRandomTokenLayout } from "@/lib/masters/layouts";
+import { findDataSign } from "../../diagnose/assess/data-signs";
+import { isHeld, type LockFacts, measureValueAgeMs, wasTraced } from "../../diagnose/assess/facts";
+import { findBaseline } from "../../diagnose/assess/limits";
+import { measureStatedAgeMs } from "../../diagnose/assess/stated-age";
+
+/** Names and addresses come only from here, where they are already limited to what the reader may see. */
+type Visible = Pick<LockDetail, "holder" | "waiters" | "refusals" | "trace" | "sharers" | "looksLikeData">;
+
+const ADDRESSES_MAX = 3;
+const COLLECTIONS: Readonly<Record<string, readonly [name: string, element: string]>> = {
+  hash: ["hash", "field"],
+  set: ["set", "member"],
+  zset: ["sorted set", "member"],
+  list: ["list", "item"],
+};
+const STRINGS = { json: "JSON", number: "A number", long: "A string over 1 KB" } as const;
+
+const known = (text: string): KeyFact => ({ text, isKnown: true });
+const unknown = (reason?: string): KeyFact => ({ text: reason ? `Unknown: ${reason}` : "Unknown", isKnown: false });
+
+const HIDDEN = unknown("hidden from your role");
+export const HIDDEN_FACTS: KeyFacts = {
+  value: HIDDEN,
+  held: HIDDEN,
+  renewed: HIDDEN,
+  holder: HIDDEN,
+  waiting: HIDDEN,
+  previousHold: HIDDEN,
+};
+
+export function describeKeyFacts(facts: LockFacts, visible: Visible): KeyFacts {
+  const withoutHolder = describeMissingHolder(facts);
+  return {
+    value: describeValue(facts),
+    held: withoutHolder?.held ?? describeAge(facts),
+    renewed: withoutHolder?.renewed ?? describeRenewals(facts),
+    holder: withoutHolder?.holder ?? describeHolder(facts, visible),
+    waiting: describeWaiting(facts, visible),
+    previousHold: describePreviousHold(facts),
+  };
+}
+
+/** Null if a client holds the key, or data occupies its name. */
+function describeMissingHolder(facts: LockFacts): Record<"held" | "holder" | "renewed", KeyFact> | null {
+  const { verdict, isRevoked, key } = facts;
+  if (isRevoked) return { held: known("No: an operator revoked it"), holder: known("Revoked"), renewed: known("No") };
+  if (verdict.kind === "free") return { held: known("No"), holder: known("None on the nodes"), renewed: known("No") };
+  if (isHeld(facts)) return null;
+  if (verdict.kind === "possibly_held")
+    return { held: unknown("too few nodes can be read"), holder: unknown(), renewed: unknown() };
+  if (key?.fingerprint === null) return null;
+  return { held: known("Not on a quorum"), holder: known("None: no token has a quorum"), renewed: unknown() };
+}
+
+function describeValue(facts: LockFacts): KeyFact {
+  const { key, layout, verdict, isRevoked, certainty } = facts;
+  if (key === null) return verdict.kind === "free" ? known("No key") : unknown();
+  if (isRevoked) return known("The marker of a revoke");
+  const { type, valueShape, valueKind } = key;
+  // A weak match of a random value says nothing about its writer.
+  const isLibrary = layout !== null && layout.confidence !== "possible" && findDataSign(facts) === null;
+  const isGuess = certainty === "possible" || isRandomTokenLayout(layout?.id ?? "");
+  const library = isLibrary ? `, ${isGuess ? "like that of" : "in the format of"} ${layout.label}` : "";
+  if (typeof valueShape === "string") return known(STRINGS[valueShape] + library);
+  if (type === "string") return known((valueKind === "token" ? "A token" : "A short string") + library);
+  const collection = COLLECTIONS[type];
+  if (collection === undefined) return known(`A key of type ${type}`);
+  const size = valueShape === undefined ? "" : ` with ${countOf(valueShape, collection[1])}`;
+  return known(`A ${collection[0]}${size}${library}`);
+}
+
+function describeAge(facts: LockFacts): KeyFact {
+  const { hold, holder, isSampled, now } = facts;
+  const normal = describeNormalAge(facts);
+  if (holder?.heldMs != null) return known(formatTime(holder.heldMs) + normal);
+  const statedMs = measureStatedAgeMs(facts);
+  if (statedMs !== null) return known(`About ${formatTime(statedMs)}, according to its value${normal}`);
+  if (hold.firstSeenAt === null) return unknown(`its start was not observed${normal}`);
+  const age = formatTime(measureValueAgeMs(facts) ?? now - hold.firstSeenAt);
+  if (isSampled) return known(`Present at every reading for ${age}; its start was not observed`);
+  if (hold.maybeRetakenAt !== undefined)
+    return known(`The same value for ${atLeast(age)}${normal}: one long hold, or many by the same owner`);
+  return known(hold.isStartExact ? age + normal : `At least ${age}${normal}: its start was not observed`);
+}
+
+function describeNormalAge({ hold }: LockFacts): string {
+  if (hold.expected !== undefined) return `, expected at most ${formatDuration(hold.expected.holdMs)}`;
+  const baseline = findBaseline(hold);
+  if (baseline === null) return "";
+  return `, normally ${baseline.longestMs < 1000 ? "under a second" : `up to ${formatDuration(baseline.longestMs)}`}`;
+}
+
+function describeRenewals(facts: LockFacts): KeyFact {
+  const { hold, verdict, now, refusals, unreadMs } = facts;
+  if (verdict.noExpiry) return known("No TTL");
+  if (refusals?.extendsTtl) return known("TTL reset by the clients that are refused");
+  if (hold.firstSeenAt === null)
+    return unknown("one reading cannot tell. Ask again, and see whether the TTL has risen");
+  const lastAt = hold.rhythm?.lastAt ?? hold.lastRenewedAt ?? hold.maybeRetakenAt;
+  if (lastAt === undefined) {
+    if (hold.renewals > 0) return known("TTL reset at an unknown time");
+    const doubt = findDataSign(facts) === null ? "; healthy holders may renew rarely or never" : "";
+    return known(`Not in the ${formatTime(now - unreadMs - hold.firstSeenAt)} observed${doubt}`);
+  }
+  const last = `${isRenewedByHolder(facts) ? "" : "TTL reset "}${formatTime(now - lastAt)} ago`;
+  if (hold.rhythm?.everyMs == null) return known(last);
+  const { everyMs, lateAt } = hold.rhythm;
+  const every = formatDuration(everyMs < 2000 ? Math.round(everyMs / 100) * 100 : Math.round(everyMs / 1000) * 1000);
+  return known(`${last}, ${now - unreadMs >= lateAt ? "until then" : "about"} every ${every}`);
+}
+
+/** A new hold with the same value resets the TTL too, and so does hand-written code that sends EXPIRE after a refusal. */
+function isRenewedByHolder(facts: LockFacts): boolean {
+  const { holder, connection, hold, layout, key, purpose } = facts;
+  if (hold.maybeRetakenAt !== undefined || findDataSign(facts) !== null) return false;
+  if (holder !== null || connection !== undefined) return true;
+  const namesOwner = key?.valueKind === "token" || key?.type !== "string" || purpose === "leader";
+  return namesOwner && layout !== null && layout.confidence !== "possible";
+}
+
+function describeHolder(facts: LockFacts, { holder, trace, sharers = [], looksLikeData }: Visible): KeyFact {
+  if (looksLikeData) return unknown("it looks like data");
+  if (holder?.client) {
+    const { status } = holder.client;
+    return known(
+      `${escapeInvisible(describeClient(holder.client))}, ${status === "unknown" ? "state unknown" : status}`,
+    );
+  }
+  if (facts.isManual) return known("An operator, in the console");
+  if (sharers.length > 0) return known(countOf(sharers.length, "client"));
+  // A random value can match a token's format by chance.
+  const mayBeChance = facts.certainty === "possible" && facts.key?.valueKind === "token";
+  const name = mayBeChance || holder?.shortLabel === null ? null : (holder?.shortLabel ?? holder?.label ?? null);
+  const withName = (text: string): KeyFact => known(name === null ? capitalize(text) : `${name}; ${text}`);
+  if (holder?.connection) return withName(describeConnection(holder.connection, facts.readAt));
+  const traced = (trace?.clients ?? []).filter(({ role }) => role === "holder").slice(0, ADDRESSES_MAX);
+  if (trace && traced.length > 0) {
+    const addresses = traced.map(({ address }) => address).join(" and ");
+    return withName(`seen at ${addresses} in a trace ${formatTime(facts.readAt - trace.at)} ago`);
+  }
+  if (name !== null) return withName("whether it still runs is unknown");
+  return unknown(
+    wasTraced(facts) && facts.trace?.clients !== null && facts.showsAddresses ? "the last trace saw none" : "",
+  );
+}
+
+/** @param now Unix time in milliseconds */
+export function describeConnection(connection: HolderConnection, now: number): string {
+  const { address, name, library, status, closedAt, note } = connection;
+  const names = escapeInvisible([name, library].filter(Boolean).join(", "));
+  const who = address === null ? "address shown to operators" : `${address}${names && ` (${names})`}`;
+  const states = {
+    open: "connection open",
+    closed: closedAt === null ? "disconnected" : `disconnected ${formatTime(now - closedAt)} ago`,
+    unknown: "connection state unknown",
+  };
+  return `${who}, ${states[status]}${note === undefined ? "" : `: ${note}`}`;
+}
+
+function describeWaiting({ waiting }: LockFacts, { waiters, refusals, looksLikeData }: Visible): KeyFact {
+  const count = Math.max(waiters.atMost ? 0 : (waiters.count ?? 0), waiting?.count ?? 0);
+  const hosts = refusals?.hosts.length ? `, from ${refusals.hosts.join(", ")}` : "";
+  const note = waiters.note.replace(/^Waiters unknown: |\.$/g, "");
+  const number = count.toLocaleString("en-US");
+  if (waiting?.count)
+    return known(`${number}${hosts}; clients have been waiting for ${atLeast(formatTime(waiting.longestMs))}`);
+  if (count > 0) return known(`${number}. ${note}`);
+  if (refusals?.count)
+    return unknown(`clients were refused at least ${countOf(refusals.count, "time")} during this hold`);
+  if (waiters.count === 0) return known("None seen");
+  return unknown(looksLikeData ? "" : note.replace(/^[A-Z](?=[a-z]* )/, (letter) => letter.toLowerCase()));
+}
+
+function describePreviousHold({ previousHold: hold, readAt, isSampled }: LockFacts): KeyFact {
+  if (hold === undefined) return unknown("none was observed");
+  const endedAt = hold.endedAt ?? hold.seenAt;
+  const ago = `${formatTime(readAt - endedAt)} ago`;
+  if (hold.end === "unknown") return unknown(`one was last seen ${ago}, but not how it ended`);
+  if (isSampled) return known(`${hold.end === "expired" ? "Expired" : "Deleted or overwritten"} ${ago}`);
+  const length = atLeast(formatDuration(Math.max(1, endedAt - hold.startedAt)), !hold.isStartExact);
+  const end = `${capitalize(describeHoldEnd(hold))} after ${length}, ${ago}`;
+  if (hold.end !== "expired") return known(end);
+  return known(`${end}; ${hold.releasedAt === null ? "no release was seen" : "its holder has released it since"}`);
+}
+
+function formatTime(ms: number): string {
+  return formatDuration(1000 * Math.floor(Math.max(0, ms) / 1000));
+}
