@@ -150,6 +150,7 @@ function formatTitle(kind: Kind, cause: Cause): string {
   if (cause.kind === "deadlock") return `Possible deadlock: ${names}`;
   if (cause.kind === "crash_loop") return `Crash loop: holders of ${names} keep dying`;
   if (cause.kind === "no_leader") return `No leader: ${names}`;
+  if (cause.kind === "stuck" && cause.blocking) return `Clients are blocked: ${names}`;
   const title = WORDS[kind].title(names, cause.locks);
   return cause.kind === "client" && cause.client
     ? `${title} (${shownName(cause.client.name)} is ${cause.client.status})`

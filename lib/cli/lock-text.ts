@@ -2,8 +2,8 @@
 
 import {
   CONCLUSION_IS_OUTDATED,
-  countOf,
   describeHolder,
+  describeRefused,
   formatAdvice,
   formatLockStatus,
   hasWaiterCount,
@@ -65,7 +65,7 @@ export function describeFindings({ sharers = [], trace, hints, alsoHeld, rule, r
       `Inferred from a trace ${time(readAt - at)} ago: ${text}${isOutdated ? ` ${CONCLUSION_IS_OUTDATED}` : ""}`,
     );
   if (trace && hasWaiterCount(trace))
-    lines.push(`Last trace, ${time(readAt - trace.at)} ago: ${countOf(trace.waiters, "connection")} refused.`);
+    lines.push(`Last trace, ${time(readAt - trace.at)} ago: ${describeRefused(trace.waiters)}.`);
   lines.push(...hints.map((text) => `- ${text}`));
   if (alsoHeld !== undefined) lines.push(`Hint: ${alsoHeld}`);
   if (rule?.runbookUrl) lines.push(`Runbook: ${rule.runbookUrl}`);

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import { describeLastRenewal, describeRenewing } from "@/lib/contract";
+import { describeRenewing } from "@/lib/contract";
 import { every, redissonThread, Script, type ScriptedClient } from "@/test/support/frameworks/scripted-recording";
 
 const LOCK = "lock:billing";
@@ -69,9 +69,9 @@ test("a leader whose renewal is overdue does not keep renewing, and is no issue 
   acquire(leader, 3, key, tokenOf("leader"), 1500);
   every(10, 13, 64, (at) => leader.send(at, ["expire", key, "1500"]));
   const { pages } = await script.play(125, { identifiesHolders: false, read: [key, 70, 125] });
-  expect(pages.map((page) => [page.severity, describeRenewing(page), describeLastRenewal(page)])).toEqual([
-    [null, "Keeps renewing", null],
-    [null, null, expect.stringMatching(/^Last seen renewed 1m/)],
+  expect(pages.map((page) => [page.severity, describeRenewing(page), page.facts?.renewed.text])).toEqual([
+    [null, "Keeps renewing", expect.stringMatching(/^\ds ago, about every 10s/)],
+    [null, null, expect.stringMatching(/^1m.* ago, until then every 10s/)],
   ]);
 });
 

@@ -10,14 +10,18 @@ const ISSUE_KINDS: Partial<Record<string, readonly Issue["kind"][]>> = {
   no_expiry: ["no_expiry"],
 };
 
-const STOPS_PROCESS = /\b(stop|restart) (it|its|one|that|the|them|any|a)\b/i;
+const DESTROYS = /\b(stop|restart|force-expire|revoke) (it|its|one|that|the|them|any)\b|request a release/i;
+const CHECKS = /\b(if|once)\b/i;
 
 /** Principles 1 and 14: neither a removal nor stopping a process is advised without a check. */
 export function findUnsafeAdvice(advised: readonly { readonly advice: Advice | null }[]): string[] {
   return advised.flatMap(({ advice }) => {
     const isDestructive = advice?.action === "revoke" || advice?.action === "force_expire";
     if (isDestructive && !advice.check) return `advice: ${advice.action} has no check`;
-    const unchecked = advice?.steps?.filter((step) => STOPS_PROCESS.test(step) && !/\bif\b/i.test(step)) ?? [];
+    const unchecked = (advice?.steps ?? []).filter((step, index, steps) => {
+      const at = step.search(DESTROYS);
+      return at >= 0 && !CHECKS.test(step.slice(0, at)) && steps[index - 1] !== advice?.check;
+    });
     return unchecked.map((step) => `advice: "${step}" has no check`);
   });
 }

@@ -18,6 +18,7 @@ import {
   readPages,
 } from "./observe";
 import { Simulation } from "./simulation";
+import { findFalseFacts } from "./true-facts";
 import { type Expectation, isOneOf, LOCK, matchesSetup, type OneOf, type Setup, type World } from "./world";
 
 /** How much later a console without an open page may notice something, seconds. */
@@ -134,7 +135,7 @@ async function check(moment: Moment, simulation: Simulation, inventory: Inventor
   errors.push(...findUnsafeAdvice([...pages.issues, ...pages.details]));
   errors.push(...checkIssues(expectation, listStoryIssues(pages.issues, simulation), simulation));
   for (const detail of pages.details.filter(({ resource }) => names.includes(resource)))
-    errors.push(...checkLock(expectation, detail, pages, simulation));
+    errors.push(...checkLock(expectation, detail, pages, simulation), ...findFalseFacts(detail, simulation));
   for (const name of expectation.ends ? names : [])
     errors.push(
       ...compareLists("ends", (await readHolds(simulation, inventory, name)).map(describeEnd), expectation.ends),

@@ -253,6 +253,10 @@ export class Simulation {
     return Math.max(this.#tracedWaitMs, ...this.#workers.map((worker) => now - (worker.waitingSince(resource) ?? now)));
   }
 
+  trueTime(): number {
+    return EPOCH_MS + this.clock.now();
+  }
+
   wallClock(): number {
     return EPOCH_MS + this.clock.now() + this.#wallClockStepMs;
   }

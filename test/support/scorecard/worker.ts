@@ -81,6 +81,8 @@ export interface TrueHold {
   expiresAt: number;
   /** By its last renewal on any node. */
   keysExpireAt?: number;
+  renewedAt?: number;
+  readonly pid: number;
   releasedAt: number | null;
   /** On how many nodes it has its key, why the others went, and when too few were left to keep others out. */
   keys: number;
@@ -280,6 +282,7 @@ export class Worker {
     const truth = {
       resource,
       token,
+      pid: this.info.pid,
       startedAt,
       expiresAt,
       releasedAt: null,
@@ -326,6 +329,7 @@ export class Worker {
     const masters = hold.options.rewrites ? this.#writable : this.#findKeys(hold);
     this.#cover(hold.options);
     for (const master of masters) master.set(hold.resource, hold.token, 1000 * hold.options.ttl);
+    if (masters.length > 0) hold.truth.renewedAt = this.#world.trueTime();
     if (masters.length > 0) hold.truth.keysExpireAt = this.#world.trueTime() + 1000 * hold.options.ttl;
     if (this.#isQuorum(masters)) {
       hold.truth.expiresAt = this.#world.trueTime() + 1000 * hold.options.ttl;

@@ -43,7 +43,7 @@ test("a semaphore shows its holders' ages, without tokens, figures or an all-cle
   const ages = lock.sharers?.map(({ firstSeenAt }) => (lock.readAt - firstSeenAt) / 1000);
   expect(ages).toEqual([60, 1, 0].map((age) => expect.closeTo(age, -0.5)));
   expect(JSON.stringify(lock)).not.toContain(TOKEN_END);
-  expect([lock.severity, labelAdvice(lock.advice, lock)]).toEqual([null, "Unknown"]);
+  expect([lock.severity, labelAdvice(lock.advice, lock)]).toEqual([null, null]);
   const changes = inventory.record.takeHolds();
   expect(changes).toMatchObject({ ended: [], inferred: [] });
   expect(new BusyMeter().add(changes, simulation.wallClock(), 70_000)).toEqual([]);

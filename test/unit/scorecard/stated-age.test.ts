@@ -58,7 +58,10 @@ test("a rule's hold time makes it critical only by the observed time", async () 
 
 test.each(["dogpile", "redbeat"])("a normal age of %s is only displayed", async (library) => {
   const lock = await (await start(library, 120_000))(5);
-  expect(lock).toMatchObject({ severity: null, diagnosis: { facts: ["Held for about 2m, according to its value."] } });
+  expect(lock).toMatchObject({
+    severity: null,
+    facts: { held: { text: expect.stringMatching(/^About 2m \d+s, according to its value/) } },
+  });
   expect(lock?.advice.reason).not.toContain("age is unknown");
 });
 

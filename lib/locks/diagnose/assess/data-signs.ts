@@ -15,7 +15,7 @@ export function findDataSign({
   certainty,
   layout,
 }: LockFacts): DataSign | null {
-  if (key === null || isRevoked) return null;
+  if (key === null || (isRevoked && rule?.kind !== "not_locks")) return null;
   if (key.type === HIDDEN_TYPE) return "hidden";
   if (rule?.kind === "not_locks") return "rule";
   if (isData) return "trace";

@@ -1,6 +1,14 @@
 // What to do about a holder. One that has gone leaves a lock to remove, and one that hangs leaves a process to stop.
 
-import { expectsRenewal, formatDuration, hostOf, PURPOSES, summarizeHolder, TRACE_MS_MAX } from "@/lib/contract";
+import {
+  describeHolderSearch,
+  expectsRenewal,
+  formatDuration,
+  hostOf,
+  PURPOSES,
+  summarizeHolder,
+  TRACE_MS_MAX,
+} from "@/lib/contract";
 import { listActions } from "./actions";
 import { type LockFacts, wasTraced } from "./facts";
 import { findHolderState } from "./holder-state";
@@ -68,10 +76,13 @@ export function describeSearch(facts: LockFacts): string | Step {
     const text = `Find the process, ${nameHolder(facts)}. On its host, or inside its container: \`${command}\`. ${NOT_FOUND}: check its logs too.`;
     return { text, buttons: [], command };
   }
+  const holders = trace?.clients?.filter(({ role }) => role === "holder") ?? [];
+  const comparison = holders.length > 1 && facts.showsAddresses && describeHolderSearch(holders);
+  if (comparison) return comparison;
   // The port of a closed connection may belong to another process by now.
   if (connection !== undefined)
     return describeSearchByPort(facts, nameHost(facts), connection.closedAt === null ? connection.address : "");
-  const traced = trace?.clients?.find(({ role }) => role === "holder")?.address;
+  const traced = holders[0]?.address;
   if (traced !== undefined)
     return describeSearchByPort(facts, facts.showsAddresses ? hostOf(traced) : nameHost(facts), traced);
   const inLogs = "search your application's logs for the lock or its job.";

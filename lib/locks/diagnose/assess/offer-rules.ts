@@ -1,6 +1,5 @@
 // The rules that would explain a lock's issue, as the last step of its advice.
 
-import type { AdviceButton } from "@/lib/contract";
 import { findRow } from "./assess";
 import { type Condition, type ConditionKind, has, type LockFacts } from "./facts";
 import type { Step } from "./phrases";
@@ -51,7 +50,12 @@ export function offerRules(facts: LockFacts, raised: readonly Condition[]): Step
 }
 
 /** The purposes that would explain a long hold, and fit how the lock behaves. */
-function listOtherPurposes({ purpose, verdict, hold, layout }: LockFacts): readonly AdviceButton[] {
+function listOtherPurposes({
+  purpose,
+  verdict,
+  hold,
+  layout,
+}: LockFacts): readonly ("unique" | "schedule" | "expire" | "leader")[] {
   if (purpose !== "mutex") return [];
   if (verdict.noExpiry) return layout?.confidence === "certain" ? [] : ["unique", "schedule"];
   if (hold.ttlJump) return ["expire"];

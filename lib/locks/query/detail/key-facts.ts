@@ -148,8 +148,9 @@ function describeHolder(facts: LockFacts, { holder, trace, sharers = [], looksLi
   const mayBeChance = facts.certainty === "possible" && facts.key?.valueKind === "token";
   const name = mayBeChance || holder?.shortLabel === null ? null : (holder?.shortLabel ?? holder?.label ?? null);
   const withName = (text: string): KeyFact => known(name === null ? capitalize(text) : `${name}; ${text}`);
-  if (holder?.connection) return withName(describeConnection(holder.connection, facts.readAt));
   const traced = (trace?.clients ?? []).filter(({ role }) => role === "holder").slice(0, ADDRESSES_MAX);
+  if (holder?.connection && (traced.length < 2 || holder.connection.status === "closed"))
+    return withName(describeConnection(holder.connection, facts.readAt));
   if (trace && traced.length > 0) {
     const addresses = traced.map(({ address }) => address).join(" and ");
     return withName(`seen at ${addresses} in a trace ${formatTime(facts.readAt - trace.at)} ago`);

@@ -8,6 +8,7 @@ import {
   mergeHolds,
   type Reader,
   selectConnection,
+  TRACE_MS_MAX,
   toApiConnection,
 } from "@/lib/contract";
 import { findNeighbor } from "@/lib/masters/layouts";
@@ -32,7 +33,7 @@ import { type DetailSources, detailOf } from "./detail";
 import { describeForcedLeftovers } from "./hints";
 import { describeKeyFacts, HIDDEN_FACTS } from "./key-facts";
 import type { Followed, OpenedKeys } from "./opened-keys";
-import { addTracedWaiters, adviseAfterTrace, describeTrace, suggestTraceMs } from "./trace";
+import { addTracedWaiters, adviseAfterTrace, describeTrace, needsLongestTrace, suggestTraceMs } from "./trace";
 import { describeUnknownHolder } from "./unknown-holder";
 import { addWaitingClients } from "./waiters";
 
@@ -139,7 +140,7 @@ export class LockLookup {
       ),
       trace: lastTrace,
       advice: adviseAfterTrace(detail.advice, lastTrace),
-      traceMs: suggestTraceMs(holds.at(-1)),
+      traceMs: needsLongestTrace(facts) ? TRACE_MS_MAX : suggestTraceMs(holds.at(-1)),
     };
     return { ...described, facts: describeKeyFacts(facts, described) };
   }

@@ -1,5 +1,6 @@
 import { type HoldRecord, type LockDetail, TRACE_MS_DEFAULT, TRACE_MS_MAX, toConclusion } from "@/lib/contract";
 import type { LockFacts } from "../../diagnose/assess/facts";
+import { mayRenewSoon } from "../../diagnose/assess/holder-steps";
 import { addStep, investigate } from "../../diagnose/assess/phrases";
 import type { Conclusions } from "../../diagnose/waits/conclusions";
 import { toEpoch, type ViewContext } from "../../observe/context";
@@ -15,6 +16,13 @@ export function suggestTraceMs(hold: HoldRecord | undefined): number {
   const [last, before] = hold.renewedAt.toReversed();
   const everyMs = last && before ? last.at - before.at : (hold.ttlMs ?? 0);
   return Math.min(TRACE_MS_MAX, Math.max(TRACE_MS_DEFAULT, 1000 * Math.round((everyMs + MARGIN_MS) / 1000)));
+}
+
+/** A key that was just found may be renewed at any interval, and one that is not listed has no recorded renewals. */
+export function needsLongestTrace(facts: LockFacts): boolean {
+  const { hold, holder, connection, isSampled = false } = facts;
+  const isRhythmUnknown = isSampled || (!hold.isStartExact && hold.renewals === 0);
+  return holder === null && connection === undefined && isRhythmUnknown && mayRenewSoon(facts);
 }
 
 export function describeTrace(

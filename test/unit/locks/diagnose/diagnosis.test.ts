@@ -151,7 +151,7 @@ test.each<Record<string, number>>([{ [LOCK]: 600 }, {}])(
     const inventory = await simulation.startConsole();
     const lock = await simulation.clock.until(inventory.lookup.detail(LOCK));
     expect(lock.advice.reason).toContain("Its age is unknown");
-    expect(labelAdvice(lock.advice, lock)).toBe("Unknown");
+    expect(labelAdvice(lock.advice, lock)).toBeNull();
   },
 );
 

@@ -4,7 +4,7 @@ import { atLeast, formatDuration } from "@/lib/contract";
 import { ANNOUNCED_MS_MAX } from "../../../holds/age-limits";
 import { hasBlocked } from "../../../holds/baselines/expectations";
 import { BLOCKING_STUCK_MS } from "../../../holds/baselines/hold-limits";
-import { type Found, has, type LockFacts, measureValueAgeMs } from "../facts";
+import { type Found, has, type LockFacts, measureValueAgeMs, wasTraced } from "../facts";
 import { listHolderSteps } from "../holder-steps";
 import { findBaseline, findHoldLimitMs, hasBaseline, hasLongTtl } from "../limits";
 import { adviseOnDeadlock, describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "../owner-advice";
@@ -101,11 +101,16 @@ export const ACCESSED: ConditionRow = {
     text: "Another client keeps accessing this key. It may be waiting for the lock, or only reading it.",
     numbers: {},
   }),
-  advice: () =>
-    investigate("This is only a hint that a client is blocked.", {
-      text: "Trace the lock (admin role) to see which connections try, or look for failed acquires in your application's logs.",
-      buttons: ["trace"],
-    }),
+  advice(facts) {
+    const text =
+      "Trace the lock (admin role) to see which connections try, or look for failed acquires in your application's logs.";
+    return wasTraced(facts)
+      ? investigate(
+          "The last trace saw no client that kept retrying. Act only if work is blocked.",
+          ...listHolderSteps(facts),
+        )
+      : investigate("This is only a hint that a client is blocked.", { text, buttons: ["trace"] });
+  },
 };
 
 /** Within the hold time of a rule, waiting is normal however long it takes. */
