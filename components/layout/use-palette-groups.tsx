@@ -1,5 +1,6 @@
 import { ArrowRight, Boxes, Cpu, Plug, Plus, ScanSearch, Search, Server } from "lucide-react";
 import {
+  type ExactKey,
   getLockPath,
   isNameSearch,
   type LockState,
@@ -11,11 +12,14 @@ import {
 } from "@/lib/contract";
 import {
   belowProxy,
+  formatDuration,
   useClients,
   useCluster,
+  useExactKey,
   useForbiddenReason,
   useHolderSearch,
   useLocksNamed,
+  useSettled,
   withCluster,
 } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
@@ -91,7 +95,8 @@ export function useGroupsOfCluster(query: string): readonly PaletteGroup[] {
   ];
   const clients = useClientEntries(query, go);
   const lockActions = useLockActionEntries(name);
-  const byName = useByNameEntries(offeredName, go);
+  const exactKey = useExactKey(useSettled(name), named) ?? found?.exactKey;
+  const byName = useByNameEntries(offeredName, exactKey, go);
   const keySearch = useKeySearchEntries(offeredName, isSecret);
   return [
     ...fitting([{ title: "Pages", entries: pages }], query),
@@ -201,8 +206,12 @@ function useClusterEntries(): readonly PaletteEntry[] {
   return mayConnect ? [...entries, connect] : entries;
 }
 
+function describeKey({ remainingMs }: ExactKey): string {
+  return `key exists, ${remainingMs === null ? "no TTL" : `TTL ${formatDuration(remainingMs)}`}`;
+}
+
 /** Entries for the query itself: the page of the lock with this name, also if it is free, and the search. */
-function useByNameEntries(query: string, go: Go): readonly PaletteEntry[] {
+function useByNameEntries(query: string, key: ExactKey | undefined, go: Go): readonly PaletteEntry[] {
   const blocked = useBlockedReason();
   if (query === "") return [];
   return [
@@ -210,7 +219,7 @@ function useByNameEntries(query: string, go: Go): readonly PaletteEntry[] {
       id: "name open",
       label: `Open “${query}”`,
       icon: ArrowRight,
-      note: "held or free",
+      note: key?.resource === query ? describeKey(key) : "held or free",
       run: go(getLockPath(resourceIdOf(query))),
     },
     {

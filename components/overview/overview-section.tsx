@@ -15,6 +15,7 @@ import { IssueList } from "./issue-list";
 import { IssuePanel } from "./issue-panel";
 import { OtherDatabasesNotice } from "./other-databases";
 import { PossibleRows } from "./possible-rows";
+import { ServerKeys } from "./server-keys";
 import { StateLine } from "./state-line";
 import { DiscoveryNote, UnreadNotice } from "./unread-notice";
 import { useChosen } from "./use-chosen";
@@ -48,7 +49,9 @@ function Overview({ cluster, list }: Props): ReactNode {
   const outsidePanel = clsx("grid grid-cols-1 gap-3", isOpen && "max-md:hidden");
   const total = useFamilyTotal();
   const review = useReview().data;
-  const isFirstRun = useIsFirstRun(cluster, list.confirmed + list.possible + (total?.families ?? 0) > 0);
+  const candidates = describeCandidates(review, list.possible);
+  const hasLocks = list.confirmed + list.possible + (total?.families ?? 0) > 0;
+  const isFirstRun = useIsFirstRun(cluster, hasLocks);
   const isInviting = list.total === 0 && isFirstRun;
   // The demonstration's first issue comes after a few seconds, and would push the families down.
   const { running } = cluster.demonstration;
@@ -70,7 +73,7 @@ function Overview({ cluster, list }: Props): ReactNode {
   return (
     <>
       <div className={outsidePanel}>
-        <StateLine cluster={cluster} list={list} total={total} candidates={describeCandidates(review, list.possible)}>
+        <StateLine cluster={cluster} list={list} total={total} candidates={candidates}>
           {isInviting === false && <DemonstrationButton cluster={cluster} />}
         </StateLine>
       </div>
@@ -102,6 +105,9 @@ function Overview({ cluster, list }: Props): ReactNode {
       <div className={outsidePanel}>
         <FollowedList followed={list.followed.filter(({ resource }) => !selection.includes(resource))} />
         {isInviting === null && <LoadingState what="locks" />}
+        {total !== undefined && !hasLocks && candidates === null && !running && (
+          <ServerKeys cluster={cluster} isFirstRun={isFirstRun !== false} />
+        )}
         {isInviting && <DemonstrationInvitation cluster={cluster} />}
         <FamilyTable cluster={cluster} />
         <PossibleRows groups={review?.groups ?? []} />

@@ -11,10 +11,13 @@ import {
   type LockDetail,
   type LockState,
   maySeeKey,
+  parseState,
   readDuration,
+  type SearchedState,
   type SearchWord,
   searchWords,
   spelledValues,
+  VERDICTS,
 } from "@/lib/contract";
 import { ABSENT_MS, addAlsoHeld, describeConnection, type Inventory } from "@/lib/locks";
 import { checkTracking } from "@/lib/masters";
@@ -24,6 +27,7 @@ import type { Session } from "./session";
 
 /** Every other kind needs observation over time. */
 const INSTANT_EVIDENCE: readonly Evidence["kind"][] = ["no_expiry", "minority"];
+const INSTANT_STATES: readonly SearchedState[] = [...VERDICTS, "confirmed", "possible", "no_expiry", "revoked"];
 export const READING_LIMITS =
   "A direct command knows a lock's past only as far as a console has recorded it. To ask a running console, use --url.";
 
@@ -37,7 +41,10 @@ export function findHistoryTerms({ direct }: Session, search: string, sort = "")
 }
 
 function needsHistory({ qualifier, value }: SearchWord): boolean {
-  if (qualifier === "is:") return /^(problem|stuck)$/i.test(value);
+  if (qualifier === "is:") {
+    const state = parseState(value);
+    return state !== undefined && !INSTANT_STATES.includes(state);
+  }
   if (qualifier === "age<" || qualifier === "age>") return "ms" in readDuration(value, "s");
   if (qualifier !== "evidence:") return false;
   const [prefix = ""] = spelledValues(value);

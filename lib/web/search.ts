@@ -3,7 +3,9 @@ import {
   EVIDENCE_KINDS,
   LOCK_SORTS,
   nodeMeant,
+  parseState,
   readDuration,
+  STATE_VALUES,
   searchWords,
   spelledValues,
   VERDICTS,
@@ -41,6 +43,7 @@ export const QUALIFIERS = [
   { example: "age>1h", meaning: "first seen more than an hour ago (< for less)" },
   { example: "no-expiry", meaning: "has no TTL" },
   { example: "is:problem", meaning: "has an issue" },
+  { example: "is:held", meaning: "has this status; every status in the list works" },
   { example: "is:confirmed", meaning: "known to be a lock" },
   { example: "is:possible", meaning: "looks like a lock, but may be other data" },
   { example: "is:stuck", meaning: "held too long, overdue, deadlocked, or its holder is disconnected or unresponsive" },
@@ -59,6 +62,10 @@ export const QUALIFIERS = [
 export function searchHints(text: string, nodes: readonly string[]): readonly string[] {
   return searchWords(text).flatMap(({ qualifier, value, text: word }) => {
     switch (qualifier) {
+      case "is:":
+        return parseState(value) === undefined
+          ? [`Unknown status “${value}”, so “${word}” is searched as text. Valid values: ${STATE_VALUES.join(", ")}.`]
+          : [];
       case "verdict:":
         return spelledValues(value)
           .filter((verdict) => !VERDICTS.some((known) => known === verdict))

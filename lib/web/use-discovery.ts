@@ -3,6 +3,7 @@ import type { DiscoveryAnswer, OtherDatabases } from "@/lib/contract";
 import { type ApiError, asApiError } from "./api-error";
 import { keys } from "./keys";
 import { call } from "./request";
+import { type Loadable, useData } from "./use-data";
 
 /** Sampling takes several seconds, and up to ten seconds more if a node does not answer. */
 const EXTRA_TIMEOUT_MS = 30_000;
@@ -37,6 +38,19 @@ export function useDiscovery(): DiscoveryState {
     }
   };
   return { ...data, sample: () => void sample() };
+}
+
+const LIVE_REFRESH_MS = 5000;
+const REUSE_MS = 10_000;
+
+/** A sample that is taken when a page opens. @param mode `live` repeats it, which only suits a server with few keys */
+export function useKeySample(mode: "off" | "once" | "live"): Loadable<DiscoveryAnswer> {
+  const read = (): Promise<DiscoveryAnswer> => call("GET /discovery", { extraTimeoutMs: EXTRA_TIMEOUT_MS });
+  const pace =
+    mode === "live"
+      ? { refreshInterval: LIVE_REFRESH_MS }
+      : { dedupingInterval: REUSE_MS, revalidateOnFocus: false, shouldRetryOnError: false };
+  return useData(mode === "off" ? null : "key sample", read, { ...pace, keepPreviousData: false });
 }
 
 /** @throws ApiError */

@@ -6,6 +6,7 @@ import { Dialog } from "../../ui/dialog";
 import { Link } from "../../ui/link";
 import { closeOverlay } from "../../ui/overlay";
 import { PanelWaiting } from "../../ui/panel";
+import { ExactKeyLine } from "../exact-key";
 import { RecordedHolds } from "./recorded-holds";
 
 type Props = { readonly text: string; readonly onSearchName: () => void };
@@ -27,9 +28,10 @@ export function HolderResults({
   onSearchName,
 }: Props & { readonly state: Loadable<HolderSearch> }): ReactNode {
   if (state.kind !== "ready") return <PanelWaiting state={state} what="holds" />;
-  const { locks, holds, complete } = state.data;
+  const { locks, holds, complete, exactKey } = state.data;
   return (
     <div className={`wrap-anywhere grid grid-cols-1 gap-3 ${state.staleBecause === null ? "" : "stale-look"}`}>
+      {exactKey && !locks.some(({ id }) => id === exactKey.id) && <ExactKeyLine found={exactKey} />}
       <p role="status">
         {complete ? "Holds found" : "Incomplete"}: {locks.length} present, {holds.length} recorded
       </p>

@@ -1,7 +1,7 @@
 import { CircleDashed, LockOpen, SearchX, ServerOff } from "lucide-react";
 import type { ReactNode } from "react";
-import { getLockPath, mayLackLocks, type Preset, resourceIdOf } from "@/lib/contract";
-import { type LockPage, presetCounts, searchHints } from "@/lib/web";
+import { mayLackLocks, type Preset } from "@/lib/contract";
+import { type LockPage, presetCounts } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { ButtonLink } from "../../ui/link";
 import { EmptyState } from "../../ui/states";
@@ -10,7 +10,7 @@ type Props = {
   readonly page: LockPage;
   readonly preset: Preset;
   readonly q: string;
-  /** Recorded holds follow below, and must stay on the first screen. */
+  /** The next step follows below, and must stay on the first screen. */
   readonly isNamed: boolean;
   readonly onClear: () => void;
   /** Shown if there are no locks at all. */
@@ -22,16 +22,6 @@ export function LocksEmpty({ page, preset, q, isNamed, onClear, children }: Prop
   const { scan } = page;
   const { all } = presetCounts(page);
   const unread = scan.nodes.filter(({ state }) => state === "unread");
-  const hints = searchHints(
-    q,
-    scan.nodes.map(({ node }) => node),
-  );
-  // Reads the name from every node, also when the lock is free.
-  const exact = isPlainName(q) ? (
-    <ButtonLink href={getLockPath(resourceIdOf(q.trim()))}>
-      <span className="wrap-anywhere">Look up “{q.trim()}”</span>
-    </ButtonLink>
-  ) : null;
   const nodes = <ButtonLink href="/nodes">View nodes</ButtonLink>;
   const Empty = isNamed ? EmptyLine : EmptyState;
   if (all > 0) {
@@ -39,19 +29,9 @@ export function LocksEmpty({ page, preset, q, isNamed, onClear, children }: Prop
       <Empty
         icon={<SearchX />}
         title={preset === "possible" && q === "" ? "No possible locks to review" : "No matching locks"}
-        actions={
-          <>
-            <Button onClick={onClear}>Clear filter</Button>
-            {exact}
-          </>
-        }
+        actions={<Button onClick={onClear}>Clear filter</Button>}
       >
         {all.toLocaleString("en-US")} hidden by the filter.
-        {hints.map((hint) => (
-          <span key={hint} className="mt-1 block">
-            {hint}
-          </span>
-        ))}
       </Empty>
     );
   }
@@ -64,7 +44,7 @@ export function LocksEmpty({ page, preset, q, isNamed, onClear, children }: Prop
   }
   if (mayLackLocks(scan)) {
     return (
-      <Empty icon={<CircleDashed />} title="No locks found so far" actions={exact ?? nodes}>
+      <Empty icon={<CircleDashed />} title="No locks found so far" actions={nodes}>
         {scan.n === 1 || scan.complete === scan.n
           ? "The scan is incomplete, so there may be locks."
           : `${scan.complete} of ${scan.n} nodes scanned. The others may have locks.`}
@@ -79,7 +59,7 @@ export function LocksEmpty({ page, preset, q, isNamed, onClear, children }: Prop
     );
   }
   return (
-    <Empty icon={<LockOpen />} title="No locks" actions={exact ?? children}>
+    <Empty icon={<LockOpen />} title="No locks" actions={isNamed ? null : children}>
       {scan.n === 1
         ? "The scan is complete, and no key looks like a lock."
         : `All ${scan.n} nodes scanned. No key looks like a lock.`}
@@ -94,11 +74,5 @@ function EmptyLine({ title, children, actions }: Parameters<typeof EmptyState>[0
       <div className="grow text-mute">{children}</div>
       {actions}
     </div>
-  );
-}
-
-function isPlainName(q: string): boolean {
-  return (
-    q.trim() !== "" && !/^-|[\s<>*?]/.test(q.trim()) && !/^(verdict|holder|node|client):|^no-expiry$/i.test(q.trim())
   );
 }

@@ -21,6 +21,9 @@ type Props = {
   readonly onSort: (sort: string) => void;
   readonly onRange: (screen: Screen, shift: number) => void;
   readonly chips: ReactNode;
+  /** Shown in the same card, above and below the rows. */
+  readonly header: ReactNode;
+  readonly footer: ReactNode;
   /** Shown if there are no rows. */
   readonly children: ReactNode;
 };
@@ -28,7 +31,19 @@ type Props = {
 const AFTER_TOUCH_MS = 5000;
 
 /** The list. Its rows hold still while the user may be about to act on one. */
-export function LocksList({ page, isPending, isStale, filter, selection, onSort, onRange, chips, children }: Props) {
+export function LocksList({
+  page,
+  isPending,
+  isStale,
+  filter,
+  selection,
+  onSort,
+  onRange,
+  chips,
+  header,
+  footer,
+  children,
+}: Props) {
   const asked = listQuery(filter);
   const list = useRef<HTMLDivElement>(null);
   const screen = useRef<Screen>({ first: 0, last: 0 });
@@ -89,23 +104,27 @@ export function LocksList({ page, isPending, isStale, filter, selection, onSort,
         </Button>
         <SortMenu sort={filter.sort} onSort={onSort} />
       </div>
-      <div
-        ref={list}
-        aria-busy={isPending}
-        {...watching}
-        onPointerEnter={notePointer}
-        onPointerDown={notePointer}
-        // The browser would otherwise scroll along with a row that it has chosen as its anchor.
-        className={`flex flex-col rounded-xl border border-line bg-panel px-2 [overflow-anchor:none] ${isStale ? "stale-look" : ""}`}
-      >
-        {(selection.items.size > 0 || selection.matchesOf !== undefined) && (
-          <SelectionBar rows={rows} selection={selection} all={all} />
-        )}
-        {total === 0 && children}
-        {total > 0 && isNarrow && <LocksCards {...common} />}
-        {total > 0 && !isNarrow && (
-          <LocksTable {...common} sort={parseSort(filter.sort)} onSort={(next) => onSort(formatSort(next))} />
-        )}
+      <div className={`divide-y divide-line rounded-xl border border-line bg-panel ${isStale ? "stale-look" : ""}`}>
+        {header}
+        <div
+          ref={list}
+          aria-busy={isPending}
+          {...watching}
+          onPointerEnter={notePointer}
+          onPointerDown={notePointer}
+          // The browser would otherwise scroll along with a row that it has chosen as its anchor.
+          className="flex flex-col px-2 [overflow-anchor:none]"
+        >
+          {(selection.items.size > 0 || selection.matchesOf !== undefined) && (
+            <SelectionBar rows={rows} selection={selection} all={all} />
+          )}
+          {total === 0 && children}
+          {total > 0 && isNarrow && <LocksCards {...common} />}
+          {total > 0 && !isNarrow && (
+            <LocksTable {...common} sort={parseSort(filter.sort)} onSort={(next) => onSort(formatSort(next))} />
+          )}
+        </div>
+        {footer}
       </div>
       {tooltip}
     </>

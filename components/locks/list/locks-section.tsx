@@ -2,11 +2,29 @@
 
 import { parseAsString, parseAsStringLiteral, useQueryStates } from "nuqs";
 import { useEffect, useEffectEvent } from "react";
-import { DEFAULT_SORT, isNameSearch, listQuery, nameInSearch, PRESETS, splitSearch } from "@/lib/contract";
-import { formatSort, parseSort, useCalmPage, useHolderSearch, useLocks, useSearchText } from "@/lib/web";
+import {
+  DEFAULT_SORT,
+  isNameSearch,
+  listQuery,
+  nameInSearch,
+  PRESETS,
+  splitExclusions,
+  splitSearch,
+} from "@/lib/contract";
+import {
+  formatSort,
+  parseSort,
+  searchHints,
+  useCalmPage,
+  useExactKey,
+  useHolderSearch,
+  useLocks,
+  useSearchText,
+} from "@/lib/web";
 import { Panel } from "../../ui/panel";
 import { FailedState, LoadingState } from "../../ui/states";
 import { AcquireButton } from "../acquire/acquire-dialog";
+import { ExactKeyLine } from "../exact-key";
 import { KeySearch } from "../key-search";
 import { LocksHeader } from "../locks-header";
 import { PossibleLocksNotice } from "../possible-locks";
@@ -15,7 +33,7 @@ import { HOLDER_RESULTS_TITLE, HolderResults } from "./holder-results";
 import { FamilyChip, PresetChips, ScanStatus, SEARCH_MAX, SearchBox } from "./list-controls";
 import { LocksEmpty } from "./locks-empty";
 import { LocksList } from "./locks-list";
-import { RecordedHoldsPanel } from "./recorded-holds";
+import { RecordedHoldsSection } from "./recorded-holds";
 import { useSelection } from "./selection";
 import { useListWindow } from "./use-list-window";
 
@@ -39,6 +57,12 @@ export function LocksSection() {
   const selection = useSelection();
   const state = useLocks(filter, shown);
   const page = useCalmPage(state.data);
+  const exactKey = useExactKey(page === undefined ? "" : search.q, page?.rows ?? []);
+  const { q: wanted, exclude } = splitSearch(search.q);
+  const hints = searchHints(
+    `${wanted} ${splitExclusions(exclude).join(" ")}`,
+    page?.scan.nodes.map(({ node }) => node) ?? [],
+  );
   // Text that may contain a token stays out of the URL, unless it turns out to be part of a name.
   const { text, secret, onChange, publish } = useSearchText(q, (next) => void setFilter({ q: next || null }));
   const found = useHolderSearch(secret);
@@ -72,6 +96,11 @@ export function LocksSection() {
       {secret === null && state.kind === "ready" && page !== undefined && (
         <>
           {show === "possible" && <PossibleLocksNotice count={page.possible} />}
+          {hints.length > 0 && (
+            <p role="status" className="wrap-anywhere text-[13px] text-mute">
+              {hints.join(" ")}
+            </p>
+          )}
           <LocksList
             page={page}
             isPending={state.isPending}
@@ -80,6 +109,19 @@ export function LocksSection() {
             selection={selection}
             onSort={(text) => void setFilter({ sort: text })}
             onRange={onRange}
+            header={
+              exactKey && (
+                <div className="p-4">
+                  <ExactKeyLine found={exactKey} />
+                </div>
+              )
+            }
+            footer={
+              <>
+                {page.total === 0 && exactKey === undefined && <KeySearch text={name} />}
+                {name !== "" && <RecordedHoldsSection key={named} q={named} family={search.family} />}
+              </>
+            }
             chips={
               <PresetChips chosen={show} page={page} onChoose={(preset) => void setFilter({ show: preset })}>
                 {family !== "" && <FamilyChip family={family} onRemove={() => void setFilter({ family: null })} />}
@@ -90,16 +132,12 @@ export function LocksSection() {
               preset={show}
               page={page}
               q={q}
-              isNamed={name !== ""}
+              isNamed={name !== "" || exactKey !== undefined}
               onClear={() => void setFilter({ q: null, family: null, show: null })}
             >
               <AcquireButton>Acquire a lock</AcquireButton>
             </LocksEmpty>
           </LocksList>
-          {name !== "" && <RecordedHoldsPanel key={named} q={named} family={search.family} />}
-          <div className="rounded-xl border border-line bg-panel empty:hidden">
-            {page.total === 0 && <KeySearch text={name} />}
-          </div>
         </>
       )}
     </div>

@@ -15,7 +15,7 @@ import { Button } from "../../ui/button";
 import { Link } from "../../ui/link";
 import { closeOverlay } from "../../ui/overlay";
 import { Paged } from "../../ui/paged";
-import { Panel, PanelWaiting } from "../../ui/panel";
+import { PanelWaiting } from "../../ui/panel";
 
 const HOLDS_PER_LOCK_MAX = 4;
 const GAPS_MAX = 3;
@@ -23,12 +23,13 @@ const GAPS_MAX = 3;
 const RECENT_MS = 10 * 60_000;
 
 /** The recorded holds of the names that fit a search, also of locks that are free now. */
-export function RecordedHoldsPanel({ q, family }: Pick<ListFilter, "q" | "family">): ReactNode {
+export function RecordedHoldsSection({ q, family }: Pick<ListFilter, "q" | "family">): ReactNode {
   const [to, setTo] = useState<number>();
   const state = useHolderSearch(q, { to, family, isLive: false });
   const nextTo = state.data?.nextTo;
   return (
-    <Panel title="Recorded holds">
+    <section aria-label="Recorded holds" className="grid grid-cols-1 gap-2 p-4">
+      <h2 className="font-semibold">Recorded holds</h2>
       {state.kind !== "ready" ? (
         <PanelWaiting state={state} what="holds" />
       ) : (
@@ -48,7 +49,7 @@ export function RecordedHoldsPanel({ q, family }: Pick<ListFilter, "q" | "family
           )}
         </div>
       )}
-    </Panel>
+    </section>
   );
 }
 

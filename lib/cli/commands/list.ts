@@ -1,5 +1,6 @@
 import {
   describeRenewing,
+  type ExactKey,
   formatLockStatus,
   formatValidityNote,
   isAssumedHeld,
@@ -9,7 +10,9 @@ import {
   looksLikeToken,
   noteFormerHolder,
   noteUnextendable,
+  readableKey,
   readLockPages,
+  STATE_VALUES,
   searchWords,
 } from "@/lib/contract";
 import { formatClient, formatConnection } from "../client-text";
@@ -50,12 +53,14 @@ export const list: Command = {
     const q = [certainty, ...words].join(" ").trim();
     const query = { q, ...readSearchOptions(values), sort: String(values.sort ?? "verdict") };
     const read = await readLockPages((range) => session.call("GET /locks", { query: { ...query, ...range } }), limit);
-    const found = { ...read, locks: await addTracedHolders(read.locks, session) };
+    const exactKey = read.locks.some(({ id }) => id === read.exactKey?.id) ? undefined : read.exactKey;
+    const found = { ...read, exactKey, locks: await addTracedHolders(read.locks, session) };
     const terms = findHistoryTerms(session, `${q} ${query.exclude ?? ""}`, query.sort);
     output.answer(found, () => printLocks(found, session, output, terms.length > 0));
     warnOfInvalidFilters(q, output);
     const hasToken = searchWords(query.q).some(looksLikeToken);
-    if (hasToken)
+    if (exactKey !== undefined) noteExactKey(exactKey, session, output);
+    else if (hasToken)
       output.note("For the recorded holds of a token or client ID, use the holder command. For key names, use find.");
     else if (found.total === 0) offerKeySearch(query.q, output, session);
     for (const note of listClientNotes(session)) output.note(plain(note));
@@ -65,8 +70,18 @@ export const list: Command = {
 };
 
 export function warnOfInvalidFilters(search: string, output: Output): void {
-  for (const { text } of searchWords(search).filter(isInvalidFilter))
+  for (const { text, qualifier } of searchWords(search).filter(isInvalidFilter)) {
     output.note(`Warning: ${plain(text)} is not a filter like is:problem or age>5m, so it only matches names.`);
+    if (qualifier === "is:") output.note(`is: takes ${STATE_VALUES.join(", ")}.`);
+  }
+}
+
+/** A note and no row, since a script may act on every row. */
+function noteExactKey({ resource, pathId, nodes, remainingMs }: ExactKey, session: Session, output: Output): void {
+  const ttl = remainingMs === null ? "no TTL" : `TTL ${time(remainingMs)}`;
+  const word = readableKey(resource) === resource && !/^[-~]/.test(resource) ? resource : pathId;
+  output.note(plain(`Key with exactly this name: ${formatName(resource)}, ${ttl}, on ${nodes.join(", ")}.`));
+  output.note(`To inspect it, run: ${session.formatCommand(["why", word])}`);
 }
 
 /** @returns the search word for `--certainty` */

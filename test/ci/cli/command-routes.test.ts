@@ -144,6 +144,13 @@ describe.each(ROUTES)("commands that run %s", (route) => {
     expect(await valuesOf(name)).toEqual([null, null, null]);
   });
 
+  test("list finds a key that is no lock by its exact name, and gives it no row", async () => {
+    await commands.servers[0]?.client.set("Daily {report}", "1", "EX", 600);
+    const { code, out, err } = await run(["list", "Daily {report}"]);
+    expect({ code, out }).toEqual({ code: 0, out: "" });
+    expect(err).toMatch(/exactly this name: Daily \{report\}, TTL \d+m.* why .*'Daily \{report\}'/s);
+  });
+
   test("a mistyped filter gets a warning", async () => {
     expect((await run(["list", "is:stuk", "ttl<soon", "ttl<5m"])).err.match(/\S+(?= is not a filter)/g)).toEqual([
       "is:stuk",

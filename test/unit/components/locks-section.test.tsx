@@ -92,9 +92,24 @@ describe("the list of locks", () => {
   it("takes the filter from the URL, and shows the way out when nothing fits", async () => {
     open(({ query }) => [lockList([risky, held], query.has("q") ? { locks: [], total: 0 } : {})], "?q=orders:43");
     expect(await screen.findByText("No matching locks")).toBeTruthy();
-    expect(screen.getByRole("link", { name: /orders:43/ }).getAttribute("href")).toBe("/locks/orders%3A43");
+    expect(screen.getByRole("button", { name: "Scan key names" })).toBeTruthy();
     await userEvent.click(screen.getByRole("button", { name: "Clear filter" }));
     expect(await screen.findByRole("link", { name: "orders:42" })).toBeTruthy();
+  });
+
+  it("shows the key with the searched name and its TTL, and does not let it be selected", async () => {
+    const exactKey = { id: "mylock", pathId: "~bXlsb2Nr", resource: "mylock", nodes: ["a"], remainingMs: 600_000 };
+    open(list(lockList([], { exactKey })), "?q=mylock");
+    const found = within(await screen.findByRole("region", { name: "Key with this name" }));
+    expect(found.getByRole("link", { name: "mylock" }).getAttribute("href")).toBe("/locks/mylock");
+    expect(found.getByRole("timer").textContent).toMatch(/^TTL \d+m/);
+    expect(screen.queryByRole("checkbox")).toBeNull();
+    expect(screen.queryByRole("button", { name: "Scan key names" })).toBeNull();
+  });
+
+  it.each(["is:stuk", "-is:stuk"])("names the valid statuses after a search for %s", async (q) => {
+    open(list(lockList([])), `?q=${q}`);
+    expect(await screen.findByText(/searched as text. Valid values: .*stuck.*held/)).toBeTruthy();
   });
 
   it.each([

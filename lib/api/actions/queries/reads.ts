@@ -51,6 +51,7 @@ import {
 import { addAlsoHeld } from "@/lib/locks";
 import { type ActionContext, type ConsoleContext, keyFilterOf, share } from "../context";
 import { lockParamsSchema } from "../input";
+import { readExactKey } from "./exact-key";
 
 // Endpoints that only read.
 
@@ -78,7 +79,11 @@ export const listLocks = endpoint("GET /locks", {
   summary: "List locks found on any node",
   query: locksQuerySchema,
   answer: lockListSchema,
-  run: async ({ query }, { cluster, caller }: ActionContext) => cluster.inventory.list(query, caller.person),
+  async run({ query }, context: ActionContext) {
+    const list = await context.cluster.inventory.list(query, context.caller.person);
+    const exactKey = query.cursor === undefined && !query.offset ? await readExactKey(query.q, context) : undefined;
+    return { ...list, ...(exactKey && { exactKey }) };
+  },
 });
 
 export const readLock = endpoint("GET /locks/{id}", {

@@ -11,6 +11,8 @@ import {
   listSecretWords,
   lockIdsOf,
   locksQuerySchema,
+  looksLikeToken,
+  mayContainToken,
   mayLackLocks,
   maySeeKey,
   momentSchema,
@@ -25,6 +27,7 @@ import { findGaps, findHoldsBy, findHoldsNamed } from "@/lib/history";
 import { deriveHolderMarks } from "@/lib/locks";
 import { createConcurrencyLimit } from "../concurrency-limit";
 import { type ActionContext, keyFilterOf } from "../context";
+import { readExactKey } from "./exact-key";
 
 const LOCKS_MAX = 200;
 const DAY_MS = 24 * 60 * 60_000;
@@ -53,6 +56,8 @@ export const searchHolds = endpoint("POST /holds/search", {
     const query = { ...locksQuerySchema.parse({ sort: "resource" }), q, exclude, family, limit: LOCKS_MAX };
     const { readAt, locks, total, scan } = await inventory.list(query, person);
     const words = searchWords(q);
+    // Pages keep a name such as `job:<UUID>` out of the URL of `GET /locks`. A bare token is not sent to the nodes.
+    const exactKey = mayContainToken(q) && !words.some(looksLikeToken) ? await readExactKey(q, context) : undefined;
     const word = words.find(({ qualifier }) => qualifier === "holder:") ?? listSecretWords(q)[0];
     const marks = deriveHolderMarks(word === undefined ? q : readHolderText(word));
     const [hasName, maySee, part] = [searchedName({ q, exclude }), keyFilterOf(context), nameInSearch(q)];
@@ -94,6 +99,7 @@ export const searchHolds = endpoint("POST /holds/search", {
       },
     );
     const gaps = unobserved && [...(searched?.deleted ?? []), ...unobserved];
-    return { readAt, locks, holds, complete: missing.size === 0, nextTo: byName?.searchedAfter, gaps, notes };
+    const complete = missing.size === 0;
+    return { readAt, locks, exactKey, holds, complete, nextTo: byName?.searchedAfter, gaps, notes };
   },
 });

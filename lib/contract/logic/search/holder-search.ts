@@ -7,7 +7,7 @@ import { epochMs } from "../../schemas/numbers";
 import { LOCK_IDS } from "../names/resource-id";
 import { createNameTest, type SearchWord, searchWords } from "./search-words";
 
-export const holderSearchSchema = lockListSchema.pick({ readAt: true, locks: true }).extend({
+export const holderSearchSchema = lockListSchema.pick({ readAt: true, locks: true, exactKey: true }).extend({
   /** Recorded holds other than those in `locks`: the best matches first, and otherwise the latest. */
   holds: z.array(holdSchema.extend({ ...LOCK_IDS, resource: z.string() })),
   /** All present locks and stored holds were searched, and every match is listed. False if holds were deleted early, or after `from`. Not every hold is stored. */

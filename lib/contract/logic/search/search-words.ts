@@ -1,5 +1,6 @@
 import { globMatcher } from "@/lib/masters/layouts";
 import { VERDICTS } from "../../schemas/locks/inputs";
+import { joinStatusLabels } from "./state-filter";
 
 /** One word of a search text. */
 export interface SearchWord {
@@ -19,7 +20,7 @@ const SPACED_VERDICT = /(?<=(?:^|\s)verdict:\S*)(?:at (?=risk\b)|possibly (?=hel
 
 /** The words of a search text; a value may be in quotes, to hold spaces. */
 export function searchWords(text: string): readonly SearchWord[] {
-  return [...joinVerdicts(text).matchAll(WORDS)].map(([, before = "", quoted, bare]) => {
+  return [...joinLabels(text).matchAll(WORDS)].map(([, before = "", quoted, bare]) => {
     if (quoted !== undefined && before === "") return { text: quoted, qualifier: "", value: "", isQuoted: true };
     const word = bare ?? `${before}${quoted}`;
     const [, qualifier = "", value = ""] = QUALIFIED.exec(word) ?? [];
@@ -27,8 +28,8 @@ export function searchWords(text: string): readonly SearchWord[] {
   });
 }
 
-function joinVerdicts(text: string): string {
-  return text.replace(SPACED_VERDICT, (word) => `${word.trim()}_`);
+function joinLabels(text: string): string {
+  return joinStatusLabels(text).replace(SPACED_VERDICT, (word) => `${word.trim()}_`);
 }
 
 /** As `WORDS`, but a comma also ends a term, except in quotes, in brackets and between verdicts. */
@@ -39,7 +40,7 @@ const TERMS = new RegExp(
 
 /** The terms of `exclude`, each of which is a valid `exclude` itself. */
 export function splitExclusions(exclude: string): readonly string[] {
-  return [...new Set(joinVerdicts(exclude).match(TERMS))];
+  return [...new Set(joinLabels(exclude).match(TERMS))];
 }
 
 /** As `WORDS`, with a minus in front of any of them. */
@@ -48,7 +49,7 @@ const SIGNED_WORDS = /\s*(-?(?:[a-z-]+:)?"[^"]*"?|-verdict:(?:\S*(?:at|possibly|
 /** The text of a search box as `q` and `exclude`: a word with a minus in front excludes. */
 export function splitSearch(text: string): { readonly q: string; readonly exclude: string } {
   const excluded: string[] = [];
-  const q = text.replace(SIGNED_WORDS, (spaced, word: string) => {
+  const q = joinStatusLabels(text).replace(SIGNED_WORDS, (spaced, word: string) => {
     if (!word.startsWith("-") || word === "-") return spaced;
     excluded.push(word.slice(1));
     return "";

@@ -2,6 +2,7 @@ import { readDuration } from "../../helpers/duration";
 import type { Evidence } from "../../schemas/history/past";
 import type { LockState } from "../../schemas/locks/answers";
 import type { VERDICTS } from "../../schemas/locks/inputs";
+import { getSecondaryVerdict } from "../locks/lock-status";
 import { type HolderMarks, mayContainToken, readHolderText } from "./holder-search";
 import {
   createExcludedNameTest,
@@ -13,6 +14,7 @@ import {
   spelledValues,
   splitExclusions,
 } from "./search-words";
+import { parseState, type SearchedState } from "./state-filter";
 
 /** What a search reads of a lock; `At` is what the lock needs to compute its times. */
 export interface Searched<At> {
@@ -64,7 +66,7 @@ export const SEVERITY = [
  * `verdict:held,at_risk` (or as the page shows them: `verdict:at risk`), `holder:8f3a` (beginning of a fingerprint, or part of a
  * holder's name), `node:c` (that node has the key), `client:redisson` (the library), `process:billing` (part of a client's name, or its
  * ID or PID), `host:web-1`, `ttl<5s` and `ttl>5s` (longest remaining time), `age>1h` and
- * `age<1h` (since first seen), `no-expiry`, `revoked`, `evidence:uneven` (beginning of a kind), `is:problem`, `is:stuck`, `is:confirmed`,
+ * `age<1h` (since first seen), `no-expiry`, `revoked`, `evidence:uneven` (beginning of a kind), `is:problem`, `is:stuck` (or any status), `is:confirmed`,
  * `is:possible`; everything else, also in quotes, is part of the resource's name. An unknown qualifier is part of a name as well, since names often contain colons.
  * A word with `*` or `?` also fits the names that it matches as a glob, and a filter also fits the lock with exactly that name.
  * An exclusion has every possible reading, since an action deletes what it misses: text, glob, filter, and a list with commas.
@@ -114,9 +116,12 @@ function listExcluded(exclude: string): readonly SearchWord[] {
   return [...splitExclusions(exclude).flatMap(searchWords), ...unsplit].filter(({ text }) => text !== "");
 }
 
+const STATES_WITH_KEY: readonly SearchedState[] = ["confirmed", "possible", "stuck", "held"];
+
 /** Whether a list also has the locks that have an issue and no key. */
 export function includesFree({ q, include }: Search & { readonly include?: "free" | undefined }): boolean {
-  return include === "free" || /(?:^|\s)is:problem(?:\s|$)/i.test(q);
+  const states = searchWords(q).flatMap(({ qualifier, value }) => (qualifier === "is:" && parseState(value)) || []);
+  return include === "free" || states.some((state) => !STATES_WITH_KEY.includes(state));
 }
 
 /** Whether time alone can change which locks fit the search. */
@@ -131,7 +136,7 @@ export function seenForMs(lock: LockState): number {
 
 /** Whether a word looks like a filter, but has a value that no filter takes. */
 export function isInvalidFilter({ qualifier, value }: SearchWord): boolean {
-  if (qualifier === "is:") return !/^(confirmed|possible|stuck|problem)$/i.test(value);
+  if (qualifier === "is:") return parseState(value) === undefined;
   return /^(ttl|age)[<>]$/.test(qualifier) && durationOf(value) === null;
 }
 
@@ -166,10 +171,10 @@ function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test 
       const [beginning = ""] = spelledValues(value);
       return ({ evidence }) => evidence.some(({ kind }) => startsWith(kind, beginning));
     }
-    case "is:":
-      if (/^(?:confirmed|possible)$/i.test(value)) return (lock) => lock.certainty === value.toLowerCase();
-      if (value.toLowerCase() === "stuck") return (lock) => lock.status === "stuck";
-      return value.toLowerCase() === "problem" ? (lock) => lock.severity !== null : nameTest(word);
+    case "is:": {
+      const state = parseState(value);
+      return state === undefined ? nameTest(word) : stateTest(state);
+    }
     case "ttl<":
       return limitMs === null ? nameTest(word) : (lock, at) => lock.remainingMs(at) < limitMs;
     case "ttl>":
@@ -181,6 +186,13 @@ function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test 
     default:
       return flagTest(word);
   }
+}
+
+function stateTest(state: SearchedState): Test {
+  if (state === "problem") return (lock) => lock.severity !== null;
+  if (state === "confirmed" || state === "possible") return (lock) => lock.certainty === state;
+  // A row such as "no TTL (split)" shows two statuses.
+  return (lock) => lock.status === state || (lock.verdict === state && getSecondaryVerdict(lock) !== null);
 }
 
 /** `host:db-1` and `process:42` are also common in the names of locks. */

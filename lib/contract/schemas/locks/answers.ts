@@ -139,6 +139,15 @@ export const scanSchema = z.strictObject({
   failure: z.string().optional(),
 });
 
+const exactKeySchema = z.strictObject({
+  ...LOCK_IDS,
+  resource: z.string(),
+  /** The nodes that replied and have the key. */
+  nodes: z.array(z.string()),
+  /** The longest TTL on these nodes. */
+  remainingMs: remainingMs.nullable(),
+});
+
 export const lockListSchema = z.strictObject({
   readAt: epochMs,
   locks: z.array(lockSchema),
@@ -155,6 +164,8 @@ export const lockListSchema = z.strictObject({
   problems: z.number().int().nonnegative(),
   /** With `include=free`: the free locks with an issue, which no other count has. Left out if there are none. */
   freeWithIssues: z.number().int().positive().optional(),
+  /** On the first page: the key whose name is exactly `q`, even if it is no lock. It adds nothing to `locks` or a count. */
+  exactKey: exactKeySchema.optional(),
   /** With `count=excluded`: how many locks that match otherwise each term of `exclude` leaves out. */
   excluded: z.array(z.strictObject({ term: z.string(), count: z.number().int().nonnegative() })).optional(),
   nextCursor: z.string().nullable(),
@@ -297,6 +308,7 @@ export type Reading = z.infer<typeof readingSchema>;
 export type LockState = z.infer<typeof lockSchema>;
 export type LockActions = z.infer<typeof actionsSchema>;
 export type LockDetail = z.infer<typeof lockDetailSchema>;
+export type ExactKey = z.infer<typeof exactKeySchema>;
 export type LockList = z.infer<typeof lockListSchema>;
 export type Scan = z.infer<typeof scanSchema>;
 export type AuditEntry = z.infer<typeof auditEntrySchema>;
