@@ -39,7 +39,9 @@ export function ServerKeys({ cluster, isFirstRun }: Props): ReactNode {
           {countOf(keys, "key")} in this database.
         </b>{" "}
         <span className="text-mute">
-          {keys === 0 ? "A lock has a key only while it is held." : "A lock with a plain name and value is not listed."}
+          {keys === 0
+            ? "A lock has a key only while it is held."
+            : "A lock with a plain name and value may not be recognized."}
         </span>
       </p>
       {names.length > 0 && (

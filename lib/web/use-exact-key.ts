@@ -1,3 +1,4 @@
+import { useState } from "react";
 import useSWR from "swr";
 import { type ExactKey, findExactName } from "@/lib/contract";
 import { call } from "./request";
@@ -13,7 +14,11 @@ type TimedKey = ExactKey & { readonly takenAt: number };
  */
 export function useExactKey(q: string, shown: readonly { readonly resource: string }[]): TimedKey | undefined {
   const name = findExactName(q);
-  const isWanted = name !== null && !shown.some(({ resource }) => resource === name);
+  // A lock that had a row gets one again with its next hold. Showing it in between would move the rows.
+  const [listedName, setListedName] = useState<string | null>(null);
+  if (listedName !== null && name !== listedName) setListedName(null);
+  if (name !== listedName && shown.some(({ resource }) => resource === name)) setListedName(name);
+  const isWanted = name !== null && name !== listedName;
   const read = async (): Promise<TimedKey | null> => {
     // The pattern spares the server sorting the other matches, and keeping their order for a next page.
     const { exactKey } = await call("GET /locks", { query: { q, pattern: name ?? "", limit: 1 } });

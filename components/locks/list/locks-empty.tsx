@@ -59,7 +59,7 @@ export function LocksEmpty({ page, preset, q, isNamed, onClear, children }: Prop
     );
   }
   return (
-    <Empty icon={<LockOpen />} title="No locks" actions={isNamed ? null : children}>
+    <Empty icon={<LockOpen />} title={isNamed ? "No listed locks" : "No locks"} actions={isNamed ? null : children}>
       {scan.n === 1
         ? "The scan is complete, and no key looks like a lock."
         : `All ${scan.n} nodes scanned. No key looks like a lock.`}

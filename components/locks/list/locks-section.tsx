@@ -57,7 +57,7 @@ export function LocksSection() {
   const selection = useSelection();
   const state = useLocks(filter, shown);
   const page = useCalmPage(state.data);
-  const exactKey = useExactKey(page === undefined ? "" : search.q, page?.rows ?? []);
+  const exactKey = useExactKey(page === undefined || state.isPending ? "" : search.q, page?.rows ?? []);
   const { q: wanted, exclude } = splitSearch(search.q);
   const hints = searchHints(
     `${wanted} ${splitExclusions(exclude).join(" ")}`,

@@ -194,7 +194,8 @@ describe("the list of locks", () => {
   it("sends a minus as an exclusion, and has a chip that removes the family", async () => {
     const asked: string[] = [];
     open(({ query }) => {
-      asked.push(`${query.get("exclude")} ${query.get("family")}`);
+      // The request with a pattern is for the key named "-cron".
+      if (!query.has("pattern")) asked.push(`${query.get("exclude")} ${query.get("family")}`);
       return [lockList([held])];
     }, "?q=-cron&family=orders:*");
     await userEvent.click(await screen.findByRole("button", { name: "Remove filter: family orders:*" }));
