@@ -19,7 +19,8 @@ import { AdviceSteps } from "../locks/detail/lock-advice";
 import { getCycle } from "../locks/detail/lock-diagnosis";
 import { LockEvidence, Sentences, splitFacts } from "../locks/detail/lock-evidence";
 import { LockNotes } from "../locks/detail/lock-notes";
-import { StepButtons } from "../locks/detail/step-buttons";
+import { asksForTrace, StepButtons } from "../locks/detail/step-buttons";
+import { UnknownHolder } from "../locks/detail/unknown-holder";
 import { getHost } from "../locks/holder-connection";
 import { Conclusions } from "../locks/trace/conclusions";
 import { RunbookLink } from "../rules/runbook-link";
@@ -226,7 +227,7 @@ function Evidence({ lock, cause }: { readonly lock: Timed<LockDetail>; readonly 
       <Sentences of={splitFacts(lock).folded} />
       <Conclusions of={lock.trace?.conclusions} />
       {cycle.length > 0 && <DeadlockCycle cycle={cycle} />}
-      <LockHolder lock={lock} />
+      <LockHolder lock={lock} besideHolder={!asksForTrace(lock.advice) && <UnknownHolder lock={lock} />} />
       <LockNotes lock={lock} />
     </>
   );

@@ -18,7 +18,6 @@ import { ClientName, getHolderLabel } from "../lock-cells";
 import { ValiditySentence } from "../validity-note";
 import { Facts } from "./facts";
 import { LockWaiters } from "./lock-waiters";
-import { UnknownHolder } from "./unknown-holder";
 
 type Props = { readonly lock: Timed<LockDetail> };
 
@@ -44,12 +43,22 @@ export function OldHolderWarning({ lock }: Props): ReactNode {
 }
 
 /** The six facts of a key, and what its holder reports. */
-export function LockHolder({ lock }: Props): ReactNode {
-  const { holder, holding, identityNote, readAt, takenAt, verdict, revoked, ownedByConsole, sharers = [] } = lock;
+export function LockHolder({ lock, besideHolder }: Props & { readonly besideHolder?: ReactNode }): ReactNode {
+  const { holding, identityNote, readAt, takenAt, verdict, revoked, ownedByConsole, sharers = [] } = lock;
+  // Some locks are JSON, so the API names a holder for data too.
+  const holder = lock.looksLikeData ? null : lock.holder;
   const client = holder?.client ?? null;
   const owned = revoked || verdict === "free" || verdict === "leftover" ? null : ownedByConsole;
-  const identity = client && <ClientIdentity client={client} />;
-  const name = getHolderLabel(lock);
+  const identity = client && (
+    <span className="flex min-w-0 flex-wrap items-baseline gap-x-3">
+      <ClientIdentity client={client} />
+      <span title={STATUS_LOOKS[client.status].meaning} className="flex flex-wrap items-baseline gap-x-2">
+        <StatusBadge status={client.status} holds={lock.severity === null ? 0 : undefined} />{" "}
+        <StatusSince at={client.statusSince} />
+      </span>
+    </span>
+  );
+  const name = holder && getHolderLabel(lock);
   const hasHolder = !revoked && verdict !== "free" && verdict !== "leftover" && verdict !== "split";
   const facts = Object.fromEntries(
     KEY_FACT_LABELS.map(([key, label]) => [label, <Fact key={key} of={lock.facts?.[key]} />]),
@@ -65,25 +74,17 @@ export function LockHolder({ lock }: Props): ReactNode {
       <Facts
         facts={{
           ...facts,
-          Holder: owned
-            ? "This console"
-            : (hasHolder && identity) || (
-                <div className="flex flex-wrap items-baseline gap-x-3 gap-y-1">
-                  {facts.Holder}
-                  <UnknownHolder lock={lock} />
-                </div>
-              ),
+          Holder: !lock.looksLikeData && (
+            <div className="flex flex-wrap items-baseline gap-x-3 gap-y-1">
+              {owned ? "This console" : (hasHolder && identity) || facts.Holder}
+              {besideHolder}
+            </div>
+          ),
           Waiting: (
             <>
               {facts.Waiting}
               <LockWaiters waiters={lock.waiters} takenAt={takenAt} />
             </>
-          ),
-          Process: client !== null && (
-            <span title={STATUS_LOOKS[client.status].meaning} className="flex flex-wrap items-center gap-x-2">
-              <StatusBadge status={client.status} holds={lock.severity === null ? 0 : undefined} />{" "}
-              <StatusSince at={client.statusSince} />
-            </span>
           ),
           "Former holder": lock.formerHolder && describeHolder(lock.formerHolder),
           "Acquired by": !hasHolder && lock.formerHolder?.fingerprint !== holder?.fingerprint && (identity ?? name),
@@ -114,7 +115,7 @@ export function LockHolder({ lock }: Props): ReactNode {
               />
             )
           ),
-          "Holder ID": holder && !lock.looksLikeData && (
+          "Holder ID": holder && (
             <>
               <code>{holder.fingerprint}</code>
               <CopyButton text={holder.fingerprint} what="holder ID" />
@@ -126,7 +127,10 @@ export function LockHolder({ lock }: Props): ReactNode {
               All locks of this holder
             </Link>
           ),
-          Library: holder && !lock.looksLikeData && !revoked && client === null && <ClientName lock={lock} />,
+          // The value's row names a library unless it is a mere guess.
+          Library: holder && !revoked && client === null && lock.layout?.confidence === "possible" && (
+            <ClientName lock={lock} />
+          ),
         }}
       />
       {identityNote != null && <IdentityNote text={identityNote} />}

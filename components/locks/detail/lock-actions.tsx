@@ -39,10 +39,7 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
     open: () => openOverlay(<SilenceDialog resources={[lock.resource]} family={lock.family} />),
   };
   return (
-    <div className="flex flex-wrap items-center gap-2 max-sm:gap-x-1">
-      {isMine && verdict !== "leftover" && (
-        <span className="text-[13px] text-mute">Held by this tab: extend or release it below</span>
-      )}
+    <div className="flex min-h-9 flex-wrap items-center gap-2 max-sm:gap-x-1">
       {lock.ownedByConsole?.keepAlive === true && !isMine && (
         <Button disabledReason={blocked ?? (releasing.isBusy ? "in progress" : null)} onClick={release}>
           Release

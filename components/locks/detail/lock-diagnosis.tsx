@@ -1,62 +1,55 @@
 import type { ReactNode } from "react";
 import type { Blocker, LockDetail } from "@/lib/contract";
-import type { Timed } from "@/lib/web";
+import { type Timed, useHeldLocks } from "@/lib/web";
+import { findOwnHold } from "../acquire/release-button";
 import { Conclusions } from "../trace/conclusions";
 import { meaningOf } from "../verdicts";
 import { DeadlockCycle, findCycle } from "./deadlock-cycle";
 import { Fold } from "./fold";
 import { OldHolderWarning } from "./holder-facts";
+import { keepHeight } from "./keep-height";
 import { AdviceSteps } from "./lock-advice";
 import { LockEvidence, Sentences, splitFacts } from "./lock-evidence";
 import { StepButtons } from "./step-buttons";
 
 type Props = { readonly lock: Timed<LockDetail> };
 
-/** One sentence for a healthy lock; for another one, also what is wrong and what to do. */
+/** What is wrong, if anything, and what to do. */
 export function LockDiagnosis({ lock }: Props): ReactNode {
-  const { severity, advice } = lock;
-  const isHealthy = severity === null && advice.action === "none" && advice.steps === undefined && !lock.looksLikeData;
+  const { severity, advice, verdict } = lock;
+  const isMine = findOwnHold(lock, useHeldLocks()) !== undefined && verdict !== "leftover";
+  // The server cannot know that the reader is the holder.
+  const hasAdvice = !isMine || severity !== null || advice.action !== "none";
   const cycle = getCycle(lock);
   const { folded } = splitFacts(lock);
-  const findings = (
-    <>
-      <LockEvidence lock={lock} headlineLook="text-[18px]" />
-      <OldHolderWarning lock={lock} />
-      {lock.alsoHeld !== undefined && (
-        <p>
-          <b className="font-semibold">Hint:</b> {lock.alsoHeld}
-        </p>
-      )}
-      <Conclusions of={lock.trace?.conclusions} />
-    </>
-  );
-  if (isHealthy)
-    return (
-      <div className="wrap-anywhere grid gap-1.5">
-        <Summary lock={lock} />
-        {findings}
-        <AdviceSteps advice={advice} />
-      </div>
-    );
   return (
-    <>
-      {lock.diagnosis.headline === null && <Summary lock={lock} />}
-      <div className="wrap-anywhere flex @max-5xl:flex-col gap-x-8 gap-y-3 rounded-xl border border-line border-l-(--status) border-l-4 bg-panel px-5 py-4">
-        <div className="grid min-w-0 flex-1 content-start gap-2">
-          {findings}
-          <AdviceSteps advice={advice} />
-          <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
-            <StepButtons lock={lock} hasTrace={lock.unknownHolder === undefined} />
-            {folded.length > 0 && (
-              <Fold label="Evidence">
-                <Sentences of={folded} />
-              </Fold>
-            )}
-          </div>
+    <div
+      ref={severity === null ? keepHeight : null}
+      className="wrap-anywhere flex @max-5xl:flex-col gap-x-8 gap-y-3 rounded-xl border border-line border-l-(--status) border-l-4 bg-panel px-3 py-3 sm:px-5"
+    >
+      <div className="grid min-w-0 flex-1 content-start gap-2">
+        {lock.diagnosis.headline === null && <Summary lock={lock} />}
+        <LockEvidence lock={lock} headlineLook="text-[18px]" />
+        <OldHolderWarning lock={lock} />
+        {lock.alsoHeld !== undefined && (
+          <p>
+            <b className="font-semibold">Hint:</b> {lock.alsoHeld}
+          </p>
+        )}
+        <Conclusions of={lock.trace?.conclusions} />
+        {isMine && <p>Held by this tab: extend or release it below.</p>}
+        {hasAdvice && <AdviceSteps advice={advice} />}
+        <div className="flex not-has-[button]:hidden flex-wrap items-center gap-x-4 gap-y-2">
+          {hasAdvice && <StepButtons lock={lock} hasTrace={lock.unknownHolder === undefined} />}
+          {folded.length > 0 && (
+            <Fold label="Evidence">
+              <Sentences of={folded} />
+            </Fold>
+          )}
         </div>
-        {cycle.length > 0 && <DeadlockCycle cycle={cycle} />}
       </div>
-    </>
+      {cycle.length > 0 && <DeadlockCycle cycle={cycle} />}
+    </div>
   );
 }
 

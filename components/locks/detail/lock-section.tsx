@@ -16,6 +16,7 @@ import { LockStatus } from "../lock-status";
 import { LastTrace } from "../trace/lock-trace";
 import { BlockingTree } from "./blocking-tree";
 import { LockHolder } from "./holder-facts";
+import { keepHeight } from "./keep-height";
 import { LockActions } from "./lock-actions";
 import { LockCertainty } from "./lock-certainty";
 import { getCycle, LockDiagnosis } from "./lock-diagnosis";
@@ -24,6 +25,7 @@ import { LockNotes } from "./lock-notes";
 import { LockValidity } from "./lock-validity";
 import { NodeStates } from "./node-states";
 import { Timeline } from "./timeline";
+import { UnknownHolder } from "./unknown-holder";
 
 /** Its children draw a line above themselves, which the first one does not need. */
 const CARD = "min-w-0 overflow-clip rounded-xl border border-line bg-panel *:first:-mt-px";
@@ -34,19 +36,6 @@ const STATUS_COLORS = {
   warning: "[--status:var(--risk)]",
   critical: "[--status:var(--bad)]",
   other: "[--status:var(--mute)]",
-} as const;
-
-const SIDE_BY_SIDE = {
-  panel: "@4xl:grid-cols-[minmax(0,1fr)_32rem]",
-  nodes: "py-4",
-  holder: "py-4 @max-4xl:border-t @4xl:border-l",
-} as const;
-
-/** One server's bar fills only a line, so the facts about the holder get two columns below it. */
-const STACKED = {
-  panel: "",
-  nodes: "gap-x-8 py-2.5 @4xl:grid-cols-2",
-  holder: "border-t py-3 @4xl:[&>dl]:grid-cols-[repeat(2,auto_minmax(0,1fr))]",
 } as const;
 
 /** The page of one lock, also if it is free. */
@@ -60,7 +49,7 @@ export function LockSection({ id, resource }: { readonly id: string; readonly re
       aria-label={readableKey(resource)}
       className={`@container grid grid-cols-1 gap-3 ${STATUS_COLORS[state.data?.severity ?? (state.data?.status === "held" ? "healthy" : "other")]}`}
     >
-      <header className="flex flex-wrap items-center gap-x-4 gap-y-1">
+      <header ref={keepHeight} className="flex flex-wrap content-start items-center gap-x-4 gap-y-1">
         <nav aria-label="Breadcrumb" className="flex basis-full items-baseline gap-1.5 text-mute">
           <PanelLink href="/locks">Locks</PanelLink>
           {family !== resource && (
@@ -104,30 +93,29 @@ export function LockSection({ id, resource }: { readonly id: string; readonly re
 
 function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
   const { id, verdict, severity, timeline, trace, blocking, takenAt } = lock;
-  const layout = lock.nodes.length === 1 ? STACKED : SIDE_BY_SIDE;
   const isFree = verdict === "free";
   // A name that was never seen may be misspelled or lack its prefix.
   const isUnseen = isFree && severity === null && timeline.every(({ fingerprint }) => fingerprint === null);
   return (
     <>
       <LockDiagnosis lock={lock} />
+      <div
+        ref={severity === null ? keepHeight : null}
+        className="grid min-w-0 grid-cols-1 @4xl:grid-cols-[minmax(0,4fr)_minmax(0,3fr)] rounded-xl border border-line bg-panel"
+      >
+        <section aria-label="Facts" className="grid grid-cols-1 content-start gap-1.5 p-3 sm:px-5">
+          <LockHolder lock={lock} besideHolder={<UnknownHolder lock={lock} />} />
+        </section>
+        <div className="grid grid-cols-1 content-start gap-2 border-line @max-4xl:border-t @4xl:border-l p-3 sm:px-5">
+          {lock.looksLikeData ? <h2 className="text-mute">TTL</h2> : <LockValidity lock={lock} />}
+          <NodeStates lock={lock} />
+        </div>
+      </div>
       {isUnseen && (
         <div className={`${CARD} empty:hidden`}>
           <KeySearch text={lock.resource} />
         </div>
       )}
-      <div className={clsx("grid min-w-0 grid-cols-1 rounded-xl border border-line bg-panel", layout.panel)}>
-        <div className={clsx("grid grid-cols-1 content-start gap-2 px-5", layout.nodes)}>
-          <LockValidity lock={lock} />
-          <NodeStates lock={lock} />
-        </div>
-        <section
-          aria-label="Holder"
-          className={clsx("grid grid-cols-1 content-start gap-1.5 border-line px-5", layout.holder)}
-        >
-          <LockHolder lock={lock} />
-        </section>
-      </div>
       <div className={CARD}>
         <HoldFindings id={id} />
         <LockHolds id={id}>

@@ -13,7 +13,7 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
   const note = noteUnextendable(lock);
   const held = note === null ? heldForAtLeastMs : note.remainingMs;
   const free = freeForOthersMs(lock);
-  const renewing = describeRenewing(lock);
+  const isRenewing = describeRenewing(lock) !== null;
   const dead = deadZone(lock);
   const mayBeRenewed =
     free !== null && free > 0 && !lock.revoked && (heldForAtLeastMs !== 0 || lock.verdict === "possibly_held");
@@ -33,8 +33,7 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
           />
           {note !== null && <span className="text-risk">{note.after}</span>}
         </h2>
-        <p className="font-semibold empty:hidden">{renewing}</p>
-        {renewing === null && !endsTogether && (free !== 0 || isSafeToAcquire) && (
+        {!isRenewing && !endsTogether && (free !== 0 || isSafeToAcquire) && (
           <p className="font-semibold tabular-nums">
             {free === 0 ? (
               "Available now"

@@ -37,7 +37,7 @@ export function NodeStates({ lock }: Props): ReactNode {
               <span className="wrap-anywhere font-mono text-[13px]">{node}</span>{" "}
               <span className="flex flex-wrap items-center gap-x-3 text-[13px] text-mute">
                 {hasKey && (
-                  <span className="min-w-20 flex-1">
+                  <span className="min-w-[min(5rem,100%)] flex-1">
                     <ValidityBar
                       {...{ remainingMs, takenAt, fullMs }}
                       fill={rank === 0 ? getLockLook(lock).bar : "bg-edge"}

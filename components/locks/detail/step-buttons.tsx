@@ -28,15 +28,19 @@ export function StepButtons({ lock, shown = lock.advice, action, hasTrace = true
   return (
     <div className="flex flex-wrap items-center gap-2 empty:hidden">
       {shown?.command !== undefined && (
-        <CopyButton text={shown.command} what="command" isPrimary>
+        <CopyButton text={shown.command} what="command" isPrimary={shown.action !== "none"}>
           Copy command
         </CopyButton>
       )}
-      {hasTrace && kinds.some((kind) => kind === "find_holder" || kind === "trace") && <TraceButton lock={lock} />}
+      {hasTrace && asksForTrace(lock.advice) && <TraceButton lock={lock} />}
       {action}
       {kinds.map(toButton)}
     </div>
   );
+}
+
+export function asksForTrace({ buttons = [] }: Advice): boolean {
+  return buttons.includes("find_holder") || buttons.includes("trace");
 }
 
 function StepButton({ kind, lock }: Props & { readonly kind: AdviceButton }): ReactNode {

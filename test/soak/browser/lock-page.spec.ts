@@ -42,7 +42,7 @@ async function expectFirstScreen(page: Page, id: string, status: string): Promis
     await openPage(page, `${running.url}/locks/${id}`);
     await expectAccessibleAtBothSizes(page);
     await expect(page.getByRole("list", { name: "Nodes", exact: true }).getByRole("listitem")).toHaveCount(nodes);
-    for (const name of ["Per-node state", "Validity"])
+    for (const name of ["Advice", "Facts", "Per-node state", "Validity"])
       await expect(page.getByRole("region", { name, exact: true })).toBeInViewport({ ratio: 0.99 });
     expect(await page.locator("button.bg-accent").count()).toBeLessThanOrEqual(1);
   }
@@ -54,9 +54,22 @@ for (const [what, id, status] of [
   ["stuck", "invoices%3A2041", "stuck"],
   ["blocking", "reports%3Adaily-sales", "blocking"],
 ] as const) {
-  test(`a ${what} lock has its nodes and validity on the first screen`, ({ page }) =>
+  test(`a ${what} lock has its advice, facts, nodes and validity on the first screen`, ({ page }) =>
     expectFirstScreen(page, id, status));
 }
+
+test("the facts stay in place when a hold ends", async ({ page }) => {
+  const address = (await five.cluster()).nodes[0]?.address ?? "";
+  await redisCli(address, "SET", "lock:busy", "0123456789abcdef0123456789abcdef", "PX", "600000");
+  await page.setViewportSize(LAPTOP);
+  await openPage(page, `${single.url}/locks/lock%3Abusy`);
+  const facts = page.getByRole("region", { name: "Facts" });
+  await expect(facts.getByRole("button", { name: "Trace…" })).toBeInViewport();
+  const whileHeld = await facts.boundingBox();
+  await redisCli(address, "DEL", "lock:busy");
+  await expect(facts).toContainText("No key");
+  expect(await facts.boundingBox()).toEqual(whileHeld);
+});
 
 test("rows lead with the advised action or Release, and sort by waiters", async ({ page }) => {
   await until(

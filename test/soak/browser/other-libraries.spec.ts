@@ -124,8 +124,10 @@ test("a late console on a shared server finds crashed and hung holders and short
       await expect(lock.getByRole("region", { name: "Advice" })).toContainText("Clients were refused");
       await lock.getByRole("button", { name: "Evidence" }).click();
       // Symfony can use its token again, so its connection is not followed after the trace.
-      const label = name.startsWith(PREFIXES.php) ? "Seen in a trace" : "Connection";
-      await expect(lock.getByText(label, { exact: true })).toHaveCount(name.includes("export") ? 1 : 0);
+      const holder = name.startsWith(PREFIXES.php) ? /seen at .* in a trace/i : /:\d+.*, connection open/;
+      await expect(lock.getByRole("definition").filter({ hasText: holder })).toHaveCount(
+        name.includes("export") ? 1 : 0,
+      );
       child.kill("SIGKILL");
       await lock.getByRole("button", { name: "Force-expire…" }).click();
       await dialog.getByLabel("Reason").fill("its process is gone");

@@ -5,6 +5,8 @@ import {
   type ClusterNode,
   codedIdOf,
   type DoubleHolder,
+  KEY_FACT_LABELS,
+  type KeyFacts,
   type LockDetail,
   type LockList,
   type LockState,
@@ -92,7 +94,8 @@ export function lockDetail(lock: LockState = lockView("held", HELD_SPECS), over:
   return {
     ...lock,
     diagnosis: { headline: null, facts: [] },
-    advice: { action: "none", reason: "No sign of a stuck lock was observed.", check: null },
+    advice: { action: "none", reason: "Its age is within what is normal for this lock.", check: null },
+    facts: keyFacts(),
     stuck: lock.status === "stuck",
     lastRenewedAt: null,
     hasBaseline: lock.usualHoldMs !== null,
@@ -113,6 +116,13 @@ export function lockDetail(lock: LockState = lockView("held", HELD_SPECS), over:
     n: 5,
     ...over,
   };
+}
+
+/** The facts that are left out are unknown. */
+export function keyFacts(texts: Partial<Record<keyof KeyFacts, string>> = {}): KeyFacts {
+  return Object.fromEntries(
+    KEY_FACT_LABELS.map(([key]) => [key, { text: texts[key] ?? "Unknown", isKnown: key in texts }]),
+  ) as KeyFacts;
 }
 
 /** One stuck lock. */

@@ -9,6 +9,7 @@ import { NodeCard } from "@/components/nodes/node-card";
 import { AdvisedAction } from "@/components/overview/advised-action";
 import { causeFacts, describeHeadline, getIssueFamily } from "@/components/overview/cause-words";
 import type { HolderConnection, LockDetail } from "@/lib/contract";
+import { describeConnection } from "@/lib/locks/query/detail/key-facts";
 import { exportedFile } from "@/lib/web/export-locks";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { holdListOf, holdOf } from "../../support/fakes/hold-fixtures";
@@ -17,6 +18,7 @@ import {
   clusterNode,
   clusterOf,
   HELD_SPECS,
+  keyFacts,
   lockDetail,
   lockView,
   scanOf,
@@ -49,43 +51,45 @@ function showLock(lock: LockDetail, answers: Parameters<typeof stubApi>[0] = {})
 }
 
 it("a lock's page names the holder, its closed connection and the waiters' hosts", async () => {
-  showLock({
-    ...heldOver(CLOSED),
-    status: "stuck",
-    severity: "critical",
-    evidence: [{ kind: "connection_closed", text: "", numbers: {} }],
-    waiting: { count: 3, longestMs: 1000 },
-    waiters: { ...LOCK.waiters, visible: true, count: 3 },
-    refusals: { count: 90, hosts: ["10.4.1.22"] },
-  });
-  expect((await screen.findByLabelText("Holder")).textContent).toMatch(
-    /10.4.1.17:51844 billing, ioredisConnectiondisconnected at .* a note.*3 observed, from 10.4.1.22/,
+  const holder = describeConnection(CLOSED, LOCK.readAt);
+  showLock({ ...heldOver(CLOSED), facts: keyFacts({ holder, waiting: "3, from 10.4.1.22" }) });
+  expect((await screen.findByLabelText("Facts")).textContent).toContain(
+    "10.4.1.17:51844 (billing, ioredis), disconnected 6m ago: a noteWaiting3, from 10.4.1.22",
   );
 });
 
-it("a viewer sees the status and single refusals", async () => {
-  showLock({
-    ...heldOver({ address: null, name: null, library: null, status: "open", closedAt: null }),
-    refusals: { count: 14, hosts: [] },
-  });
-  expect((await screen.findByLabelText("Holder")).textContent).toMatch(
-    /shown to operatorsConnectionopen.*refused at least 14 times/,
-  );
+it("a viewer sees the status of the connection", async () => {
+  const connection: HolderConnection = { address: null, name: null, library: null, status: "open", closedAt: null };
+  showLock({ ...heldOver(connection), facts: keyFacts({ holder: describeConnection(connection, LOCK.readAt) }) });
+  expect((await screen.findByLabelText("Facts")).textContent).toContain("shown to operators, connection open");
 });
 
-it.each([[[]], [["Only 8 MB are free."]]])("one click traces, and asks only after a warning: %j", async (warnings) => {
-  const listPosts = showLock(UNKNOWN, {
-    "GET /trace": () => [{ warnings }],
-    "POST /locks/job/trace": () => [{ notes: ["No renewal."] }],
-  });
-  await userEvent.click(await screen.findByText("Trace next renewal"));
-  for (const warning of warnings) {
-    await screen.findByText(warning);
-    expect(listPosts()).toEqual([]);
-    await userEvent.click(screen.getByText("Trace anyway"));
-  }
-  await screen.findByText("The trace did not identify the holder. No renewal.");
-  expect(listPosts()).toEqual([{ untilHolder: true }]);
+it.each([
+  [[], "Start trace"],
+  [["Only 8 MB are free."], "Start trace anyway"],
+])("an unknown holder has one trace button, which warns first: %j", async (warnings, name) => {
+  const listPosts = showLock(
+    { ...UNKNOWN, traceMs: 12_000, advice: { ...LOCK.advice, buttons: ["find_holder"] } },
+    {
+      "GET /trace": () => [{ warnings }],
+      "POST /locks/job/trace": () => [
+        { node: "a", startedAt: 0, durationMs: 12_000, clients: [], steps: [], notes: ["No renewal."] },
+      ],
+    },
+  );
+  await userEvent.click(await screen.findByRole("button", { name: "Trace…" }));
+  const start = await screen.findByRole("button", { name });
+  for (const warning of warnings) await screen.findByText(warning);
+  expect(listPosts()).toEqual([]);
+  await userEvent.click(start);
+  await screen.findByText("No renewal.");
+  expect(listPosts()).toEqual([{ durationMs: 12_000 }]);
+});
+
+it("an unknown holder is explained while Identify holders is paused", async () => {
+  const nodes = [clusterNode("a", { identification: { state: "paused", since: 1000, reason: "too much traffic" } })];
+  showLock(UNKNOWN, { "GET /cluster": () => [{ ...clusterOf(), nodes }] });
+  await screen.findByText("Identify holders is paused: too much traffic.");
 });
 
 it("an admin turns on Identify holders after the notice, and learns if that failed", async () => {

@@ -54,7 +54,7 @@ describe("the two clocks of a lock", () => {
       holderState: { connection: "unknown", renewal: "renewing" },
     });
     const text = textOf(lockDetail(lock, { nextChance: { inMs: 30_000, text: "" } }));
-    expect(text).toContain("Keeps renewing");
+    expect(text).toContain("Valid for");
     expect(text).not.toContain("Available in");
   });
 

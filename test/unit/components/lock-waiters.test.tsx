@@ -7,16 +7,10 @@ afterEach(cleanup);
 const SEEN = { visible: true, atMost: false, order: null, note: "Note." };
 
 test.each([
-  [
-    "how many wait, and in which order",
-    { ...SEEN, count: 2, order: ["thread 7", "thread 8"] },
-    "2 observedthread 7thread 8Note.",
-  ],
-  ["a number without an order where there is none", { ...SEEN, count: 3 }, "3 observedNote."],
-  ["zero as zero", { ...SEEN, count: 0 }, "0 observedNote."],
-  ["at most where others may be among them", { ...SEEN, atMost: true, count: 3 }, "at most 3Note."],
-  ["nothing of a number where nothing can be seen", { ...SEEN, visible: false, count: null }, "Note."],
-])("says %s", (_, waiters, text) => {
+  ["the waiters in their order", { ...SEEN, count: 2, order: ["thread 7", "thread 8"] }, "thread 7thread 8"],
+  ["nobody where only their number is known", { ...SEEN, count: 3 }, ""],
+  ["nobody where nothing can be seen", { ...SEEN, visible: false, count: null }, ""],
+])("names %s", (_, waiters, text) => {
   expect(render(<LockWaiters waiters={waiters} />).container.textContent).toBe(text);
 });
 

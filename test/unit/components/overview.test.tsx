@@ -1,6 +1,6 @@
 import { screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { LockSection } from "@/components/locks/detail/lock-section";
 import { FollowedList, followedWords } from "@/components/overview/followed-list";
 import { OverviewSection } from "@/components/overview/overview-section";
@@ -14,6 +14,7 @@ import {
   type HistoryEvent,
   type LockDetail,
 } from "@/lib/contract";
+import { heldLocks } from "@/lib/web";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import {
   causeList,
@@ -22,6 +23,7 @@ import {
   clusterOf,
   HELD_SPECS,
   incidentOf,
+  keyFacts,
   lockDetail,
   lockView,
 } from "../../support/fakes/view-fixtures";
@@ -254,7 +256,7 @@ describe("the Overview", () => {
       { advice: { action: "investigate", reason: "", check: null, buttons: ["find_holder", "leader"] } },
     );
     await screen.findByRole("button", { name: "This is a leader" });
-    await screen.findByRole("button", { name: "Find the holder…" });
+    await screen.findByRole("button", { name: "Trace…" });
     expect(screen.queryByRole("button", { name: "Force-expire…" })).toBeNull();
   });
 
@@ -395,21 +397,50 @@ function serveLock(overrides: Partial<LockDetail>): void {
 describe("a lock's page", () => {
   const page = <LockSection id="first" resource="first" />;
 
-  it("is one sentence for a healthy lock, without advice", async () => {
+  it("gives the reason and the six facts of a healthy lock without a click", async () => {
     serveLock({
-      isAgeLowerBound: true,
       purpose: "leader",
-      renewals: 3,
-      advice: { action: "none", reason: "No baseline yet.", check: null },
+      facts: keyFacts({ value: "A token", held: "At least 37s" }),
+      advice: { action: "none", reason: "It is renewed on time.", check: null },
     });
     show(page);
-    const kind = await screen.findByText("A leader lock");
-    expect(kind.parentElement?.textContent).toMatch(
-      /^A leader lock, held for at least .* and renewed at least 3 times\.$/,
+    expect((await screen.findByRole("region", { name: "Advice" })).textContent).toBe("It is renewed on time.");
+    expect(screen.getByRole("region", { name: "Facts" }).textContent).toMatch(
+      /^ValueA tokenHeldAt least 37sRenewedUnknownHolderUnknownWaitingUnknownPrevious holdUnknownPurposeLeader/,
     );
+  });
+
+  it("shows no holder, validity, removal or wildcard rule for data", async () => {
+    serveLock({
+      looksLikeData: true,
+      resource: "session:81",
+      family: "session:*",
+      certainty: "possible",
+      confirmedBy: null,
+    });
+    show(page);
+    expect((await screen.findByRole("region", { name: "Classification" })).textContent).toContain("match session:81:");
+    expect(document.body.textContent).not.toMatch(/Holder|Valid for|Force-expire/);
+  });
+
+  it("gives no steps against a lock that this tab holds", async () => {
+    const times = { ttlMs: 600_000, validityMs: 590_000, validFrom: null, wantedUntil: Date.now() + 590_000 };
+    heldLocks.set([
+      {
+        id: "first",
+        resources: ["first"],
+        token: "secret",
+        fingerprint: "8f3a91c2",
+        keepAlive: false,
+        note: null,
+        ...times,
+      },
+    ]);
+    onTestFinished(() => heldLocks.set([]));
+    serveLock({ advice: { action: "none", reason: "", check: null, steps: ["Ask the operator."] } });
+    show(page);
+    await screen.findByText(/^Held by this tab/);
     expect(screen.queryByRole("region", { name: "Advice" })).toBeNull();
-    await userEvent.click(screen.getByRole("button", { name: "Is it blocking something?" }));
-    expect(screen.getByRole("region", { name: "Advice" }).textContent).toBe("No baseline yet.");
   });
 
   it.each<[Advice["action"], string | null, string[]]>([
@@ -458,9 +489,9 @@ describe("a lock's page", () => {
 
   it("shows the time of the last renewal and does not guess whether the holder is alive", async () => {
     const evidence: LockDetail["evidence"] = [{ kind: "held_long", text: "Held long.", numbers: {} }];
-    serveLock({ evidence, renewals: 9, lastRenewedAt: held("first").readAt - 26 * 60_000 });
+    serveLock({ evidence, renewals: 9, facts: keyFacts({ renewed: "26m ago" }) });
     show(page);
-    expect((await screen.findByText(/Last renewed/)).parentElement?.textContent).toMatch(/^Last renewed.*26 ?m.* ago/);
+    expect((await screen.findByText("Renewed")).parentElement?.textContent).toMatch(/^Renewed.*26 ?m.* ago/);
     expect(document.body.textContent).not.toMatch(/alive|still renews/);
   });
 

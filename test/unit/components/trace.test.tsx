@@ -65,7 +65,7 @@ it("a lock's page keeps its last trace, and proposes a duration that spans a ren
     "GET /locks/job": () => [lock],
   });
   show(<LockSection id="job" resource="job" />);
-  expect((await screen.findByRole("region", { name: "Holder" })).textContent).toContain("10.0.0.7:50211 (web)");
+  expect((await screen.findByRole("region", { name: "Last trace" })).textContent).toContain("holder10.0.0.7:50211 web");
   expect(screen.getByRole("region", { name: "Last trace" }).textContent).toContain("2 connections refused");
   expect(screen.getByLabelText("Steps").textContent).toBe("+1.000s 10.0.0.7:50211 web: renewed 2 times, until +2.500s");
   expect(screen.getByRole("article").textContent).toMatch(/Inferred from a trace.*Set both at once/);
