@@ -59,6 +59,8 @@ export class Simulation {
   #inventory: Inventory | null = null;
   #wallClockStepMs = 0;
   #tracedWaitMs = 0;
+  /** Since when a client that is no `Worker` keeps trying. */
+  retryingSince = Number.POSITIVE_INFINITY;
 
   constructor(setup: SimulationSetup) {
     this.#setup = setup;
@@ -250,7 +252,11 @@ export class Simulation {
   /** How long the longest current wait for a lock has lasted, milliseconds. */
   longestWaitMs(resource: string): number {
     const now = this.clock.now();
-    return Math.max(this.#tracedWaitMs, ...this.#workers.map((worker) => now - (worker.waitingSince(resource) ?? now)));
+    return Math.max(
+      this.#tracedWaitMs,
+      1000 * (this.now - this.retryingSince),
+      ...this.#workers.map((worker) => now - (worker.waitingSince(resource) ?? now)),
+    );
   }
 
   trueTime(): number {

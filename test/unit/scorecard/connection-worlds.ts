@@ -13,6 +13,7 @@ function closeWithWaiter(simulation: Simulation, holdS: number, closeS: number) 
   for (let job = 0; job <= 5; job += 1) at(startOf(job), () => client.acquire(LOCK, `${TOKEN}${job}`, 600_000));
   for (let job = 0; job < 5; job += 1) at(startOf(job) + holdS, () => client.release(LOCK));
   at(startOf(5) + closeS, client.close);
+  simulation.retryingSince = startOf(5) + 1;
   for (let second = 1; second < 200; second += 1) at(startOf(5) + second, () => waiter.attempt(LOCK, `${TOKEN}f`));
   return { client, start: startOf(5) };
 }

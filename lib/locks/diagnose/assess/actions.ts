@@ -6,12 +6,17 @@ const ALLOWED = { allowed: true, reason: null } as const;
 /** What can be done to the lock, whoever asks. */
 export function listActions(facts: LockFacts): LockActions {
   const hasToken = facts.nodes().some(({ reading }) => reading === "token");
-  const refusal = hasToken ? (facts.layout?.refusal ?? null) : "No reachable node has a token.";
+  const refusal = hasToken ? (findRefusal(facts) ?? null) : "No reachable node has a token.";
   return {
     force_expire: allowUnless(refusal),
     revoke: allowUnless(refusal ?? explainNoRevoke(facts)),
     request_release: allowUnless(explainNoRequest(facts)),
   };
+}
+
+/** Why the console does not remove this key. A plain number has no layout, and is refused until a rule calls it a lock. */
+export function findRefusal({ layout, key, rule }: LockFacts): string | undefined {
+  return layout?.refusal ?? (rule?.kind === "locks" ? undefined : key?.recognition?.refusal);
 }
 
 function allowUnless(reason: string | null): LockActions["revoke"] {

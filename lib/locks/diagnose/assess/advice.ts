@@ -4,6 +4,7 @@ import { type Advice, capitalize, expectsRenewal, PURPOSES, RESTART_WAITERS } fr
 import { quorumOf } from "@/lib/engine/core";
 import { suggestsData } from "@/lib/masters/layouts";
 import { measureHolderValidityMs } from "../../holds/validity";
+import { findRefusal } from "./actions";
 import { findRow } from "./assess";
 import type { DataSign } from "./data-signs";
 import { ESCALATION } from "./escalation";
@@ -207,7 +208,7 @@ export function advise(facts: LockFacts, assessment: Assessment): Advice {
   const situation = toSituation(facts, assessment);
   const row = TABLE.find(({ when }) => when(situation));
   const advice = row?.advise(situation) ?? addDoubt(adviseOnWorst(situation), situation);
-  const refusal = advice.check === null ? undefined : facts.layout?.refusal;
+  const refusal = advice.check === null ? undefined : findRefusal(facts);
   const allowed = refusal === undefined ? advice : investigate("", advice.check ?? "", refusal);
   const rules = assessment.issue !== null && facts.areRulesLoaded ? offerRules(facts, situation.raised) : null;
   return rules === null ? allowed : addStep(allowed, rules);

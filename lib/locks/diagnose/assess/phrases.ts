@@ -12,6 +12,7 @@ import {
 } from "@/lib/contract";
 import { findForceExpire, listForced } from "../../holds/forced-tokens";
 import type { FairQueue } from "../waits/fair-queues";
+import { findRefusal } from "./actions";
 import type { LockFacts } from "./facts";
 
 /** Waiting this long for a key to expire is quicker and safer than any action. */
@@ -81,20 +82,22 @@ function toText(step: string | Step): string {
 
 /** How to remove a lock whose work has ended. It never names an action that the console refuses. */
 export function describeRemoval(
-  { layout, verdict, refusals }: LockFacts,
+  facts: LockFacts,
   check: DestructiveStep["check"] = "Once it has exited, and no other process continues its work",
 ): Step {
+  const { layout, verdict, refusals } = facts;
+  const refusal = findRefusal(facts);
   const { howToClear, tip } = layout?.usage ?? {};
-  if (layout?.refusal !== undefined && howToClear === undefined)
-    return { text: `The console does not remove this lock. ${layout.refusal}`, buttons: [] };
+  if (refusal !== undefined && howToClear === undefined)
+    return { text: `The console does not remove this key. ${refusal}`, buttons: [] };
   const ways = [
-    layout?.refusal === undefined ? "force-expire the lock" : [],
+    refusal === undefined ? "force-expire the lock" : [],
     howToClear ?? (verdict.noExpiry || refusals?.extendsTtl ? [] : "wait for its TTL"),
   ];
   return {
     check,
     action: `${ways.flat().join(" or ")}.${tip === undefined ? "" : ` ${tip}`}`,
-    buttons: layout?.refusal === undefined ? ["force_expire"] : [],
+    buttons: refusal === undefined ? ["force_expire"] : [],
   };
 }
 

@@ -93,6 +93,7 @@ function describeAge(facts: LockFacts): KeyFact {
   if (statedMs !== null) return known(`About ${formatTime(statedMs)}, according to its value${normal}`);
   if (hold.firstSeenAt === null) return unknown(`its start was not observed${normal}`);
   const age = formatTime(measureValueAgeMs(facts) ?? now - hold.firstSeenAt);
+  if (facts.hasReturned) return known(`At least ${age}: its token was taken away, and written again`);
   if (isSampled) return known(`Present at every reading for ${age}; its start was not observed`);
   if (hold.maybeRetakenAt !== undefined)
     return known(`The same value for ${atLeast(age)}${normal}: one long hold, or many by the same owner`);
@@ -109,6 +110,7 @@ function describeNormalAge({ hold }: LockFacts): string {
 function describeRenewals(facts: LockFacts): KeyFact {
   const { hold, verdict, now, refusals, unreadMs } = facts;
   if (verdict.noExpiry) return known("No TTL");
+  if (facts.isInOutage) return unknown("too few nodes accept writes");
   if (refusals?.extendsTtl) return known("TTL reset by the clients that are refused");
   if (hold.firstSeenAt === null)
     return unknown("one reading cannot tell. Ask again, and see whether the TTL has risen");
@@ -196,6 +198,9 @@ function describePreviousHold({ previousHold: hold, readAt, isSampled }: LockFac
   if (isSampled) return known(`${hold.end === "expired" ? "Expired" : "Deleted or overwritten"} ${ago}`);
   const length = atLeast(formatDuration(Math.max(1, endedAt - hold.startedAt)), !hold.isStartExact);
   const end = `${capitalize(describeHoldEnd(hold))} after ${length}, ${ago}`;
+  // Only a client of this engine reports a key that went without its release.
+  if (hold.end === "released" && hold.client === null && hold.mayBeLostBy === null)
+    return known(`${end}, or deleted by another client`);
   if (hold.end !== "expired") return known(end);
   return known(`${end}; ${hold.releasedAt === null ? "no release was seen" : "its holder has released it since"}`);
 }
