@@ -95,7 +95,7 @@ test("nested calls in a long job get both explanations, and no step takes the lo
   const { advice, diagnosis } = await read(KEY);
   expect(advice.buttons).not.toContain("force_expire");
   expect(advice.steps?.filter((step) => /stop|restart|force-expire/i.test(step))).toEqual([
-    expect.stringMatching(/only if repeated dumps .* outside the locked code, or its logs show no progress/),
+    expect.stringMatching(/Only if repeated dumps .* outside the locked code, or its logs show no progress/),
   ]);
   expect(diagnosis?.facts.join(" ")).toMatch(/last changed .+ ago/);
 });

@@ -103,7 +103,7 @@ describe("recorded holds", () => {
     const earlier = JSON.parse((await run(["holds", "billing:1", "--to", "9m", "--json"])).out);
     expect(earlier.holds).toMatchObject([{ fingerprint: "00000001" }]);
     expect((await run(["holds", "billing:1", "--limit", "1"])).err).toContain("There are older holds");
-    expect((await run(["show", "billing:1"])).out).toContain("First seen 5m");
+    expect((await run(["show", "billing:1"])).out).toMatch(/^Held: +5m/m);
     expect((await run(["list", "age>4m"])).out).toContain("billing:1");
   });
 

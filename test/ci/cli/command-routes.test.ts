@@ -73,7 +73,7 @@ describe.each(ROUTES)("commands that run %s", (route) => {
     const free = { code: 1, out: expect.stringMatching(/^Available on 3 of 3 nodes/) };
     expect(await run(["why", "orders:7", "--exact"])).toMatchObject(free);
     const token = (await run(["acquire", "orders:7", "--ttl", "10m"])).out.trim();
-    expect(await run(["why", "orders:7"])).toMatchObject({
+    expect(await run(["why", "orders:7", "--verbose"])).toMatchObject({
       code: 0,
       out: expect.stringMatching(/^Available on 0 of 3 nodes.*^ {2}a[, bc]*: no\. Held by/ms),
     });

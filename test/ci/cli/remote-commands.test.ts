@@ -50,7 +50,7 @@ test("an operator finds a killed holder's lock, and frees it with the command th
   const { out, err } = await ask("why", plan.resource);
   const { advice } = JSON.parse((await ask("why", plan.resource, "--json")).out);
   expect(out).toContain(`  1. ${advice.steps[0]}\n  2. ${advice.steps[1]}\n`);
-  expect((out + err).trimEnd().split("\n").length, out).toBeLessThanOrEqual(12);
+  expect((out + err).trimEnd().split("\n").length, out).toBeLessThanOrEqual(15);
 
   expect(await cli.run([...readLastCommand(out), "--yes"], env)).toMatchObject({ code: 0 });
   await until(() => hasEntered(second), "the waiter to acquire");

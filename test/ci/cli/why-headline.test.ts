@@ -17,7 +17,7 @@ test("why names the waiters that a library makes visible", async () => {
   const waiter = client.duplicate();
   onTestFinished(() => waiter.disconnect());
   await waiter.subscribe("redisson_lock__channel:{report}");
-  expect((await commands.run(["why", "report"], { REDLOCK_NODES: url })).out).toContain("1 is waiting");
+  expect((await commands.run(["why", "report"], { REDLOCK_NODES: url })).out).toMatch(/^Waiting: +1\b/m);
 });
 
 test("why opens with two holders", async () => {

@@ -45,7 +45,7 @@ async function startLate(rights = "~* +@all"): Promise<Inventory> {
 
 const EXPECTED: Record<LayoutId, object> = {
   arq: { purpose: "job", actions: { force_expire: { allowed: false } } },
-  dogpile: { purpose: "mutex", diagnosis: { facts: [expect.stringContaining("according to its value")] } },
+  dogpile: { purpose: "mutex", facts: { held: { text: expect.stringContaining("according to its value") } } },
   bullmq: { purpose: "job", holder: { label: "worker pod-a" } },
   "bullmq-deduplication": { purpose: "unique", holder: { label: "job 1" } },
   "node-resque-job": { certainty: "possible" },

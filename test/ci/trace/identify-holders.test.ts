@@ -98,10 +98,12 @@ test("a trace until the next renewal names the holder of an old lock, which is f
   await worker.acquire(SLOW, token);
   await worker.acquire(KILLED, newToken());
   const stopRenewing = keepSending(1000, () => worker.renew(SLOW, token));
-  await expect.poll(async () => (await read(SLOW)).unknownHolder?.offers).toEqual(["trace", "identify"]);
+  await expect
+    .poll(() => read(SLOW))
+    .toMatchObject({ holderState: { renewal: "renewing" }, unknownHolder: { offers: ["trace", "identify"] } });
   expect((await read(KILLED)).unknownHolder).toEqual({
-    offers: ["identify"],
-    text: expect.stringContaining("only with later holds"),
+    offers: ["trace", "identify"],
+    text: expect.stringContaining("if that comes within 30s"),
   });
   const params = { id: resourceIdOf(SLOW) };
   expect((await call("POST /locks/{id}/trace", { params, body: { untilHolder: true } })).endedBy).toBe("duration");

@@ -49,7 +49,7 @@ test("commands name holder and waiter, and a release request lets the waiter in"
   const holder = await findResponsiveHolder("invoice");
   const next = redlock.acquire(["invoice"], 60_000, { waitMs: 60_000 });
   expect((await commands.run(["why", "invoice", "--verbose"])).out).toMatch(
-    /Held by billing.*job\\x1b7.*WAITER.*billing/s,
+    /Holder: +billing.*job\\x1b7.*WAITER.*billing/s,
   );
   expect((await commands.run(["list", "process:billing"])).out).toMatch(/invoice .*billing.*responsive +1/);
   const { clients } = await json("clients");

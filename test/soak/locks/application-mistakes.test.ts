@@ -27,7 +27,7 @@ const set = (key: string, { database = 0, ttlMs = "600000", value = randomBytes(
   server.client.multi().select(database).set(key, value, "PX", ttlMs).select(0).exec();
 const hint = (name: string) => expect.poll(async () => (await open(name)).alsoHeld, { timeout: 5000 });
 const waitUntilStored = (name: string): Promise<void> =>
-  until(async () => (await why(name)).includes("First seen"), "the hold to be stored");
+  until(async () => /^Held: +(At least )?\d/m.test(await why(name)), "the hold to be stored");
 
 // First, since the console's idle time before it would have to be outweighed.
 test("why reports the saturation that a console has recorded", async () => {

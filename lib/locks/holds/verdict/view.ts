@@ -293,6 +293,7 @@ function fieldsOf(key: KeyState): KeyState {
     isFound,
     clientTag,
     valueKind: key.valueKind,
+    valueShape: key.valueShape,
     holderName: key.holderName,
   };
 }

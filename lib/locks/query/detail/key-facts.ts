@@ -74,7 +74,8 @@ function describeValue(facts: LockFacts): KeyFact {
   if (isRevoked) return known("The marker of a revoke");
   const { type, valueShape, valueKind } = key;
   // A weak match of a random value says nothing about its writer.
-  const isLibrary = layout !== null && layout.confidence !== "possible" && findDataSign(facts) === null;
+  const isLibrary =
+    facts.holder === null && layout !== null && layout.confidence !== "possible" && findDataSign(facts) === null;
   const isGuess = certainty === "possible" || isRandomTokenLayout(layout?.id ?? "");
   const library = isLibrary ? `, ${isGuess ? "like that of" : "in the format of"} ${layout.label}` : "";
   if (typeof valueShape === "string") return known(STRINGS[valueShape] + library);
@@ -194,6 +195,7 @@ function describePreviousHold({ previousHold: hold, readAt, isSampled }: LockFac
   if (hold === undefined) return unknown("none was observed");
   const endedAt = hold.endedAt ?? hold.seenAt;
   const ago = `${formatTime(readAt - endedAt)} ago`;
+  if (hold.isEstimated) return known(`Inferred from changes of the key; it ended about ${ago}`);
   if (hold.end === "unknown") return unknown(`one was last seen ${ago}, but not how it ended`);
   if (isSampled) return known(`${hold.end === "expired" ? "Expired" : "Deleted or overwritten"} ${ago}`);
   const length = atLeast(formatDuration(Math.max(1, endedAt - hold.startedAt)), !hold.isStartExact);

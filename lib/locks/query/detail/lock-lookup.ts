@@ -149,7 +149,7 @@ export class LockLookup {
   #addPast(assessed: AssessedLock, holds: readonly HoldRecord[], context: ViewContext, reader?: Reader): LockFacts {
     const { store, possible } = this.#setup;
     const followed = this.#follow(assessed, holds, reader);
-    const facts = { ...assessed.facts, ...followed?.facts };
+    const facts = { ...assessed.facts, ...followed?.facts, hold: { ...assessed.facts.hold, ...followed?.hold } };
     const { resource, verdict, hold } = facts;
     const run = store.conclusions.runs.get(resource);
     return {

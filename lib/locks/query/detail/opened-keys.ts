@@ -17,7 +17,9 @@ interface OpenedKeysSetup extends Pick<Sources, "clock" | "masters" | "layouts" 
 
 /** What the readings of an opened key add to its detail. */
 export interface Followed {
-  readonly facts: Pick<LockFacts, "hold" | "heldMs" | "unreadMs" | "isSampled">;
+  readonly facts: Pick<LockFacts, "heldMs" | "unreadMs" | "isSampled">;
+  /** Without its family and what is normal, which only the main store knows. */
+  readonly hold: Partial<LockFacts["hold"]>;
   /** Oldest first, with Unix times. */
   readonly holds: readonly HoldRecord[];
 }
@@ -51,10 +53,12 @@ export class OpenedKeys {
     if (oldest !== undefined && this.#keys.size > OPENED_KEYS_MAX) this.#keys.delete(oldest);
     store.judge(resource, states, context, true);
     const { hold, heldMs } = store.inspect(resource, context, states).facts;
-    // Readings alone show neither an acquire, nor whether a new TTL belongs to a new hold.
-    const sampled = { ...hold, isStartExact: false, maybeRetakenAt: hold.lastRenewedAt ?? undefined };
+    const { firstSeenAt, renewals, lastRenewedAt, rhythm } = hold;
+    // Readings alone do not show whether a new TTL belongs to a new hold.
+    const maybeRetakenAt = lastRenewedAt ?? undefined;
     return {
-      facts: { hold: sampled, heldMs, unreadMs: 0, isSampled: true },
+      facts: { heldMs, unreadMs: 0, isSampled: true },
+      hold: { firstSeenAt, renewals, lastRenewedAt, rhythm, maybeRetakenAt },
       holds: store.listHolds(resource, context),
     };
   }

@@ -45,7 +45,8 @@ test("a dead leader shows its last renewal, its earlier rhythm and the steps, be
 
 test("a leader that died before the console started gets no all-clear", async () => {
   const { ask } = await play(killScheduler, 925);
-  const { facts, advice } = await ask("redbeat::lock", 962.9);
+  const { facts, advice, unknownHolder } = await ask("redbeat::lock", 962.9);
+  expect(unknownHolder?.text).toContain("only with later holds");
   expect(facts?.renewed.text).toMatch(/^Not in the 3\ds observed; healthy holders may renew rarely or never/);
   expect(formatSteps(advice)).toMatch(/does not prove.*Find the process.*Once it has exited.*force-expire/);
 });
