@@ -87,4 +87,4 @@ export { deleteRule, isApplyingOwnRule, loadRulePreview, saveRule, useRulePrevie
 export { type SearchText, useSearchText, useSettled } from "./use-search-text";
 export { useStableOrder } from "./use-stable-order";
 export { useSteadyRows } from "./use-steady-rows";
-export { readTraceWarnings, useTraceWarnings } from "./use-trace-warnings";
+export { useTraceWarnings } from "./use-trace-warnings";

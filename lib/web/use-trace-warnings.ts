@@ -9,6 +9,6 @@ export function useTraceWarnings(): Loadable<{ readonly warnings: readonly strin
 }
 
 /** @throws ApiError */
-export function readTraceWarnings(): Promise<{ readonly warnings: readonly string[] }> {
+function readTraceWarnings(): Promise<{ readonly warnings: readonly string[] }> {
   return call("GET /trace", {});
 }

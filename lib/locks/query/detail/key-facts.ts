@@ -198,7 +198,10 @@ function describePreviousHold({ previousHold: hold, readAt, isSampled }: LockFac
   if (hold.isEstimated) return known(`Inferred from changes of the key; it ended about ${ago}`);
   if (hold.end === "unknown") return unknown(`one was last seen ${ago}, but not how it ended`);
   if (isSampled) return known(`${hold.end === "expired" ? "Expired" : "Deleted or overwritten"} ${ago}`);
-  const length = atLeast(formatDuration(Math.max(1, endedAt - hold.startedAt)), !hold.isStartExact);
+  const length = atLeast(
+    formatDuration(Math.max(1, endedAt - hold.startedAt)),
+    !hold.isStartExact || hold.isTtlLowerBound === true,
+  );
   const end = `${capitalize(describeHoldEnd(hold))} after ${length}, ${ago}`;
   // Only a client of this engine reports a key that went without its release.
   if (hold.end === "released" && hold.client === null && hold.mayBeLostBy === null)

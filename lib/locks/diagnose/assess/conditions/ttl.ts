@@ -1,7 +1,7 @@
 // The conditions of a missing or unusual TTL.
 
 import { type Evidence, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
-import { type Found, has, type LockFacts, type Rating } from "../facts";
+import { type Found, has, isHeld, type LockFacts, type Rating } from "../facts";
 import { listHolderSteps } from "../holder-steps";
 import { hasLongTtl, isOverYear } from "../limits";
 import { CHECK_UNIT, describeRemoval, forceExpire, investigate, restate, workStopped } from "../phrases";
@@ -96,12 +96,13 @@ export const ABOVE_MAX_TTL: ConditionRow = {
     const text = `TTL ${formatDuration(fullMs)} exceeds REDLOCK_MAX_TTL_MS (${formatDuration(maxTtlMs)}): the restart quarantine does not cover it.`;
     return { kind: "above_max_ttl", text, numbers: { fullMs, maxTtlMs } };
   },
-  advice: () =>
+  advice: (facts) =>
     restate(
       "The TTL exceeds REDLOCK_MAX_TTL_MS.",
       investigate(
         "",
         "Raise the setting. Lower the client's TTL only if its work always ends or renews within the shorter one.",
+        ...(isHeld(facts) ? ["Go on only if work is blocked.", ...listHolderSteps(facts)] : []),
       ),
     ),
 };
