@@ -15,7 +15,7 @@ interface AdvisedCommand {
   readonly command: string;
 }
 
-const NOT_IDENTIFIED = "This command does not identify the hold, so it can also remove a later one";
+const NOT_IDENTIFIED = "This command does not identify the hold, so it can also remove a later one with the same value";
 
 /** The commands for the page's buttons. Each asks before it acts. */
 const COMMANDS: Partial<Record<AdviceButton, { label: string; verb: string; options: readonly CommandWord[] }>> = {

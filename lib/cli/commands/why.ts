@@ -65,7 +65,11 @@ export const why: Command = {
       } else if (overlaps.length > 0) print(["A job under this lock may have run twice: --verbose explains why."]);
       else if (lock.verdict === "free" && own.holds.length > 0) print(["For its recorded holds, add --verbose."]);
       print(describeAdvice(lock, scope));
-      if (!lock.looksLikeData && (isVerbose || lock.advice.steps === undefined || lock.confirmedBy !== null))
+      if (
+        !lock.looksLikeData &&
+        !similarKeys?.keys.length &&
+        (isVerbose || lock.advice.steps === undefined || lock.confirmedBy !== null)
+      )
         printRuleOffer(lock, past, session, output);
       if (next !== null) print([`${next.label}:`, `  ${next.command}`]);
     });

@@ -470,6 +470,7 @@ export class LockStore {
       neighbor: this.neighbors.find(resource, fingerprint, firstSeenAt),
       deadlock: this.waits.findDeadlock(resource, fingerprint),
       trace: this.traces.find(resource, fingerprint, firstSeenAt),
+      tracedAt: this.traces.endedAt.get(resource),
       isData: this.conclusions.hasFoundData(resource) && states.some(({ key }) => key?.valueKind === "other"),
       isAccessed: this.accesses.isAccessed(resource, { fingerprint, firstSeenAt }),
       hasReturned: hasReturned(holds, fingerprint, states),

@@ -44,3 +44,15 @@ test("why names the restart that took a lock's key from one of three masters", a
   const { out } = await commands.run(["why", "lock:export"]);
   expect(out).toMatch(/^Held on only 2 of 3 nodes.*Node c restarted \w+ ago, and has no key/s);
 });
+
+test("a direct why leads from a trace that saw nothing to the removal, within 15 lines", async () => {
+  const { client, url } = commands.servers[0] as TestServer;
+  await client.set("tasks.sync", randomUUID(), "EX", 600);
+  const run = async (...words: string[]) => (await commands.run(words, { REDLOCK_NODES: url })).out;
+  expect(await run("why", "tasks.sync")).toContain("trace tasks.sync --until-holder");
+  await run("trace", "tasks.sync", "--duration", "1s");
+  const answer = await run("why", "tasks.sync");
+  expect(answer).toContain("force-expire tasks.sync");
+  expect(answer).not.toContain("trace the lock");
+  expect(answer.trimEnd().split("\n").length, answer).toBeLessThanOrEqual(15);
+});

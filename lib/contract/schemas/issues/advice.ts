@@ -66,6 +66,7 @@ interface Observed {
   readonly holding?: { readonly acquiredAt: number | null } | null;
   readonly holderValidityMs?: number | null;
   readonly purpose: Purpose;
+  readonly rulesUnavailable?: true;
 }
 
 /** Null where `none` is no all-clear: with steps for blocked work, without a baseline, or if the last holder may remain. */
@@ -76,7 +77,9 @@ export function labelAdvice({ action, steps }: Advice, lock: Observed): string |
   const isUnknown = isHeld
     ? (!hasBaseline || isAgeUnknown) && !PURPOSES[purpose].ignores.includes("held_long")
     : verdict !== "free" && holderValidityMs === null;
-  return action === "none" && (isUnknown || steps !== undefined) ? null : ADVICE_LABELS[action];
+  return action === "none" && (isUnknown || (isHeld && lock.rulesUnavailable) || steps !== undefined)
+    ? null
+    : ADVICE_LABELS[action];
 }
 
 /** How advice and alerts name a process. */

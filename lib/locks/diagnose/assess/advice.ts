@@ -103,7 +103,10 @@ const PAST: readonly AdviceRow[] = [
   {
     when: ({ facts }) => facts.vacancy !== null,
     advise: () =>
-      investigate("No process holds this leader's lock.", "Unless a standby is about to take over, start the leader."),
+      investigate(
+        "No process holds this leader's lock.",
+        "Unless a standby is about to take over, start the leader. A standby may try only every few minutes.",
+      ),
   },
   {
     when: ({ facts, isFree }) => isFree && facts.mayLackHolder === true,

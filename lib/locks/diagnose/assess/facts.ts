@@ -101,7 +101,7 @@ export interface LockFacts {
   readonly fairQueue?: FairQueue | undefined;
   /** A force-expire failed to wake its waiters, and none has acquired since. Also only for the detail. */
   readonly hasSleepers?: boolean;
-  /** The latest hold that has ended, with Unix times. This and the next three are also only for the detail. */
+  /** The latest hold that has ended, with Unix times. This and the next two are also only for the detail. */
   readonly previousHold?: HoldRecord | undefined;
   /** The review of possible locks has this sign for it. */
   readonly keepsExpiring?: boolean;
@@ -205,9 +205,12 @@ export function measureValueAgeMs({ heldMs, hold, now }: LockFacts): number | nu
   return heldMs === null || hold.maybeRetakenAt === undefined ? heldMs : now - (hold.firstSeenAt ?? now);
 }
 
+/** Where the start of a hold is unknown, a trace of this age counts as one of it. */
+const RECENT_TRACE_MS = 5 * 60_000;
+
 /** Whether a trace has run during this hold, so that the advice moves on. */
 export function wasTraced({ trace, tracedAt, hold, now }: LockFacts): boolean {
-  return trace !== null || (tracedAt !== undefined && tracedAt >= (hold.firstSeenAt ?? now));
+  return trace !== null || (tracedAt !== undefined && tracedAt >= (hold.firstSeenAt ?? now - RECENT_TRACE_MS));
 }
 
 export function isSilent({ holder }: Pick<LockFacts, "holder">): boolean {

@@ -24,6 +24,11 @@ export function findHolderState(facts: LockFacts): HolderState | null {
   return { connection: CONNECTIONS[status], renewal: findRenewalState(facts) };
 }
 
+/** Whether the interval between renewals can be told. A single one is too short if the console read its start late. */
+export function hasRhythm({ hold }: LockFacts): boolean {
+  return hold.renewals > 2;
+}
+
 function findRenewalState(facts: LockFacts): HolderState["renewal"] {
   const { hold, verdict, refusals, purpose, now } = facts;
   // The renewals of a lock that is left to expire are meant to end.

@@ -18,6 +18,8 @@ import { describeRemoval, nameHolder, nameHost, processExited, type Step, withou
 const SHORT_TTL_MS = 60_000;
 const JAVA_LAYOUT = /^(redisson|shedlock|spring)/;
 const JAVA_CLIENT = /lettuce|jedis|redisson/i;
+/** The holder may be a whole server, and a child that outlives it goes on without the lock. */
+const STOP = "stop it with its children, which interrupts all its other work.";
 const NOT_FOUND = "Finding nothing does not prove that it has exited";
 
 /** jstack omits virtual threads. */
@@ -50,8 +52,12 @@ export function listHolderSteps(facts: LockFacts): (string | Step)[] {
   const steps = request.length > 0 ? [`Find the process: ${nameHolder(facts)}.`, ...request] : [describeSearch(facts)];
   const stop: Step =
     request.length > 0
-      ? { check: "If it ignores the request and still makes no progress", action: "stop it." }
-      : { look: describeThreadDump(facts), check: "If it runs this job and makes no progress", action: "stop it." };
+      ? { check: "If it ignores the request and still makes no progress", action: STOP }
+      : {
+          look: describeThreadDump(facts),
+          check: "If it runs this job and makes no progress",
+          action: `cancel the job or end the child process that hangs. Failing that, ${STOP}`,
+        };
   if ((state !== "renewing" && state !== "late") || hold.fullMs === null)
     return [...steps, stop, describeRemoval(facts)];
   const ttl = formatDuration(1000 * Math.max(1, Math.ceil(Math.round(hold.fullMs / 100) / 10)));

@@ -2,7 +2,7 @@
 
 import { PURPOSES } from "@/lib/contract";
 import { isSilent, type LockFacts, measureValueAgeMs } from "./facts";
-import { findHolderState } from "./holder-state";
+import { findHolderState, hasRhythm } from "./holder-state";
 import { listHolderSteps } from "./holder-steps";
 import { findBaseline, hasBaseline } from "./limits";
 import { investigate, type SafeAdvice } from "./phrases";
@@ -23,7 +23,7 @@ function describeConcern(facts: LockFacts): string | null {
   if (connection === "disconnected" && !PURPOSES[purpose].ignores.includes("connection_closed"))
     return "The holder disconnected, which also happens to holders that are still working.";
   if (holder?.client.status !== "responsive" && purpose !== "shared") {
-    if (renewal === "late" || renewal === "stopped")
+    if ((renewal === "late" && hasRhythm(facts)) || renewal === "stopped")
       return "Its next renewal is overdue. The holder may have exited or hung, or only renew less often now.";
     if (purpose === "leader" && hold.renewals === 0 && !hold.isStartExact)
       return "No renewal by this leader was seen yet, which does not prove that it has stopped.";

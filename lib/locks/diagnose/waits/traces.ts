@@ -21,12 +21,16 @@ export interface Traced extends TraceFinding {
 
 /** What the latest trace found about each lock, according to the audit log. */
 export class Traces {
+  /** The end of each lock's latest trace, also of one that found nothing. Monotonic milliseconds. */
+  readonly endedAt = new RecentMap<number>(RESOURCES_MAX);
   readonly #byResource = new RecentMap<Traced>(RESOURCES_MAX);
 
   /** @param epochOffsetMs see `ViewContext` @returns the locks that the entry is about */
-  note({ action, phase, at, details }: AuditEntry, epochOffsetMs: number): readonly string[] {
+  note({ action, phase, at, target, outcome, details }: AuditEntry, epochOffsetMs: number): readonly string[] {
     const trace = action === "lock.traced" && phase === "outcome" ? detailsSchema.safeParse(details).data : undefined;
     if (trace === undefined) return [];
+    if (outcome === "traced")
+      this.endedAt.set(target, Math.max(at - epochOffsetMs, this.endedAt.get(target) ?? Number.NEGATIVE_INFINITY));
     const { findings, ...run } = trace;
     for (const finding of findings) {
       const traced = { ...finding, ...run, at: at - epochOffsetMs, clients: null };

@@ -16,6 +16,7 @@ import {
 import { isRandomTokenLayout } from "@/lib/masters/layouts";
 import { findDataSign } from "../../diagnose/assess/data-signs";
 import { isHeld, type LockFacts, measureValueAgeMs, wasTraced } from "../../diagnose/assess/facts";
+import { hasRhythm } from "../../diagnose/assess/holder-state";
 import { findBaseline } from "../../diagnose/assess/limits";
 import { measureStatedAgeMs } from "../../diagnose/assess/stated-age";
 
@@ -122,7 +123,7 @@ function describeRenewals(facts: LockFacts): KeyFact {
     return known(`Not in the ${formatTime(now - unreadMs - hold.firstSeenAt)} observed${doubt}`);
   }
   const last = `${isRenewedByHolder(facts) ? "" : "TTL reset "}${formatTime(now - lastAt)} ago`;
-  if (hold.rhythm?.everyMs == null) return known(last);
+  if (hold.rhythm?.everyMs == null || !hasRhythm(facts)) return known(last);
   const { everyMs, lateAt } = hold.rhythm;
   const every = formatDuration(everyMs < 2000 ? Math.round(everyMs / 100) * 100 : Math.round(everyMs / 1000) * 1000);
   return known(`${last}, ${now - unreadMs >= lateAt ? "until then" : "about"} every ${every}`);
@@ -160,7 +161,9 @@ function describeHolder(facts: LockFacts, { holder, trace, sharers = [], looksLi
   }
   if (name !== null) return withName("whether it still runs is unknown");
   return unknown(
-    wasTraced(facts) && facts.trace?.clients !== null && facts.showsAddresses ? "the last trace saw none" : "",
+    wasTraced(facts) && trace?.steps.length === 0 && facts.trace?.clients !== null && facts.showsAddresses
+      ? "the last trace saw none"
+      : "",
   );
 }
 
@@ -177,7 +180,7 @@ export function describeConnection(connection: HolderConnection, now: number): s
   return `${who}, ${states[status]}${note === undefined ? "" : `: ${note}`}`;
 }
 
-function describeWaiting({ waiting }: LockFacts, { waiters, refusals, looksLikeData }: Visible): KeyFact {
+function describeWaiting({ waiting, key }: LockFacts, { waiters, refusals, looksLikeData }: Visible): KeyFact {
   const count = Math.max(waiters.atMost ? 0 : (waiters.count ?? 0), waiting?.count ?? 0);
   const hosts = refusals?.hosts.length ? `, from ${refusals.hosts.join(", ")}` : "";
   const note = waiters.note.replace(/^Waiters unknown: |\.$/g, "");
@@ -188,7 +191,9 @@ function describeWaiting({ waiting }: LockFacts, { waiters, refusals, looksLikeD
   if (refusals?.count)
     return unknown(`clients were refused at least ${countOf(refusals.count, "time")} during this hold`);
   if (waiters.count === 0) return known("None seen");
-  return unknown(looksLikeData ? "" : note.replace(/^[A-Z](?=[a-z]* )/, (letter) => letter.toLowerCase()));
+  return unknown(
+    looksLikeData || key === null ? "" : note.replace(/^[A-Z](?=[a-z]* )/, (letter) => letter.toLowerCase()),
+  );
 }
 
 function describePreviousHold({ previousHold: hold, readAt, isSampled }: LockFacts): KeyFact {

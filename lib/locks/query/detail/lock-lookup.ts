@@ -151,13 +151,11 @@ export class LockLookup {
     const followed = this.#follow(assessed, holds, reader);
     const facts = { ...assessed.facts, ...followed?.facts, hold: { ...assessed.facts.hold, ...followed?.hold } };
     const { resource, verdict, hold } = facts;
-    const run = store.conclusions.runs.get(resource);
     return {
       ...facts,
       previousHold: [...holds, ...(followed?.holds ?? [])].findLast(({ kind, end }) => kind === "hold" && end !== null),
       keepsExpiring: facts.rule === null && possible.keepsExpiring(resource, context.now),
       trace: store.traces.find(resource, verdict.fingerprint, hold.firstSeenAt),
-      tracedAt: run && run.at - epochOffsetOf(context),
     };
   }
 

@@ -224,7 +224,9 @@ test("a holder that hangs is found and stopped, and its lock then frees itself",
   const { steps, command, buttons } = adviceFor(HELD, TRACED);
   expect(command).toBe(SS);
   expect(steps?.[0]).toContain(`Find the process. On 10.4.1.17 (billing): \`${SS}\``);
-  expect(steps?.[1]).toBe("If it runs this job and makes no progress, stop it. The lock then frees itself within 10s.");
+  expect(steps?.[1]).toBe(
+    "If it runs this job and makes no progress, cancel the job or end the child process that hangs. Failing that, stop it with its children, which interrupts all its other work. The lock then frees itself within 10s.",
+  );
   expect(buttons).not.toContain("force_expire");
 });
 
@@ -235,7 +237,12 @@ const REDISSON = {
 } as Recognition;
 
 test.each<[string, FactChanges, RegExp, string | undefined]>([
-  ["does not renew", { hold: { ...TRACED.hold, renewals: 0 } }, /stop it\. \(3\) Once it has exited.*force-expire/, SS],
+  [
+    "does not renew",
+    { hold: { ...TRACED.hold, renewals: 0 } },
+    /stop it .* \(3\) Once it has exited.*force-expire/,
+    SS,
+  ],
   ["is a Java thread", { layout: REDISSON }, /thread 45\) .*`jcmd PID Thread.dump_to_file.*asynchronous.*stop it/, SS],
   ["is unknown", { connection: undefined }, /^\(1\) Find the process: trace .* logs/, undefined],
   [

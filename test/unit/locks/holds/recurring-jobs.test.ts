@@ -113,8 +113,8 @@ test.each([
 
 test("a unique lock is critical against its own holds, and its advice names no refused action", () => {
   const options = { usage: { ...UNIQUE.usage, howToClear: "delete its digest" }, refusal: "Refused." };
-  times(5, (hour) => calendar.hold("uniquejobs:7", hour * HOUR, 10, options));
-  const orphan = calendar.hold("uniquejobs:7", 6 * HOUR, DAY, options);
+  times(5, (hour) => calendar.hold("uniquejobs:7:LOCKED", hour * HOUR, 10, options));
+  const orphan = calendar.hold("uniquejobs:7:LOCKED", 6 * HOUR, DAY, options);
   calendar.play(DAY);
   expect(orphan).toMatchObject({ warning: 15 * MINUTE, critical: 6 * HOUR });
   expect(orphan.advice).toMatch(/^Look for the job in the queue first.*delete its digest/);
@@ -122,8 +122,8 @@ test("a unique lock is critical against its own holds, and its advice names no r
 });
 
 test("a rule's hold time makes the alert early again", () => {
-  calendar.saveRule("uniquejobs:*", { expectedHoldMs: 20_000 });
-  const run = calendar.hold("uniquejobs:7", 0, HOUR, UNIQUE);
+  calendar.saveRule("uniquejobs:*:LOCKED", { expectedHoldMs: 20_000 });
+  const run = calendar.hold("uniquejobs:7:LOCKED", 0, HOUR, UNIQUE);
   calendar.play(DAY);
   expect(run.critical).toBe(20);
 });
