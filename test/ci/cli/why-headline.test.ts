@@ -50,7 +50,7 @@ test("a direct why leads from a trace that saw nothing to the removal, within 15
   await client.set("tasks.sync", randomUUID(), "EX", 600);
   const run = async (...words: string[]) => (await commands.run(words, { REDLOCK_NODES: url })).out;
   expect(await run("why", "tasks.sync")).toContain("trace tasks.sync --until-holder");
-  await run("trace", "tasks.sync", "--duration", "1s");
+  await run("trace", "tasks.sync", "--duration", "1s", "--yes");
   const answer = await run("why", "tasks.sync");
   expect(answer).toContain("force-expire tasks.sync");
   expect(answer).not.toContain("trace the lock");

@@ -21,7 +21,7 @@ export function suggestTraceMs(hold: HoldRecord | undefined): number {
 /** A key that was just found may be renewed at any interval, and one that is not listed has no recorded renewals. */
 export function needsLongestTrace(facts: LockFacts): boolean {
   const { hold, holder, connection, isSampled = false } = facts;
-  const isRhythmUnknown = isSampled || (!hold.isStartExact && hold.renewals === 0);
+  const isRhythmUnknown = isSampled || (hold.firstSeenAt !== null && !hold.isStartExact && hold.renewals === 0);
   return holder === null && connection === undefined && isRhythmUnknown && mayRenewSoon(facts);
 }
 
