@@ -6,7 +6,6 @@ import {
   describeRefused,
   formatAdvice,
   formatLockStatus,
-  hasWaiterCount,
   KEY_FACT_LABELS,
   type LockDetail,
   labelAdvice,
@@ -64,8 +63,7 @@ export function describeFindings({ sharers = [], trace, hints, alsoHeld, rule, r
     lines.push(
       `Inferred from a trace ${time(readAt - at)} ago: ${text}${isOutdated ? ` ${CONCLUSION_IS_OUTDATED}` : ""}`,
     );
-  if (trace && hasWaiterCount(trace))
-    lines.push(`Last trace, ${time(readAt - trace.at)} ago: ${describeRefused(trace.waiters)}.`);
+  if (trace?.waiters) lines.push(`Last trace, ${time(readAt - trace.at)} ago: ${describeRefused(trace.waiters)}.`);
   lines.push(...hints.map((text) => `- ${text}`));
   if (alsoHeld !== undefined) lines.push(`Hint: ${alsoHeld}`);
   if (rule?.runbookUrl) lines.push(`Runbook: ${rule.runbookUrl}`);
