@@ -24,8 +24,9 @@ test("why opens with two holders", async () => {
   const more = await startRedisServers(2);
   onTestFinished(more.stop);
   const urls = [...commands.servers, ...more.servers].map(({ url }) => url);
-  for (const list of [urls.slice(0, 3), urls.slice(2)]) {
-    const redlock = new Redlock(list, { nodeTimeoutMs: 5000 });
+  // Engines with one name are one client, whose report on a node omits the lists that lack this node.
+  for (const [clientName, list] of Object.entries({ billing: urls.slice(0, 3), shipping: urls.slice(2) })) {
+    const redlock = new Redlock(list, { clientName, nodeTimeoutMs: 5000 });
     onTestFinished(() => redlock.quit());
     await redlock.acquire(["orders:1"], 120_000);
   }
