@@ -20,37 +20,55 @@ export const resourceSchema = z
   .refine((name) => new TextEncoder().encode(name).length <= RESOURCE_BYTES_MAX, `at most ${RESOURCE_BYTES_MAX} bytes`);
 export const resourcesSchema = z.array(resourceSchema).max(RESOURCES_MAX);
 
-export const ttlMsSchema = z.number().int().min(TTL_MS_MIN).max(TTL_MS_MAX);
+export const ttlMsSchema = z
+  .number()
+  .int()
+  .min(TTL_MS_MIN)
+  .max(TTL_MS_MAX)
+  .describe("Requested TTL (ms), at most REDLOCK_MAX_TTL_MS.");
 export const tokenSchema = z
   .string()
   .min(1)
   .max(512)
-  .refine((token) => !token.includes("\0"), "must not contain a NUL character");
-export const fingerprintSchema = z.string().regex(/^[0-9a-f]{8}$/, "8 lower-case hexadecimal digits");
-/** The `expiry` of a dry run, or `any` to compare only the value, which can remove a new holder's lock. */
+  .refine((token) => !token.includes("\0"), "must not contain a NUL character")
+  .describe("The token that the acquire returned.");
+export const fingerprintSchema = z
+  .string()
+  .regex(/^[0-9a-f]{8}$/, "8 lower-case hexadecimal digits")
+  .describe("The lock's `holder.fingerprint`. The action applies only while the lock has that token.");
 export const expirySchema = z
   .string()
   .max(512)
   .regex(/^(any|(never|\d{1,16})(,(never|\d{1,16}))*)$/, 'the expiry that a dry run returned, or "any"')
-  .optional();
-/** Why an operator acts, for the record. */
-export const reasonSchema = z.string().trim().min(3, "must be at least 3 characters").max(REASON_MAX);
-/** Only report what would happen. */
-export const dryRunSchema = z.boolean().default(false);
+  .optional()
+  .describe("The `expiry` of a dry run, or `any` to compare only the value, which can remove a new holder's lock.");
+export const reasonSchema = z
+  .string()
+  .trim()
+  .min(3, "must be at least 3 characters")
+  .max(REASON_MAX)
+  .describe("Why the action is taken, for the audit log.");
+export const dryRunSchema = z
+  .boolean()
+  .default(false)
+  .describe("Only reports what would happen, and returns the `holdId` to send with the action.");
 
 /** `{id}` of a path, as the resource that it names. */
 export const lockParamsSchema = z.object({ id: resourceIdSchema }).transform(({ id }) => ({ resource: id }));
 
 /** `{node}` of a path: the name of a node. */
 export const nodeParamsSchema = z.object({
-  node: z.string().transform((text, context) => {
-    try {
-      return nodeOfSegment(text);
-    } catch {
-      context.addIssue({ code: "custom", message: "must be the name of a node, percent-encoded" });
-      return z.NEVER;
-    }
-  }),
+  node: z
+    .string()
+    .transform((text, context) => {
+      try {
+        return nodeOfSegment(text);
+      } catch {
+        context.addIssue({ code: "custom", message: "must be the name of a node, percent-encoded" });
+        return z.NEVER;
+      }
+    })
+    .describe("Node ID, from `GET /cluster`."),
 });
 
 /** The locks that a token changes: one over several resources is extended and released as a whole. */

@@ -57,8 +57,10 @@ const logOut = endpoint("DELETE /session", {
   // While the database is down, a session that this console cannot verify must be able to end too.
   role: "anyone",
   errors: ["unauthenticated"],
-  /** A page of the provider of single sign-on, to log out there too. */
-  answer: z.string().nullable(),
+  answer: z
+    .string()
+    .nullable()
+    .describe("URL to open to log out at the single sign-on provider too; null if there is none."),
   async run(
     { headers },
     { console: { access, accessLog, config }, caller: { person }, request, reply }: SessionContext,

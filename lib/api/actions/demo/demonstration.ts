@@ -8,7 +8,9 @@ export const setDemonstration = endpoint("POST /demonstration", {
   summary: "Start or stop the demonstration clients",
   role: "admin",
   errors: ["not_embedded", "lab_unavailable"],
-  body: z.strictObject({ running: z.boolean() }),
+  body: z.strictObject({
+    running: z.boolean().describe("True starts the demonstration clients, and false stops them."),
+  }),
   answer: clusterSchema.shape.demonstration,
   async run({ body: { running } }, context: ActionContext) {
     const { demonstration } = context.cluster;

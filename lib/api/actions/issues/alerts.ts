@@ -34,13 +34,26 @@ const HIDDEN_ALERT = {
 
 const muteBodySchema = z
   .strictObject({
-    until: momentSchema,
-    cause: z.string().max(64).optional(),
-    node: z.string().max(64).optional(),
-    /** Exact name: glob characters have no special meaning. */
-    resource: resourceSchema.optional(),
-    pattern: z.string().min(1, "enter a pattern such as orders:*").max(1000).optional(),
-    reason: z.string().trim().max(500).optional(),
+    until: momentSchema.describe("When the silence ends, in ISO 8601 or as Unix time in ms; at most 30 days ahead."),
+    cause: z
+      .string()
+      .max(64)
+      .optional()
+      .describe(
+        "Alert type or alert ID to silence. Send at most one of `cause`, `node`, `resource` and `pattern`; " +
+          "with none, all alerts are silenced.",
+      ),
+    node: z.string().max(64).optional().describe("Silences alerts that are due to this node alone."),
+    resource: resourceSchema
+      .optional()
+      .describe("Exact name of the resource to silence; glob characters have no special meaning."),
+    pattern: z
+      .string()
+      .min(1, "enter a pattern such as orders:*")
+      .max(1000)
+      .optional()
+      .describe("Glob pattern of the resources to silence."),
+    reason: z.string().trim().max(500).optional().describe("Why the alerts are silenced, for the audit log."),
   })
   .refine(
     ({ cause, node, resource, pattern }) =>
@@ -49,7 +62,8 @@ const muteBodySchema = z
       path: ["node"],
       message: "specify at most one of cause, node, resource and pattern",
     },
-  );
+  )
+  .meta({ title: "SilenceRequest" });
 
 export const listAlerts = endpoint("GET /alerts", {
   summary: "List alerts, silences and webhook deliveries",
@@ -93,7 +107,7 @@ export const endMute = endpoint("DELETE /alerts/mutes/{mute}", {
   changes: BY_SCOPE,
   role: "operator",
   errors: ["not_found"],
-  params: z.object({ mute: z.string().max(64) }),
+  params: z.object({ mute: z.string().max(64).describe("Silence ID, from `GET /alerts`.") }),
   answer: alertListSchema,
   async run({ params }, context: ActionContext) {
     const silence = (await alertsNow(context)).mutes.find(({ id }) => id === params.mute);

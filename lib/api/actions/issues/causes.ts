@@ -59,7 +59,7 @@ function addAddress(cause: Cause, { cluster: { inventory }, caller }: ActionCont
 export const readCause = endpoint("GET /causes/{cause}", {
   summary: "Get an issue with up to 500 of its locks",
   errors: ["not_found"],
-  params: z.object({ cause: z.string().max(64) }),
+  params: z.object({ cause: z.string().max(64).describe("Issue ID, from `GET /causes`.") }),
   answer: causeSchema,
   async run({ params }, context: ActionContext) {
     const { inventory, status, rules } = context.cluster;

@@ -41,7 +41,7 @@ export const endNote = endpoint("DELETE /locks/{id}/notes/{note}", {
   changes: { names: ({ params }) => [params.resource] },
   errors: ["not_found"],
   params: z
-    .object({ id: resourceIdSchema, note: z.string().max(64) })
+    .object({ id: resourceIdSchema, note: z.string().max(64).describe("Note ID.") })
     .transform(({ id, note }) => ({ resource: id, note })),
   answer: noteListSchema,
   async run({ params: { resource, note } }, context: ActionContext) {

@@ -5,10 +5,19 @@ import type { ActionContext } from "../context";
 import { checkGuard, reasonSchema } from "../input";
 import { recorded } from "../record";
 
-export const bootstrapAnswerSchema = z.strictObject({
-  /** A node that is not admitted stays in quarantine. */
-  nodes: z.array(z.strictObject({ node: z.string(), admitted: z.boolean(), reason: z.string().nullable() })),
-});
+export const bootstrapAnswerSchema = z
+  .strictObject({
+    nodes: z
+      .array(
+        z.strictObject({
+          node: z.string(),
+          admitted: z.boolean().describe("Whether the node was admitted. Otherwise it stays in quarantine."),
+          reason: z.string().nullable().describe("Why the node was not admitted; null if it was."),
+        }),
+      )
+      .describe("Result on each node. Status 200 does not mean that all were admitted."),
+  })
+  .meta({ title: "BootstrapResult" });
 
 /**
  * Lets every master vote at once. The operator declares that no lock can be held now: while locks are held, it can let two clients hold

@@ -15,15 +15,19 @@ import { recorded } from "../record";
 
 const limitChanges = createConcurrencyLimit(5, "connection requests");
 const limitSamples = createConcurrencyLimit(2, "database samples");
-const listSchema = z.strictObject({ connections: z.array(connectionSchema) });
+const listSchema = z.strictObject({ connections: z.array(connectionSchema).describe("The saved connections.") });
 
 export const listConnections = endpoint("GET /connections", {
   summary: "List saved connections, without their passwords",
   isOfConsole: true,
   role: "admin",
   answer: listSchema.extend({
-    /** Set by REDLOCK_IDENTIFY_HOLDERS, for connections without a choice of their own. */
-    identifiesHoldersByDefault: z.literal(true).optional(),
+    identifiesHoldersByDefault: z
+      .literal(true)
+      .optional()
+      .describe(
+        "REDLOCK_IDENTIFY_HOLDERS turns on holder identification for connections without a choice of their own.",
+      ),
   }),
   async run(_, context: ConsoleContext) {
     const { connections } = permit(context).console;
@@ -41,7 +45,9 @@ export const saveConnection = endpoint("POST /connections", {
   body: connectionBodySchema,
   hasSecretBody: true,
   bodyBytesMax: 1024 * 1024,
-  answer: connectionTestSchema.extend({ connection: connectionSchema }),
+  answer: connectionTestSchema.extend({
+    connection: connectionSchema.describe("The connection as saved, or as a dry run would save it."),
+  }),
   async run({ body }, given: ConsoleContext) {
     const context = permit(given);
     const { connection, test, listReleases, save } = context.console.connections.draft(body);

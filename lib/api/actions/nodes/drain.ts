@@ -6,11 +6,17 @@ import type { ActionContext } from "../context";
 import { checkGuard, masterNamed, nodeParamsSchema, reasonSchema } from "../input";
 import { recorded } from "../record";
 
-export const drainAnswerSchema = z.strictObject({
-  /** refused: nothing was changed, or the node waits for a quarantine: see `reason`. */
-  outcome: z.enum(["drained", "admitted", "refused"]),
-  reason: z.string().nullable(),
-});
+export const drainAnswerSchema = z
+  .strictObject({
+    outcome: z
+      .enum(["drained", "admitted", "refused"])
+      .describe(
+        "Status 200 does not mean success. `refused`: nothing was changed, or the node waits for a quarantine; " +
+          "see `reason`.",
+      ),
+    reason: z.string().nullable().describe("Why the request was refused; null if it was not."),
+  })
+  .meta({ title: "DrainResult" });
 
 /** Takes a node out of the votes. Its keys stay and can be released. */
 export const drain = endpoint("POST /cluster/nodes/{node}/drain", {

@@ -4,7 +4,14 @@ import type { ActionContext } from "../context";
 import { masterNamed, nodeParamsSchema } from "../input";
 import { recorded } from "../record";
 
-const faultBodySchema = z.strictObject({ fault: z.enum(["stop", "kill", "pause", "slow", "partition"]) });
+const faultBodySchema = z.strictObject({
+  fault: z
+    .enum(["stop", "kill", "pause", "slow", "partition"])
+    .describe(
+      "The fault: `stop`, `kill` and `pause` affect the server process; " +
+        "`slow` and `partition` its connection to the console.",
+    ),
+});
 export type FaultBody = z.infer<typeof faultBodySchema>;
 
 /** Causes a real fault on a node of the embedded cluster. */
@@ -32,8 +39,12 @@ export const healFault = endpoint("DELETE /cluster/nodes/{node}/faults", {
   role: "admin",
   errors: ["not_embedded", "not_found"],
   params: nodeParamsSchema,
-  /** `empty` starts a stopped node without its data, so that it has forgotten its votes. */
-  query: z.strictObject({ data: z.enum(["keep", "empty"]).default("keep") }),
+  query: z.strictObject({
+    data: z
+      .enum(["keep", "empty"])
+      .default("keep")
+      .describe("`empty` starts a stopped node without its data, so that it has forgotten its votes."),
+  }),
   answer: clusterSchema,
   async run({ params: { node }, query }, context: ActionContext) {
     const { embedded, master } = embeddedNode(context, node);

@@ -16,41 +16,78 @@ const WAIT_MS_MAX = 60_000;
 const NOTE_MAX = 500;
 const KEEP_ALIVE_MS_MAX = 7 * 24 * 60 * 60 * 1000;
 
-const bodySchema = z.strictObject({
-  resources: resourcesSchema.min(1, "at least one resource is required"),
-  ttlMs: ttlMsSchema,
-  /** How long to keep trying; 0 does not wait for a holder. */
-  waitMs: z.number().int().min(0).max(WAIT_MS_MAX).default(0),
-  /** The console extends the lock by itself until it is released. */
-  keepAlive: z.boolean().default(false),
-  /** With `keepAlive`: it extends the lock for so long at most. Left out: until it is released, or the console ends. */
-  keepAliveForMs: z.number().int().min(1000).max(KEEP_ALIVE_MS_MAX).optional(),
-  /** Adds a fencing token: a number that increases with each lock, for resources that check it. */
-  fencing: z.boolean().default(false),
-  note: z.string().trim().max(NOTE_MAX).optional(),
-  skipNodes: skipNodesSchema,
-});
+const bodySchema = z
+  .strictObject({
+    resources: resourcesSchema
+      .min(1, "at least one resource is required")
+      .describe("Names of the resources to lock, all or none."),
+    ttlMs: ttlMsSchema,
+    waitMs: z
+      .number()
+      .int()
+      .min(0)
+      .max(WAIT_MS_MAX)
+      .default(0)
+      .describe("How long to keep trying (ms); 0 does not wait for a holder."),
+    keepAlive: z.boolean().default(false),
+    keepAliveForMs: z
+      .number()
+      .int()
+      .min(1000)
+      .max(KEEP_ALIVE_MS_MAX)
+      .optional()
+      .describe(
+        "With `keepAlive`: how long to extend the lock at most (ms). " +
+          "If omitted, until it is released or the console stops.",
+      ),
+    fencing: z
+      .boolean()
+      .default(false)
+      .describe("Adds a fencing token: a number that increases with each lock, for resources that check it."),
+    note: z
+      .string()
+      .trim()
+      .max(NOTE_MAX)
+      .optional()
+      .describe("Why the lock is taken, shown with the lock and in the audit log."),
+    skipNodes: skipNodesSchema,
+  })
+  .meta({ title: "AcquireRequest" });
 export type AcquireBody = z.infer<typeof bodySchema>;
 
-export const acquireAnswerSchema = z.strictObject({
-  outcome: z.enum(["acquired", "not_acquired"]),
-  lock: z
-    .strictObject({
-      ...LOCK_IDS,
-      resources: z.array(z.string()),
-      token: z.string(),
-      fingerprint: z.string(),
-      validityMs: z.number(),
-      keepAlive: z.boolean(),
-      fencingToken: z.number().int().nullable(),
-    })
-    .nullable(),
-  /** 0 when the client closed its connection before the first one. */
-  attempts: z.number().int().nonnegative(),
-  /** One sentence: why it was not acquired; null when it was. */
-  reason: z.string().nullable(),
-  votes: z.array(voteSchema),
-});
+export const acquireAnswerSchema = z
+  .strictObject({
+    outcome: z
+      .enum(["acquired", "not_acquired"])
+      .describe("Status 200 does not mean success. The caller holds the lock only if this is `acquired`."),
+    lock: z
+      .strictObject({
+        ...LOCK_IDS,
+        resources: z.array(z.string()),
+        token: z.string().describe("Secret that proves ownership. Keep it to extend or release the lock."),
+        fingerprint: z.string(),
+        validityMs: z
+          .number()
+          .describe("Time left for which the caller may rely on the lock, as of the response (ms)."),
+        keepAlive: z.boolean(),
+        fencingToken: z
+          .number()
+          .int()
+          .nullable()
+          .describe("A number that increases with each acquire; null unless `fencing` was requested."),
+      })
+      .meta({ title: "AcquiredLock" })
+      .nullable()
+      .describe("The acquired lock; null if it was not acquired."),
+    attempts: z
+      .number()
+      .int()
+      .nonnegative()
+      .describe("Number of attempts; 0 if the caller disconnected before the first."),
+    reason: z.string().nullable().describe("Why the lock was not acquired; null if it was."),
+    votes: z.array(voteSchema),
+  })
+  .meta({ title: "AcquireResult" });
 export type AcquireAnswer = z.infer<typeof acquireAnswerSchema>;
 
 const GONE_REASON = "The client disconnected before the response was sent.";

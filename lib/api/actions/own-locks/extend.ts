@@ -16,27 +16,40 @@ import { recorded } from "../record";
 import { chooseEngine, skipNodesSchema } from "./skip-nodes";
 import { voteSchema, votesOf } from "./votes";
 
-export const extendAnswerSchema = z.strictObject({
-  outcome: z.enum(["extended", "lost", "unknown"]),
-  validityMs: z.number(),
-  healed: z.array(z.string()),
-  votes: z.array(
-    voteSchema.extend({
-      vote: z.enum(["extended", "missing", "refused", "timeout", "unreachable", "quarantined", "error"]),
-    }),
-  ),
-});
+export const extendAnswerSchema = z
+  .strictObject({
+    outcome: z
+      .enum(["extended", "lost", "unknown"])
+      .describe(
+        "Status 200 does not mean success. `extended`: a quorum confirmed. " +
+          "`lost`: the keys expired or have another holder. " +
+          "`unknown`: not confirmed, so the lock keeps its earlier validity.",
+      ),
+    validityMs: z
+      .number()
+      .describe("Time left for which the caller may rely on the lock, as of the response (ms); 0 if none is known."),
+    healed: z.array(z.string()).describe("IDs of the nodes on which the key was missing and is being restored."),
+    votes: z.array(
+      voteSchema
+        .extend({
+          vote: z
+            .enum(["extended", "missing", "refused", "timeout", "unreachable", "quarantined", "error"])
+            .describe("The node's reply. `missing`: it has no key. `refused`: the key has another holder."),
+        })
+        .meta({ title: "ExtendVote" }),
+    ),
+  })
+  .meta({ title: "ExtendResult" });
 /** Extends the lock that a token holds. */
 export const extend = endpoint("POST /locks/{id}/extend", {
   summary: "Extend a lock",
   role: "operator",
   changes: { names: namesWithToken },
   params: lockParamsSchema,
-  /** `resources`: the others of a lock over several resources. */
   body: z.strictObject({
     token: tokenSchema,
     ttlMs: ttlMsSchema,
-    resources: resourcesSchema.optional(),
+    resources: resourcesSchema.optional().describe("The other resources of a lock that covers several."),
     skipNodes: skipNodesSchema,
   }),
   answer: extendAnswerSchema,

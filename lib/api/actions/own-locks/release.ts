@@ -8,14 +8,26 @@ import { recorded } from "../record";
 import { chooseEngine, SkippingEngine, skipNodesSchema } from "./skip-nodes";
 import { voteSchema, votesOf } from "./votes";
 
-export const releaseAnswerSchema = z.strictObject({
-  outcome: z.enum(["released", "expired", "lost", "unknown"]),
-  votes: z.array(
-    voteSchema.extend({
-      vote: z.enum(["released", "gone", "refused", "timeout", "unreachable", "quarantined", "error"]),
-    }),
-  ),
-});
+export const releaseAnswerSchema = z
+  .strictObject({
+    outcome: z
+      .enum(["released", "expired", "lost", "unknown"])
+      .describe(
+        "Status 200 does not mean success. `released`: deleted on a majority. " +
+          "`expired`: too few nodes still had the keys. `lost`: a majority has another holder. " +
+          "`unknown`: too few nodes replied, and remaining keys will expire.",
+      ),
+    votes: z.array(
+      voteSchema
+        .extend({
+          vote: z
+            .enum(["released", "gone", "refused", "timeout", "unreachable", "quarantined", "error"])
+            .describe("The node's reply. `gone`: it had no key. `refused`: the key has another holder."),
+        })
+        .meta({ title: "ReleaseVote" }),
+    ),
+  })
+  .meta({ title: "ReleaseResult" });
 export type ReleaseAnswer = z.infer<typeof releaseAnswerSchema>;
 
 /** Releases the lock that a token holds, on every node. A lock that is gone already is an outcome. */
@@ -25,10 +37,11 @@ export const release = endpoint("POST /locks/{id}/release", {
   changes: { names: namesWithToken },
   errors: ["not_found"],
   params: lockParamsSchema,
-  /** `resources`: the others of a lock over several resources. Without a `token`: the lock that this console keeps alive. */
   body: z.strictObject({
-    token: tokenSchema.optional(),
-    resources: resourcesSchema.optional(),
+    token: tokenSchema
+      .optional()
+      .describe("The token that the acquire returned. Omit it to release a lock that this console keeps alive."),
+    resources: resourcesSchema.optional().describe("The other resources of a lock that covers several."),
     skipNodes: skipNodesSchema,
   }),
   answer: releaseAnswerSchema,

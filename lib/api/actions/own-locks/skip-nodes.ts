@@ -15,8 +15,11 @@ import { EngineIdentity, systemClock, systemRandom } from "@/lib/engine/redis";
 import type { Master } from "@/lib/masters";
 import type { ClusterServices } from "../context";
 
-/** Nodes that get no request for this lock and count as unreachable, to demonstrate a partition. */
-export const skipNodesSchema = z.array(z.string().max(512)).max(64).optional();
+export const skipNodesSchema = z
+  .array(z.string().max(512))
+  .max(64)
+  .optional()
+  .describe("IDs of nodes that get no request for this lock and count as unreachable, to demonstrate a partition.");
 
 /** The engine of one lock. It shares the console's connections, but no circuit breaker or counter, so a skipped node looks down to nobody else. */
 export class SkippingEngine extends RedlockEngine {

@@ -2,15 +2,28 @@ import * as z from "zod";
 import type { AcquireVote, Ballot, ExtendVote, Obstacle, ReleaseVote } from "@/lib/engine/core";
 
 /** One node's reply to an acquire. */
-export const voteSchema = z.strictObject({
-  node: z.string(),
-  vote: z.enum(["granted", "refused", "timeout", "unreachable", "quarantined", "error"]),
-  roundTripMs: z.number().nonnegative().nullable(),
-  resource: z.string().optional(),
-  holder: z.string().nullable().optional(),
-  remainingMs: z.number().nonnegative().nullable().optional(),
-  reason: z.string().optional(),
-});
+export const voteSchema = z
+  .strictObject({
+    node: z.string(),
+    vote: z
+      .enum(["granted", "refused", "timeout", "unreachable", "quarantined", "error"])
+      .describe("The node's reply. `refused`: another key is in the way."),
+    roundTripMs: z.number().nonnegative().nullable(),
+    resource: z.string().optional().describe("The resource that was refused or missing; absent for other votes."),
+    holder: z
+      .string()
+      .nullable()
+      .optional()
+      .describe("With `refused`: fingerprint of the value in the way; null if it is not a string."),
+    remainingMs: z
+      .number()
+      .nonnegative()
+      .nullable()
+      .optional()
+      .describe("Time left of the refusing key's TTL, or of the node's quarantine (ms); null for a key without a TTL."),
+    reason: z.string().optional().describe("Details of a failure or refusal, if there are any."),
+  })
+  .meta({ title: "AcquireVote" });
 export type Vote = z.infer<typeof voteSchema>;
 
 type AnyVote = AcquireVote | ExtendVote | ReleaseVote;

@@ -90,8 +90,10 @@ export const readLock = endpoint("GET /locks/{id}", {
   summary: "Get the per-node state of a lock, even if it is free",
   params: lockParamsSchema,
   query: z.strictObject({
-    /** Has no effect: concurrent requests always share a reading that begins after them. */
-    shared: z.literal("true").optional(),
+    shared: z
+      .literal("true")
+      .optional()
+      .describe("Has no effect: concurrent requests always share a reading that begins after them."),
   }),
   answer: lockDetailSchema,
   run: ({ params: { resource } }, context: ActionContext) =>
@@ -174,7 +176,7 @@ export const listClients = endpoint("GET /clients", {
 
 export const readClient = endpoint("GET /clients/{id}", {
   summary: "Get a client with the locks that it holds and waits for",
-  params: z.object({ id: z.string().max(64) }),
+  params: z.object({ id: z.string().max(64).describe("Client ID, from `GET /clients`.") }),
   answer: clientDetailSchema,
   async run({ params }, context: ActionContext) {
     const client = await context.cluster.inventory.readClient(params.id);

@@ -42,11 +42,20 @@ export const searchHolds = endpoint("POST /holds/search", {
   role: "viewer",
   errors: ["too_many_requests"],
   body: z.strictObject({
-    q: z.string().trim().min(1).max(1000),
+    q: z
+      .string()
+      .trim()
+      .min(1)
+      .max(1000)
+      .describe("A part of a resource name or, for operators, a full token or client ID."),
     exclude: locksQuerySchema.shape.exclude,
     family: locksQuerySchema.shape.family,
-    from: momentSchema.optional(),
-    to: momentSchema.optional(),
+    from: momentSchema
+      .optional()
+      .describe("Start of the range in which holds are searched by name, in ISO 8601 or as Unix time in ms."),
+    to: momentSchema
+      .optional()
+      .describe("End of the range in which holds are searched by name, in ISO 8601 or as Unix time in ms."),
   }),
   hasSecretBody: true,
   answer: holderSearchSchema,

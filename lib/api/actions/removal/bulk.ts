@@ -29,29 +29,47 @@ const PARALLEL_MAX = 8;
 /** Room for `BULK_ITEMS_MAX` locks with the longest names, and for `HOLDER_ITEMS_MAX` with names of 100 bytes. */
 const BYTES_MAX = 2 * 1024 * 1024;
 
-const bodySchema = z.strictObject({
-  items: z
-    .array(
-      z.strictObject({
-        resource: resourceSchema,
-        fingerprint: fingerprintSchema,
-        expiry: expirySchema,
-        holdId: holdIdSchema,
-      }),
-    )
-    .min(1, "at least one lock is required")
-    .max(HOLDER_ITEMS_MAX),
-  reason: reasonSchema,
-  dryRun: dryRunSchema,
-  /** A lock that has none of these statuses when its turn comes is refused with `status_changed`. */
-  statuses: z.array(z.enum(LOCK_STATUSES)).optional(),
-  /** So is a lock that a dry run would then mark with `mayBeConnected`. */
-  skipConnected: z.boolean().optional(),
-  /** Exempts a lock from `skipConnected` if its holder's connection has closed. */
-  includeClosed: z.boolean().optional(),
-  /** Ends the action that the same person began with the same items. Its own request answers with what was done. */
-  stop: z.boolean().optional(),
-});
+const bodySchema = z
+  .strictObject({
+    items: z
+      .array(
+        z
+          .strictObject({
+            resource: resourceSchema,
+            fingerprint: fingerprintSchema,
+            expiry: expirySchema,
+            holdId: holdIdSchema,
+          })
+          .meta({ title: "BulkItem" }),
+      )
+      .min(1, "at least one lock is required")
+      .max(HOLDER_ITEMS_MAX)
+      .describe("The locks to act on: at most 500, or 5,000 if all have the same value and it names their holder."),
+    reason: reasonSchema,
+    dryRun: dryRunSchema,
+    statuses: z
+      .array(z.enum(LOCK_STATUSES).meta({ title: "LockStatus" }))
+      .optional()
+      .describe("A lock that has none of these statuses when its turn comes is refused with `status_changed`."),
+    skipConnected: z
+      .boolean()
+      .optional()
+      .describe(
+        "Refuses a lock with `status_changed` if a dry run would mark it `mayBeConnected` when its turn comes.",
+      ),
+    includeClosed: z
+      .boolean()
+      .optional()
+      .describe("Exempts a lock from `skipConnected` if its holder's connection has closed."),
+    stop: z
+      .boolean()
+      .optional()
+      .describe(
+        "Stops the running action that the same user began on this console with the same items. " +
+          "That action's response says what was done.",
+      ),
+  })
+  .meta({ title: "BulkRequest" });
 export type BulkBody = z.output<typeof bodySchema>;
 type BulkInput = Pick<Input<unknown, unknown, BulkBody>, "body" | "signal">;
 
@@ -81,15 +99,22 @@ interface Verb<Answer> {
 function forEach<Answer extends Changed>(verb: Verb<Answer>) {
   const itemSchema = z.strictObject({
     resource: z.string(),
-    /** Null when this lock was refused, see `error`. */
-    answer: verb.answer.nullable(),
+    answer: verb.answer.nullable().describe("Result for this lock; null if there is an `error`."),
     error: z
       .strictObject({
-        code: z.string(),
+        code: z
+          .string()
+          .describe(
+            "Stable error code, such as `lock_changed`. After `not_recorded`, the action was done: do not repeat it.",
+          ),
         message: z.string(),
-        details: emergencyOfferSchema.optional(),
+        details: emergencyOfferSchema
+          .optional()
+          .describe("How to force-expire the lock while the audit log is unavailable."),
       })
-      .nullable(),
+      .meta({ title: "BulkItemError" })
+      .nullable()
+      .describe("Why there is no `answer` for this lock; null if there is one."),
   });
   return {
     role: "operator",
@@ -99,7 +124,14 @@ function forEach<Answer extends Changed>(verb: Verb<Answer>) {
     /** A single fingerprint means the lock that is named `bulk`. */
     isFor: (body: unknown) =>
       !(typeof body === "object" && body !== null && "fingerprint" in body && !("items" in body)),
-    answer: z.strictObject({ items: z.array(itemSchema) }),
+    answer: z.strictObject({
+      items: z
+        .array(itemSchema)
+        .describe(
+          "One result per lock, in request order. " +
+            "Status 200 does not mean success: check each `error` and `answer.outcome`.",
+        ),
+    }),
     run: (input: BulkInput, context: ActionContext) => actOnEach(input, context, verb),
   } as const;
 }

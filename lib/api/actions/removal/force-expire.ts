@@ -17,10 +17,18 @@ import { captureStateBefore, findLongestTtlMs, freeFromMs, mayRemain, type State
 import type { RemovalRequest } from "./request";
 import { type VerifiedTarget, verifyTarget } from "./verify-target";
 
-export const forceExpireAnswerSchema = z.strictObject({
-  outcome: z.enum(["expired", "partial", "none"]),
-  ...removalAnswerFields,
-});
+export const forceExpireAnswerSchema = z
+  .strictObject({
+    outcome: z
+      .enum(["expired", "partial", "none"])
+      .describe(
+        "Status 200 does not mean success. `expired`: the token is on no node any more. " +
+          "`partial`: it is, or may be, still on some node. `none`: nothing was deleted. " +
+          "A dry run reports what would happen.",
+      ),
+    ...removalAnswerFields,
+  })
+  .meta({ title: "ForceExpireResult" });
 export type ForceExpireAnswer = z.infer<typeof forceExpireAnswerSchema>;
 
 /**
@@ -38,8 +46,11 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
     expiry: expirySchema,
     holdId: holdIdSchema,
     reason: reasonSchema,
-    /** Only on these nodes; all when left out. */
-    nodes: z.array(z.string().min(1)).min(1).optional(),
+    nodes: z
+      .array(z.string().min(1))
+      .min(1)
+      .optional()
+      .describe("IDs of the nodes to delete the key on; all if omitted."),
     dryRun: dryRunSchema,
   }),
   answer: forceExpireAnswerSchema,

@@ -22,7 +22,11 @@ export const holdIdSchema = z
   .string()
   .max(600)
   .regex(/^[0-9a-f]{8}-[0-9a-f]{8}-\d{1,16}(-(never|\d{1,16}))*(-w)?$/, "the holdId that a dry run returned")
-  .optional();
+  .optional()
+  .describe(
+    "The `holdId` of a dry run. Always send it: without it, the action can remove a later hold " +
+      "with the same value. If the previewed hold may have ended, the error is `lock_changed`.",
+  );
 
 export function nameClock({ id }: Master): string {
   return fingerprintOf(id);

@@ -15,19 +15,26 @@ const POLL_MS = 100;
 
 const bodySchema = z.strictObject({
   fingerprint: fingerprintSchema,
-  /** For the holder and the audit log. */
-  reason: reasonSchema,
-  /** How long to wait for the release. */
-  waitMs: z.number().int().min(0).max(WAIT_MS_MAX).default(WAIT_MS),
+  reason: reasonSchema.describe("Why the release is requested, for the holder and the audit log."),
+  waitMs: z.number().int().min(0).max(WAIT_MS_MAX).default(WAIT_MS).describe("How long to wait for the release (ms)."),
 });
 type ReleaseRequest = z.output<typeof bodySchema> & { readonly resource: string; readonly signal: AbortSignal };
 
-const answerSchema = z.strictObject({
-  outcome: z.enum(["released", "still_held", "not_delivered"]),
-  message: z.string(),
-  /** With `released`: the lock ended at its TTL, so the holder may still be working. */
-  mayHaveExpired: z.literal(true).optional(),
-});
+const answerSchema = z
+  .strictObject({
+    outcome: z
+      .enum(["released", "still_held", "not_delivered"])
+      .describe(
+        "Status 200 does not mean success. Only `released` means that the holder no longer has the lock. " +
+          "After the others, it may still release.",
+      ),
+    message: z.string(),
+    mayHaveExpired: z
+      .literal(true)
+      .optional()
+      .describe("With `released`: the lock ended at its TTL, so the holder may still be working."),
+  })
+  .meta({ title: "RequestReleaseResult" });
 type RequestReleaseAnswer = z.infer<typeof answerSchema>;
 
 const ANSWERS = {

@@ -27,11 +27,18 @@ const NO_TTL: Warning = {
   text: "The lock has no TTL. Once revoked, it blocks every client until you force-expire it.",
 };
 
-export const revokeAnswerSchema = z.strictObject({
-  /** revoked: the holder can no longer extend the lock. */
-  outcome: z.enum(["revoked", "partial", "none"]),
-  ...removalAnswerFields,
-});
+export const revokeAnswerSchema = z
+  .strictObject({
+    outcome: z
+      .enum(["revoked", "partial", "none"])
+      .describe(
+        "Status 200 does not mean success. `revoked`: the holder can no longer extend the lock. " +
+          "`partial`: a quorum may still have its token. `none`: nothing was replaced. " +
+          "A dry run reports what would happen.",
+      ),
+    ...removalAnswerFields,
+  })
+  .meta({ title: "RevokeResult" });
 export type RevokeAnswer = z.infer<typeof revokeAnswerSchema>;
 
 /**

@@ -73,7 +73,7 @@ export const removeRule = endpoint("DELETE /rules/{rule}", {
   role: "admin",
   changes: BY_PATTERN,
   errors: ["not_found"],
-  params: z.object({ rule: z.string().max(64) }),
+  params: z.object({ rule: z.string().max(64).describe("Rule ID, from `GET /rules`.") }),
   answer: ruleListSchema,
   async run({ params }, context: ActionContext) {
     const { cluster, caller } = context;

@@ -55,11 +55,16 @@ export const trace = endpoint("POST /locks/{id}/trace", {
   changes: { names: ({ params }) => [params.resource] },
   errors: ["trace_busy", "trace_unavailable", "quorum_unreachable"],
   params: lockParamsSchema,
-  /** By default long enough for the next renewal. */
   body: z.strictObject({
-    durationMs: durationSchema.optional(),
-    /** The trace ends as soon as the holder's connection is known, and by default takes up to the longest duration. */
-    untilHolder: z.boolean().optional(),
+    durationMs: durationSchema
+      .optional()
+      .describe("How long to trace (ms); by default long enough for the next renewal."),
+    untilHolder: z
+      .boolean()
+      .optional()
+      .describe(
+        "The trace ends as soon as the holder's connection is known, and by default takes up to the longest duration.",
+      ),
   }),
   answer: traceSchema,
   async run({ params: { resource }, body, signal }, context: ActionContext): Promise<Trace> {
@@ -85,9 +90,8 @@ export const traceRefused = endpoint("POST /trace", {
   role: "admin",
   errors: ["not_found", "trace_busy", "trace_unavailable", "quorum_unreachable"],
   body: z.strictObject({
-    durationMs: durationSchema.default(TRACE_MS_DEFAULT),
-    /** By default the first one that responds. */
-    node: z.string().min(1).optional(),
+    durationMs: durationSchema.default(TRACE_MS_DEFAULT).describe("How long to trace (ms)."),
+    node: z.string().min(1).optional().describe("ID of the node to trace; by default the first that responds."),
   }),
   answer: refusedKeysSchema,
   async run({ body, signal }, context: ActionContext): Promise<RefusedKeys> {
@@ -127,7 +131,9 @@ export const checkTrace = endpoint("GET /trace", {
   summary: "Check whether a trace could fill a node's memory",
   role: "admin",
   readsPermittedNames: true,
-  answer: z.strictObject({ warnings: z.array(z.string()) }),
+  answer: z.strictObject({
+    warnings: z.array(z.string()).describe("Warnings about nodes whose memory a trace could fill."),
+  }),
   async run(_, { cluster }: ActionContext) {
     const reachable = cluster.masters.filter((master) => master.status().state !== "down");
     const found = await Promise.all(

@@ -19,7 +19,17 @@ const NOT_PLAIN = /^(\.\.?|bulk|~.*|.*\.rsc)$/s;
 const CHANGED_BY_PROXIES = /[/\\;?#%+]|\.$|[^!-~]/;
 
 /** The fields that identify a lock in a response. */
-export const LOCK_IDS = { id: z.string(), pathId: z.string() };
+export const LOCK_IDS = {
+  id: z
+    .string()
+    .describe("Lock ID, usually the percent-encoded resource name. In request paths, use `pathId` instead."),
+  pathId: z
+    .string()
+    .describe(
+      "Value for `{id}` in request paths: `~` and the resource name in base64url, which is safe in " +
+        "any client or proxy.",
+    ),
+};
 
 /** For records that are also stored. `pathId` is added when they are read. */
 export const STORED_LOCK_IDS = { ...LOCK_IDS, pathId: LOCK_IDS.pathId.optional() };

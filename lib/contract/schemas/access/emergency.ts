@@ -14,12 +14,21 @@ export function needsShellToken(config: {
 }
 
 /** The error details of a force-expire that was refused because the audit log is unavailable. */
-export const emergencyOfferSchema = z.strictObject({
-  /** The error message without the steps. */
-  refusal: z.string(),
-  emergencyCommand: z.string(),
-  /** Shows the lock, with the same cluster and flags. */
-  checkCommand: z.string(),
-  prerequisites: z.array(z.strictObject({ text: z.string(), command: z.string().optional() })),
-});
+export const emergencyOfferSchema = z
+  .strictObject({
+    refusal: z.string().describe("The error message without the steps."),
+    emergencyCommand: z
+      .string()
+      .describe("Shell command that force-expires the lock while the audit log is unavailable."),
+    checkCommand: z.string().describe("Shell command that shows the lock, to check its holder first."),
+    prerequisites: z
+      .array(
+        z.strictObject({
+          text: z.string(),
+          command: z.string().optional().describe("Shell command for the step, if it has one."),
+        }),
+      )
+      .describe("What to do before running the commands."),
+  })
+  .meta({ title: "EmergencyOffer" });
 export type EmergencyOffer = z.output<typeof emergencyOfferSchema>;

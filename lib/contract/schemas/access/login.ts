@@ -12,7 +12,13 @@ export type LoginProblem =
   | "failed";
 
 /** How people can log in to this console. */
-export const loginWaysSchema = z.strictObject({ password: z.boolean(), singleSignOn: z.boolean(), token: z.boolean() });
+export const loginWaysSchema = z
+  .strictObject({
+    password: z.boolean().describe("Login with a name and password is available."),
+    singleSignOn: z.boolean().describe("Login with single sign-on is available."),
+    token: z.boolean().describe("Login with a token is available."),
+  })
+  .meta({ title: "LoginMethods" });
 export type LoginWays = z.infer<typeof loginWaysSchema>;
 
 const SOME_ORIGIN = "http://console.invalid";

@@ -22,21 +22,45 @@ export interface Person extends Rights {
   readonly isToken?: true;
 }
 
-const passwordSchema = z.strictObject({ name: z.string().min(1).max(200), password: z.string().max(1000) });
+const passwordSchema = z
+  .strictObject({
+    name: z.string().min(1).max(200).describe("User name."),
+    password: z.string().max(1000).describe("The user's password."),
+  })
+  .meta({ title: "PasswordCredentials" });
 export type PasswordCredentials = z.infer<typeof passwordSchema>;
-export const credentialsSchema = z.union([passwordSchema, z.strictObject({ token: z.string().min(1).max(1000) })], {
-  error: "needs a name and a password, or a token",
-});
+export const credentialsSchema = z.union(
+  [
+    passwordSchema,
+    z.strictObject({
+      token: z.string().min(1).max(1000).describe("A token to log in with, instead of a name and password."),
+    }),
+  ],
+  {
+    error: "needs a name and a password, or a token",
+  },
+);
 export type Credentials = z.infer<typeof credentialsSchema>;
 
-export const meSchema = z.strictObject({
-  name: z.string().nullable(),
-  role: z.enum(ROLES),
-  /** The requests that the role allows, as `POST /locks`. */
-  permissions: z.array(z.string()).readonly(),
-  patterns: z.array(z.string()).readonly().nullable(),
-  clusters: z.array(z.string()).readonly().nullable(),
-});
+export const meSchema = z
+  .strictObject({
+    name: z.string().nullable().describe("Name of the user or API token; null if no login is configured."),
+    role: z
+      .enum(ROLES)
+      .describe("The caller's role. An operator may do all that a viewer may, and an admin all that an operator may."),
+    permissions: z.array(z.string()).readonly().describe("The requests that the role allows, as `POST /locks`."),
+    patterns: z
+      .array(z.string())
+      .readonly()
+      .nullable()
+      .describe("Glob patterns of the resources that the caller may change; null for all."),
+    clusters: z
+      .array(z.string())
+      .readonly()
+      .nullable()
+      .describe("IDs of the clusters that the caller may use; null for all."),
+  })
+  .meta({ title: "CurrentUser" });
 export type Me = z.infer<typeof meSchema>;
 
 /** Whether the limits of a person allow it to change a lock. */

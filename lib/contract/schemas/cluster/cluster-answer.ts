@@ -16,159 +16,242 @@ const READING_PROBLEMS = [
 ] as const;
 
 /** How the keys of one node are read. */
-export const nodeScanSchema = z.strictObject({
-  node: z.string(),
-  state: z.enum(["complete", "running", "unread"]),
-  reason: z.string().nullable(),
-  /** Kind of the problem in `reason`; left out when there is none, and while the node is being read. */
-  problem: z.enum(READING_PROBLEMS).optional(),
-  /** tracking: the node reports changed keys, at least those of known locks. polling: its keys are read repeatedly. */
-  mode: z.enum(["tracking", "polling"]),
-  /** Why it is not tracking, or not yet; null when it is. */
-  modeReason: z.string().nullable(),
-  /** Why only the prefixes of known locks are tracked; left out unless that is so. */
-  narrowedReason: z.string().optional(),
-  /** Keys of the node in the list. */
-  keys: z.number().int().nonnegative(),
-  /** Progress of the current pass, 0 to 1; null when there is none. */
-  progress: z.number().min(0).max(1).nullable(),
-  /** Keys read per second in the current or last pass, including pauses; null before the first. */
-  keysPerSecond: z.number().nonnegative().nullable(),
-  /** Greatest age of what the list shows of this node, milliseconds; null before the first complete pass. */
-  ageMs: remainingMs.nullable(),
-  /** Set while new locks may be missing because only a slow scan finds them: why, and how long ago the last complete pass began, or else the console. */
-  discovery: z.strictObject({ reason: z.string(), passAgeMs: remainingMs }).optional(),
-});
+export const nodeScanSchema = z
+  .strictObject({
+    node: z.string(),
+    state: z
+      .enum(["complete", "running", "unread"])
+      .meta({ title: "ScanState" })
+      .describe("Whether the node's keys have all been read, are being read, or could not be read."),
+    reason: z.string().nullable().describe("Why the scan is incomplete; null if there is nothing to report."),
+    problem: z
+      .enum(READING_PROBLEMS)
+      .meta({ title: "ScanProblem" })
+      .optional()
+      .describe("Kind of the problem in `reason`; absent when there is none, and while the node is being read."),
+    mode: z
+      .enum(["tracking", "polling"])
+      .meta({ title: "ScanMode" })
+      .describe(
+        "`tracking`: the node reports changed keys, at least those of known locks. " +
+          "`polling`: its keys are read repeatedly.",
+      ),
+    modeReason: z.string().nullable().describe("Why the node is not tracked, or not yet; null if it is."),
+    narrowedReason: z
+      .string()
+      .optional()
+      .describe("Why only the prefixes of known locks are tracked; absent unless that is so."),
+    keys: z.number().int().nonnegative().describe("Number of the node's keys in the lock list."),
+    progress: z
+      .number()
+      .min(0)
+      .max(1)
+      .nullable()
+      .describe("Progress of the current pass, 0 to 1; null when there is none."),
+    keysPerSecond: z
+      .number()
+      .nonnegative()
+      .nullable()
+      .describe("Keys read per second in the current or last pass, including pauses; null before the first."),
+    ageMs: remainingMs
+      .nullable()
+      .describe("Greatest age of what the list shows of this node (ms); null before the first complete pass."),
+    discovery: z
+      .strictObject({
+        reason: z.string().describe("Why only a slow scan finds new locks."),
+        passAgeMs: remainingMs.describe(
+          "Time since the last complete pass began, or else since the console started (ms).",
+        ),
+      })
+      .meta({ title: "SlowDiscovery" })
+      .optional()
+      .describe("Present while new locks may be missing, because only a slow scan finds them."),
+  })
+  .meta({ title: "NodeScan" });
 
-export const nodeSchema = z.strictObject({
-  id: z.string(),
-  address: z.string(),
-  /** What its Sentinels call it, where these know the address; else null. */
-  sentinelName: z.string().nullable().optional(),
-  /** Logical database that is read. */
-  database: z.number().int().nonnegative(),
-  /** Arguments of redis-cli for TLS and the login. Never a password. */
-  cliArguments: z.array(z.string()).optional(),
-  /** slow: it replies late. down: it refuses connections, or did not reply within the time limit. */
-  state: z.enum(["up", "slow", "loading", "down"]),
-  /** The process of an embedded node; null for other masters. */
-  process: z
-    .strictObject({
-      state: z.enum(["running", "stopped", "killed", "paused", "dead", "starting"]),
-      pid: z.number().int().nullable(),
-      /** Fault on the connection between console and node. */
-      link: z.enum(["open", "slow", "partitioned"]),
-    })
-    .nullable(),
-  quarantinedForMs: remainingMs,
-  /** Why, in a few words; null when it is not quarantined. */
-  quarantineReason: z.string().nullable(),
-  /** Whether an undrain would have an effect. */
-  undrainable: z.boolean(),
-  condition: z.enum([
-    "admitted",
-    "quarantined",
-    "drained",
-    "config_mismatch",
-    "unsafe",
-    "clock",
-    "degraded",
-    "unreachable",
-  ]),
-  /** It can grant a lock now. */
-  voting: z.boolean(),
-  /** It is not `voting`, for a reason that only concerns this engine: quarantine, drain, guard requirements or the console's permissions. */
-  openToOthers: z.boolean().optional(),
-  /** The nodes are one server and its replicas, and another node stands for that server. */
-  isCopy: z.boolean().optional(),
-  /** host:port of its primary; left out unless it is a replica. */
-  replicaOf: z.string().optional(),
-  /** Only for a Redis Cluster. */
-  shards: z
-    .array(
-      z.strictObject({
-        address: z.string(),
-        slots: z.number().int(),
-        replicas: z.number().int(),
-        keys: z.number().nullable(),
-        problem: z.string().nullable(),
-        /** It only refuses reads because another shard has failed. */
-        isClusterDown: z.literal(true).optional(),
-      }),
-    )
-    .optional(),
-  role: z.string().nullable(),
-  version: z.string().nullable(),
-  runId: z.string().nullable(),
-  uptimeMs: z.number().nonnegative().nullable(),
-  roundTripMs: z.number().nonnegative().nullable(),
-  /** Current time limit for a vote, milliseconds. It follows the measured round trip, unless REDLOCK_NODE_TIMEOUT_MS is set. */
-  voteLimitMs: z.number().positive().optional(),
-  clockOffsetMs: z.number().nullable(),
-  persistence: z.string().nullable(),
-  evictionPolicy: z.string().nullable(),
-  keys: z.number().int().nonnegative().nullable(),
-  /** Age of the last answer, milliseconds; null when there never was one. */
-  lastAnswerMsAgo: remainingMs.nullable(),
-  /** Problems, as sentences with the next step. */
-  faults: z.array(z.string()),
-  /** What cannot be known of it, as sentences: managed servers lack some commands. */
-  notes: z.array(z.string()).optional(),
-  identification: identificationSchema.optional(),
-  mirror: nodeScanSchema.omit({ node: true }),
-});
+export const nodeSchema = z
+  .strictObject({
+    id: z.string().describe("Node ID."),
+    address: z.string().describe("Address of the server."),
+    sentinelName: z
+      .string()
+      .nullable()
+      .optional()
+      .describe("Master name in Sentinel; null if the node is not found through Sentinel."),
+    database: z.number().int().nonnegative().describe("Logical database that is read."),
+    cliArguments: z
+      .array(z.string())
+      .optional()
+      .describe("Arguments of redis-cli for TLS and the login, without a password; absent for viewers."),
+    state: z
+      .enum(["up", "slow", "loading", "down"])
+      .describe(
+        "Whether the node responds. `slow`: it replies late. " +
+          "`down`: it refuses connections, or did not reply within the time limit.",
+      ),
+    process: z
+      .strictObject({
+        state: z
+          .enum(["running", "stopped", "killed", "paused", "dead", "starting"])
+          .describe("State of the server process."),
+        pid: z.number().int().nullable().describe("Process ID; null without a process."),
+        link: z.enum(["open", "slow", "partitioned"]).describe("Fault on the connection between console and node."),
+      })
+      .nullable()
+      .describe("The process of an embedded node; null for other masters."),
+    quarantinedForMs: remainingMs.describe(
+      "Time left in quarantine, during which the node does not vote (ms); 0 if none.",
+    ),
+    quarantineReason: z.string().nullable().describe("Why the node is quarantined; null if it is not."),
+    undrainable: z.boolean().describe("Whether an undrain would have an effect."),
+    condition: z
+      .enum(["admitted", "quarantined", "drained", "config_mismatch", "unsafe", "clock", "degraded", "unreachable"])
+      .describe("The node's fitness to vote, in one word. `admitted` is normal."),
+    voting: z.boolean().describe("The node can grant a lock now."),
+    openToOthers: z
+      .boolean()
+      .optional()
+      .describe(
+        "The node is not `voting`, but other libraries can use it: the reason is quarantine, a drain, " +
+          "guard requirements or the console's permissions.",
+      ),
+    isCopy: z
+      .boolean()
+      .optional()
+      .describe("The nodes are one server and its replicas, and another node stands for that server."),
+    replicaOf: z
+      .string()
+      .optional()
+      .describe("`host:port` of the node's primary; absent unless the node is a replica."),
+    shards: z
+      .array(
+        z.strictObject({
+          address: z.string().describe("Address of the shard's primary."),
+          slots: z.number().int().describe("Number of hash slots."),
+          replicas: z.number().int().describe("Number of replicas."),
+          keys: z.number().nullable().describe("Number of keys; null if unknown."),
+          problem: z.string().nullable().describe("What is wrong with the shard; null if nothing is."),
+          isClusterDown: z
+            .literal(true)
+            .optional()
+            .describe("The shard refuses reads only because another shard has failed."),
+        }),
+      )
+      .optional()
+      .describe("Shards of a Redis Cluster; absent for other nodes."),
+    role: z.string().nullable().describe("Replication role; null if unknown."),
+    version: z.string().nullable().describe("Server version; null if unknown."),
+    runId: z.string().nullable().describe("The server's run ID, which changes with each restart; null if unknown."),
+    uptimeMs: z.number().nonnegative().nullable().describe("Time since the server started (ms); null if unknown."),
+    roundTripMs: z.number().nonnegative().nullable(),
+    voteLimitMs: z
+      .number()
+      .positive()
+      .optional()
+      .describe(
+        "Current time limit for a vote (ms). " +
+          "It follows the measured round trip, unless REDLOCK_NODE_TIMEOUT_MS is set.",
+      ),
+    clockOffsetMs: z.number().nullable().describe("The node's clock minus the console's (ms); null if unknown."),
+    persistence: z
+      .string()
+      .nullable()
+      .describe("`none`, `rdb`, `aof everysec`, `aof always` or `aof no`; null if unknown."),
+    evictionPolicy: z.string().nullable().describe("The server's `maxmemory-policy`; null if unknown."),
+    keys: z
+      .number()
+      .int()
+      .nonnegative()
+      .nullable()
+      .describe("Number of keys in the database, locks or not; null if unknown."),
+    lastAnswerMsAgo: remainingMs.nullable().describe("Age of the last answer (ms); null when there never was one."),
+    faults: z.array(z.string()).describe("Problems, as sentences with the next step."),
+    notes: z
+      .array(z.string())
+      .optional()
+      .describe("What cannot be known about the node, since managed servers lack some commands."),
+    identification: identificationSchema.optional().describe("State of holder identification on the node."),
+    mirror: nodeScanSchema.omit({ node: true }).describe("How the console reads the node's keys."),
+  })
+  .meta({ title: "Node" });
 
 const readingReportSchema = z.strictObject({
-  /** Every node was read. New locks can still be missing, which `gaps` includes. */
-  complete: z.boolean(),
-  /** How far the console lags behind the nodes that respond. It is about 0 while the console keeps up, and the age of the last scan on a polled node. */
-  behindMs: z.number().int().nonnegative().optional(),
-  problems: z.array(
-    z.strictObject({
-      /** Null for a problem that is not about one node. */
-      node: z.string().nullable(),
-      kind: z.enum([...READING_PROBLEMS, "internal_error"]),
-      /** A sentence with the next step. */
-      message: z.string(),
-    }),
-  ),
+  complete: z.boolean().describe("Every node was read. New locks can still be missing, which `gaps` includes."),
+  behindMs: z
+    .number()
+    .int()
+    .nonnegative()
+    .optional()
+    .describe(
+      "How far the lists lag behind the nodes that respond (ms). " +
+        "It is about 0 while the console keeps up, and the age of the last scan on a polled node.",
+    ),
+  problems: z
+    .array(
+      z.strictObject({
+        node: z.string().nullable().describe("Node ID; null if the problem is not about one node."),
+        kind: z.enum([...READING_PROBLEMS, "internal_error"]).describe("Type of problem."),
+        message: z.string().describe("The problem and the next step."),
+      }),
+    )
+    .describe("Why some keys could not be read."),
 });
 
-export const clusterSchema = z.strictObject({
-  readAt: epochMs,
-  n: z.number().int().positive(),
-  quorum: z.number().int().positive(),
-  up: z.number().int().nonnegative(),
-  /** Nodes whose votes count now. */
-  voting: z.number().int().nonnegative(),
-  /** Voting nodes that may still fail before no lock can be acquired; negative: how many are missing already. */
-  canLose: z.number().int(),
-  embedded: z.boolean(),
-  readOnly: z.boolean(),
-  /** Present while the console's database cannot be read or written. */
-  databaseOutage: z.strictObject({ message: z.string(), rulesLoaded: z.boolean() }).optional(),
-  environment: z.string().nullable(),
-  nodeTimeoutMs: z.number().positive(),
-  /** Whether a node that may have forgotten votes is kept out, and for how long. */
-  guard: z.strictObject({ mode: z.enum(["full", "connection", "off"]), quarantineMs: remainingMs }),
-  demonstration: z.strictObject({
-    available: z.boolean(),
-    running: z.boolean(),
-    clients: z.number().int().nonnegative(),
-  }),
-  nodes: z.array(nodeSchema),
-  gaps: gapsSchema,
-  /** Problems because of which locks may be missing in every list. */
-  reading: readingReportSchema,
-});
+export const clusterSchema = z
+  .strictObject({
+    readAt: epochMs,
+    n: z.number().int().positive(),
+    quorum: z.number().int().positive(),
+    up: z.number().int().nonnegative().describe("Number of nodes that respond, including slow ones."),
+    voting: z.number().int().nonnegative().describe("Number of nodes whose votes count now."),
+    canLose: z
+      .number()
+      .int()
+      .describe("Number of voting nodes that can fail without losing the quorum; if negative, how many are missing."),
+    embedded: z.boolean().describe("The console runs these nodes itself."),
+    readOnly: z.boolean(),
+    databaseOutage: z
+      .strictObject({
+        message: z.string(),
+        rulesLoaded: z.boolean().describe("The rules were loaded, so the last known ones apply."),
+      })
+      .optional()
+      .describe("Present while the console's database cannot be read or written."),
+    environment: z.string().nullable().describe("Configured environment label; null if none."),
+    nodeTimeoutMs: z.number().positive().describe("Longest time limit for a vote among the nodes (ms)."),
+    guard: z
+      .strictObject({
+        mode: z
+          .enum(["full", "connection", "off"])
+          .describe("When a node is checked: in each vote (`full`), once per connection, or never."),
+        quarantineMs: remainingMs.describe("Length of a quarantine (ms)."),
+      })
+      .describe("The restart guard, which quarantines a node that may have lost its keys."),
+    demonstration: z
+      .strictObject({
+        available: z.boolean().describe("This cluster can run demonstration clients."),
+        running: z.boolean().describe("The demonstration is running."),
+        clients: z.number().int().nonnegative().describe("Number of demonstration clients."),
+      })
+      .meta({ title: "Demonstration" })
+      .describe("State of the demonstration clients."),
+    nodes: z.array(nodeSchema).describe("All configured nodes."),
+    gaps: gapsSchema,
+    reading: readingReportSchema.describe("How completely and how promptly the nodes are read."),
+  })
+  .meta({ title: "Cluster" });
 
-const clusterSummarySchema = clusterSchema.pick({ environment: true, n: true, quorum: true, voting: true }).extend({
-  /** For `?cluster=`. */
-  id: z.string(),
-  label: z.string(),
-});
+const clusterSummarySchema = clusterSchema
+  .pick({ environment: true, n: true, quorum: true, voting: true })
+  .extend({
+    id: z.string().describe("Cluster ID, for the `cluster` query parameter."),
+    label: z.string().describe("Display name of the cluster."),
+  })
+  .meta({ title: "ClusterSummary" });
 
-export const clusterListSchema = z.strictObject({ clusters: z.array(clusterSummarySchema) });
+export const clusterListSchema = z
+  .strictObject({ clusters: z.array(clusterSummarySchema).describe("The clusters that the caller may use.") })
+  .meta({ title: "ClusterList" });
 
 export type ClusterSummary = z.infer<typeof clusterSummarySchema>;
 export type ClusterNode = z.infer<typeof nodeSchema>;

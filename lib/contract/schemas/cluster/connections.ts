@@ -8,59 +8,114 @@ export const CLUSTER_ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,31}$/;
 export const connectionIdSchema = z
   .string()
   .regex(CLUSTER_ID, "use up to 32 letters, digits, dots, dashes or underscores")
-  .refine((id) => id !== "main", "main is the ID of the embedded cluster");
+  .refine((id) => id !== "main", "main is the ID of the embedded cluster")
+  .describe("Connection ID, which is also its cluster ID.");
 
 const pemSchema = z.string().trim().max(300_000).optional();
 
 /** A password or PEM text that is left out stays as it was saved, for addresses that have not changed. An empty one removes it. */
-export const connectionBodySchema = z.strictObject({
-  id: connectionIdSchema,
-  /** As for `--nodes`. */
-  nodes: z.string().trim().min(1, "enter an address").max(10_000),
-  /** For addresses that have none, or only the saved one. */
-  username: z.string().max(1000).optional(),
-  password: z.string().max(10_000).optional(),
-  /** For a new connection: takes what is left out from this saved one, for the same servers. */
-  credentialsFrom: connectionIdSchema.optional(),
-  tlsCa: pemSchema,
-  tlsCert: pemSchema,
-  tlsKey: pemSchema,
-  /** As for `--key-patterns`, or a list. */
-  keyPatterns: z.union([z.string().max(2000), z.array(z.string().min(1).max(500)).max(100)]).default(""),
-  readOnly: z.boolean().default(false),
-  /** If left out, the saved choice stays, but is not turned on for other servers. Without a choice, REDLOCK_IDENTIFY_HOLDERS applies. */
-  identifyHolders: z.boolean().optional(),
-  /** Saves it although nodes are unreachable, if at least one works. */
-  allowUnreachable: z.boolean().default(false),
-  /** If given, nothing is saved that would release a kept-alive lock on any other resource. */
-  mayRelease: z.array(z.string()).optional(),
-  dryRun: z.boolean().default(false),
-});
+export const connectionBodySchema = z
+  .strictObject({
+    id: connectionIdSchema,
+    nodes: z
+      .string()
+      .trim()
+      .min(1, "enter an address")
+      .max(10_000)
+      .describe("Addresses of the nodes, as in REDLOCK_NODES."),
+    username: z
+      .string()
+      .max(1000)
+      .optional()
+      .describe("Redis user for addresses that have none, or only the saved one."),
+    password: z
+      .string()
+      .max(10_000)
+      .optional()
+      .describe("Redis password. If omitted, unchanged addresses keep the saved one; an empty string removes it."),
+    credentialsFrom: connectionIdSchema
+      .optional()
+      .describe(
+        "For a new connection: ID of a saved connection to the same servers that supplies omitted credentials.",
+      ),
+    tlsCa: pemSchema.describe(
+      "CA certificate as PEM text. If omitted, unchanged addresses keep the saved one; an empty string removes it.",
+    ),
+    tlsCert: pemSchema.describe(
+      "Client certificate as PEM text. If omitted, unchanged addresses keep the saved one; " +
+        "an empty string removes it.",
+    ),
+    tlsKey: pemSchema.describe(
+      "Private key as PEM text. If omitted, unchanged addresses keep the saved one; an empty string removes it.",
+    ),
+    keyPatterns: z
+      .union([z.string().max(2000), z.array(z.string().min(1).max(500)).max(100)])
+      .default("")
+      .describe("Glob patterns of the keys to read, as a list or as in REDLOCK_KEY_PATTERNS."),
+    readOnly: z.boolean().default(false),
+    identifyHolders: z
+      .boolean()
+      .optional()
+      .describe(
+        "Identifies holders with MONITOR. If omitted, the saved choice stays, but is not turned on " +
+          "for other servers. Without a choice, REDLOCK_IDENTIFY_HOLDERS applies.",
+      ),
+    allowUnreachable: z
+      .boolean()
+      .default(false)
+      .describe("Saves the connection although nodes are unreachable, if at least one works."),
+    mayRelease: z
+      .array(z.string())
+      .optional()
+      .describe(
+        "Resources whose kept-alive locks saving may release. If it would release another, nothing is saved. " +
+          "If omitted, it may release any.",
+      ),
+    dryRun: z.boolean().default(false).describe("Tests the connection without saving it."),
+  })
+  .meta({ title: "ConnectionRequest" });
 export type ConnectionBody = z.output<typeof connectionBodySchema>;
 
 /** Has no password or private key. */
-export const connectionSchema = z.strictObject({
-  id: z.string(),
-  nodes: z.string(),
-  keyPatterns: z.string(),
-  readOnly: z.boolean(),
-  /** Left out if REDLOCK_IDENTIFY_HOLDERS applies. */
-  identifyHolders: z.boolean().optional(),
-  hasPassword: z.boolean(),
-  tlsCa: z.string(),
-  tlsCert: z.string(),
-  /** Lines of an `.env` file for the same nodes. */
-  settings: z.array(z.string()),
-  /** In lists: the resources whose locks this console keeps alive, and a removal releases. */
-  keptAlive: z.array(z.string()).optional(),
-});
+export const connectionSchema = z
+  .strictObject({
+    id: z.string().describe("Connection ID, which is also its cluster ID."),
+    nodes: z.string().describe("Addresses of the nodes, one per line, without passwords."),
+    keyPatterns: z.string().describe("Glob patterns of the keys to read, as in REDLOCK_KEY_PATTERNS."),
+    readOnly: z.boolean(),
+    identifyHolders: z
+      .boolean()
+      .optional()
+      .describe("Whether holders are identified with MONITOR; absent if REDLOCK_IDENTIFY_HOLDERS decides."),
+    hasPassword: z.boolean().describe("At least one node has a password."),
+    tlsCa: z.string().describe("CA certificate as PEM text; empty if none."),
+    tlsCert: z.string().describe("Client certificate as PEM text; empty if none."),
+    settings: z.array(z.string()).describe("Lines of an `.env` file for the same nodes."),
+    keptAlive: z
+      .array(z.string())
+      .optional()
+      .describe(
+        "Resources whose locks this console keeps alive, and releases if the connection is removed; only in lists.",
+      ),
+  })
+  .meta({ title: "Connection" });
 export type Connection = z.infer<typeof connectionSchema>;
 
 export const connectionTestSchema = z.strictObject({
-  findings: z.array(z.strictObject({ level: z.enum(["ok", "warning", "error"]), text: z.string() })),
-  /** `minority_unreachable` and `quorum_unreachable` can be saved with `allowUnreachable`. */
-  outcome: z.enum(["passed", "minority_unreachable", "quorum_unreachable", "failed"]),
-  /** The resources whose kept-alive locks saving releases, if any. */
-  releases: z.array(z.string()).optional(),
+  findings: z
+    .array(
+      z.strictObject({
+        level: z.enum(["ok", "warning", "error"]).describe("Severity of the finding."),
+        text: z.string(),
+      }),
+    )
+    .describe("Results of the connection test."),
+  outcome: z
+    .enum(["passed", "minority_unreachable", "quorum_unreachable", "failed"])
+    .describe("Result of the test. With `allowUnreachable`, status 200 does not mean that it passed."),
+  releases: z
+    .array(z.string())
+    .optional()
+    .describe("Resources whose kept-alive locks are released by saving; absent if none."),
 });
 export type ConnectionTest = z.infer<typeof connectionTestSchema>;

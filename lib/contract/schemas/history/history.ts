@@ -1,11 +1,11 @@
 import * as z from "zod";
-import { LOCK_STATUSES } from "../../logic/locks/lock-status";
 import { clientIdentitySchema } from "../holders/clients";
 import { severitySchema } from "../issues/impact";
-import { actionFields, momentSchema, VERDICTS } from "../locks/inputs";
+import { actionFields, momentSchema } from "../locks/inputs";
+import { lockStatusSchema, verdictSchema } from "../locks/states";
 import { count, epochMs } from "../numbers";
 import { doubleHolderSchema, rerunSchema } from "./incidents";
-import { EVIDENCE_KINDS } from "./past";
+import { evidenceKindSchema } from "./past";
 import { type ServerEvent, serverEventSchema } from "./server-events";
 
 // `GET /history`: what the store has measured between two times.
@@ -40,130 +40,180 @@ const timeZoneSchema = z
 /** `from` and `to` are the last 24 hours when left out. The other fields of actions choose events. */
 export const historyQuerySchema = z.strictObject({
   ...actionFields,
-  kind: z.enum(HISTORY_KINDS).optional(),
-  /** Time zone of the summary. */
-  tz: timeZoneSchema.default("UTC"),
+  kind: z.enum(HISTORY_KINDS).optional().describe("Only events of this type."),
+  tz: timeZoneSchema.default("UTC").describe("IANA time zone of the summary."),
 });
 
-/** From `at` on. `until` is null while it lasts. */
-const lasting = { at: epochMs, until: epochMs.nullable() };
-/** False when no console was running at its end, so that it may have lasted longer. */
+const lasting = {
+  at: epochMs.describe("Start of the period (Unix time in ms)."),
+  until: epochMs.nullable().describe("End of the period (Unix time in ms); null while it lasts."),
+};
 const ending = { isEndKnown: z.boolean() };
 
-const eventSchema = z.discriminatedUnion("kind", [
-  z.strictObject({
-    at: epochMs,
-    kind: z.literal("action"),
-    /** `correlationId` in the record. */
-    id: z.string(),
-    action: z.string(),
-    target: z.string(),
-    /** What a silence, rule or node start applies to, where `target` alone does not say. */
-    subject: z.string().optional(),
-    /** Number of resources, where there are several. */
-    resources: count.optional(),
-    /** Set for `force-expire --emergency`. */
-    emergency: z.literal(true).optional(),
-    actor: z.string(),
-    reason: z.string().nullable(),
-    /** Null when it is not known: the console ended before it could be recorded. */
-    outcome: z.string().nullable(),
-  }),
-  z.strictObject({ at: epochMs, kind: z.literal("double_holder"), incident: doubleHolderSchema }),
-  /** Too few nodes could vote. */
-  z.strictObject({
-    ...lasting,
-    ...ending,
-    kind: z.literal("outage"),
-    voting: count,
-    n: count,
-    nodes: z.array(z.string()),
-  }),
-  /** A node that could not vote, or only slowly. */
-  z.strictObject({ ...lasting, ...ending, kind: z.literal("node"), node: z.string(), state: z.string() }),
-  /** Locks that were stuck, or had a missing or unusually long TTL, at the same time: one, or several with similar names. */
-  z.strictObject({
-    ...lasting,
-    kind: z.literal(["stuck", "ttl"]),
-    /** The resource, or a pattern of names such as `orders:*`. */
-    name: z.string(),
-    locks: count,
-    /** The worst among them. */
-    severity: severitySchema,
-    evidence: z.array(z.enum(EVIDENCE_KINDS)),
-    /** The holder of them all, where that is one identified client. */
-    client: clientIdentitySchema.optional(),
-  }),
-  /** No console was running. With `deleted`, one may have been, but records of this time were deleted. */
-  z.strictObject({ ...lasting, kind: z.literal("gap"), deleted: z.literal(true).optional() }),
-  /** Events that are not listed one by one, since there are too many. */
-  z.strictObject({ ...lasting, kind: z.literal("more"), count }),
-  serverEventSchema,
-  rerunSchema,
-]);
-
-export const historySchema = z.strictObject({
-  from: epochMs,
-  to: epochMs,
-  /** Start of the most recent data, whatever the requested range; null without data. */
-  defaultFrom: epochMs.nullable().optional(),
-  /** Distance of the entries of `locks`, milliseconds. */
-  stepMs: epochMs,
-  /** From `at` on until the next entry. `voting` is null where no console was running. */
-  quorum: z.array(z.strictObject({ at: epochMs, voting: count.nullable(), n: count })),
-  /** `state` is a `condition` of `GET /cluster`, or `unknown` where no console was running. */
-  nodes: z.array(
-    z.strictObject({ node: z.string(), states: z.array(z.strictObject({ at: epochMs, state: z.string() })) }),
-  ),
-  /** Largest number in each step, by verdict. A missing step was not measured. */
-  locks: z.array(
+const eventSchema = z
+  .discriminatedUnion("kind", [
     z.strictObject({
       at: epochMs,
-      held: count,
-      atRisk: count,
-      possiblyHeld: count,
-      split: count,
-      leftover: count,
+      kind: z.literal("action").describe("An entry of the audit log."),
+      id: z.string().describe("The action's `correlationId` in the audit log."),
+      action: z.string().describe("Name of the action, such as `lock.force_expired`."),
+      target: z.string(),
+      subject: z
+        .string()
+        .optional()
+        .describe("What a silence, rule or node start applies to, where `target` alone does not say."),
+      resources: count.optional().describe("Number of resources, where there are several."),
+      emergency: z.literal(true).optional().describe("The action was `force-expire --emergency`."),
+      actor: z.string(),
+      reason: z.string().nullable().describe("Reason that the user gave; null if none."),
+      outcome: z.string().nullable().describe("Result of the action; null if none was recorded."),
     }),
-  ),
-  /** Newest first. */
-  events: z.array(eventSchema),
-  /** What happened, as sentences for a ticket. */
-  summary: z.string(),
-  /** The same sentences one by one, without the range. */
-  summaryItems: z.array(z.string()).optional(),
-});
+    z.strictObject({
+      at: epochMs,
+      kind: z.literal("double_holder").describe("Two clients may have held one lock."),
+      incident: doubleHolderSchema.describe("Details of the overlap."),
+    }),
+    z.strictObject({
+      ...lasting,
+      ...ending,
+      kind: z.literal("outage").describe("Too few nodes could vote."),
+      voting: count.describe("Smallest number of nodes that could vote."),
+      n: count,
+      nodes: z.array(z.string()).describe("IDs of the nodes that could not vote."),
+    }),
+    z.strictObject({
+      ...lasting,
+      ...ending,
+      kind: z.literal("node").describe("A node could not vote, or only slowly."),
+      node: z.string(),
+      state: z
+        .string()
+        .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was running."),
+    }),
+    z.strictObject({
+      ...lasting,
+      kind: z
+        .literal(["stuck", "ttl"])
+        .describe("One lock, or several with similar names, were stuck or had a missing or unusually long TTL."),
+      name: z.string().describe("The resource, or a pattern of names such as `orders:*`."),
+      locks: count.describe("Number of locks."),
+      severity: severitySchema.describe("Worst severity among the locks."),
+      evidence: z.array(evidenceKindSchema),
+      client: clientIdentitySchema
+        .optional()
+        .describe("Holder of all the locks; absent unless that is one identified client."),
+    }),
+    z.strictObject({
+      ...lasting,
+      kind: z.literal("gap").describe("A period without records: no console was running, unless `deleted` is set."),
+      deleted: z.literal(true).optional().describe("Records of this period were deleted."),
+    }),
+    z.strictObject({
+      ...lasting,
+      kind: z.literal("more").describe("Stands for events that are too many to list."),
+      count: count.describe("Number of events that are not listed."),
+    }),
+    serverEventSchema,
+    rerunSchema,
+  ])
+  .meta({ title: "HistoryEvent" });
 
-export const momentQuerySchema = z.strictObject({ at: momentSchema });
+export const historySchema = z
+  .strictObject({
+    from: epochMs,
+    to: epochMs,
+    defaultFrom: epochMs
+      .nullable()
+      .optional()
+      .describe("Start of the most recent data, whatever the requested range (Unix time in ms); null without data."),
+    stepMs: epochMs.describe("Length of each step in `locks` (ms)."),
+    quorum: z
+      .array(
+        z.strictObject({
+          at: epochMs,
+          voting: count.nullable().describe("Number of voting nodes; null if no console was running."),
+          n: count,
+        }),
+      )
+      .describe("Number of voting nodes over time. Each entry applies until the next."),
+    nodes: z
+      .array(
+        z.strictObject({
+          node: z.string(),
+          states: z
+            .array(
+              z.strictObject({
+                at: epochMs,
+                state: z
+                  .string()
+                  .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was running."),
+              }),
+            )
+            .describe("State changes. Each applies until the next."),
+        }),
+      )
+      .describe("State of each node over time."),
+    locks: z
+      .array(
+        z.strictObject({
+          at: epochMs.describe("Start of the step (Unix time in ms)."),
+          held: count.describe("Peak number of `held` locks."),
+          atRisk: count.describe("Peak number of `at_risk` locks."),
+          possiblyHeld: count.describe("Peak number of `possibly_held` locks."),
+          split: count.describe("Peak number of `split` locks."),
+          leftover: count.describe("Peak number of `leftover` locks."),
+        }),
+      )
+      .describe("Peak number of confirmed locks in each step, by verdict. A missing step was not measured."),
+    events: z.array(eventSchema).describe("Events in the range, newest first."),
+    summary: z.string().describe("What happened, as sentences for a ticket."),
+    summaryItems: z.array(z.string()).optional().describe("The sentences of `summary` one by one, without the range."),
+  })
+  .meta({ title: "History" });
+
+export const momentQuerySchema = z.strictObject({
+  at: momentSchema.describe("The time to look up, in ISO 8601 or as Unix time in ms."),
+});
 
 /** Nodes and problem locks as they were at one time. */
-export const historyMomentSchema = z.strictObject({
-  at: epochMs,
-  /** Null where no console was running. */
-  voting: count.nullable(),
-  n: count,
-  /** `since` is null when it was so before the console was started. */
-  nodes: z.array(z.strictObject({ node: z.string(), state: z.string(), since: epochMs.nullable() })),
-  /** Number of locks that needed attention; null when it is not known. */
-  problems: count.nullable(),
-  /** The worst of them, each in its state at that time. */
-  locks: z.array(
-    z.strictObject({
-      resource: z.string(),
-      family: z.string().optional(),
-      fingerprint: z.string().nullable(),
-      client: clientIdentitySchema.optional(),
-      verdict: z.enum(VERDICTS),
-      status: z.enum(LOCK_STATUSES),
-      severity: severitySchema,
-      evidence: z.array(z.enum(EVIDENCE_KINDS)),
-      since: epochMs,
-      until: epochMs,
-    }),
-  ),
-  /** Locks that two clients held then. */
-  doubleHolders: z.array(doubleHolderSchema),
-});
+export const historyMomentSchema = z
+  .strictObject({
+    at: epochMs.describe("The time that is described (Unix time in ms)."),
+    voting: count.nullable().describe("Number of voting nodes; null if no console was running."),
+    n: count,
+    nodes: z
+      .array(
+        z.strictObject({
+          node: z.string(),
+          state: z
+            .string()
+            .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was running."),
+          since: epochMs
+            .nullable()
+            .describe("When the state began (Unix time in ms); null if before the console started."),
+        }),
+      )
+      .describe("State of each node at that time."),
+    problems: count.nullable().describe("Number of locks that needed attention; null when it is not known."),
+    locks: z
+      .array(
+        z.strictObject({
+          resource: z.string(),
+          family: z.string().optional(),
+          fingerprint: z.string().nullable(),
+          client: clientIdentitySchema.optional().describe("The holder; absent unless it is an identified client."),
+          verdict: verdictSchema,
+          status: lockStatusSchema,
+          severity: severitySchema,
+          evidence: z.array(evidenceKindSchema),
+          since: epochMs.describe("When the lock entered this state (Unix time in ms)."),
+          until: epochMs.describe("Until when the lock was seen in this state (Unix time in ms)."),
+        }),
+      )
+      .describe("The locks with the worst issues, each in its state at that time."),
+    doubleHolders: z.array(doubleHolderSchema).describe("Overlaps of two holders at that time."),
+  })
+  .meta({ title: "HistoryMoment" });
 
 export type HistoryMoment = z.infer<typeof historyMomentSchema>;
 export type History = z.infer<typeof historySchema>;

@@ -20,92 +20,153 @@ export const INCIDENT_CAUSES = [
 
 const claimSchema = z.strictObject({
   fingerprint: z.string(),
-  /** Name of the holder, if the token shows it. */
-  label: z.string().nullable(),
-  /** First seen on a majority. */
-  heldFrom: epochMs,
-  /** When its keys went; left out while it has them. */
-  heldUntil: epochMs.optional(),
-  /** When its holder released after that. */
-  releasedAt: epochMs.optional(),
-  client: clientIdentitySchema.optional(),
+  label: z.string().nullable().describe("Name of the holder; null unless the token shows it."),
+  heldFrom: epochMs.describe("When the token was first seen on a majority (Unix time in ms)."),
+  heldUntil: epochMs
+    .optional()
+    .describe("When the holder's keys vanished (Unix time in ms); absent if that was not seen."),
+  releasedAt: epochMs
+    .optional()
+    .describe("When the holder released, if that was after its keys had vanished (Unix time in ms)."),
+  client: clientIdentitySchema.optional().describe("The holder; absent unless it is an identified client."),
 });
 
-export const doubleHolderSchema = z.strictObject({
-  id: z.string(),
-  kind: z.literal("double_holder"),
-  /** When the second token was first seen on a majority. */
-  at: epochMs,
-  lock: z.strictObject({ ...STORED_LOCK_IDS, resource: z.string() }),
-  /** `promisedUntil`: the latest end that its token had on a majority of nodes; null = no expiry. */
-  first: claimSchema.extend({ promisedUntil: epochMs.nullable() }),
-  second: claimSchema,
-  /** How many holds were seen to begin while the first holder could rely on the lock. `second` is the first of them, or the first with a proven overlap. Earlier versions stored an incident for each. */
-  successors: z.number().int().positive().optional(),
-  /** An incident changes until both holds are over. Of several reports, the latest is right. */
-  updatedAt: epochMs.optional(),
-  /** How long both may have relied on the lock: from the second start until either hold was over, milliseconds; null = no end. */
-  overlapMs: z.number().int().nonnegative().nullable(),
-  /** `overlapMs` is the proven part: the start or the end of a hold was not observed. */
-  isLowerBound: z.boolean().optional(),
-  /** When the first holder renewed, reported or released its lock after another one had taken the lock. Absent unless that is proven. */
-  oldHolderActiveAt: epochMs.optional(),
-  cause: z.strictObject({
-    /** `outlasted_ttl`: the first holder reported that it released after the second one had acquired. `different_masters`: each had a quorum in its own list. */
-    kind: z.enum([...INCIDENT_CAUSES, "outlasted_ttl", "different_masters"]),
-    text: z.string(),
-    nextStep: z.string(),
-  }),
-  /** What happened to the first token on each node. */
-  nodes: z.array(
-    z.strictObject({
-      node: z.string(),
-      /** kept: still there when it was read again. released: gone, and only a release explains it. */
-      fate: z.enum(["kept", "released", "expired", "silent", ...INCIDENT_CAUSES]),
-      at: epochMs.nullable(),
-    }),
-  ),
-  timeline: z.array(z.strictObject({ at: epochMs, text: z.string(), fingerprint: z.string().nullable() })),
-});
+export const doubleHolderSchema = z
+  .strictObject({
+    id: z.string().describe("Incident ID."),
+    kind: z
+      .literal("double_holder")
+      .describe("A second client acquired the lock while the first may still have relied on it."),
+    at: epochMs.describe("When the second token was first seen on a majority (Unix time in ms)."),
+    lock: z
+      .strictObject({ ...STORED_LOCK_IDS, resource: z.string() })
+      .meta({ title: "IncidentLock" })
+      .describe("The affected lock."),
+    first: claimSchema
+      .extend({
+        promisedUntil: epochMs
+          .nullable()
+          .describe("Latest expiry that the token had on a majority of nodes (Unix time in ms); null without a TTL."),
+      })
+      .describe("The earlier hold."),
+    second: claimSchema.describe("The later hold."),
+    successors: z
+      .number()
+      .int()
+      .positive()
+      .optional()
+      .describe(
+        "Number of holds seen to begin while the first holder could rely on the lock. " +
+          "`second` is the first of them, or the first with a proven overlap.",
+      ),
+    updatedAt: epochMs
+      .optional()
+      .describe(
+        "When the incident last changed (Unix time in ms). " +
+          "It changes until both holds are over, so keep the latest report.",
+      ),
+    overlapMs: z
+      .number()
+      .int()
+      .nonnegative()
+      .nullable()
+      .describe(
+        "How long both may have relied on the lock: from the second start until either hold was over (ms); " +
+          "null if there is no end.",
+      ),
+    isLowerBound: z
+      .boolean()
+      .optional()
+      .describe("`overlapMs` is the proven part: the start or the end of a hold was not observed."),
+    oldHolderActiveAt: epochMs
+      .optional()
+      .describe(
+        "When the first holder renewed, reported or released its lock after another one had taken the " +
+          "lock (Unix time in ms). Absent unless that is proven.",
+      ),
+    cause: z
+      .strictObject({
+        kind: z
+          .enum([...INCIDENT_CAUSES, "outlasted_ttl", "different_masters"])
+          .describe(
+            "Type of cause. `outlasted_ttl`: the first holder reported that it released after the second " +
+              "one had acquired. `different_masters`: each had a quorum in its own list.",
+          ),
+        text: z.string(),
+        nextStep: z.string(),
+      })
+      .describe("What made the overlap possible."),
+    nodes: z
+      .array(
+        z.strictObject({
+          node: z.string(),
+          fate: z
+            .enum(["kept", "released", "expired", "silent", ...INCIDENT_CAUSES])
+            .describe(
+              "What happened to the first token on this node. `kept`: still there when it was read again. " +
+                "`released`: gone, and only a release explains it.",
+            ),
+          at: epochMs
+            .nullable()
+            .describe("When that happened to the token (Unix time in ms); null if no time is known."),
+        }),
+      )
+      .describe("What happened to the first token on each node."),
+    timeline: z
+      .array(z.strictObject({ at: epochMs, text: z.string(), fingerprint: z.string().nullable() }))
+      .describe("Events of both holds, oldest first."),
+  })
+  .meta({ title: "OverlapIncident" });
 
 /** Too few nodes could vote, so no lock could be acquired. */
-const outageSchema = z.strictObject({
-  id: z.string(),
-  kind: z.literal("outage"),
-  at: epochMs,
-  /** Null while it lasts. */
-  until: epochMs.nullable(),
-  /** False when no console was running at its end, so that it may have lasted longer. */
-  isEndKnown: z.boolean(),
-  /** The smallest number of nodes that could vote. */
-  voting: z.number().int().nonnegative(),
-  n: z.number().int().positive(),
-  /** Nodes that could not vote at some time of it. */
-  nodes: z.array(z.string()),
-});
+const outageSchema = z
+  .strictObject({
+    id: z.string().describe("Incident ID."),
+    kind: z.literal("outage").describe("Too few nodes could vote, so no lock could be acquired."),
+    at: epochMs.describe("When the outage began (Unix time in ms)."),
+    until: epochMs.nullable().describe("When the outage ended (Unix time in ms); null while it lasts."),
+    isEndKnown: z.boolean(),
+    voting: z.number().int().nonnegative().describe("The smallest number of nodes that could vote."),
+    n: z.number().int().positive(),
+    nodes: z.array(z.string()).describe("IDs of the nodes that could not vote at some time during the outage."),
+  })
+  .meta({ title: "OutageIncident" });
 
 /** A queue ran a job again after its lock had expired. */
-export const rerunSchema = z.strictObject({
-  id: z.string(),
-  kind: z.literal("rerun"),
-  /** When the second hold began, and when the first had expired. */
-  at: epochMs,
-  expiredAt: epochMs,
-  lock: z.strictObject({ ...STORED_LOCK_IDS, resource: z.string() }),
-  family: z.string(),
+export const rerunSchema = z
+  .strictObject({
+    id: z.string().describe("Incident ID."),
+    kind: z.literal("rerun").describe("A queue locked a job again after its lock had expired."),
+    at: epochMs.describe("When the second hold began (Unix time in ms)."),
+    expiredAt: epochMs.describe("When the first hold expired (Unix time in ms)."),
+    lock: z
+      .strictObject({ ...STORED_LOCK_IDS, resource: z.string() })
+      .meta({ title: "IncidentLock" })
+      .describe("The affected lock."),
+    family: z.string(),
+  })
+  .meta({ title: "RerunIncident" });
+
+export const incidentsQuerySchema = z.object({
+  include: z
+    .enum(["reruns"])
+    .optional()
+    .describe("Also lists jobs that a queue locked again after their lock had expired."),
 });
 
-export const incidentsQuerySchema = z.object({ include: z.enum(["reruns"]).optional() });
-
-export const incidentListSchema = z.strictObject({
-  readAt: epochMs,
-  /** Newest first, the latest 200 of each kind at most. */
-  incidents: z.array(z.discriminatedUnion("kind", [doubleHolderSchema, outageSchema, rerunSchema])),
-  /** The database cannot be read: only overlaps seen by this console are listed, and no outages. */
-  historyUnavailable: z.literal(true).optional(),
-  /** Since when incidents are known. */
-  since: epochMs,
-});
+export const incidentListSchema = z
+  .strictObject({
+    readAt: epochMs,
+    incidents: z
+      .array(z.discriminatedUnion("kind", [doubleHolderSchema, outageSchema, rerunSchema]))
+      .describe("Up to 200 incidents of each kind, newest first."),
+    historyUnavailable: z
+      .literal(true)
+      .optional()
+      .describe("The database cannot be read: only overlaps seen by this console are listed, and no outages."),
+    since: epochMs.describe("Since when incidents are known (Unix time in ms)."),
+  })
+  .meta({ title: "IncidentList" });
 
 export type DoubleHolder = z.infer<typeof doubleHolderSchema>;
 export type Rerun = z.infer<typeof rerunSchema>;

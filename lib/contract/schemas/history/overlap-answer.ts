@@ -1,27 +1,38 @@
 import * as z from "zod";
 import { count, epochMs } from "../numbers";
 
-const overlapHoldSchema = z.strictObject({
-  fingerprint: z.string().nullable(),
-  holder: z.string(),
-  from: epochMs,
-  /** When its keys went; null if that is not recorded. */
-  until: epochMs.nullable(),
-  /** When its holder released after that. */
-  releasedAt: epochMs.nullable(),
-});
+const overlapHoldSchema = z
+  .strictObject({
+    fingerprint: z.string().nullable(),
+    holder: z.string().describe("Display name of the holder."),
+    from: epochMs.describe("When the hold began (Unix time in ms)."),
+    until: epochMs.nullable().describe("When the holder's keys vanished (Unix time in ms); null if not recorded."),
+    releasedAt: epochMs
+      .nullable()
+      .describe("When the holder released, if that was after its keys had vanished (Unix time in ms); otherwise null."),
+  })
+  .meta({ title: "OverlapHold" });
 
 /** One answer to "Why did this run twice?". */
-export const overlapAnswerSchema = z.strictObject({
-  /** `possible`: the first holder's validity had not ended. `unobserved`: no incident, but the end of a hold leaves room for one. `rerun`: a queue locked a stalled job again, to run it or to fail it. `successive`: the first key was removed before the second hold began. */
-  certainty: z.enum(["fact", "possible", "unobserved", "rerun", "successive"]),
-  summary: z.string(),
-  first: overlapHoldSchema,
-  second: overlapHoldSchema,
-  /** Null if it is unobserved or has no end. */
-  overlapMs: count.nullable(),
-  cause: z.strictObject({ kind: z.string(), text: z.string(), nextStep: z.string() }),
-});
+export const overlapAnswerSchema = z
+  .strictObject({
+    certainty: z
+      .enum(["fact", "possible", "unobserved", "rerun", "successive"])
+      .describe(
+        "`fact`: the overlap is proven. `possible`: the first holder's validity had not ended. " +
+          "`unobserved`: no incident, but the end of a hold leaves room for one. " +
+          "`rerun`: a queue locked a stalled job again, to run it or to fail it. " +
+          "`successive`: the first key was removed before the second hold began.",
+      ),
+    summary: z.string().describe("What happened, for display."),
+    first: overlapHoldSchema.describe("The earlier hold."),
+    second: overlapHoldSchema.describe("The later hold."),
+    overlapMs: count.nullable().describe("Length of the overlap (ms); null if it is unobserved or has no end."),
+    cause: z
+      .strictObject({ kind: z.string().describe("Type of cause."), text: z.string(), nextStep: z.string() })
+      .describe("The cause; only a possible one if `certainty` is `unobserved` or `successive`."),
+  })
+  .meta({ title: "OverlapExplanation" });
 
 export type OverlapAnswer = z.infer<typeof overlapAnswerSchema>;
 

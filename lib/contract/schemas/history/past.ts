@@ -18,96 +18,126 @@ const LOCK_EVENT_KINDS = [
   "verdict",
 ] as const;
 
-export const lockEventSchema = z.strictObject({
-  at: epochMs,
-  kind: z.enum(LOCK_EVENT_KINDS),
-  text: z.string(),
-  fingerprint: z.string().nullable(),
-});
+export const lockEventSchema = z
+  .strictObject({
+    at: epochMs,
+    kind: z
+      .enum(LOCK_EVENT_KINDS)
+      .describe(
+        "Type of event. `released`: the key vanished before its expiry, by a release or a deletion. " +
+          "`forced`: an operator force-expired it.",
+      ),
+    text: z.string(),
+    fingerprint: z.string().nullable(),
+  })
+  .meta({ title: "LockEvent" });
 
 /** What can be unusual about a lock. */
 export const EVIDENCE_KINDS = [
-  /** A holder's keys are gone, and it may still rely on the lock. */
   "lost",
-  /** Held much longer than is usual for the name. */
   "held_long",
-  /** Held for long without an extension. Only in what earlier versions stored. */
   "never_renewed",
-  /** Extended at intervals until now, and the next extension is overdue. */
   "stopped_renewing",
   "no_expiry",
-  /** Too few nodes have the key for a majority. */
   "minority",
-  /** The keys of the holder end at different times: an extension reached only some nodes. */
   "uneven_expiry",
-  /** Its remaining time is longer than the operator allows. */
   "above_max_ttl",
-  /** A much longer TTL than is usual for the pattern or than before a renewal, or one of over a year. */
   "long_expiry",
-  /** Clients have been waiting behind the same holder for too long. */
   "queue_stalled",
-  /** The holder has no connection to any node. It may still be running. */
   "holder_disconnected",
-  /** The holder is connected but does not reply. */
   "holder_unresponsive",
-  /** Part of a lasting cycle of clients that wait for each other. */
   "deadlock",
-  /** A token that an operator took away holds the lock again. */
   "token_returned",
-  /** A trace found clients that kept failing to take it. */
   "clients_refused",
-  /** Some client keeps reading or retrying the key. */
   "accessed",
-  /** An unidentified holder has renewed it for minutes, and no hold time is known. */
   "renewed_long",
-  /** Several holders died soon after their processes started. */
   "crash_loop",
-  /** A leader's lock stays free. */
   "no_leader",
-  /** Several recent holds expired without a release. */
   "expiring",
-  /** Two clients report the lock, or a minority's token is renewed beside another's quorum. */
   "two_holders",
-  /** Clients of its family have quorums that need not intersect. */
   "different_masters",
-  /** The connection of its holder closed unexpectedly. The holder may still be running. */
   "connection_closed",
 ] as const;
 
-/** One sign, with its numbers by name; those in milliseconds end in `Ms`. */
-export const evidenceSchema = z.strictObject({
-  kind: z.enum(EVIDENCE_KINDS),
-  text: z.string(),
-  numbers: z.record(z.string(), z.number()),
-});
+export const evidenceKindSchema = z
+  .enum(EVIDENCE_KINDS)
+  .meta({ title: "EvidenceKind" })
+  .describe(
+    "Type of condition.\n" +
+      "- `lost`: A holder's keys are gone, and it may still rely on the lock.\n" +
+      "- `held_long`: Held much longer than is usual for the name.\n" +
+      "- `never_renewed`: Held for long without an extension. Only in what earlier versions stored.\n" +
+      "- `stopped_renewing`: Extended at intervals until now, and the next extension is overdue.\n" +
+      "- `no_expiry`: The key has no TTL.\n" +
+      "- `minority`: Too few nodes have the key for a majority.\n" +
+      "- `uneven_expiry`: The keys of the holder end at different times: an extension reached only some nodes.\n" +
+      "- `above_max_ttl`: Its remaining time is longer than the operator allows.\n" +
+      "- `long_expiry`: A much longer TTL than is usual for the pattern or than before a renewal, " +
+      "or one of over a year.\n" +
+      "- `queue_stalled`: Clients have been waiting behind the same holder for too long.\n" +
+      "- `holder_disconnected`: The holder has no connection to any node. It may still be running.\n" +
+      "- `holder_unresponsive`: The holder is connected but does not reply.\n" +
+      "- `deadlock`: Part of a lasting cycle of clients that wait for each other.\n" +
+      "- `token_returned`: A token that an operator took away holds the lock again.\n" +
+      "- `clients_refused`: A trace found clients that kept failing to take it.\n" +
+      "- `accessed`: Some client keeps reading or retrying the key.\n" +
+      "- `renewed_long`: An unidentified holder has renewed it for minutes, and no hold time is known.\n" +
+      "- `crash_loop`: Several holders died soon after their processes started.\n" +
+      "- `no_leader`: A leader's lock stays free.\n" +
+      "- `expiring`: Several recent holds expired without a release.\n" +
+      "- `two_holders`: Two clients report the lock, or a minority's token is renewed beside another's quorum.\n" +
+      "- `different_masters`: Clients of its family have quorums that need not intersect.\n" +
+      "- `connection_closed`: The connection of its holder closed unexpectedly. The holder may still be running.",
+  );
 
-const quantilesSchema = z.strictObject({ p50: z.number().nonnegative(), p99: z.number().nonnegative() });
+/** One sign, with its numbers by name; those in milliseconds end in `Ms`. */
+export const evidenceSchema = z
+  .strictObject({
+    kind: evidenceKindSchema,
+    text: z.string(),
+    numbers: z
+      .record(z.string(), z.number())
+      .describe("The measurements behind the condition, by name. Names that end in `Ms` are in milliseconds."),
+  })
+  .meta({ title: "Evidence" });
+
+const quantilesSchema = z
+  .strictObject({ p50: z.number().nonnegative(), p99: z.number().nonnegative() })
+  .meta({ title: "Quantiles" });
 
 /** Typical times, from the latest normal holds. */
-export const usualSchema = z.strictObject({
-  /** The resource, or a pattern of names such as `orders:*`. */
-  name: z.string(),
-  holds: z.number().int().positive(),
-  holdMs: quantilesSchema,
-  /** The longest normal hold, which present holds are compared with. 0 if all were too short to be read. */
-  longestMs: z.number().nonnegative().optional(),
-  renewals: quantilesSchema,
-});
+export const usualSchema = z
+  .strictObject({
+    name: z.string().describe("The resource, or a pattern of names such as `orders:*`."),
+    holds: z.number().int().positive().describe("Number of normal holds that the figures are based on."),
+    holdMs: quantilesSchema.describe("Typical hold times (ms)."),
+    longestMs: z
+      .number()
+      .nonnegative()
+      .optional()
+      .describe(
+        "The longest normal hold, which present holds are compared with (ms). 0 if all were too short to be read.",
+      ),
+    renewals: quantilesSchema.describe("Typical number of renewals per hold."),
+  })
+  .meta({ title: "Baseline" });
 
 /** How long locks with similar names were held, for those that ended in the ten minutes from `at` on. */
-export const holdTrendSchema = z.strictObject({
-  /** A pattern such as `orders:*`; null for a name without one. */
-  name: z.string().nullable(),
-  times: z.array(
-    z.strictObject({
-      at: epochMs,
-      holds: z.number().int().positive(),
-      /** Milliseconds. */
-      p50: z.number().nonnegative(),
-      p99: z.number().nonnegative(),
-    }),
-  ),
-});
+export const holdTrendSchema = z
+  .strictObject({
+    name: z.string().nullable().describe("A pattern such as `orders:*`; null for a name without one."),
+    times: z
+      .array(
+        z.strictObject({
+          at: epochMs.describe("Start of the step (Unix time in ms)."),
+          holds: z.number().int().positive().describe("Number of holds that ended in the step."),
+          p50: z.number().nonnegative().describe("Median hold time (ms)."),
+          p99: z.number().nonnegative().describe("99th percentile of hold times (ms)."),
+        }),
+      )
+      .describe("Hold times in steps of ten minutes."),
+  })
+  .meta({ title: "HoldTrend" });
 
 export type HoldTrend = z.infer<typeof holdTrendSchema>;
 export type LockEvent = z.infer<typeof lockEventSchema>;

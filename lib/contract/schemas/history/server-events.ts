@@ -3,20 +3,29 @@ import { STORED_LOCK_IDS } from "../../logic/names/resource-id";
 import { count, epochMs } from "../numbers";
 
 /** Something that happened to servers and can take keys away. Nodes to which it happened within seconds share one event. */
-export const serverEventSchema = z.strictObject({
-  id: z.string(),
-  kind: z.enum(["restart", "failover", "flush", "eviction"]),
-  nodes: z.array(z.string()),
-  /** Evictions are a period, which grows while they go on. */
-  at: epochMs,
-  until: epochMs,
-  /** Of a Sentinel failover: the time in which two masters may have accepted locks, while the console read only one. */
-  gap: z.strictObject({ from: epochMs, until: epochMs }).optional(),
-  /** How many holds of confirmed locks are known to have been lost in it. */
-  lost: count,
-  /** The first of those. */
-  holds: z.array(z.strictObject({ ...STORED_LOCK_IDS, resource: z.string(), fingerprint: z.string().nullable() })),
-});
+export const serverEventSchema = z
+  .strictObject({
+    id: z.string().describe("Event ID."),
+    kind: z
+      .enum(["restart", "failover", "flush", "eviction"])
+      .meta({ title: "ServerEventKind" })
+      .describe("What happened to the servers."),
+    nodes: z.array(z.string()).describe("IDs of the affected nodes."),
+    at: epochMs.describe("When the event began (Unix time in ms)."),
+    until: epochMs.describe("When the event ended (Unix time in ms). It advances while evictions continue."),
+    gap: z
+      .strictObject({ from: epochMs, until: epochMs })
+      .optional()
+      .describe(
+        "Of a Sentinel failover: the time in which two masters may have accepted locks, while the " +
+          "console read only one.",
+      ),
+    lost: count.describe("Number of holds of confirmed locks that are known to have been lost in the event."),
+    holds: z
+      .array(z.strictObject({ ...STORED_LOCK_IDS, resource: z.string(), fingerprint: z.string().nullable() }))
+      .describe("The first of the lost holds."),
+  })
+  .meta({ title: "ServerEvent" });
 
 export type ServerEvent = z.infer<typeof serverEventSchema>;
 

@@ -4,59 +4,99 @@ import { count, epochMs } from "../numbers";
 
 // A client is a process that uses the engine. Names, hosts and labels are reported by the client itself.
 
-export const clientIdentitySchema = z.strictObject({ id: z.string(), name: z.string(), host: z.string(), pid: count });
+export const clientIdentitySchema = z
+  .strictObject({
+    id: z.string().describe("ID of the client, a process that uses this engine."),
+    name: z.string().describe("Name that the client reports."),
+    host: z.string().describe("Host name that the client reports."),
+    pid: count.describe("Process ID on the client's host."),
+  })
+  .meta({ title: "ClientIdentity" });
 
-export const holderClientSchema = clientIdentitySchema.extend({
-  status: z.enum(["responsive", "unresponsive", "disconnected", "unknown"]),
-  /** When this console first observed the status. It may have begun earlier. */
-  statusSince: epochMs,
-});
+export const holderClientSchema = clientIdentitySchema
+  .extend({
+    status: z
+      .enum(["responsive", "unresponsive", "disconnected", "unknown"])
+      .meta({ title: "ClientStatus" })
+      .describe("Whether the client is connected and replies. A disconnected client may still be running."),
+    statusSince: epochMs.describe(
+      "When this console first observed the status (Unix time in ms). It may have begun earlier.",
+    ),
+  })
+  .meta({ title: "HolderClient" });
 
-export const waitingClientSchema = clientIdentitySchema.extend({
-  waitingMs: z.number().nonnegative(),
-  label: z.string().nullable().optional(),
-  /** Unless `responsive`, the wait is the last one that the client reported. */
-  status: holderClientSchema.shape.status.optional(),
-});
+export const waitingClientSchema = clientIdentitySchema
+  .extend({
+    waitingMs: z.number().nonnegative().describe("How long the client has waited (ms)."),
+    label: z.string().nullable().optional().describe("Label that the client gave its acquire; null if none."),
+    status: holderClientSchema.shape.status
+      .optional()
+      .describe(
+        "Whether the client is connected and replies. " +
+          "Unless `responsive`, the wait is the last one that the client reported.",
+      ),
+  })
+  .meta({ title: "WaitingClient" });
 
-export const holdingSchema = z.strictObject({
-  /** Label and acquire time are null unless the holder has reported this lock. */
-  label: z.string().nullable(),
-  acquiredAt: epochMs.nullable(),
-  /** `leader`: held indefinitely while others wait. `expire`: left to expire on purpose. */
-  intent: z.enum(["leader", "expire"]).nullable(),
-  /** The holder is responsive and runs a routine that can be asked to stop. */
-  canRequestRelease: z.boolean(),
-  releaseRequestedAt: epochMs.nullable(),
-});
+export const holdingSchema = z
+  .strictObject({
+    label: z.string().nullable().describe("Label that the holder gave the lock; null if it has reported none."),
+    acquiredAt: epochMs
+      .nullable()
+      .describe("When the holder acquired the lock (Unix time in ms); null unless it has reported that."),
+    intent: z
+      .enum(["leader", "expire"])
+      .meta({ title: "HolderIntent" })
+      .nullable()
+      .describe(
+        "Purpose that the holder declared; null if none. `leader`: held indefinitely while others wait. " +
+          "`expire`: left to expire on purpose.",
+      ),
+    canRequestRelease: z.boolean().describe("The holder is responsive and runs a routine that can be asked to stop."),
+    releaseRequestedAt: epochMs
+      .nullable()
+      .describe("When the holder was asked to release (Unix time in ms); null if no request is known."),
+  })
+  .meta({ title: "Holding" });
 
-const clientSchema = holderClientSchema.extend({
-  /** Why the status is `unknown`. */
-  statusReason: z.string().nullable(),
-  startedAt: epochMs,
-  version: z.string(),
-  holds: count,
-  /** Those of `holds` that are left to expire on purpose. */
-  leftToExpire: count.optional(),
-  waits: count,
-});
+const clientSchema = holderClientSchema
+  .extend({
+    statusReason: z.string().nullable().describe("Why the status is `unknown`; otherwise null."),
+    startedAt: epochMs.describe("When the client process started (Unix time in ms)."),
+    version: z.string().describe("Version of the protocol by which the client reports itself."),
+    holds: count.describe("Number of locks that the client holds."),
+    leftToExpire: count.optional().describe("Number of held locks that are left to expire on purpose."),
+    waits: count.describe("Number of waiting calls, counted once for each resource."),
+  })
+  .meta({ title: "Client" });
 
-export const clientListSchema = z.strictObject({
-  readAt: epochMs,
-  clients: z.array(clientSchema),
-  /** What the console cannot read, and how to grant it. */
-  notes: z.array(z.string()),
-});
+export const clientListSchema = z
+  .strictObject({
+    readAt: epochMs,
+    clients: z.array(clientSchema).describe("Processes that use this engine."),
+    notes: z.array(z.string()).describe("What the console cannot read, and how to grant it."),
+  })
+  .meta({ title: "ClientList" });
 
 const lockNameSchema = z.strictObject({ ...LOCK_IDS, resource: z.string() });
 
-export const clientDetailSchema = clientSchema.extend({
-  readAt: epochMs,
-  /** The first 1,000 of `holds`. */
-  held: z.array(lockNameSchema.extend({ fingerprint: z.string(), ...holdingSchema.shape })),
-  awaited: z.array(lockNameSchema.extend({ label: z.string().nullable(), waitingMs: z.number().nonnegative() })),
-  notes: z.array(z.string()),
-});
+export const clientDetailSchema = clientSchema
+  .extend({
+    readAt: epochMs,
+    held: z
+      .array(lockNameSchema.extend({ fingerprint: z.string(), ...holdingSchema.shape }))
+      .describe("Locks that the client holds, up to 1,000."),
+    awaited: z
+      .array(
+        lockNameSchema.extend({
+          label: z.string().nullable().describe("Label that the client gave its acquire; null if none."),
+          waitingMs: z.number().nonnegative().describe("How long the client has waited (ms)."),
+        }),
+      )
+      .describe("Locks that the client waits for."),
+    notes: z.array(z.string()).describe("What the console cannot find out about the client."),
+  })
+  .meta({ title: "ClientDetail" });
 
 export type ClientIdentity = z.infer<typeof clientIdentitySchema>;
 export type HolderClient = z.infer<typeof holderClientSchema>;

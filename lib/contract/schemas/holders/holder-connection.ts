@@ -5,19 +5,20 @@ import { formatDuration } from "../../helpers/duration";
 import { countOf } from "../../helpers/words";
 import { count, epochMs } from "../numbers";
 
-export const holderConnectionSchema = z.strictObject({
-  /** `host:port`, as the server sees it. This and the next two are null for viewers. */
-  address: z.string().nullable(),
-  /** From CLIENT SETNAME and CLIENT SETINFO. */
-  name: z.string().nullable(),
-  library: z.string().nullable(),
-  /** Of a hold that has ended, the last one that was observed. */
-  status: z.enum(["open", "closed", "unknown"]),
-  /** When it was found closed. */
-  closedAt: epochMs.nullable(),
-  /** What may explain the status, as a phrase that can follow it. */
-  note: z.string().optional(),
-});
+export const holderConnectionSchema = z
+  .strictObject({
+    address: z.string().nullable().describe("The holder's `host:port`, as the server sees it; null for viewers."),
+    name: z.string().nullable().describe("Name from CLIENT SETNAME; null if unset, and for viewers."),
+    library: z.string().nullable().describe("Library from CLIENT SETINFO; null if unset, and for viewers."),
+    status: z
+      .enum(["open", "closed", "unknown"])
+      .describe("Last observed state of the connection. `closed` does not prove that the holder has stopped."),
+    closedAt: epochMs
+      .nullable()
+      .describe("When the connection was found closed (Unix time in ms); null unless it is closed."),
+    note: z.string().optional().describe("What may explain the status, as a phrase that can follow it."),
+  })
+  .meta({ title: "HolderConnection" });
 export type HolderConnection = z.infer<typeof holderConnectionSchema>;
 
 /** Who took a key that is only a possible lock. */
@@ -37,26 +38,28 @@ export const CONNECTION_LABELS: Readonly<Record<HolderConnection["status"], stri
 
 /** The state of *Identify holders* on one node. */
 export const identificationSchema = z.strictObject({
-  state: z.enum(["off", "starting", "on", "paused", "refused"]),
-  /** Of a pause or a refusal: since when, and why, as a phrase. */
-  since: epochMs.nullable(),
-  reason: z.string().nullable(),
+  state: z
+    .enum(["off", "starting", "on", "paused", "refused"])
+    .describe("Whether MONITOR is identifying holders on the node."),
+  since: epochMs.nullable().describe("When the pause or refusal began (Unix time in ms); otherwise null."),
+  reason: z.string().nullable().describe("Why identification is paused or refused; otherwise null."),
 });
 export type Identification = z.infer<typeof identificationSchema>;
 
 /** What can still be found out about a holder that is not known. */
 export const unknownHolderSchema = z.strictObject({
   text: z.string(),
-  /** `trace`: a trace until the next renewal. `identify`: turning on *Identify holders*. */
-  offers: z.array(z.enum(["trace", "identify"])),
+  offers: z
+    .array(z.enum(["trace", "identify"]))
+    .describe(
+      "Ways to find the holder. `trace`: a trace until the next renewal. `identify`: turning on *Identify holders*.",
+    ),
 });
 
 /** The attempts on the current hold that a trace saw fail. */
 export const refusalsSchema = z.strictObject({
-  /** A lower bound, since a trace can pause or start late. */
-  count,
-  /** Of the clients that keep retrying. Empty for viewers. */
-  hosts: z.array(z.string()),
+  count: count.describe("Number of failed attempts. It is a lower bound, since a trace can pause or start late."),
+  hosts: z.array(z.string()).describe("Hosts of the clients that keep retrying; empty for viewers."),
 });
 
 /** Why a connection may have closed. Only `unexpected` raises an issue. */

@@ -3,19 +3,24 @@
 import * as z from "zod";
 import type { Purpose } from "../../logic/locks/purposes";
 
-export const holderStateSchema = z.strictObject({
-  /** As a client of this engine reports it, or as a trace and the server's list of clients show it. */
-  connection: z.enum(["unknown", "connected", "unresponsive", "disconnected"]),
-  /**
-   * - unknown: no renewal was seen, or none is due
-   * - once: one renewal, which may only have set the final expiry
-   * - ttl_reset: the TTL was set repeatedly, possibly by refused clients or by new holds with the same value
-   * - renewing: the next renewal is not yet overdue by the hold's own rhythm
-   * - late: it is overdue, which also happens to healthy holders
-   * - stopped: it is overdue by more than the library and the lock's purpose explain
-   */
-  renewal: z.enum(["unknown", "once", "ttl_reset", "renewing", "late", "stopped"]),
-});
+export const holderStateSchema = z
+  .strictObject({
+    connection: z
+      .enum(["unknown", "connected", "unresponsive", "disconnected"])
+      .describe("Whether the holder is connected, by its own report or by a trace and the server's client list."),
+    renewal: z
+      .enum(["unknown", "once", "ttl_reset", "renewing", "late", "stopped"])
+      .describe(
+        "Whether the holder renews the lock.\n" +
+          "- `unknown`: no renewal was seen, or none is due\n" +
+          "- `once`: one renewal, which may only have set the final expiry\n" +
+          "- `ttl_reset`: the TTL was set repeatedly, possibly by refused clients or by new holds with the same value\n" +
+          "- `renewing`: the next renewal is not yet overdue by the hold's own rhythm\n" +
+          "- `late`: it is overdue, which also happens to healthy holders\n" +
+          "- `stopped`: it is overdue by more than the library and the lock's purpose explain.",
+      ),
+  })
+  .meta({ title: "HolderState" });
 export type HolderState = z.infer<typeof holderStateSchema>;
 
 /** Null without a holder. A console before 0.7 sends none. */

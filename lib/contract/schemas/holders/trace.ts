@@ -14,42 +14,57 @@ export const ALL_KEYS = "*";
 const count = z.number().int().nonnegative();
 
 const connectionFields = {
-  address: z.string(),
-  /** From CLIENT SETNAME. */
-  name: z.string().nullable(),
+  address: z.string().describe("The client's `host:port`, as the server sees it."),
+  name: z.string().nullable().describe("Name from CLIENT SETNAME; null if unset."),
 };
 
-/** Connections that used the lock's key: holders first, then waiters. */
-const clientsSchema = z.array(
-  z.strictObject({ ...connectionFields, role: z.enum(["holder", "waiter", "other"]), commands: count }),
-);
+const clientsSchema = z
+  .array(
+    z
+      .strictObject({
+        ...connectionFields,
+        role: z
+          .enum(["holder", "waiter", "other"])
+          .describe("The connection's relation to the lock at the end of the trace."),
+        commands: count.describe("Number of the connection's commands on the key."),
+      })
+      .meta({ title: "TraceClient" }),
+  )
+  .describe("Connections that used the lock's key: holders first, then waiters.");
 
 /** Shown with the steps of a trace. */
 export const STEPS_ARE_INFERRED = "MONITOR shows commands without their replies, so outcomes are inferred.";
 
-/** The latest, oldest first. */
-const stepsSchema = z.array(
-  z.strictObject({
-    /** Unix time in milliseconds. */
-    at: count,
-    address: z.string(),
-    /** Of the connection, if it has one. */
-    name: z.string().optional(),
-    kind: z.enum(["acquired", "refused", "renewed", "deleted"]),
-    /** With `acquired` and `renewed`: when that hold ended, at most the end of the trace. */
-    until: count.optional(),
-  }),
-);
+const stepsSchema = z
+  .array(
+    z
+      .strictObject({
+        at: count,
+        address: z.string().describe("The client's `host:port`, as the server sees it."),
+        name: z.string().optional().describe("Name from CLIENT SETNAME; absent if unset."),
+        kind: z
+          .enum(["acquired", "refused", "renewed", "deleted"])
+          .describe("What the command did. It is inferred, since MONITOR shows no replies."),
+        until: count
+          .optional()
+          .describe(
+            "With `acquired` and `renewed`: when that hold ended, at most the end of the trace (Unix time in ms).",
+          ),
+      })
+      .meta({ title: "TraceStep" }),
+  )
+  .describe("The latest operations on the key, oldest first.");
 
-export const conclusionSchema = z.strictObject({
-  kind: z.enum(["unchecked_delete", "separate_expire", "saturated", "data_key"]),
-  /** What was seen, and its cure. */
-  text: z.string(),
-  /** The end of its trace, Unix time in milliseconds. */
-  at: count,
-  /** A later trace saw the lock used without this mistake. */
-  isOutdated: z.boolean().optional(),
-});
+export const conclusionSchema = z
+  .strictObject({
+    kind: z
+      .enum(["unchecked_delete", "separate_expire", "saturated", "data_key"])
+      .describe("Type of mistake or problem."),
+    text: z.string().describe("What was seen, and how to fix it."),
+    at: count.describe("When the trace ended (Unix time in ms)."),
+    isOutdated: z.boolean().optional().describe("A later trace saw the lock used without this mistake."),
+  })
+  .meta({ title: "TraceConclusion" });
 export type Conclusion = z.infer<typeof conclusionSchema>;
 
 export const CONCLUSION_LABELS: Readonly<Record<Conclusion["kind"], string>> = {
@@ -75,51 +90,71 @@ export const storedConclusionSchema = z.object({
 export type StoredConclusion = z.infer<typeof storedConclusionSchema>;
 
 const runFields = {
-  node: z.string(),
-  /** How long MONITOR ran. */
-  durationMs: z.number(),
-  endedBy: z.enum(["duration", "byte_limit", "cancelled", "connection_lost"]),
-  /** What the result may be missing, and why. */
-  notes: z.array(z.string()),
+  node: z.string().describe("ID of the traced node."),
+  durationMs: z.number().describe("How long MONITOR ran (ms)."),
+  endedBy: z
+    .enum(["duration", "byte_limit", "cancelled", "connection_lost"])
+    .meta({ title: "TraceEnd" })
+    .describe("Why the trace ended. Unless it is `duration`, clients may be missing."),
+  notes: z.array(z.string()).describe("What the result may be missing, and why."),
 };
 
-export const traceSchema = z.strictObject({
-  clients: clientsSchema,
-  steps: stepsSchema,
-  conclusions: z.array(conclusionSchema),
-  /** Unix time in milliseconds. */
-  startedAt: count,
-  ...runFields,
-});
+export const traceSchema = z
+  .strictObject({
+    clients: clientsSchema,
+    steps: stepsSchema,
+    conclusions: z.array(conclusionSchema),
+    startedAt: count.describe("When the trace began (Unix time in ms)."),
+    ...runFields,
+  })
+  .meta({ title: "Trace" });
 export type Trace = z.infer<typeof traceSchema>;
 
-export const refusedKeysSchema = z.strictObject({
-  /** Keys that clients failed to take at least twice, those with the most attempts first. Deduplication keys are refused too. */
-  refused: z.array(
-    z.strictObject({
-      ...LOCK_IDS,
-      resource: z.string(),
-      /** Set if the lock is one field of a hash, which the console can neither list nor release. */
-      field: z.string().nullable(),
-      /** How to clear such a field. */
-      fieldAdvice: z.string().optional(),
-      attempts: count,
-      /** It is a confirmed lock, possibly through this trace. Otherwise a rule can confirm it. */
-      isConfirmed: z.boolean(),
-      /** False if it was released, expired or changed hands during the trace. */
-      hasSameHolder: z.boolean(),
-      conclusions: z.array(conclusionSchema),
-      clients: z.array(z.strictObject({ ...connectionFields, attempts: count })),
-    }),
-  ),
-  ...runFields,
-});
+export const refusedKeysSchema = z
+  .strictObject({
+    refused: z
+      .array(
+        z.strictObject({
+          ...LOCK_IDS,
+          resource: z.string(),
+          field: z
+            .string()
+            .nullable()
+            .describe(
+              "The hash field that is the lock, which the console can neither list nor release; " +
+                "null if the lock is a whole key.",
+            ),
+          fieldAdvice: z.string().optional().describe("How to clear the hash field; absent without `field`."),
+          attempts: count.describe("Number of failed attempts."),
+          isConfirmed: z
+            .boolean()
+            .describe("The key is a confirmed lock, possibly through this trace. Otherwise a rule can confirm it."),
+          hasSameHolder: z
+            .boolean()
+            .describe("False if the lock was released, expired or changed hands during the trace."),
+          conclusions: z.array(conclusionSchema),
+          clients: z
+            .array(
+              z.strictObject({
+                ...connectionFields,
+                attempts: count.describe("Number of the connection's failed attempts."),
+              }),
+            )
+            .describe("Connections that were refused."),
+        }),
+      )
+      .describe(
+        "Keys that clients failed to take at least twice, those with the most attempts first. " +
+          "Deduplication keys are refused too.",
+      ),
+    ...runFields,
+  })
+  .meta({ title: "RefusedKeys" });
 export type RefusedKeys = z.infer<typeof refusedKeysSchema>;
 
 const waitFields = {
-  /** Connections that were refused, and the longest time for which one was seen to try. */
-  waiters: count,
-  waitedMs: count,
+  waiters: count.describe("Number of connections that were refused."),
+  waitedMs: count.describe("Longest time for which one connection was seen to try (ms)."),
 };
 
 /** What the audit log records of a key that had one holder throughout a trace. This is a stored format. */
@@ -136,18 +171,22 @@ export const traceFindingSchema = z.object({
 export type TraceFinding = z.infer<typeof traceFindingSchema>;
 
 /** The latest trace of a lock's current hold, or else the latest of a lock that has a conclusion. Only the former has waiters and clients. */
-export const lastTraceSchema = z.strictObject({
-  /** Its end, Unix time in milliseconds. */
-  at: count,
-  durationMs: count,
-  ...waitFields,
-  /** Null for viewers, and in a process that did not run the trace. */
-  clients: clientsSchema.nullable(),
-  /** Empty in the same cases. */
-  steps: stepsSchema,
-  /** The latest of each kind, from the traces of the last week. */
-  conclusions: z.array(conclusionSchema),
-});
+export const lastTraceSchema = z
+  .strictObject({
+    at: count.describe("When the trace ended (Unix time in ms)."),
+    durationMs: count.describe("How long the trace ran (ms)."),
+    ...waitFields,
+    clients: clientsSchema
+      .nullable()
+      .describe("Connections that used the key; null for viewers, and on a console that did not run the trace."),
+    steps: stepsSchema.describe(
+      "The latest operations on the key; empty for viewers, and on a console that did not run the trace.",
+    ),
+    conclusions: z
+      .array(conclusionSchema)
+      .describe("The latest conclusion of each kind, from the traces of the last week."),
+  })
+  .meta({ title: "LastTrace" });
 
 export function toConclusion({ kind, text, at, isOutdated }: StoredConclusion): Conclusion {
   return { kind, text, at, ...(isOutdated && { isOutdated }) };

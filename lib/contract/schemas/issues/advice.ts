@@ -21,31 +21,53 @@ const buttonSchema = z.enum([
 export type AdviceButton = z.infer<typeof buttonSchema>;
 
 /** What is known of a lock, in sentences for people. The server composes them; pages, CLI and alerts only show them. */
-export const diagnosisSchema = z.strictObject({
-  /** The strongest fact, without a full stop; null unless the lock has an issue. */
-  headline: z.string().nullable(),
-  /** The other facts, strongest first. */
-  facts: z.array(z.string()),
-});
+export const diagnosisSchema = z
+  .strictObject({
+    headline: z
+      .string()
+      .nullable()
+      .describe("The strongest fact, without a full stop; null unless the lock has an issue."),
+    facts: z.array(z.string()).describe("Facts other than the headline, strongest first."),
+  })
+  .meta({ title: "Diagnosis" });
 
 export type Diagnosis = z.infer<typeof diagnosisSchema>;
 
 /** What an operator should do about a lock. The server decides; pages, CLI and alerts only show it. */
-export const adviceSchema = z.strictObject({
-  /** The action in the console that the steps lead to. `revoke` is the last resort, for a holder that cannot be stopped. */
-  action: z.enum(["none", "wait", "investigate", "request_release", "revoke", "force_expire"]),
-  /** Why, and for `investigate` the next step. */
-  reason: z.string(),
-  /** What the operator must verify first. Never null for `revoke` and `force_expire`. */
-  check: z.string().nullable(),
-  /** The same advice in parts: why, and what to do in order. The check precedes its action. With `none`, the steps apply only if work is blocked. */
-  summary: z.string().optional(),
-  steps: z.array(z.string()).optional(),
-  /** What the steps ask an operator to do in the console, in their order. */
-  buttons: z.array(buttonSchema).optional(),
-  /** The shell command that a step names, to be run on the holder's host. Viewers get none that has an address or a port. */
-  command: z.string().optional(),
-});
+export const adviceSchema = z
+  .strictObject({
+    action: z
+      .enum(["none", "wait", "investigate", "request_release", "revoke", "force_expire"])
+      .meta({ title: "AdvisedAction" })
+      .describe(
+        "The advised action. `revoke` is the last resort, for a holder that cannot be stopped. " +
+          "`none` is no all-clear if the lock's `hasBaseline` is false.",
+      ),
+    reason: z.string().describe("Why the action is advised, and for `investigate` the next step."),
+    check: z
+      .string()
+      .nullable()
+      .describe("What to verify before acting; null if nothing. Never null for `revoke` and `force_expire`."),
+    summary: z.string().optional().describe("Why the action is advised, without the steps."),
+    steps: z
+      .array(z.string())
+      .optional()
+      .describe(
+        "What to do, in order, including the check. With the action `none`, the steps apply only if work is blocked.",
+      ),
+    buttons: z
+      .array(buttonSchema)
+      .optional()
+      .describe("What the steps ask an operator to do in the console, in their order."),
+    command: z
+      .string()
+      .optional()
+      .describe(
+        "The shell command that a step names, to be run on the holder's host. " +
+          "Viewers get none that has an address or a port.",
+      ),
+  })
+  .meta({ title: "Advice" });
 
 export type Advice = z.infer<typeof adviceSchema>;
 

@@ -15,84 +15,109 @@ export const ALERT_CAUSES = [
 ] as const;
 
 /** An ongoing alert about the locks or nodes of a resolved one. */
-export const successorSchema = z.strictObject({ title: z.string(), nextStep: z.string(), page: z.string() });
+export const successorSchema = z.strictObject({
+  title: z.string(),
+  nextStep: z.string(),
+  page: z.string().describe("Path of the alert's page in the console."),
+});
 
 export function describeSuccessor({ title }: Successor): string {
   return `Another alert continues: ${title}.`;
 }
 
-const alertSchema = z.strictObject({
-  /** The same as long as the problem lasts, and when it returns. */
-  id: z.string(),
-  cause: z.enum(ALERT_CAUSES),
-  title: z.string(),
-  text: z.string(),
-  nextStep: z.string(),
-  runbookUrl: z.string().optional(),
-  /** Path of the page about it. */
-  page: z.string(),
-  since: epochMs,
-  /** When it first began, if it has ended and returned since. */
-  firstSince: epochMs.optional(),
-  /** Null while it lasts, and while it cannot be known. */
-  endedAt: epochMs.nullable(),
-  successor: successorSchema.optional(),
-  /** Since when browsers show it as a notification; null = not yet, muted, or no longer. */
-  raisedAt: epochMs.nullable(),
-  /** Neither observed now nor known to be resolved. */
-  isUnconfirmed: z.boolean().optional(),
-  /** A silence covers the alert, or silences cover all of its locks. */
-  isSilenced: z.boolean().optional(),
-  /** The first of its locks; once it is resolved, of all that it has had. */
-  resources: z.array(z.string()).optional(),
-  /** Of the first of `resources`. */
-  family: z.string().optional(),
-});
+const alertSchema = z
+  .strictObject({
+    id: z.string().describe("Alert ID. It stays the same while the problem lasts, and when it returns."),
+    cause: z.enum(ALERT_CAUSES).meta({ title: "AlertType" }).describe("Type of alert."),
+    title: z.string(),
+    text: z.string(),
+    nextStep: z.string(),
+    runbookUrl: z.string().optional().describe("Runbook link from a rule; absent if none."),
+    page: z.string().describe("Path of the alert's page in the console."),
+    since: epochMs.describe("When the problem began (Unix time in ms)."),
+    firstSince: epochMs
+      .optional()
+      .describe("When the problem first began (Unix time in ms); absent unless it has ended and returned."),
+    endedAt: epochMs
+      .nullable()
+      .describe("When the problem ended (Unix time in ms); null while it lasts or its state is unknown."),
+    successor: successorSchema.optional().describe("For a resolved alert: an ongoing alert about its locks or nodes."),
+    raisedAt: epochMs
+      .nullable()
+      .describe("Since when browsers show a notification (Unix time in ms); null if not yet, no longer, or silenced."),
+    isUnconfirmed: z.boolean().optional().describe("The problem is neither observed now nor known to be resolved."),
+    isSilenced: z.boolean().optional().describe("A silence covers the alert, or silences cover all of its locks."),
+    resources: z
+      .array(z.string())
+      .optional()
+      .describe("Names of the alert's first locks. A resolved alert draws on all that it has had."),
+    family: z.string().optional().describe("Family of the first of `resources`."),
+  })
+  .meta({ title: "Alert" });
 
 /** A silence, as stored. */
 export const muteSchema = z.strictObject({
-  id: z.string(),
-  at: epochMs,
-  until: epochMs,
-  person: z.string(),
-  reason: z.string().nullable(),
-  /** An alert type, an alert ID, `lock:NAME` or `pattern:GLOB`; null = all. */
-  cause: z.string().nullable(),
-  /** What is due to this node alone; null = all. */
-  node: z.string().nullable(),
+  id: z.string().describe("Silence ID."),
+  at: epochMs.describe("When the silence was created (Unix time in ms)."),
+  until: epochMs.describe("When the silence ends (Unix time in ms)."),
+  person: z.string().describe("Who created the silence."),
+  reason: z.string().nullable().describe("Reason that the user gave; null if none."),
+  cause: z
+    .string()
+    .nullable()
+    .describe("What is silenced: an alert type, an alert ID, `lock:NAME` or `pattern:GLOB`; null for any."),
+  node: z
+    .string()
+    .nullable()
+    .describe("Limits the silence to alerts that are due to this node alone; null for no such limit."),
 });
 
-const deliverySchema = z.strictObject({
-  id: z.string(),
-  at: epochMs,
-  /** Of the webhook. */
-  webhook: z.string(),
-  event: z.enum(["began", "ended", "test"]),
-  title: z.string(),
-  state: z.enum(["waiting", "delivered", "failed"]),
-  tries: z.number().int().nonnegative(),
-  /** Of the last try; null when there was none, or it succeeded. */
-  failure: z.string().nullable(),
-});
+const deliverySchema = z
+  .strictObject({
+    id: z.string().describe("Delivery ID."),
+    at: epochMs.describe("When the notification was created (Unix time in ms)."),
+    webhook: z.string().describe("Name of the receiving webhook."),
+    event: z
+      .enum(["began", "ended", "test"])
+      .describe("Whether the notification reports an alert's start, its end, or a test."),
+    title: z.string(),
+    state: z.enum(["waiting", "delivered", "failed"]).describe("State of the delivery."),
+    tries: z.number().int().nonnegative().describe("Number of attempts so far."),
+    failure: z.string().nullable().describe("Why the last attempt failed; null if it succeeded or there was none."),
+  })
+  .meta({ title: "Delivery" });
 
-export const alertListSchema = z.strictObject({
-  readAt: epochMs,
-  /** Those that last first, then those of the last hour. */
-  alerts: z.array(alertSchema),
-  /** Those that still hold. */
-  mutes: z.array(muteSchema.extend({ resource: z.string().optional(), pattern: z.string().optional() })),
-  webhooks: z.array(
-    z.strictObject({
-      id: z.string(),
-      /** Its form and host. The rest of its address is a secret. */
-      name: z.string(),
-      causes: z.array(z.enum(ALERT_CAUSES)),
-      afterMs: epochMs,
-    }),
-  ),
-  /** Newest first. */
-  deliveries: z.array(deliverySchema),
-});
+export const alertListSchema = z
+  .strictObject({
+    readAt: epochMs,
+    alerts: z.array(alertSchema).describe("Ongoing alerts, then those of the last hour."),
+    mutes: z
+      .array(
+        muteSchema
+          .extend({
+            resource: z.string().optional().describe("The silenced resource; absent for other scopes."),
+            pattern: z.string().optional().describe("Glob pattern of the silenced resources; absent for other scopes."),
+          })
+          .meta({ title: "Silence" }),
+      )
+      .describe("Active silences."),
+    webhooks: z
+      .array(
+        z
+          .strictObject({
+            id: z.string().describe("Webhook ID."),
+            name: z.string().describe("The webhook's format and host. The rest of its URL is secret."),
+            causes: z
+              .array(z.enum(ALERT_CAUSES).meta({ title: "AlertType" }))
+              .describe("Alert types that the webhook receives."),
+            afterMs: epochMs.describe("How long a problem must last before it is sent (ms)."),
+          })
+          .meta({ title: "Webhook" }),
+      )
+      .describe("Configured webhooks."),
+    deliveries: z.array(deliverySchema).describe("Webhook notifications, newest first."),
+  })
+  .meta({ title: "AlertList" });
 
 interface LockScope {
   readonly resource?: string;
@@ -123,14 +148,12 @@ export function matchSilencedLocks(silences: readonly { readonly cause: string |
 }
 
 export const alertTestBodySchema = z.strictObject({
-  /** Id of the webhook. */
-  webhook: z.string().max(64),
+  webhook: z.string().max(64).describe("Webhook ID, from `GET /alerts`."),
 });
 
 export const alertTestSchema = z.strictObject({
-  isDelivered: z.boolean(),
-  /** Null when it was delivered. */
-  failure: z.string().nullable(),
+  isDelivered: z.boolean().describe("Whether the webhook accepted the notification. A failure also has status 200."),
+  failure: z.string().nullable().describe("Why the delivery failed; null if it succeeded."),
 });
 
 export type AlertCause = (typeof ALERT_CAUSES)[number];

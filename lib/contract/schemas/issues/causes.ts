@@ -1,12 +1,11 @@
 import * as z from "zod";
-import { PURPOSE_KINDS } from "../../logic/locks/purposes";
 import { LOCK_IDS } from "../../logic/names/resource-id";
 import { gapsSchema } from "../cluster/gaps";
-import { EVIDENCE_KINDS } from "../history/past";
+import { evidenceKindSchema } from "../history/past";
 import { holderClientSchema } from "../holders/clients";
 import { holderConnectionSchema } from "../holders/holder-connection";
 import { certaintyCountFields } from "../locks/certainty";
-import { VERDICTS } from "../locks/inputs";
+import { purposeSchema, verdictCountsSchema } from "../locks/states";
 import { epochMs, remainingMs } from "../numbers";
 import { adviceSchema, STILL_BLOCKED_KINDS } from "./advice";
 import { severitySchema, waitingSchema } from "./impact";
@@ -63,134 +62,194 @@ export const HOLDER_STATE_LABELS: Readonly<Record<z.infer<typeof holderSummarySc
   connected: "holder still connected",
 };
 
-export const causeSchema = z.strictObject({
-  /** The same as long as the cause lasts. */
-  id: z.string(),
-  kind: z.enum(CAUSE_KINDS),
-  severity: severitySchema,
-  /** Its locks keep others waiting, but none of them is stuck. */
-  blocking: z.literal(true).optional(),
-  /** Set if the kind is `stuck`, but its locks only have the status `suspect`. */
-  suspect: z.literal(true).optional(),
-  /** When this console first observed it. */
-  since: epochMs,
-  /** For an issue about earlier holds: when it last happened, and when it ends unless it happens again. */
-  past: z.strictObject({ lastAt: epochMs, clearsInMs: remainingMs }).optional(),
-  /** Of all its locks together; null where waiters are unknown. */
-  waiting: waitingSchema.nullable(),
-  /** Number of locks. */
-  locks: z.number().int().nonnegative(),
-  /** The same by verdict. */
-  counts: z.record(z.enum(VERDICTS), z.number().int().nonnegative()),
-  /** Further locks that its nodes affect, and that belong to other causes; left out when there are none. */
-  locksListedSeparately: z.number().int().positive().optional(),
-  /** Locks that are still held, but whose keys have gone from its nodes, as in an empty restart; left out when there are none. */
-  lostVotes: z
-    .strictObject({
-      locks: z.number().int().positive(),
-      /** How many of them lose their quorum with the next key. */
-      withoutSpare: z.number().int().nonnegative(),
-      summary: z.string(),
-      nextStep: z.string(),
-      /** The first of them, those with the fewest spare votes first. `nodes` have lost the key. */
-      items: z.array(
+export const causeSchema = z
+  .strictObject({
+    id: z.string().describe("Issue ID, which stays the same while the issue lasts."),
+    kind: z
+      .enum(CAUSE_KINDS)
+      .describe(
+        "Type of issue. `stuck` also covers locks that only block others or may be stuck, `client` " +
+          "the locks of a disconnected or unresponsive client, and `expiry` unusual TTLs.",
+      ),
+    severity: severitySchema,
+    blocking: z.literal(true).optional().describe("The issue's locks keep others waiting, but none of them is stuck."),
+    suspect: z
+      .literal(true)
+      .optional()
+      .describe("Set if the kind is `stuck`, but its locks only have the status `suspect`."),
+    since: epochMs.describe("When this console first observed the issue (Unix time in ms)."),
+    past: z
+      .strictObject({
+        lastAt: epochMs.describe("When the problem last happened (Unix time in ms)."),
+        clearsInMs: remainingMs.describe("Time left until the issue ends, unless the problem happens again (ms)."),
+      })
+      .optional()
+      .describe("Present if the issue is about earlier holds."),
+    waiting: waitingSchema.nullable().describe("Waiters for all of the issue's locks; null means unknown, not none."),
+    locks: z.number().int().nonnegative().describe("Number of locks."),
+    counts: verdictCountsSchema.describe("Number of the issue's locks by verdict."),
+    locksListedSeparately: z
+      .number()
+      .int()
+      .positive()
+      .optional()
+      .describe(
+        "Number of further locks that the issue's nodes affect, and that belong to other issues; absent if none.",
+      ),
+    lostVotes: z
+      .strictObject({
+        locks: z.number().int().positive().describe("Number of locks that lost a vote."),
+        withoutSpare: z
+          .number()
+          .int()
+          .nonnegative()
+          .describe("Number of locks that lose their quorum with the next key."),
+        summary: z.string().describe("The loss and its risk, for display."),
+        nextStep: z.string(),
+        items: z
+          .array(
+            z.strictObject({
+              ...LOCK_IDS,
+              resource: z.string(),
+              votes: z.number().int().nonnegative().describe("Number of nodes that still have the token."),
+              spare: z.number().int().nonnegative().describe("Number of votes beyond the quorum."),
+              nodes: z.array(z.string()).describe("IDs of the nodes that lost the key."),
+            }),
+          )
+          .describe("The first of the affected locks, fewest spare votes first."),
+      })
+      .optional()
+      .describe(
+        "Locks that are still held, but whose keys have gone from its nodes, as in an empty restart; " +
+          "absent when there are none.",
+      ),
+    names: z
+      .string()
+      .nullable()
+      .describe(
+        "The name of the only lock, a pattern such as `orders:*`, or for `deadlock` and `client` a list of these; " +
+          "null for an issue that is about nodes.",
+      ),
+    holder: z
+      .string()
+      .nullable()
+      .describe("Host and process of the one holder; null when there are several, or its client does not name it."),
+    client: holderClientSchema.optional().describe("The one holder, where it is an identified client."),
+    connection: holderConnectionSchema
+      .optional()
+      .describe("The holder's connection; absent unless all of the issue's locks are held over it."),
+    holderState: holderSummarySchema
+      .optional()
+      .describe(
+        "What the holder is doing; only for the kinds `stuck`, `client` and `no_expiry`, if it is " +
+          "known and the same for all locks.",
+      ),
+    service: z
+      .strictObject({
+        name: z.string().describe("Client name that the processes share."),
+        processes: z.number().int().positive().describe("Number of processes."),
+      })
+      .optional()
+      .describe("Present for a `client` issue with several processes of one name."),
+    advice: adviceSchema
+      .nullable()
+      .describe("Advice for its locks, or for the first item of a deadlock; null for an issue that is about nodes."),
+    evidence: z.array(evidenceKindSchema).describe("What is unusual about the locks, each on at least one of them."),
+    purpose: purposeSchema
+      .optional()
+      .describe("What the issue's locks are for; absent unless they all have the same purpose."),
+    sharesEvidence: z
+      .literal(true)
+      .optional()
+      .describe("The issue's locks share their evidence, such as one absent holder, so one action may cover them all."),
+    freeFromMs: remainingMs
+      .nullable()
+      .describe("Time left until the last of the locks becomes free by itself (ms); null if never or unknown."),
+    nodes: z.array(z.string()).describe("The nodes that have the problem."),
+    trouble: z
+      .enum(NODE_TROUBLES)
+      .meta({ title: "NodeTrouble" })
+      .nullable()
+      .describe("The worst state among the issue's nodes; null if none applies."),
+    troubles: z
+      .array(
+        z.strictObject({
+          trouble: z.enum(NODE_TROUBLES).meta({ title: "NodeTrouble" }).describe("What is wrong with the nodes."),
+          nodes: z.array(z.string()).describe("IDs of the nodes in that state."),
+        }),
+      )
+      .optional()
+      .describe("The nodes by state, worst first; absent when all have the same."),
+    unconfirmed: z
+      .literal(true)
+      .optional()
+      .describe("The outage is not certain, because the missing nodes may be replicas."),
+    shardOutage: z.string().optional().describe("The headline for a Redis Cluster with unread shards."),
+    forceExpireUnfinished: z
+      .literal(true)
+      .optional()
+      .describe("The issue's locks were force-expired, but some nodes still have their keys."),
+    search: z.string().describe("Value for `q` in `GET /locks` that finds the issue's locks, and perhaps others."),
+    note: z.string().optional().describe("The latest note on one of the `items`; absent when there is none."),
+    runbookUrl: z.string().optional().describe("Runbook link of the first of `items` whose rule has one."),
+    items: z
+      .array(
         z.strictObject({
           ...LOCK_IDS,
           resource: z.string(),
-          votes: z.number().int().nonnegative(),
-          spare: z.number().int().nonnegative(),
-          nodes: z.array(z.string()),
+          fingerprint: z.string().nullable(),
         }),
-      ),
-    })
-    .optional(),
-  /** The name of the only lock, a pattern such as `orders:*`, or for `deadlock` and `client` a list of these; null for a cause that is about nodes. */
-  names: z.string().nullable(),
-  /** Host and process of the one holder; null when there are several, or its client does not name it. */
-  holder: z.string().nullable(),
-  /** The one holder, where it is an identified client. */
-  client: holderClientSchema.optional(),
-  /** Set if all its locks are held over this one connection. */
-  connection: holderConnectionSchema.optional(),
-  /** For the kinds `stuck`, `client` and `no_expiry`, if it is known and the same for all its locks. */
-  holderState: holderSummarySchema.optional(),
-  /** For a `client` issue with several processes of one name. */
-  service: z.strictObject({ name: z.string(), processes: z.number().int().positive() }).optional(),
-  /** Advice for its locks, or for the first item of a deadlock; null for a cause that is about nodes. */
-  advice: adviceSchema.nullable(),
-  /** What is unusual about the locks, each on at least one of them. */
-  evidence: z.array(z.enum(EVIDENCE_KINDS)),
-  /** That of all its locks, if they have the same. */
-  purpose: z.enum(PURPOSE_KINDS).optional(),
-  /** Its locks share their evidence, such as one absent holder, so one action may cover them all. */
-  sharesEvidence: z.literal(true).optional(),
-  /** When the last of the locks becomes free by itself; null = never, or not known. */
-  freeFromMs: remainingMs.nullable(),
-  /** The nodes that have the problem. */
-  nodes: z.array(z.string()),
-  /** The worst state among the nodes. */
-  trouble: z.enum(NODE_TROUBLES).nullable(),
-  /** The nodes by state, worst first; left out when all have the same. */
-  troubles: z.array(z.strictObject({ trouble: z.enum(NODE_TROUBLES), nodes: z.array(z.string()) })).optional(),
-  /** The outage is not certain, because the missing nodes may be replicas. */
-  unconfirmed: z.literal(true).optional(),
-  /** The headline for a Redis Cluster with unread shards. */
-  shardOutage: z.string().optional(),
-  /** Its locks were force-expired, but some nodes still have their keys. */
-  forceExpireUnfinished: z.literal(true).optional(),
-  /** A search that finds its locks with `GET /locks`, and perhaps others. */
-  search: z.string(),
-  /** The latest note on one of the `items`; left out when there is none. */
-  note: z.string().optional(),
-  /** From the rule of the first of the `items` that has one. */
-  runbookUrl: z.string().optional(),
-  /** The first of its locks, worst first. */
-  items: z.array(
-    z.strictObject({
-      ...LOCK_IDS,
-      resource: z.string(),
-      /** Null where no single holder is known. */
-      fingerprint: z.string().nullable(),
-    }),
-  ),
-});
+      )
+      .describe("The first of the issue's locks, worst first."),
+  })
+  .meta({ title: "Issue" });
 
 /** What became of locks that an operator took from their holders. */
-const followedSchema = z.strictObject({
-  /** Of the entry in the record. */
-  id: z.string(),
-  at: epochMs,
-  action: z.enum(["lock.force_expired", "lock.revoked"]),
-  actor: z.string(),
-  reason: z.string().nullable(),
-  /** Number of locks. */
-  locks: z.number().int().positive(),
-  /** The first of them. */
-  resource: z.string(),
-  /** How many of them another client has held since. */
-  taken: z.number().int().nonnegative(),
-  /** How many of them are held with the removed value again. */
-  returned: z.number().int().positive().optional(),
-  /** Why the others may still be blocked although their keys are gone: the kinds of the action's warnings. */
-  stillBlocked: z.array(z.enum(STILL_BLOCKED_KINDS)).optional(),
-  /** Time from the action to the first of these holders, milliseconds; null without one, or when unknown. */
-  firstAfterMs: remainingMs.nullable(),
-});
+const followedSchema = z
+  .strictObject({
+    id: z.string().describe("ID of the action in the audit log."),
+    at: epochMs,
+    action: z.enum(["lock.force_expired", "lock.revoked"]).describe("What the operator did."),
+    actor: z.string(),
+    reason: z.string().nullable().describe("Reason that the user gave; null if none."),
+    locks: z.number().int().positive().describe("Number of locks."),
+    resource: z.string().describe("Name of the action's first lock."),
+    taken: z.number().int().nonnegative().describe("Number of the locks that another client has held since."),
+    returned: z
+      .number()
+      .int()
+      .positive()
+      .optional()
+      .describe("Number of the locks that are held with the removed value again; absent if none."),
+    stillBlocked: z
+      .array(z.enum(STILL_BLOCKED_KINDS))
+      .optional()
+      .describe("Why clients may still be blocked although the keys are gone."),
+    firstAfterMs: remainingMs
+      .nullable()
+      .describe("Time from the action to the first new holder (ms); null if there is none or it is unknown."),
+  })
+  .meta({ title: "RecentRemoval" });
 
-export const causeListSchema = z.strictObject({
-  readAt: epochMs,
-  /** Most urgent first. */
-  causes: z.array(causeSchema),
-  /** Number of causes, listed or not. */
-  total: z.number().int().nonnegative(),
-  ...certaintyCountFields,
-  gaps: gapsSchema,
-  /** Actions of the last minute, newest first. */
-  followed: z.array(followedSchema),
-  /** The database did not return the notes in time. */
-  notesUnavailable: z.literal(true).optional(),
-  rulesUnavailable: z.literal(true).optional(),
-});
+export const causeListSchema = z
+  .strictObject({
+    readAt: epochMs,
+    causes: z.array(causeSchema).describe("Issues, most urgent first."),
+    total: z.number().int().nonnegative().describe("Number of issues, listed or not."),
+    ...certaintyCountFields,
+    gaps: gapsSchema,
+    followed: z
+      .array(followedSchema)
+      .describe(
+        "Force-expires and revokes of the last minute, and older ones that may still block clients, newest first.",
+      ),
+    notesUnavailable: z.literal(true).optional().describe("The database did not return the notes in time."),
+    rulesUnavailable: z
+      .literal(true)
+      .optional()
+      .describe("The rules are not loaded, so the issues do not reflect them."),
+  })
+  .meta({ title: "IssueList" });
 
 export type Cause = z.infer<typeof causeSchema>;
 export type IssueKind = Cause["kind"];

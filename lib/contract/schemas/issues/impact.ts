@@ -1,12 +1,18 @@
 import * as z from "zod";
 
-/** A warning is shown. A critical issue also sends an alert. */
-export const severitySchema = z.enum(["warning", "critical"]);
+export const severitySchema = z
+  .enum(["warning", "critical"])
+  .meta({ title: "Severity" })
+  .describe("Severity of the issue. A warning is shown; a critical issue also sends an alert.");
 export type Severity = z.infer<typeof severitySchema>;
 
-/** Waiters, and the longest time that one of them has spent behind the current holder. */
-export const waitingSchema = z.strictObject({
-  count: z.number().int().nonnegative(),
-  longestMs: z.number().nonnegative(),
-});
+export const waitingSchema = z
+  .strictObject({
+    count: z.number().int().nonnegative().describe("Number of waiters."),
+    longestMs: z
+      .number()
+      .nonnegative()
+      .describe("Longest time that a waiter has spent behind the current holder (ms)."),
+  })
+  .meta({ title: "Waiting" });
 export type Waiting = z.infer<typeof waitingSchema>;

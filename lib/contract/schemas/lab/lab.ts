@@ -24,220 +24,311 @@ export const LAB_SCENARIOS = [
   "sandbox",
 ] as const;
 
+const scenarioIdSchema = z.enum(LAB_SCENARIOS).meta({ title: "LabScenarioId" }).describe("Scenario ID.");
+
 /** Largest cluster the lab starts. */
 export const LAB_NODES_MAX = 7;
 
 export const LAB_SEED_MAX = 2 ** 31 - 1;
 
-/** Identifies one open page, which chooses it. Only the page that started a run controls it. Prevents accidents, not attacks: it is not secret. */
-const viewerSchema = z.string().min(8).max(64);
+const viewerSchema = z
+  .string()
+  .min(8)
+  .max(64)
+  .describe("ID that an open lab page chooses for itself, to tell which page controls a run. It is not secret.");
 
 export const labRunBodySchema = z.strictObject({
-  scenario: z.enum(LAB_SCENARIOS),
-  /** Decides what is random in a scenario, such as which nodes are killed; random when left out. */
-  seed: z.number().int().min(0).max(LAB_SEED_MAX).optional(),
-  /** Number of masters; the scenario's default when left out. */
-  n: z.number().int().min(1).max(LAB_NODES_MAX).optional(),
-  /** Only for a scenario with a crowd; its default when left out. */
-  crowd: labCrowdSchema.optional(),
-  /** The page that controls the run. Left out: every page may, and the run continues without viewers. */
-  viewer: viewerSchema.optional(),
+  scenario: scenarioIdSchema,
+  seed: z
+    .number()
+    .int()
+    .min(0)
+    .max(LAB_SEED_MAX)
+    .optional()
+    .describe("Decides what is random in a scenario, such as which nodes are killed; random when omitted."),
+  n: z
+    .number()
+    .int()
+    .min(1)
+    .max(LAB_NODES_MAX)
+    .optional()
+    .describe("Number of masters; the scenario's default when omitted."),
+  crowd: labCrowdSchema.optional().describe("Competing clients, for a scenario that has them; its default if omitted."),
+  viewer: viewerSchema
+    .optional()
+    .describe(
+      "ID of the page that controls the run. If omitted, every page may, and the run continues without viewers.",
+    ),
 });
 
 export const labViewerQuerySchema = z.strictObject({ viewer: viewerSchema.optional() });
 export const labDriverBodySchema = z.strictObject({ viewer: viewerSchema });
 
-export const labRunParamsSchema = z.object({ run: z.string().min(1).max(64) });
+export const labRunParamsSchema = z.object({ run: z.string().min(1).max(64).describe("Run ID.") });
 
-export const labScenarioParamsSchema = z.object({ scenario: z.string() });
+export const labScenarioParamsSchema = z.object({
+  scenario: z.string().describe("Scenario ID, from `GET /lab/scenarios`."),
+});
 /** For a run whose scenario is in the path. */
 export const labScenarioRunBodySchema = labRunBodySchema.omit({ scenario: true });
 
 /** Milliseconds since the run began, on one monotonic clock for all processes. */
 const common = { atMs: z.number() };
-const asked = { client: z.string(), id: z.string(), resource: z.string(), askedMs: z.number() };
+const asked = {
+  client: z.string().describe("Name of the lab client."),
+  id: z.string().describe("ID that the events of one acquire share."),
+  resource: z.string(),
+  askedMs: z.number(),
+};
 
-/** Identifies a narrated step that a question or a check refers to. */
-const stepSchema = z.enum(["guard_enabled", "clocks_restored", "key_restored", "node_lists_differ"]);
+const stepSchema = z
+  .enum(["guard_enabled", "clocks_restored", "key_restored", "node_lists_differ"])
+  .meta({ title: "LabStep" })
+  .describe("Identifies a narrated step that a question or a check refers to.");
 
 /** One line of the record of a run. What clients assume (granted, ending) and what nodes show (node) are separate events. */
-const labEventSchema = z.discriminatedUnion("kind", [
-  z.strictObject({ ...common, kind: z.literal("told"), text: z.string(), step: stepSchema.optional() }),
-  z.strictObject({
-    ...common,
-    kind: z.literal("client"),
-    client: z.string(),
-    text: z.string(),
-    pid: z.number().nullable(),
-  }),
-  labFaultSchema,
-  /** The state of a node's process, and its keys as read directly, not through a link. */
-  z.strictObject({
-    ...common,
-    kind: z.literal("node"),
-    node: z.string(),
-    state: z.enum(["up", "paused", "down"]),
-    keys: z.array(
-      z.strictObject({
-        resource: z.string(),
-        holder: z.string(),
-        /** Remaining time now and just after the last extension, milliseconds; null = no expiry. */
-        expiry: z.strictObject({ leftMs: z.number(), ofMs: z.number() }).nullable(),
-      }),
-    ),
-  }),
-  /** The client relies on the lock from `atMs` to `untilMs`. */
-  z.strictObject({
-    ...common,
-    ...asked,
-    kind: z.literal("granted"),
-    untilMs: z.number(),
-    holder: z.string(),
-    votes: z.array(voteSchema),
-    /** The fencing token, if one was requested. */
-    fence: z.number().optional(),
-    /** For a client of a crowd: the name of the contest. */
-    contest: z.string().optional(),
-  }),
-  z.strictObject({
-    ...common,
-    ...asked,
-    kind: z.literal("refused"),
-    refusal: z.string().optional(),
-    text: z.string(),
-    votes: z.array(voteSchema),
-  }),
-  /** The client no longer relies on the lock, and is about to release it. */
-  z.strictObject({
-    ...common,
-    kind: z.literal("ending"),
-    client: z.string(),
-    id: z.string(),
-    contest: z.string().optional(),
-  }),
-  z.strictObject({
-    ...common,
-    kind: z.literal("released"),
-    client: z.string(),
-    id: z.string(),
-    outcome: z.string(),
-    votes: z.array(voteSchema),
-  }),
-  /** What an operator did to a lock on one node, as the console's own actions do it. */
-  z.strictObject({
-    ...common,
-    kind: z.literal("operator"),
-    node: z.string(),
-    resource: z.string(),
-    action: z.enum(["force-expire", "revoke"]),
-    outcome: z.string(),
-    /** Fingerprint of the token that a revoke writes. */
-    holder: z.string().optional(),
-  }),
-  /** A command sent without the engine, as a careless client does. `answer` is null when there was none in time. */
-  z.strictObject({
-    ...common,
-    kind: z.literal("raw"),
-    client: z.string(),
-    node: z.string(),
-    command: z.string(),
-    answer: z.string().nullable(),
-    /** Fingerprint of the value that a SET writes. */
-    holder: z.string().optional(),
-  }),
-  /** A step that is not possible on this machine, and so is neither played nor checked. */
-  z.strictObject({ ...common, kind: z.literal("left_out"), text: z.string(), because: z.string() }),
-  ...labWorkEvents,
-]);
+const labEventSchema = z
+  .discriminatedUnion("kind", [
+    z.strictObject({
+      ...common,
+      kind: z.literal("told").describe("Narration."),
+      text: z.string(),
+      step: stepSchema.optional(),
+    }),
+    z.strictObject({
+      ...common,
+      kind: z.literal("client").describe("A client joined the run."),
+      client: z.string().describe("Name of the lab client."),
+      text: z.string(),
+      pid: z.number().nullable().describe("The client's process ID; null if it has none."),
+    }),
+    labFaultSchema,
+    z.strictObject({
+      ...common,
+      kind: z.literal("node").describe("A direct reading of a node."),
+      node: z.string(),
+      state: z.enum(["up", "paused", "down"]).describe("State of the node's process."),
+      keys: z
+        .array(
+          z.strictObject({
+            resource: z.string(),
+            holder: z.string().describe("Fingerprint of the key's token."),
+            expiry: z
+              .strictObject({
+                leftMs: z.number().describe("TTL left (ms)."),
+                ofMs: z.number().describe("TTL just after the last extension (ms)."),
+              })
+              .nullable()
+              .describe("The key's TTL; null without one."),
+          }),
+        )
+        .describe("Lock keys on the node."),
+    }),
+    z.strictObject({
+      ...common,
+      ...asked,
+      kind: z.literal("granted").describe("A client acquired the lock, and relies on it from `atMs` to `untilMs`."),
+      untilMs: z.number(),
+      holder: z.string().describe("Fingerprint of the client's token."),
+      votes: z.array(voteSchema),
+      fence: z.number().optional().describe("The fencing token, if one was requested."),
+      contest: z.string().optional().describe("Name of the contest, for a client of a crowd."),
+    }),
+    z.strictObject({
+      ...common,
+      ...asked,
+      kind: z.literal("refused").describe("An acquire failed."),
+      refusal: z.string().optional().describe("Why the acquire failed, as a code."),
+      text: z.string(),
+      votes: z.array(voteSchema),
+    }),
+    z.strictObject({
+      ...common,
+      kind: z.literal("ending").describe("A client no longer relies on the lock, and is about to release it."),
+      client: z.string().describe("Name of the lab client."),
+      id: z.string().describe("ID that the events of one acquire share."),
+      contest: z.string().optional().describe("Name of the contest, for a client of a crowd."),
+    }),
+    z.strictObject({
+      ...common,
+      kind: z.literal("released").describe("A client released the lock."),
+      client: z.string().describe("Name of the lab client."),
+      id: z.string().describe("ID that the events of one acquire share."),
+      outcome: z.string().describe("Result of the release."),
+      votes: z.array(voteSchema),
+    }),
+    z.strictObject({
+      ...common,
+      kind: z.literal("operator").describe("An operator acted on a lock on one node."),
+      node: z.string(),
+      resource: z.string(),
+      action: z
+        .enum(["force-expire", "revoke"])
+        .meta({ title: "LabOperatorAction" })
+        .describe("What the operator did."),
+      outcome: z.string().describe("Result on the node."),
+      holder: z.string().optional().describe("Fingerprint of the token that a revoke writes."),
+    }),
+    z.strictObject({
+      ...common,
+      kind: z.literal("raw").describe("A client sent a command without the engine."),
+      client: z.string().describe("Name of the lab client."),
+      node: z.string(),
+      command: z.string().describe("The Redis command."),
+      answer: z.string().nullable().describe("The node's reply; null if none came in time."),
+      holder: z.string().optional().describe("Fingerprint of the value that a SET writes."),
+    }),
+    z.strictObject({
+      ...common,
+      kind: z
+        .literal("left_out")
+        .describe("A step is not possible on this machine, so it is neither played nor checked."),
+      text: z.string(),
+      because: z.string().describe("Why the step is not possible."),
+    }),
+    ...labWorkEvents,
+  ])
+  .meta({ title: "LabEvent" });
 
 /** A period in which a client relied on a lock. */
 const claimSchema = z.strictObject({
-  id: z.string(),
-  client: z.string(),
+  id: z.string().describe("ID that the events of one acquire share."),
+  client: z.string().describe("Name of the lab client."),
   resource: z.string(),
-  fromMs: z.number(),
+  fromMs: z.number().describe("Since when the client relied on the lock (ms since the run began)."),
   untilMs: z.number(),
 });
 
 /** A claim of the scenario, and whether the record confirms it. */
-const checkSchema = z.strictObject({ says: z.string(), isMet: z.boolean() });
+const checkSchema = z.strictObject({
+  says: z.string().describe("What the scenario expects."),
+  isMet: z.boolean().describe("The run's events confirm the expectation."),
+});
 
 /** Selects events of a run. Every field that is given must match. */
 const cueSchema = z.discriminatedUnion("kind", [
-  z.strictObject({ kind: z.literal("told"), step: stepSchema }),
-  z.strictObject({ kind: z.literal("fault"), act: labFaultSchema.shape.act, client: z.string().optional() }),
-  z.strictObject({ kind: z.literal("operator"), action: z.enum(["force-expire", "revoke"]) }),
-  /** `command` is the start of a Redis command. */
-  z.strictObject({ kind: z.literal("raw"), command: z.string() }),
-  z.strictObject({ kind: z.literal("ending"), client: z.string() }),
+  z.strictObject({ kind: z.literal("told").describe("Type of event to match."), step: stepSchema }),
+  z.strictObject({
+    kind: z.literal("fault").describe("Type of event to match."),
+    act: labFaultSchema.shape.act,
+    client: z.string().optional().describe("Client name to match."),
+  }),
+  z.strictObject({
+    kind: z.literal("operator").describe("Type of event to match."),
+    action: z
+      .enum(["force-expire", "revoke"])
+      .meta({ title: "LabOperatorAction" })
+      .describe("Operator action to match."),
+  }),
+  z.strictObject({
+    kind: z.literal("raw").describe("Type of event to match."),
+    command: z.string().describe("Start of the Redis command to match."),
+  }),
+  z.strictObject({
+    kind: z.literal("ending").describe("Type of event to match."),
+    client: z.string().describe("Client name to match."),
+  }),
 ]);
 
 /** A question to the viewer. The drawing pauses for it, the run does not. */
 const questionSchema = z.strictObject({
-  id: z.string(),
-  /** It is asked before the first event that matches. */
-  cue: cueSchema,
-  /** Describes that event. */
-  before: z.string(),
-  ask: z.string(),
-  options: z.array(z.string()),
+  id: z.string().describe("Question ID."),
+  cue: cueSchema.describe("The question is asked before the first event that matches all of these fields."),
+  before: z.string().describe("Description of the event that the question precedes."),
+  ask: z.string().describe("Text of the question."),
+  options: z.array(z.string()).describe("Possible answers."),
 });
 
-const scenarioSchema = z.strictObject({
-  id: z.enum(LAB_SCENARIOS),
-  title: z.string(),
-  question: z.string(),
-  steps: z.array(z.string()),
-  expected: z.string(),
-  n: z.strictObject({ least: z.number(), most: z.number(), usual: z.number() }),
-  /** The default crowd; null = none. */
-  crowd: labCrowdSchema.nullable(),
-  questions: z.array(questionSchema),
-});
+const scenarioSchema = z
+  .strictObject({
+    id: scenarioIdSchema,
+    title: z.string(),
+    question: z.string().describe("The question that the scenario answers."),
+    steps: z.array(z.string()).describe("What happens, in order."),
+    expected: z.string().describe("The expected result."),
+    n: z
+      .strictObject({
+        least: z.number().describe("Minimum number of masters."),
+        most: z.number().describe("Maximum number of masters."),
+        usual: z.number().describe("Default number of masters."),
+      })
+      .describe("Number of masters that the scenario supports."),
+    crowd: labCrowdSchema.nullable().describe("The default crowd; null if none."),
+    questions: z.array(questionSchema).describe("Questions to the viewer during a run."),
+  })
+  .meta({ title: "LabScenario" });
 
 /** A run without its record. */
-const labRunSummarySchema = z.strictObject({
-  id: z.string(),
-  scenario: z.enum(LAB_SCENARIOS),
-  seed: z.number(),
-  n: z.number(),
-  crowd: labCrowdSchema.nullable(),
-  /** starting: processes are being started. met, not_met: it ran to its end. failed: an error of the lab, so there is no result. */
-  state: z.enum(["starting", "playing", "met", "not_met", "stopped", "timed_out", "failed"]),
-  /** Duration so far, milliseconds. */
-  tookMs: z.number(),
-});
+const labRunSummarySchema = z
+  .strictObject({
+    id: z.string().describe("Run ID."),
+    scenario: scenarioIdSchema,
+    seed: z.number().describe("Seed of the run's random choices."),
+    n: z.number(),
+    crowd: labCrowdSchema.nullable().describe("The competing clients; null if the scenario has none."),
+    state: z
+      .enum(["starting", "playing", "met", "not_met", "stopped", "timed_out", "failed"])
+      .meta({ title: "LabRunState" })
+      .describe(
+        "State of the run. `met`, `not_met`: it ran to its end, and its checks passed or did not. " +
+          "`failed`: the lab had an error, so there is no result.",
+      ),
+    tookMs: z.number().describe("Duration so far (ms)."),
+  })
+  .meta({ title: "LabRunSummary" });
 
-export const labRunSchema = labRunSummarySchema.extend({
-  /** Why it failed, or was stopped without a request. */
-  problem: z.string().nullable(),
-  events: z.array(labEventSchema),
-  claims: z.array(claimSchema),
-  /** Pairs of claims of one resource that overlap: two clients relied on it at the same time. */
-  overlaps: z.array(z.strictObject({ first: z.string(), second: z.string(), overlapMs: z.number() })),
-  /** Empty until the run has ended by itself. */
-  checks: z.array(checkSchema),
-  /** Index of the right answer to each question, according to the record; null = the record does not show it. Empty like `checks`. */
-  answers: z.array(z.strictObject({ question: z.string(), option: z.number().nullable() })),
-});
+export const labRunSchema = labRunSummarySchema
+  .extend({
+    problem: z.string().nullable().describe("Why the run failed or was stopped without a request; otherwise null."),
+    events: z.array(labEventSchema).describe("What has happened in the run."),
+    claims: z.array(claimSchema).describe("Periods in which a client relied on a lock."),
+    overlaps: z
+      .array(
+        z.strictObject({
+          first: z.string().describe("ID of the earlier claim."),
+          second: z.string().describe("ID of the later claim."),
+          overlapMs: z.number().describe("Length of the overlap (ms)."),
+        }),
+      )
+      .describe("Pairs of claims of one resource that overlap: two clients relied on it at the same time."),
+    checks: z
+      .array(checkSchema)
+      .describe("The scenario's expectations and their results; empty until the run has ended by itself."),
+    answers: z
+      .array(
+        z.strictObject({
+          question: z.string().describe("Question ID."),
+          option: z.number().nullable().describe("Index of the right option; null if the events do not show it."),
+        }),
+      )
+      .describe("Right answers to the scenario's questions; empty until the run has ended by itself."),
+  })
+  .meta({ title: "LabRun" });
 
 /** The open pages of the lab. */
-export const labAudienceSchema = z.strictObject({
-  viewers: z.number(),
-  /** The page that controls the run; null = none. */
-  driver: z.string().nullable(),
-});
+export const labAudienceSchema = z
+  .strictObject({
+    viewers: z.number().describe("Number of open lab pages."),
+    driver: z.string().nullable().describe("The page that controls the run; null if none."),
+  })
+  .meta({ title: "LabAudience" });
 
-export const labSchema = z.strictObject({
-  /** Why nothing can be started here; null = it can. */
-  unavailableBecause: z.string().nullable(),
-  scenarios: z.array(scenarioSchema),
-  /** The current run, or the last one. */
-  run: z.strictObject({ id: z.string(), scenario: z.enum(LAB_SCENARIOS), isOn: z.boolean() }).nullable(),
-  /** The newest first. */
-  runs: z.array(labRunSummarySchema),
-  audience: labAudienceSchema,
-});
+export const labSchema = z
+  .strictObject({
+    unavailableBecause: z.string().nullable().describe("Why no run can be started here; null if one can."),
+    scenarios: z.array(scenarioSchema).describe("All scenarios."),
+    run: z
+      .strictObject({
+        id: z.string().describe("Run ID."),
+        scenario: scenarioIdSchema,
+        isOn: z.boolean().describe("The run is in progress."),
+      })
+      .nullable()
+      .describe("The current run, or else the last; null if there was none."),
+    runs: z.array(labRunSummarySchema).describe("Recent runs, newest first."),
+    audience: labAudienceSchema.describe("The open lab pages."),
+  })
+  .meta({ title: "Lab" });
 
 /** The scenarios, and whether they can be played here. */
 export const labScenariosSchema = labSchema.pick({ unavailableBecause: true, scenarios: true });

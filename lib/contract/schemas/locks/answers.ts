@@ -1,6 +1,4 @@
 import * as z from "zod";
-import { LOCK_STATUSES } from "../../logic/locks/lock-status";
-import { PURPOSE_KINDS } from "../../logic/locks/purposes";
 import { LOCK_IDS } from "../../logic/names/resource-id";
 import { nodeScanSchema } from "../cluster/cluster-answer";
 import { gapsSchema } from "../cluster/gaps";
@@ -15,293 +13,492 @@ import { adviceSchema, diagnosisSchema } from "../issues/advice";
 import { severitySchema, waitingSchema } from "../issues/impact";
 import { epochMs, remainingMs } from "../numbers";
 import { ruleSchema } from "../recognition/rules";
-import { CERTAINTIES, certaintyCountFields, confirmationSchema } from "./certainty";
-import { VERDICTS } from "./inputs";
+import { certaintyCountFields, certaintySchema, confirmationSchema } from "./certainty";
 import { keyFactsSchema } from "./key-facts";
+import { lockStatusSchema, purposeSchema, verdictCountsSchema, verdictSchema } from "./states";
 
 // Schemas of the API's answers. Strict, so that tests find fields that are not documented.
 // Times are remaining milliseconds as of `readAt` (epoch ms of the server); null = never by itself. An absolute time would be wrong in a
 // browser whose clock is wrong.
 
-const readingSchema = z.strictObject({
-  node: z.string(),
-  reading: z.enum(["token", "free", "unknown", "foreign"]),
-  fingerprint: z.string().nullable(),
-  remainingMs: remainingMs.nullable(),
-  /** Redis type of the key; null when there is none or nothing is known. */
-  type: z.string().nullable(),
-  /** Why nothing is known, or what is unusual. */
-  reason: z.string().nullable(),
-  quarantined: z.boolean(),
-  roundTripMs: z.number().nonnegative().nullable(),
-  /** This key alone is enough to hold the lock; for an unknown node, its last known key. Left out where a majority is needed. */
-  isEnough: z.literal(true).optional(),
-  /** Why the node may not vote, so that its key is ignored in the verdict. Left out where it may vote. */
-  notCounted: z.string().optional(),
-});
-
-const layoutSchema = z.strictObject({
-  id: z.string(),
-  label: z.string(),
-  confidence: z.enum(["certain", "probable", "possible"]),
-  /** These clients lock on one server: the lock is held where its key is, without a majority. */
-  isOneServer: z.literal(true).optional(),
-  /** Where its clients take a lock. `either`: the key does not show which, so the lock counts as held wherever the key is. */
-  locksOn: z.enum(["one_server", "majority", "either"]).optional(),
-});
-
-const actionSchema = z.strictObject({ allowed: z.boolean(), reason: z.string().nullable() });
-const actionsSchema = z.strictObject({
-  force_expire: actionSchema,
-  revoke: actionSchema,
-  request_release: actionSchema,
-});
-
-export const lockSchema = z.strictObject({
-  ...LOCK_IDS,
-  resource: z.string(),
-  /** Its name with the varying parts masked. */
-  family: z.string().optional(),
-  /** Epoch ms of the server when the nodes were read. */
-  readAt: epochMs,
-  layout: layoutSchema.nullable(),
-  /** `possible`: nothing confirms that the key is a lock, so it raises no issue or alert. */
-  certainty: z.enum(CERTAINTIES),
-  confirmedBy: confirmationSchema.nullable(),
-  /** What makes a possible lock look like one; left out if it has neither. */
-  resemblance: z.enum(["token", "lock_word"]).optional(),
-  verdict: z.enum(VERDICTS),
-  /** Its worst condition, otherwise its verdict. */
-  status: z.enum(LOCK_STATUSES),
-  /** Of its issue; null without one. */
-  severity: severitySchema.nullable(),
-  /** Null where waiters are unknown. */
-  waiting: waitingSchema.nullable(),
-  /** What can be done to this lock. Roles are checked separately. */
-  actions: actionsSchema,
-  /** The action of the advice, if the lock has an issue. Read the lock for the reason and the check before acting. */
-  advisedAction: adviceSchema.shape.action.optional(),
-  holder: z
-    .strictObject({
-      fingerprint: z.string(),
-      label: z.string().nullable(),
-      /** The host or process in `label`, without times and counts; null if it names none. Left out if `label` needs no shortening. */
-      shortLabel: z.string().nullable().optional(),
-      /** `label` is the lock's value, with random parts masked. Only operators get it. */
-      isValue: z.literal(true).optional(),
-      client: holderClientSchema.nullable().optional(),
-      /** Null unless a trace saw it acquire or renew the lock, and for a `client`. */
-      connection: holderConnectionSchema.nullable().optional(),
-    })
-    .nullable(),
-  /** Null unless a client holds the lock. */
-  holderState: holderStateSchema.nullable().optional(),
-  /** Nodes that hold the holder's token. */
-  votes: z.number().int().nonnegative(),
-  margin: z.number().int().nullable(),
-  heldForAtLeastMs: remainingMs.nullable(),
-  /** The longest time for which a holder that has not released may still rely on the lock, whatever the nodes show. 0 if none; null if unknown or endless. */
-  holderValidityMs: remainingMs.nullable(),
-  /** A holder whose keys were lost or taken away, and who may still rely on the lock for `validityMs` (null = no end). */
-  formerHolder: holdSchema
-    .pick({ fingerprint: true, client: true, label: true, end: true, lostBy: true })
-    .extend({ validityMs: remainingMs.nullable() })
-    .optional(),
-  freeFromMs: remainingMs.nullable(),
-  noExpiry: z.boolean(),
-  /** From its holder, a rule or its layout. */
-  purpose: z.enum(PURPOSE_KINDS),
-  firstSeenAt: epochMs.nullable(),
-  /** The acquire was not observed, so the hold may be much older than `firstSeenAt`. */
-  isAgeLowerBound: z.literal(true).optional(),
-  /** Number of observed extensions. */
-  renewals: z.number().int().nonnegative(),
-  lastRenewedAt: epochMs.nullable().optional(),
-  /** Largest observed remaining time of this token, milliseconds: the full length of the bar on the page. */
-  fullMs: remainingMs.nullable(),
-  usualHoldMs: z.strictObject({ p50: z.number(), p99: z.number() }).nullable(),
-  /** The value was set by an operator's revoke: it has no holder and only keeps other clients out. */
-  revoked: z.boolean(),
-  /** What is unusual about it. */
-  evidence: z.array(evidenceSchema),
-  nodes: z.array(readingSchema),
-});
-
-export const scanSchema = z.strictObject({
-  gaps: gapsSchema,
-  /** Nodes whose keys were all read. */
-  complete: z.number().int().nonnegative(),
-  n: z.number().int().positive(),
-  nodes: z.array(nodeScanSchema),
-  /** Locks with new readings but without a new verdict; left out when there are few. At least 1 while a `failure` affects locks. */
-  unjudged: z.number().int().positive().optional(),
-  /** Present while a part of the console fails with an internal error. */
-  failure: z.string().optional(),
-});
-
-const exactKeySchema = z.strictObject({
-  ...LOCK_IDS,
-  resource: z.string(),
-  /** The nodes that replied and have the key. */
-  nodes: z.array(z.string()),
-  /** The longest TTL on these nodes. */
-  remainingMs: remainingMs.nullable(),
-});
-
-export const lockListSchema = z.strictObject({
-  readAt: epochMs,
-  locks: z.array(lockSchema),
-  /** How many match the filter, and how many there are by verdict without it. */
-  total: z.number().int().nonnegative(),
-  counts: z.record(z.enum(VERDICTS), z.number().int().nonnegative()),
-  ...certaintyCountFields,
-  /** `counts` without possible locks. */
-  confirmedCounts: z.record(z.enum(VERDICTS), z.number().int().nonnegative()),
-  /** Without the filter: confirmed locks that never expire, and those that need attention. */
-  noExpiry: z.number().int().nonnegative(),
-  /** Possible locks without a TTL. */
-  possibleNoExpiry: z.number().int().nonnegative().optional(),
-  problems: z.number().int().nonnegative(),
-  /** With `include=free`: the free locks with an issue, which no other count has. Left out if there are none. */
-  freeWithIssues: z.number().int().positive().optional(),
-  /** On the first page: the key whose name is exactly `q`, even if it is no lock. It adds nothing to `locks` or a count. */
-  exactKey: exactKeySchema.optional(),
-  /** With `count=excluded`: how many locks that match otherwise each term of `exclude` leaves out. */
-  excluded: z.array(z.strictObject({ term: z.string(), count: z.number().int().nonnegative() })).optional(),
-  nextCursor: z.string().nullable(),
-  scan: scanSchema,
-});
-
-export const lockDetailSchema = lockSchema.extend({
-  /** A console before 0.7 sends none. */
-  facts: keyFactsSchema.optional(),
-  /** Its value, its name, a trace or a rule suggests that the key is not a lock. The advice then removes nothing. */
-  looksLikeData: z.literal(true).optional(),
-  diagnosis: diagnosisSchema,
-  advice: adviceSchema,
-  /** The rules are not loaded, so one may apply although `rule` is null. */
-  rulesUnavailable: z.literal(true).optional(),
-  /** An operator force-expired this unique token, and keys that were not renewed since remain. */
-  forceExpireUnfinished: z.literal(true).optional(),
-  /** What the holder waits for, down to the root blocker. */
-  blocking: blockingSchema.nullable().optional(),
-  /** Null without `holder.client`. */
-  holding: holdingSchema.nullable().optional(),
-  /** What the console cannot find out about holder and waiters, and how to grant it. */
-  identityNote: z.string().nullable().optional(),
-  unknownHolder: unknownHolderSchema.optional(),
-  refusals: refusalsSchema.optional(),
-  /** The holders of a shared lock, oldest first; empty if there are too many to read. Left out where the key does not list them. */
-  sharers: z
-    .array(z.strictObject({ fingerprint: z.string(), label: z.string().nullable(), firstSeenAt: epochMs }))
-    .optional(),
-  /** Whether `status` is `stuck`. */
-  stuck: z.boolean(),
-  /** When the console last saw the current token renewed; null if it never did. */
-  lastRenewedAt: epochMs.nullable(),
-  /** Whether typical hold times are known. Without them, a lack of evidence is no all-clear. */
-  hasBaseline: z.boolean(),
-  /** The most specific rule for its name. */
-  rule: ruleSchema.nullable().optional(),
-  /** The key exists and is only a possible lock. */
-  mayNotBeLock: z.boolean(),
-  /** Only for a revoked lock: how long its old holder may keep working, at most; null = no end known. */
-  oldHolderMayActForMs: remainingMs.nullable().optional(),
-  timeline: z.array(lockEventSchema),
-  /** Sentences for the operator: what blocks the lock, and whether it ends by itself. */
-  hints: z.array(z.string()),
-  /** A hint that the name is also held in another database or with another prefix. Its absence proves nothing. */
-  alsoHeld: z.string().optional(),
-  /** Per node: whether a client could acquire the lock there now, and if not, why and when; null = never by itself, or not known. */
-  obstacles: z.array(
-    z.strictObject({
-      node: z.string(),
-      canAcquire: z.boolean().nullable(),
-      reason: z.string(),
-      freeInMs: remainingMs.nullable(),
-    }),
-  ),
-  /** When an acquire could succeed next; null = not by itself, or not known. */
-  nextChance: z.strictObject({ inMs: remainingMs.nullable(), text: z.string() }),
-  /** Typical times for this name and for similar names; null with too few observations. */
-  usual: z.strictObject({
-    resource: usualSchema.nullable(),
-    pattern: usualSchema.nullable(),
-    /** The expiry that locks with similar names are given at most, as a rule. */
-    expiry: z
-      .strictObject({ name: z.string(), locks: z.number().int().positive(), ms: remainingMs })
+const readingSchema = z
+  .strictObject({
+    node: z.string(),
+    reading: z
+      .enum(["token", "free", "unknown", "foreign"])
+      .describe(
+        "What the node has: a `token`, no key (`free`), or a key that no lock client writes (`foreign`). " +
+          "`unknown`: it could not be read.",
+      ),
+    fingerprint: z.string().nullable(),
+    remainingMs: remainingMs
       .nullable()
-      .optional(),
-  }),
-  /**
-   * Clients that wait for it, where their software writes them to Redis; `atMost`: some of them may wait for something else; `order`: the
-   * first ones in the queue, where that is known.
-   */
-  waiters: z.strictObject({
-    visible: z.boolean(),
-    count: z.number().int().nonnegative().nullable(),
-    atMost: z.boolean(),
-    order: z.array(z.string()).nullable(),
-    note: z.string(),
-    /** Waiting calls that clients of the engine report, longest wait first. */
-    clients: z.array(waitingClientSchema).optional(),
-  }),
-  trace: lastTraceSchema.nullable().optional(),
-  /** The default duration of a trace of this lock. */
-  traceMs: remainingMs.optional(),
-  /** The lock of this name that this console holds itself, without the token. */
-  ownedByConsole: z
-    .strictObject({
-      keepAlive: z.boolean(),
-      resources: z.array(z.string()),
-      note: z.string().nullable(),
-      /** When the console stops extending it; left out when it does not until the release. */
-      keepAliveEndsInMs: remainingMs.optional(),
-      /** The latest extension was not confirmed by a quorum. */
-      extensionFailing: z.literal(true).optional(),
-    })
-    .nullable(),
-  quorum: z.number().int().positive(),
-  n: z.number().int().positive(),
-});
+      .describe("TTL left on this node (ms); null without a key or a TTL, or if unknown."),
+    type: z.string().nullable().describe("Redis type of the key; null when there is none or nothing is known."),
+    reason: z.string().nullable().describe("Why nothing is known, or what is unusual; otherwise null."),
+    quarantined: z.boolean().describe("The node is in quarantine."),
+    roundTripMs: z.number().nonnegative().nullable(),
+    isEnough: z
+      .literal(true)
+      .optional()
+      .describe(
+        "This key alone is enough to hold the lock; for an unknown node, its last known key. " +
+          "Absent where a majority is needed.",
+      ),
+    notCounted: z
+      .string()
+      .optional()
+      .describe("Why the node may not vote, so that its key is ignored in the verdict. Absent where it may vote."),
+  })
+  .meta({ title: "NodeReading" });
 
-export const auditEntrySchema = z.strictObject({
-  id: z.string(),
-  /** The same for intent and outcome of one action. */
-  correlationId: z.string(),
-  at: epochMs,
-  phase: z.enum(["intent", "outcome"]),
-  actor: z.string(),
-  /** Closed list, noun.past_tense_verb. */
-  action: z.string(),
-  target: z.string(),
-  reason: z.string().nullable(),
-  outcome: z.string().nullable(),
-  details: z.unknown(),
-});
+const layoutSchema = z
+  .strictObject({
+    id: z.string().describe("Layout ID, for the `layout` filter."),
+    label: z.string().describe("Display name of the library or layout."),
+    confidence: z
+      .enum(["certain", "probable", "possible"])
+      .meta({ title: "LayoutConfidence" })
+      .describe("How sure the recognition is."),
+    isOneServer: z
+      .literal(true)
+      .optional()
+      .describe("These clients lock on one server: the lock is held where its key is, without a majority."),
+    locksOn: z
+      .enum(["one_server", "majority", "either"])
+      .optional()
+      .describe(
+        "Where its clients take a lock. `either`: the key does not show which, so the lock counts as " +
+          "held wherever the key is.",
+      ),
+  })
+  .meta({ title: "Layout" });
 
-export const auditListSchema = z.strictObject({
-  entries: z.array(auditEntrySchema),
-  /** For older entries; null when the console has no more in memory. */
-  nextCursor: z.string().nullable(),
-  /** Lines of the record that cannot be parsed and are not listed; left out when there are none. */
-  unreadable: z
-    .strictObject({
-      lines: z.number().int().positive(),
-      /** Where the first of them begins in the file, and with what. */
-      firstByte: z.number().int().nonnegative(),
-      begins: z.string(),
-    })
-    .optional(),
-});
+const actionSchema = z
+  .strictObject({
+    allowed: z.boolean().describe("Whether the lock's state and layout permit the action."),
+    reason: z.string().nullable().describe("Why the action is not allowed; null if it is."),
+  })
+  .meta({ title: "ActionAvailability" });
+const actionsSchema = z
+  .strictObject({
+    force_expire: actionSchema.describe("Whether the lock's keys can be deleted."),
+    revoke: actionSchema.describe("Whether the lock's token can be replaced, keeping its TTL."),
+    request_release: actionSchema.describe("Whether the holder can be asked to release."),
+  })
+  .meta({ title: "LockActions" });
+
+export const lockSchema = z
+  .strictObject({
+    ...LOCK_IDS,
+    resource: z.string(),
+    family: z.string().optional(),
+    readAt: epochMs,
+    layout: layoutSchema.nullable().describe("How the lock's library stores it; null if not recognized."),
+    certainty: certaintySchema,
+    confirmedBy: confirmationSchema.nullable().describe("What confirms that the key is a lock; null if nothing does."),
+    resemblance: z
+      .enum(["token", "lock_word"])
+      .meta({ title: "Resemblance" })
+      .optional()
+      .describe(
+        "What makes a possible lock look like one: a token as its value, or a lock word in its name; " +
+          "absent if neither.",
+      ),
+    verdict: verdictSchema,
+    status: lockStatusSchema,
+    severity: severitySchema.nullable().describe("Severity of the lock's issue; null without one."),
+    waiting: waitingSchema.nullable().describe("Clients that wait for the lock; null means unknown, not none."),
+    actions: actionsSchema.describe("What can be done to this lock. Roles are checked separately."),
+    advisedAction: adviceSchema.shape.action
+      .optional()
+      .describe(
+        "The action of the advice, if the lock has an issue. " +
+          "Read the lock for the reason and the check before acting.",
+      ),
+    holder: z
+      .strictObject({
+        fingerprint: z
+          .string()
+          .describe("Short hash of the holder's token. Send it to force-expire, revoke or request a release."),
+        label: z.string().nullable().describe("Name of the holder, as its value shows it; null if none."),
+        shortLabel: z
+          .string()
+          .nullable()
+          .optional()
+          .describe(
+            "The host or process in `label`, without times and counts; null if it names none. " +
+              "Absent if `label` needs no shortening.",
+          ),
+        isValue: z
+          .literal(true)
+          .optional()
+          .describe("`label` is the lock's value, with random parts masked. Only operators get it."),
+        client: holderClientSchema
+          .nullable()
+          .optional()
+          .describe("The holder's process; null or absent unless it is an identified client of this engine."),
+        connection: holderConnectionSchema
+          .nullable()
+          .optional()
+          .describe(
+            "The holder's connection; null or absent unless a trace saw it acquire or renew the lock, and " +
+              "if `client` is set.",
+          ),
+      })
+      .meta({ title: "Holder" })
+      .nullable()
+      .describe(
+        "Owner of the token that holds the lock, may hold it or was left over; null if there is no single such token.",
+      ),
+    holderState: holderStateSchema
+      .nullable()
+      .optional()
+      .describe("What the holder is doing; null unless a client holds the lock."),
+    votes: z
+      .number()
+      .int()
+      .nonnegative()
+      .describe("Number of nodes that have the holder's token, or else the most common token."),
+    margin: z
+      .number()
+      .int()
+      .nullable()
+      .describe(
+        "Number of nodes that must lose the key before another client can reach a quorum; " +
+          "null without a holder, or if one key is enough.",
+      ),
+    heldForAtLeastMs: remainingMs
+      .nullable()
+      .describe(
+        "Time left for which the keys keep the lock held, less clock drift (ms). This is not the hold's age. " +
+          "0 if not held; null if it never expires.",
+      ),
+    holderValidityMs: remainingMs
+      .nullable()
+      .describe(
+        "The longest time for which a holder that has not released may still rely on the lock, " +
+          "whatever the nodes show (ms). 0 if none; null if unknown or endless.",
+      ),
+    formerHolder: holdSchema
+      .pick({ fingerprint: true, client: true, label: true, end: true, lostBy: true })
+      .extend({
+        validityMs: remainingMs
+          .nullable()
+          .describe("Time left for which the former holder may rely on the lock (ms); null if endless."),
+      })
+      .meta({ title: "FormerHolder" })
+      .optional()
+      .describe(
+        "A holder whose keys were lost or removed, and who may still rely on the lock; absent if none is known.",
+      ),
+    freeFromMs: remainingMs
+      .nullable()
+      .describe(
+        "Time left until another client can acquire the lock, unless it is renewed (ms); null if never or unknown.",
+      ),
+    noExpiry: z.boolean().describe("At least one of the lock's keys has no TTL."),
+    purpose: purposeSchema,
+    firstSeenAt: epochMs
+      .nullable()
+      .describe("When the console first saw the current token (Unix time in ms); null if unknown or there is none."),
+    isAgeLowerBound: z
+      .literal(true)
+      .optional()
+      .describe("The acquire was not observed, so the hold may be much older than `firstSeenAt`."),
+    renewals: z.number().int().nonnegative().describe("Number of observed extensions."),
+    lastRenewedAt: epochMs
+      .nullable()
+      .optional()
+      .describe("When the console last saw the current token renewed (Unix time in ms); null if it never did."),
+    fullMs: remainingMs.nullable().describe("Longest remaining TTL observed for this token (ms); null if none was."),
+    usualHoldMs: z
+      .strictObject({ p50: z.number(), p99: z.number() })
+      .meta({ title: "UsualHoldTimes" })
+      .nullable()
+      .describe("Typical hold times for this name or its family (ms); null until they are known."),
+    revoked: z
+      .boolean()
+      .describe("The value was set by an operator's revoke: it has no holder and only keeps other clients out."),
+    evidence: z.array(evidenceSchema).describe("What is unusual about the lock."),
+    nodes: z.array(readingSchema).describe("The lock's key on each node."),
+  })
+  .meta({ title: "Lock" });
+
+export const scanSchema = z
+  .strictObject({
+    gaps: gapsSchema,
+    complete: z.number().int().nonnegative().describe("Number of nodes whose keys were all read."),
+    n: z.number().int().positive(),
+    nodes: z.array(nodeScanSchema).describe("Scan state of each node."),
+    unjudged: z
+      .number()
+      .int()
+      .positive()
+      .optional()
+      .describe(
+        "Number of locks with new readings but no new verdict yet; absent if there are few. " +
+          "At least 1 while a `failure` affects locks.",
+      ),
+    failure: z.string().optional().describe("Describes an internal error of the console; absent without one."),
+  })
+  .meta({ title: "Scan" });
+
+const exactKeySchema = z
+  .strictObject({
+    ...LOCK_IDS,
+    resource: z.string(),
+    nodes: z.array(z.string()).describe("The nodes that replied and have the key."),
+    remainingMs: remainingMs
+      .nullable()
+      .describe("Longest TTL left on the nodes that have the key (ms); null without a TTL."),
+  })
+  .meta({ title: "ExactKey" });
+
+export const lockListSchema = z
+  .strictObject({
+    readAt: epochMs,
+    locks: z.array(lockSchema).describe("The matching locks, up to the limit."),
+    total: z.number().int().nonnegative().describe("Number of locks that match the filter, on all pages."),
+    counts: verdictCountsSchema.describe("Number of locks by verdict, regardless of the filter."),
+    ...certaintyCountFields,
+    confirmedCounts: verdictCountsSchema.describe("Number of confirmed locks by verdict, regardless of the filter."),
+    noExpiry: z
+      .number()
+      .int()
+      .nonnegative()
+      .describe("Number of confirmed locks without a TTL, regardless of the filter."),
+    possibleNoExpiry: z
+      .number()
+      .int()
+      .nonnegative()
+      .optional()
+      .describe("Number of possible locks without a TTL, regardless of the filter."),
+    problems: z.number().int().nonnegative().describe("Number of locks that need attention, regardless of the filter."),
+    freeWithIssues: z
+      .number()
+      .int()
+      .positive()
+      .optional()
+      .describe(
+        "With `include=free`: number of free locks with an issue, which no other count includes; absent if none.",
+      ),
+    exactKey: exactKeySchema
+      .optional()
+      .describe(
+        "On the first page: the key whose name is exactly `q`, even if it is no lock. " +
+          "It adds nothing to `locks` or a count.",
+      ),
+    excluded: z
+      .array(
+        z.strictObject({
+          term: z.string().describe("A term of `exclude`."),
+          count: z
+            .number()
+            .int()
+            .nonnegative()
+            .describe("Number of otherwise matching locks that the term leaves out."),
+        }),
+      )
+      .optional()
+      .describe("With `count=excluded`: how many locks that match otherwise each term of `exclude` leaves out."),
+    nextCursor: z.string().nullable(),
+    scan: scanSchema.describe(
+      "How completely the nodes were read. " +
+        "An empty list proves that there are no locks only if `scan.gaps` is empty.",
+    ),
+  })
+  .meta({ title: "LockList" });
+
+export const lockDetailSchema = lockSchema
+  .extend({
+    facts: keyFactsSchema.optional().describe("What was observed of the key, whatever its status."),
+    looksLikeData: z
+      .literal(true)
+      .optional()
+      .describe(
+        "Its value, its name, a trace or a rule suggests that the key is not a lock. The advice then removes nothing.",
+      ),
+    diagnosis: diagnosisSchema.describe("What is known about the lock, for display."),
+    advice: adviceSchema.describe("What an operator should do."),
+    rulesUnavailable: z
+      .literal(true)
+      .optional()
+      .describe("The rules are not loaded, so one may apply although `rule` is null."),
+    forceExpireUnfinished: z
+      .literal(true)
+      .optional()
+      .describe("An operator force-expired this unique token, and keys that were not renewed since remain."),
+    blocking: blockingSchema
+      .nullable()
+      .optional()
+      .describe("What the holder waits for, down to the root blocker; null if nothing is known."),
+    holding: holdingSchema
+      .nullable()
+      .optional()
+      .describe("What the holder reports about the lock; null without `holder.client`."),
+    identityNote: z
+      .string()
+      .nullable()
+      .optional()
+      .describe(
+        "What the console cannot find out about the holder and waiters, and how to grant it; " +
+          "null if there is nothing to report.",
+      ),
+    unknownHolder: unknownHolderSchema.optional().describe("How to find a holder that is not known."),
+    refusals: refusalsSchema.optional().describe("Attempts on the current hold that a trace saw fail."),
+    sharers: z
+      .array(
+        z.strictObject({
+          fingerprint: z.string(),
+          label: z.string().nullable().describe("Name of the holder; null if unknown."),
+          firstSeenAt: epochMs.describe("When the console first saw this holder (Unix time in ms)."),
+        }),
+      )
+      .optional()
+      .describe(
+        "The holders of a shared lock, oldest first; empty if there are too many to read. " +
+          "Absent where the key does not list them.",
+      ),
+    stuck: z.boolean().describe("Whether `status` is `stuck`."),
+    lastRenewedAt: epochMs
+      .nullable()
+      .describe("When the console last saw the current token renewed (Unix time in ms); null if it never did."),
+    hasBaseline: z
+      .boolean()
+      .describe("Whether typical hold times are known. Without them, a lack of evidence is no all-clear."),
+    rule: ruleSchema.nullable().optional().describe("The most specific rule for the lock's name; null if none."),
+    mayNotBeLock: z.boolean().describe("The key exists and is only a possible lock."),
+    oldHolderMayActForMs: remainingMs
+      .nullable()
+      .optional()
+      .describe(
+        "Validity left to the old holder of a revoked lock (ms); null if no end is known. Its work may go on longer.",
+      ),
+    timeline: z.array(lockEventSchema).describe("Recent events of the lock."),
+    hints: z
+      .array(z.string())
+      .describe("Sentences for the operator: what blocks the lock, and whether it ends by itself."),
+    alsoHeld: z
+      .string()
+      .optional()
+      .describe(
+        "A hint that the name is also held in another database or with another prefix. Its absence proves nothing.",
+      ),
+    obstacles: z
+      .array(
+        z.strictObject({
+          node: z.string(),
+          canAcquire: z
+            .boolean()
+            .nullable()
+            .describe("Whether a client could acquire the lock on this node now; null if unknown."),
+          reason: z.string().describe("Why the node would or would not grant the lock."),
+          freeInMs: remainingMs
+            .nullable()
+            .describe("Time left until the node can grant the lock (ms); null if never by itself, or unknown."),
+        }),
+      )
+      .describe("Whether each node would grant the lock now."),
+    nextChance: z
+      .strictObject({
+        inMs: remainingMs
+          .nullable()
+          .describe("Time left until an acquire could succeed (ms); null if never by itself, or unknown."),
+        text: z.string(),
+      })
+      .describe("When an acquire could next succeed."),
+    usual: z
+      .strictObject({
+        resource: usualSchema.nullable().describe("Typical times for this name; null with too few observations."),
+        pattern: usualSchema.nullable().describe("Typical times for the family; null with too few observations."),
+        expiry: z
+          .strictObject({
+            name: z.string().describe("Pattern of the similar names."),
+            locks: z.number().int().positive().describe("Number of locks that the figure is based on."),
+            ms: remainingMs.describe("TTL that such locks usually do not exceed (ms)."),
+          })
+          .nullable()
+          .optional()
+          .describe("The usual TTL of locks with similar names; null with too few observations."),
+      })
+      .describe("Typical times for this name and its family."),
+    waiters: z
+      .strictObject({
+        visible: z.boolean().describe("Whether the console can see waiters. If false, there may still be some."),
+        count: z.number().int().nonnegative().nullable().describe("Number of waiters; null if unknown."),
+        atMost: z.boolean().describe("`count` is an upper bound: some of the clients may wait for something else."),
+        order: z.array(z.string()).nullable().describe("The first waiters in the queue; null if unknown."),
+        note: z.string().describe("What is known about waiters, for display."),
+        clients: z
+          .array(waitingClientSchema)
+          .optional()
+          .describe("Waiting calls that clients of the engine report, longest wait first."),
+      })
+      .describe("Clients that wait for the lock, where their library shows that."),
+    trace: lastTraceSchema
+      .nullable()
+      .optional()
+      .describe("The latest trace of the current hold, or else the latest with a conclusion; null if none."),
+    traceMs: remainingMs.optional().describe("The default duration of a trace of this lock (ms)."),
+    ownedByConsole: z
+      .strictObject({
+        keepAlive: z.boolean(),
+        resources: z.array(z.string()),
+        note: z.string().nullable().describe("Note given with the acquire; null if none."),
+        keepAliveEndsInMs: remainingMs
+          .optional()
+          .describe("Time left until the console stops extending the lock (ms); absent without such a limit."),
+        extensionFailing: z.literal(true).optional().describe("The latest extension was not confirmed by a quorum."),
+      })
+      .nullable()
+      .describe("Details of a lock that this console holds itself; otherwise null."),
+    quorum: z.number().int().positive(),
+    n: z.number().int().positive(),
+  })
+  .meta({ title: "LockDetail" });
+
+export const auditEntrySchema = z
+  .strictObject({
+    id: z.string().describe("Entry ID."),
+    correlationId: z.string().describe("ID that the intent and the outcome of one action share."),
+    at: epochMs,
+    phase: z
+      .enum(["intent", "outcome"])
+      .describe("An `intent` is written before the action, and an `outcome` after it."),
+    actor: z.string(),
+    action: z.string().describe("Name of the action, such as `lock.force_expired`."),
+    target: z.string(),
+    reason: z.string().nullable().describe("Reason that the user gave; null if none."),
+    outcome: z.string().nullable().describe("Result of the action; null in an intent."),
+    details: z.unknown().describe("Further data, whose form depends on the action."),
+  })
+  .meta({ title: "AuditEntry" });
+
+export const auditListSchema = z
+  .strictObject({
+    entries: z.array(auditEntrySchema).describe("Matching entries, newest first."),
+    nextCursor: z.string().nullable(),
+    unreadable: z
+      .strictObject({
+        lines: z.number().int().positive().describe("Number of unreadable lines."),
+        firstByte: z.number().int().nonnegative().describe("Byte offset of the first unreadable line in the file."),
+        begins: z.string().describe("Beginning of the first unreadable line."),
+      })
+      .optional()
+      .describe("Lines of the audit log that cannot be parsed and are not listed; absent if none."),
+  })
+  .meta({ title: "AuditList" });
 
 export const errorBodySchema = z.strictObject({
-  error: z.strictObject({
-    code: z.string(),
-    message: z.string(),
-    requestId: z.string(),
-    details: z.unknown().optional(),
-  }),
+  error: z
+    .strictObject({
+      code: z.string().describe("Stable error code. After `not_recorded`, the action was done: do not repeat it."),
+      message: z.string(),
+      requestId: z.string().describe("ID of the request, to find it in the console's log."),
+      details: z.unknown().optional().describe("Further data, whose form depends on `code`."),
+    })
+    .describe("Why the request failed."),
 });
 
 export type Reading = z.infer<typeof readingSchema>;

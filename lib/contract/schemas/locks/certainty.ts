@@ -3,19 +3,26 @@ import * as z from "zod";
 export const CERTAINTIES = ["confirmed", "possible"] as const;
 export type Certainty = (typeof CERTAINTIES)[number];
 
+export const certaintySchema = z
+  .enum(CERTAINTIES)
+  .meta({ title: "Certainty" })
+  .describe("Whether the key is known to be a lock. A `possible` lock raises no issue or alert.");
+
 /** What can confirm that a key is a lock. */
-export const confirmationSchema = z.enum([
-  "rule",
-  "configuration",
-  "console",
-  "client",
-  "layout",
-  "masters",
-  "name_and_token",
-  "behavior",
-  "trace",
-  "cycles",
-]);
+export const confirmationSchema = z
+  .enum([
+    "rule",
+    "configuration",
+    "console",
+    "client",
+    "layout",
+    "masters",
+    "name_and_token",
+    "behavior",
+    "trace",
+    "cycles",
+  ])
+  .meta({ title: "Confirmation" });
 export type Confirmation = z.infer<typeof confirmationSchema>;
 
 /** Each completes "Confirmed by …". */
@@ -33,8 +40,11 @@ export const CONFIRMATION_TEXTS: Readonly<Record<Confirmation, string>> = {
     "its behavior: this name, or its family, was taken and deleted repeatedly, with new tokens or while other clients were refused",
 };
 
-/** Numbers of listed locks, regardless of any filter. */
 export const certaintyCountFields = {
-  confirmed: z.number().int().nonnegative(),
-  possible: z.number().int().nonnegative(),
+  confirmed: z.number().int().nonnegative().describe("Number of confirmed locks, regardless of any filter."),
+  possible: z
+    .number()
+    .int()
+    .nonnegative()
+    .describe("Number of keys that are only possible locks, regardless of any filter."),
 };

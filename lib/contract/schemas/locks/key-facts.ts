@@ -1,27 +1,23 @@
 import * as z from "zod";
 
-const factSchema = z.strictObject({
-  /** For people. It may be reworded. */
-  text: z.string(),
-  /** False if the text says that this is unknown. */
-  isKnown: z.boolean(),
-});
+const factSchema = z
+  .strictObject({
+    text: z.string(),
+    isKnown: z.boolean().describe("False if the text says that the fact is unknown."),
+  })
+  .meta({ title: "KeyFact" });
 
 /** What was observed of a key, whatever its status. */
-export const keyFactsSchema = z.strictObject({
-  /** Describes the value, and never shows it. */
-  value: factSchema,
-  /** For how long it has been held, and what is normal. */
-  held: factSchema,
-  /** When and how often its TTL was set again. */
-  renewed: factSchema,
-  /** The process or connection that holds it. */
-  holder: factSchema,
-  /** The clients that wait for it. */
-  waiting: factSchema,
-  /** How the latest observed hold ended. */
-  previousHold: factSchema,
-});
+export const keyFactsSchema = z
+  .strictObject({
+    value: factSchema.describe("Describes the value, and never shows it."),
+    held: factSchema.describe("How long the key has been held, and what is normal."),
+    renewed: factSchema.describe("When and how often its TTL was set again."),
+    holder: factSchema.describe("The process or connection that holds the key."),
+    waiting: factSchema.describe("The clients that wait for the key."),
+    previousHold: factSchema.describe("How the latest observed hold ended."),
+  })
+  .meta({ title: "KeyFacts" });
 
 export type KeyFact = z.infer<typeof factSchema>;
 export type KeyFacts = z.infer<typeof keyFactsSchema>;

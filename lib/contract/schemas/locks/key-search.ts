@@ -8,39 +8,56 @@ export const KEY_SEARCH_MS_MAX = 10_000;
 const STEP_MS = 1000;
 
 export const keySearchQuerySchema = z.strictObject({
-  contains: z.string().min(1).max(4096),
-  timeoutMs: z.coerce.number().int().min(1).max(KEY_SEARCH_MS_MAX).default(KEY_SEARCH_MS_MAX),
+  contains: z.string().min(1).max(4096).describe("Text that the key name must contain."),
+  timeoutMs: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .max(KEY_SEARCH_MS_MAX)
+    .default(KEY_SEARCH_MS_MAX)
+    .describe("How long this request may scan (ms)."),
   cursor: z.string().min(1).max(16_000).optional(),
 });
 export type KeySearchQuery = z.output<typeof keySearchQuerySchema>;
 
-const foundKeySchema = z.strictObject({
-  ...LOCK_IDS,
-  resource: z.string(),
-  database: z.number().int(),
-  nodes: z.array(z.string()),
-  /** On a Redis Cluster: the address of the primary on which it was found. */
-  shard: z.string().optional(),
-  /** Null in the console's database. Otherwise `/locks/{id}` is a different key, and this says how to reach the right one. */
-  howToOpen: z.string().nullable(),
-});
+const foundKeySchema = z
+  .strictObject({
+    ...LOCK_IDS,
+    resource: z.string(),
+    database: z.number().int().describe("Number of the logical database."),
+    nodes: z.array(z.string()).describe("IDs of the nodes on which the key was found."),
+    shard: z.string().optional().describe("On a Redis Cluster: the address of the primary on which it was found."),
+    howToOpen: z
+      .string()
+      .nullable()
+      .describe(
+        "How to reach a key in another database, for which `/locks/{id}` would read a different key; " +
+          "null in the console's database.",
+      ),
+  })
+  .meta({ title: "FoundKey" });
 export type FoundKey = z.infer<typeof foundKeySchema>;
 
 export const keySearchGapSchema = z.strictObject({
-  kind: z.enum(["timeout", "result_limit", "long_name", "node", "database"]),
+  kind: z.enum(["timeout", "result_limit", "long_name", "node", "database"]).describe("What limited the search."),
   message: z.string(),
 });
 export type KeySearchGap = z.infer<typeof keySearchGapSchema>;
 
-export const keySearchSchema = z.strictObject({
-  keys: z.array(foundKeySchema),
-  complete: z.boolean(),
-  /** Why it is incomplete, including what earlier requests of the same search missed. */
-  gaps: z.array(keySearchGapSchema),
-  nextCursor: z.string().nullable(),
-  /** An estimate from 0 to 1; null if a server does not report its size. */
-  progress: z.number().nullable(),
-});
+export const keySearchSchema = z
+  .strictObject({
+    keys: z.array(foundKeySchema).describe("Matching keys, locks or not, closest first."),
+    complete: z.boolean().describe("The search has finished and missed nothing."),
+    gaps: z
+      .array(keySearchGapSchema)
+      .describe("Why the search is incomplete, including what its earlier requests missed."),
+    nextCursor: z.string().nullable(),
+    progress: z
+      .number()
+      .nullable()
+      .describe("Estimated share of the keys that were scanned, 0 to 1; null if a server does not report its size."),
+  })
+  .meta({ title: "KeySearch" });
 export type KeySearchResult = z.infer<typeof keySearchSchema>;
 
 export const RESULT_LIMIT_GAP: KeySearchGap = {

@@ -1,9 +1,8 @@
 import * as z from "zod";
-import { LOCK_STATUSES } from "../../logic/locks/lock-status";
-import { PURPOSE_KINDS } from "../../logic/locks/purposes";
 import { severitySchema } from "../issues/impact";
 import { lockSchema } from "../locks/answers";
 import { idListSchema } from "../locks/inputs";
+import { lockStatusSchema, purposeSchema } from "../locks/states";
 import { count, epochMs } from "../numbers";
 
 /** Locks that are returned of an open family. */
@@ -12,11 +11,9 @@ export const FAMILY_LOCKS_MAX = 5;
 export const FAMILY_MINUTES = 15;
 
 export const familiesQuerySchema = z.strictObject({
-  /** A part of the family's name. */
-  q: z.string().max(1000).default(""),
+  q: z.string().max(1000).default("").describe("A part of the family's name."),
   limit: z.coerce.number().int().min(1).max(1000).default(50),
-  /** Comma-separated IDs of the families whose first locks are included. */
-  open: idListSchema,
+  open: idListSchema.describe("Comma-separated IDs of the families whose first locks are included."),
 });
 
 const oldestLockSchema = lockSchema.pick({
@@ -33,56 +30,71 @@ const oldestLockSchema = lockSchema.pick({
   nodes: true,
 });
 
-const familySummarySchema = z.strictObject({
-  /** As the ID of a lock with this name. */
-  id: z.string(),
-  /** Such as `order:*:lock`. A name without a varying part is its own family. */
-  family: z.string(),
-  /** Locks that are held now, or may be. */
-  held: count,
-  /** Locks with an issue, also free ones. */
-  problems: count,
-  /** Those of its worst lock; `free` and null without a lock. */
-  status: z.enum(LOCK_STATUSES),
-  severity: severitySchema.nullable(),
-  /** Locks with that status. */
-  worst: count,
-  /** When the oldest current hold was first seen. */
-  oldestSince: epochMs.nullable(),
-  /** That of the oldest current hold. */
-  isAgeLowerBound: lockSchema.shape.isAgeLowerBound,
-  /** The votes and validity of that hold, or of the next if it has just ended. */
-  oldest: oldestLockSchema.optional(),
-  /** Recognized by the form of a key; null if none was read. */
-  library: lockSchema.shape.layout.unwrap().pick({ id: true, label: true, confidence: true }).nullable(),
-  purpose: z.enum(PURPOSE_KINDS),
-  /** Acquires in a second, lately; null while that is unknown. */
-  perSecond: z.number().nonnegative().nullable(),
-  /** Holds that ended in a second, for each of the last minutes, oldest first; null for one that was not observed. */
-  minutes: z.array(z.number().nonnegative().nullable()),
-  /** Short holds could not be counted, so the rates may be too low. */
-  partial: z.boolean(),
-  /** The median of its normal holds; until those are known, of the holds of these minutes or of the last day. */
-  typicalMs: count.nullable(),
-  /** The figures include short holds that were inferred from tracking messages. */
-  estimated: z.boolean(),
-  /** When one of its locks was last held, within the last day, to about a minute. */
-  lastHeldAt: epochMs.nullable(),
-  /** Of an open family: its locks with the worst issues, then the oldest. */
-  locks: z.array(lockSchema).optional(),
-});
+const familySummarySchema = z
+  .strictObject({
+    id: z.string().describe("Family ID, for the `open` parameter."),
+    family: z.string(),
+    held: count.describe("Number of locks that are held now, or may be."),
+    problems: count.describe("Number of locks with an issue, including free ones."),
+    status: lockStatusSchema.describe("Status of the family's worst lock; `free` without a lock."),
+    severity: severitySchema.nullable().describe("Severity of the family's worst lock; null without an issue."),
+    worst: count.describe("Number of locks that have the family's `status`."),
+    oldestSince: epochMs
+      .nullable()
+      .describe("When the oldest current hold was first seen (Unix time in ms); null if none is known."),
+    isAgeLowerBound: lockSchema.shape.isAgeLowerBound.describe(
+      "The oldest current hold may be much older than `oldestSince`.",
+    ),
+    oldest: oldestLockSchema
+      .optional()
+      .describe("Votes and validity of the oldest current hold, or of the next if it has just ended."),
+    library: lockSchema.shape.layout
+      .unwrap()
+      .pick({ id: true, label: true, confidence: true })
+      .nullable()
+      .describe("The library, recognized by the form of a key; null if none was read."),
+    purpose: purposeSchema,
+    perSecond: z.number().nonnegative().nullable().describe("Recent acquires per second; null while unknown."),
+    minutes: z
+      .array(z.number().nonnegative().nullable())
+      .describe("Holds ended per second in each of the last 15 minutes, oldest first; null for an unobserved minute."),
+    partial: z.boolean().describe("Short holds could not be counted, so the rates may be too low."),
+    typicalMs: count
+      .nullable()
+      .describe("Median length of normal holds, or of recent holds until those are known (ms); null if unknown."),
+    estimated: z.boolean().describe("The figures include short holds that were inferred from tracking messages."),
+    lastHeldAt: epochMs
+      .nullable()
+      .describe(
+        "When one of the locks was last held, to about a minute (Unix time in ms); null if not seen in the last day.",
+      ),
+    locks: z
+      .array(lockSchema)
+      .optional()
+      .describe("The locks with the worst issues, then the oldest; only for a family in `open`."),
+  })
+  .meta({ title: "Family" });
 
-export const familyListSchema = z.strictObject({
-  readAt: epochMs,
-  /** Those with issues first, then by name. Beyond the limit, the least busy are left out. */
-  families: z.array(familySummarySchema),
-  /** The families that match `q`. */
-  matches: count,
-  /** Of all families together. */
-  total: z.strictObject({ families: count, held: count, perSecond: z.number().nonnegative().nullable() }),
-  /** The database did not respond, so free families and past figures may be missing. */
-  historyUnavailable: z.literal(true).optional(),
-});
+export const familyListSchema = z
+  .strictObject({
+    readAt: epochMs,
+    families: z
+      .array(familySummarySchema)
+      .describe("Families with issues first, then by name. Beyond the limit, the least busy are left out."),
+    matches: count.describe("Number of families that match `q`."),
+    total: z
+      .strictObject({
+        families: count.describe("Number of families."),
+        held: count.describe("Number of locks that are held now, or may be."),
+        perSecond: z.number().nonnegative().nullable().describe("Recent acquires per second; null while unknown."),
+      })
+      .describe("Totals of all families."),
+    historyUnavailable: z
+      .literal(true)
+      .optional()
+      .describe("The database did not respond, so free families and past figures may be missing."),
+  })
+  .meta({ title: "FamilyList" });
 
 export type FamiliesQuery = z.infer<typeof familiesQuerySchema>;
 export type FamilySummary = z.infer<typeof familySummarySchema>;

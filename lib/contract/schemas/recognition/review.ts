@@ -16,28 +16,43 @@ const REVIEW_EVIDENCE = [
   "counter",
 ] as const;
 
-const reviewGroupSchema = z.strictObject({
-  /** Redis glob pattern, as a rule takes it. */
-  pattern: z.string(),
-  /** Possible locks that exist now. */
-  keys: count,
-  /** Names that were seen lately and are free now. A lower bound. */
-  recent: count,
-  /** `data`: most names suggest sessions, caches or credentials, or most values are counts. */
-  likelihood: z.enum(["likely", "unclear", "data"]),
-  evidence: z.array(z.strictObject({ kind: z.enum(REVIEW_EVIDENCE), text: z.string() })),
-  /** Some of its names, those with a sign first. */
-  examples: z.array(z.strictObject({ ...LOCK_IDS, resource: z.string(), sign: z.enum(REVIEW_SIGNS).nullable() })),
-});
+const reviewGroupSchema = z
+  .strictObject({
+    pattern: z.string().describe("Redis glob pattern, as a rule takes it."),
+    keys: count.describe("Number of possible locks that exist now."),
+    recent: count.describe("Number of recently seen names that are free now, as a lower bound."),
+    likelihood: z
+      .enum(["likely", "unclear", "data"])
+      .describe(
+        "How likely the keys are locks. `data`: most names suggest sessions, caches or credentials, " +
+          "or most values are counts.",
+      ),
+    evidence: z
+      .array(z.strictObject({ kind: z.enum(REVIEW_EVIDENCE).describe("Type of evidence."), text: z.string() }))
+      .describe("Evidence for and against the keys being locks."),
+    examples: z
+      .array(
+        z.strictObject({
+          ...LOCK_IDS,
+          resource: z.string(),
+          sign: z
+            .enum(REVIEW_SIGNS)
+            .nullable()
+            .describe("What suggests that the key is a lock in trouble; null if nothing does."),
+        }),
+      )
+      .describe("Some of its names, those with a sign first."),
+  })
+  .meta({ title: "ReviewGroup" });
 
 /** The possible locks by name pattern. */
-export const reviewSchema = z.strictObject({
-  readAt: epochMs,
-  /** The likeliest first. */
-  groups: z.array(reviewGroupSchema),
-  /** Less likely groups that are left out. */
-  moreGroups: count,
-});
+export const reviewSchema = z
+  .strictObject({
+    readAt: epochMs,
+    groups: z.array(reviewGroupSchema).describe("Possible locks by name pattern, likeliest first."),
+    moreGroups: count.describe("Number of less likely groups that are not listed."),
+  })
+  .meta({ title: "Review" });
 
 export type Review = z.infer<typeof reviewSchema>;
 export type ReviewGroup = z.infer<typeof reviewGroupSchema>;

@@ -5,13 +5,19 @@ import { count } from "../numbers";
 
 /** Per cluster. Every key name is compared with the rules. */
 export const RULES_MAX = 200;
-const RULE_KINDS = ["locks", "not_locks"] as const;
+const kindSchema = z
+  .enum(["locks", "not_locks"])
+  .meta({ title: "RuleKind" })
+  .describe("Whether the rule confirms the matching keys as locks, or hides them.");
 const HOLD_MS_MAX = 365 * 24 * 60 * 60 * 1000;
 
-/** Redis glob pattern. Spaces are significant, as in key names. */
-const patternSchema = z.string().min(1, "enter a pattern such as orders:*").max(1000);
+const patternSchema = z
+  .string()
+  .min(1, "enter a pattern such as orders:*")
+  .max(1000)
+  .describe("Redis glob pattern of the keys that the rule applies to. Spaces are significant.");
 const holdSchema = z.number().int().min(100, "must be at least 100ms").max(HOLD_MS_MAX, "must be at most 365 days");
-const intentSchema = z.enum(RULE_INTENTS);
+const intentSchema = z.enum(RULE_INTENTS).meta({ title: "RuleIntent" });
 const runbookSchema = z
   .string()
   .trim()
@@ -25,27 +31,29 @@ function isWebLink(text: string): boolean {
 }
 
 /** What an admin has declared about the keys that match a pattern. */
-export const ruleSchema = z.strictObject({
-  id: z.string(),
-  pattern: patternSchema,
-  kind: z.enum(RULE_KINDS),
-  expectedHoldMs: holdSchema.nullable(),
-  runbookUrl: runbookSchema.nullable(),
-  /** The purpose of its locks; left out without one. */
-  intent: intentSchema.optional(),
-  author: z.string(),
-  /** When it was saved, Unix time in milliseconds. */
-  time: count,
-});
+export const ruleSchema = z
+  .strictObject({
+    id: z.string().describe("Rule ID."),
+    pattern: patternSchema,
+    kind: kindSchema,
+    expectedHoldMs: holdSchema.nullable(),
+    runbookUrl: runbookSchema.nullable(),
+    intent: intentSchema.optional().describe("What the matching locks are for; absent if not declared."),
+    author: z.string().describe("Who saved the rule."),
+    time: count.describe("When the rule was saved (Unix time in ms)."),
+  })
+  .meta({ title: "Rule" });
 
 /** Replaces the rule with the same pattern, if there is one. */
 export const ruleBodySchema = z
   .strictObject({
     pattern: patternSchema,
-    kind: z.enum(RULE_KINDS),
+    kind: kindSchema,
     expectedHoldMs: holdSchema.nullish(),
     runbookUrl: runbookSchema.nullish(),
-    intent: intentSchema.nullish(),
+    intent: intentSchema
+      .nullish()
+      .describe("What the matching locks are for; null or omitted to declare nothing. Only for the kind `locks`."),
   })
   .refine((rule) => rule.kind === "locks" || (rule.expectedHoldMs ?? rule.runbookUrl ?? null) === null, {
     path: ["kind"],
@@ -54,33 +62,49 @@ export const ruleBodySchema = z
   .refine((rule) => rule.kind === "locks" || (rule.intent ?? null) === null, {
     path: ["intent"],
     message: "only a rule for locks can have an intent",
-  });
+  })
+  .meta({ title: "RuleRequest" });
 
-export const ruleListSchema = z.strictObject({
-  /** Most specific first. `warning` says why a rule does not take full effect. */
-  rules: z.array(ruleSchema.extend({ warning: z.string().nullable() })),
-  /** Set while the database cannot be read: the rules are then the last known ones. */
-  warning: z.string().nullable(),
-});
+export const ruleListSchema = z
+  .strictObject({
+    rules: z
+      .array(
+        ruleSchema.extend({
+          warning: z.string().nullable().describe("Why the rule does not take full effect; null if it does."),
+        }),
+      )
+      .describe("Rules, most specific first."),
+    warning: z
+      .string()
+      .nullable()
+      .describe("Says that the database cannot be read, so the rules are the last known ones; otherwise null."),
+  })
+  .meta({ title: "RuleList" });
 
-export const rulePreviewQuerySchema = z.strictObject({ pattern: patternSchema, kind: z.enum(RULE_KINDS) });
+export const rulePreviewQuerySchema = z.strictObject({ pattern: patternSchema, kind: kindSchema });
 
 /** The listed locks that a rule would apply to. */
-export const rulePreviewSchema = z.strictObject({
-  confirmed: count,
-  possible: count,
-  examples: z.array(z.string()),
-  /** The existing rule with this pattern. */
-  replaces: ruleSchema.nullable(),
-  /** Rules to save before a "not locks" rule, so that it spares the confirmed locks among its keys. */
-  exceptions: z.array(ruleSchema.omit({ id: true, author: true, time: true })).optional(),
-  /** The pattern that was probably meant, if nothing matches and a backslash or bracket seems to be part of a name. */
-  escapedPattern: z.string().optional(),
-  /** To be shown before saving. */
-  warnings: z.array(z.string()),
-  /** Limits of the preview that need no confirmation. */
-  notes: z.array(z.string()),
-});
+export const rulePreviewSchema = z
+  .strictObject({
+    confirmed: count.describe("Number of confirmed locks that the rule would apply to."),
+    possible: count.describe("Number of possible locks that the rule would apply to."),
+    examples: z.array(z.string()).describe("Some of the matching names."),
+    replaces: ruleSchema.nullable().describe("The existing rule with this pattern; null if none."),
+    exceptions: z
+      .array(ruleSchema.omit({ id: true, author: true, time: true }))
+      .optional()
+      .describe('Rules to save before a "not locks" rule, so that it spares the confirmed locks among its keys.'),
+    escapedPattern: z
+      .string()
+      .optional()
+      .describe(
+        "The pattern that was probably meant, if nothing matches and a backslash or bracket seems to " +
+          "be part of a name.",
+      ),
+    warnings: z.array(z.string()).describe("Risks to review before saving."),
+    notes: z.array(z.string()).describe("Limits of the preview that need no confirmation."),
+  })
+  .meta({ title: "RulePreview" });
 
 export type Rule = z.infer<typeof ruleSchema>;
 export type RuleList = z.infer<typeof ruleListSchema>;
