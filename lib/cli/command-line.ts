@@ -15,6 +15,7 @@ import { AppError } from "@/lib/contract";
 import type { Host } from "@/lib/server/http";
 import { type Arguments, type Command, EXIT, type Output, UsageError, type Values } from "./command";
 import { systemDataFolder } from "./data-folder";
+import { checkDataFolderLinks } from "./data-folder-links";
 import { isRead } from "./other-clusters";
 import { type CommandRequest, parseArguments } from "./parser";
 import { ConsoleError } from "./remote/failures";
@@ -88,8 +89,10 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
     const config = checkSettings();
     if (config === null) return EXIT.usage;
     url = selectConsole({ name, command, values }, readSettings());
-    if (url === null) checkDirectFlags(config, values);
-    else warnOfIgnoredFlags(settings, url);
+    if (url === null) {
+      checkDataFolderLinks(config.dataDir);
+      checkDirectFlags(config, values);
+    } else warnOfIgnoredFlags(settings, url);
     for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
   }
   const found = { words, values, rest, output: outputOf(values.json === true), signal: stop.signal };

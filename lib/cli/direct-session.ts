@@ -12,8 +12,9 @@ import { readSettings } from "@/lib/config";
 import { AppError, type Endpoint, mayUse, needsShellToken, type Person, SHELL_TOKEN_COMMAND } from "@/lib/contract";
 import { embeddedNodesIn } from "@/lib/embedded";
 import { findHoldsNamed, readHoldsOf } from "@/lib/history";
-import { BootError, clusterConfigsOf, openSingleCluster, type Runtime } from "@/lib/server";
+import { BootError, clusterConfigsOf, openSingleCluster, type Runtime, storePlaceOf } from "@/lib/server";
 import type { Arguments, Command } from "./command";
+import { noteNewDatabase } from "./new-database";
 import { formatNextCommand } from "./next-command";
 import { isRead, selectCluster } from "./other-clusters";
 import { personOf, userName } from "./person";
@@ -68,6 +69,7 @@ export async function openDirectSession(
   const embeddedNodes = isEmbedded ? await nodesOfConsole(config.dataDir) : undefined;
   const runtime = await openSingleCluster(config, caller, { ...options, only, embeddedNodes });
   const { rules, store } = runtime.cluster;
+  if (store.isNew) noteNewDatabase(storePlaceOf(config), given.output);
   if (!rules.isLoaded) {
     given.output.note(`Warning: rules and recorded holds are not loaded. ${plain(store.failure?.message ?? "")}`);
   }

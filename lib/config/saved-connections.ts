@@ -1,7 +1,7 @@
 // The connections that were saved in the browser, in the data folder.
 
-import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { createHash, randomUUID } from "node:crypto";
+import { closeSync, existsSync, mkdirSync, openSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import * as z from "zod";
 import { connectionIdSchema } from "@/lib/contract";
@@ -51,16 +51,33 @@ export function isTlsUrl(url: string): boolean {
   return /^(rediss|sentinels):/i.test(url);
 }
 
-/** The engine and redis-cli take certificates only as files. @returns the connection's URLs with those files */
-export function writeTlsFiles(dataDir: string, { nodes, tls }: SavedConnection): readonly string[] {
+/**
+ * The engine and redis-cli take certificates only as files.
+ *
+ * @param onCreated called for the folder and each new file, before it is written to
+ * @returns the connection's URLs with those files
+ */
+export function writeTlsFiles(
+  dataDir: string,
+  { nodes, tls }: SavedConnection,
+  onCreated?: (path: string) => void,
+): readonly string[] {
   const folder = resolve(/* turbopackIgnore: true */ dataDir, TLS_FOLDER);
   const write = (pem: string): string | null => {
     if (pem === "") return null;
     const path = join(/* turbopackIgnore: true */ folder, nameFile(pem));
     if (existsSync(path)) return path;
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    writeFileSync(`${path}.tmp`, `${pem}\n`, { mode: 0o600, flush: true });
-    renameSync(`${path}.tmp`, path);
+    onCreated?.(folder);
+    const temporary = `${path}.${randomUUID()}.tmp`;
+    const file = openSync(temporary, "wx", 0o600);
+    try {
+      onCreated?.(temporary);
+      writeFileSync(file, `${pem}\n`, { flush: true });
+    } finally {
+      closeSync(file);
+    }
+    renameSync(temporary, path);
     return path;
   };
   const options = optionsIn({ cacert: write(tls.cacert), cert: write(tls.cert), key: write(tls.key) });

@@ -18,6 +18,7 @@ import { pipeline } from "node:stream/promises";
 import { sql } from "kysely";
 import { copyPostgres, countRows, mergeSqlite, type OnRows } from "./copy";
 import { OWNER_ONLY, type StoreDatabase, type StorePlace, withConnection } from "./database";
+import { inheritOwner } from "./inherit-owner";
 import { migrateSqlite, readSchemaVersion } from "./migrator";
 import { diagnosePostgres } from "./postgres-errors";
 import { checkLength, checkPages, errorCode, fileSize, isDamage } from "./sqlite-file";
@@ -34,6 +35,8 @@ export interface Restored {
   readonly entries: number;
   /** The file was written with a write-ahead log that is not beside it, so it may lack its newest rows. */
   readonly mayBeIncomplete: boolean;
+  /** The database did not exist before. */
+  readonly isNew: boolean;
   /** What was left out because the database has its own version. */
   readonly warnings: readonly string[];
 }
@@ -103,8 +106,8 @@ export async function restoreBackup(
         await checkPages(source, "integrity_check");
         await readSchemaVersion(source);
         await migrateSqlite(source);
-        const warnings = await mergeInto(place, source, onRows);
-        return { entries: await countRows(source, "actions"), mayBeIncomplete, warnings };
+        const merged = await mergeInto(place, source, onRows);
+        return { entries: await countRows(source, "actions"), mayBeIncomplete, ...merged };
       });
     });
   } catch (cause) {
@@ -129,7 +132,11 @@ async function writeSnapshot(place: StorePlace, path: string, onRows: OnRows): P
   });
 }
 
-async function mergeInto(place: StorePlace, source: StoreDatabase, onRows: OnRows): Promise<string[]> {
+async function mergeInto(
+  place: StorePlace,
+  source: StoreDatabase,
+  onRows: OnRows,
+): Promise<Pick<Restored, "isNew" | "warnings">> {
   if (
     place.kind === "file" &&
     (await fileSize(place.path)) === null &&
@@ -137,19 +144,24 @@ async function mergeInto(place: StorePlace, source: StoreDatabase, onRows: OnRow
   ) {
     // A new database appears only when it is complete, so a failure leaves no empty one for a console to start with.
     await mkdir(dirname(place.path), { recursive: true });
-    return withTemporaryFile(dirname(resolve(place.path)), async (draft) => {
-      await withConnection({ kind: "file", path: draft }, "encoded", async (target) => {
-        await migrateSqlite(target);
-        await target.transaction().execute((transaction) => mergeSqlite(source, transaction, onRows));
-      });
-      await publish(draft, place.path);
-      return [];
-    });
+    return withTemporaryFile(
+      dirname(resolve(place.path)),
+      async (draft) => {
+        await withConnection({ kind: "file", path: draft }, "encoded", async (target) => {
+          await migrateSqlite(target);
+          await target.transaction().execute((transaction) => mergeSqlite(source, transaction, onRows));
+        });
+        await publish(draft, place.path);
+        return { isNew: true, warnings: [] };
+      },
+      inheritOwner,
+    );
   }
   // Restored rows keep their own cluster and console.
   const store = await Store.open(place, { cluster: "", console: "" });
   try {
-    return await store.write((transaction) => mergeSqlite(source, transaction, onRows));
+    const warnings = await store.write((transaction) => mergeSqlite(source, transaction, onRows));
+    return { isNew: store.isNew, warnings };
   } finally {
     await store.close();
   }
@@ -189,11 +201,17 @@ async function chooseTemporaryFolder(spare: string): Promise<string> {
   }
 }
 
-async function withTemporaryFile<Result>(parent: string, work: (path: string) => Promise<Result>): Promise<Result> {
+async function withTemporaryFile<Result>(
+  parent: string,
+  work: (path: string) => Promise<Result>,
+  onCreated?: (path: string) => void,
+): Promise<Result> {
   const folder = await mkdtemp(join(parent, ".redlock-partial-"));
   try {
+    onCreated?.(folder);
     const path = join(folder, "copy.db");
-    await writeFile(path, "", { mode: OWNER_ONLY });
+    await writeFile(path, "", { mode: OWNER_ONLY, flag: "wx" });
+    onCreated?.(path);
     return await work(path);
   } finally {
     // On NFS this fails while the driver still has the file open, which must not hide the result.

@@ -32,6 +32,7 @@ const UNOPENED = new Kysely<Tables>({
 export class Connection {
   readonly place: StorePlace;
   readonly availability: Availability;
+  isNew = false;
   /** The latest reads of a file. None rejects. */
   readonly #reads: Promise<unknown>[] = [];
   #waitingReads = 0;
@@ -122,7 +123,9 @@ export class Connection {
   }
 
   async #open(): Promise<void> {
-    const database = await openDatabase(this.place);
+    const database = await openDatabase(this.place, () => {
+      this.isNew = true;
+    });
     this.#inode = this.place.kind === "file" ? await readInode(this.place.path) : null;
     this.#direct = database;
     this.#guarded = this.#guard(database);

@@ -1,5 +1,6 @@
 import { access, constants, open, rm } from "node:fs/promises";
 import { Kysely, PostgresDialect, PostgresQueryCompiler } from "kysely";
+import { inheritOwner } from "./inherit-owner";
 import { hasPendingMigrations, migratePostgres, migrateSqlite } from "./migrator";
 import { findNamespace, type Namespace, withNamespace } from "./postgres-namespace";
 import { createPool, type Timeouts } from "./postgres-pool";
@@ -30,14 +31,15 @@ const PAGE_CHECK_BYTES_MAX = 64 * 1024 * 1024;
  *
  * @throws the error of the file system or the database
  */
-export async function openDatabase(place: StorePlace): Promise<StoreDatabase> {
-  if (place.kind === "file") return openFile(place.path);
+export async function openDatabase(place: StorePlace, onCreated?: () => void): Promise<StoreDatabase> {
+  if (place.kind === "file") return openFile(place.path, onCreated);
   const { database, namespace } = await connectPostgres(place.url, "encoded", TIMEOUTS);
   try {
     // A current database needs neither a lock nor the permission to create tables.
     if (await hasPendingMigrations(database, namespace)) {
       const owner = await connectPostgres(place.url, "encoded", MAINTENANCE_TIMEOUTS);
-      await migratePostgres(owner.database, owner.namespace).finally(() => owner.database.destroy());
+      const isNew = await migratePostgres(owner.database, owner.namespace).finally(() => owner.database.destroy());
+      if (isNew) onCreated?.();
     }
     return database;
   } catch (error) {
@@ -74,13 +76,14 @@ function connectSqlite(path: string, text: TextForm, useWal: boolean): StoreData
   return new Kysely<Tables>({ dialect, plugins: [decodeResults] });
 }
 
-async function openFile(path: string): Promise<StoreDatabase> {
+async function openFile(path: string, onCreated?: () => void): Promise<StoreDatabase> {
   const isNew = await makeFile(path);
   if (!isNew) await checkLength(path);
   const database = connectSqlite(path, "encoded", true);
   try {
     if (((await fileSize(path)) ?? 0) <= PAGE_CHECK_BYTES_MAX) await checkPages(database, "quick_check");
     await migrateSqlite(database);
+    if (isNew) onCreated?.();
     return database;
   } catch (error) {
     await database.destroy();
@@ -101,6 +104,7 @@ async function makeFile(path: string): Promise<boolean> {
   try {
     // Only its owner may read it: reasons and notes may name customers. SQLite gives its other files the same rights.
     await (await open(path, "ax", OWNER_ONLY)).close();
+    inheritOwner(path);
     return true;
   } catch (error) {
     if (errorCode(error) !== "EEXIST") throw error;

@@ -8,6 +8,7 @@ export { FIRST_CLUSTER, storedClusterName } from "./cluster-name";
 export { OWNER_ONLY, openDatabase, type StorePlace } from "./database";
 export { addDeletions, type Deletion, joinDeletions, lockDeletions, omitPattern, readDeletions } from "./deletions";
 export { EMBEDDED_CLUSTER, separateEmbeddedRows } from "./embedded-rows";
+export { inheritOwner } from "./inherit-owner";
 export { readLastConsole } from "./last-console";
 export { Notes } from "./notes";
 export { StoredRules } from "./rules";

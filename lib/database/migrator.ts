@@ -19,14 +19,17 @@ export async function migrateSqlite(database: AnyDatabase, version?: string): Pr
 /**
  * Applies pending migrations in one transaction. Kysely's migrator does not fit a shared database: it takes a session lock, and creates its
  * own tables outside the transaction.
+ *
+ * @returns whether the database had none of the console's tables
  */
-export async function migratePostgres(database: AnyDatabase, namespace: Namespace): Promise<void> {
+export async function migratePostgres(database: AnyDatabase, namespace: Namespace): Promise<boolean> {
   const table = sql.id(namespace.migrationTable.schema, namespace.migrationTable.name);
   // Whatever the default isolation level, a console that waited for the lock must see what the previous one did.
   const builder = database.transaction().setIsolationLevel("read committed");
-  await builder.execute(async (transaction) => {
+  return builder.execute(async (transaction) => {
     await sql`SELECT pg_advisory_xact_lock(${sql.lit(MIGRATION_LOCK)})`.execute(transaction);
-    if (!(await hasMigrationTable(transaction, namespace))) {
+    const isNew = !(await hasMigrationTable(transaction, namespace));
+    if (isNew) {
       await sql`CREATE TABLE ${table} (name text PRIMARY KEY, timestamp text NOT NULL)`.execute(transaction);
     }
     for (const [name, migration] of await readPending(transaction, namespace)) {
@@ -35,6 +38,7 @@ export async function migratePostgres(database: AnyDatabase, namespace: Namespac
         transaction,
       );
     }
+    return isNew;
   });
 }
 

@@ -69,6 +69,11 @@ export class Store {
     return this.#connection.place.kind === "file";
   }
 
+  /** Whether this process created the file, or the tables in PostgreSQL. */
+  get isNew(): boolean {
+    return this.#connection.isNew;
+  }
+
   /** Whether it is open and can be read. Writes may still fail, as on a full disk. */
   get isAvailable(): boolean {
     return this.#connection.availability.failure === null;

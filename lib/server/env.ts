@@ -7,7 +7,7 @@ import {
   writeTlsFiles,
 } from "@/lib/config";
 import { messageOf } from "@/lib/contract";
-import { EMBEDDED_CLUSTER } from "@/lib/database";
+import { EMBEDDED_CLUSTER, inheritOwner } from "@/lib/database";
 import { avoidPorts } from "@/lib/embedded";
 
 export type { Config };
@@ -55,7 +55,7 @@ export function configureConnection(config: Config, connection: SavedConnection,
     label: id,
     recordId: id,
     clusterCount,
-    nodes: writeTlsFiles(config.dataDir, connection),
+    nodes: writeTlsFiles(config.dataDir, connection, inheritOwner),
     keyPatterns: keyPatterns ?? config.keyPatterns,
     readOnly: readOnly || config.readOnly,
     identifyHolders: connection.identifyHolders ?? config.identifyHolders,

@@ -15,6 +15,7 @@ export const importAudit: LocalCommand = {
     const { describeDatabase, Store } = await import("@/lib/database");
     const { AUDIT_SPOOL_FOLDER, importAuditFile, listPendingFiles } = await import("@/lib/history");
     const { storePlaceOf } = await import("@/lib/server");
+    const { noteNewDatabase } = await import("../new-database");
     if (!existsSync(given) || !statSync(given).isDirectory()) throw new UsageError(`Not a folder: ${plain(given)}`);
     const folder = existsSync(join(given, AUDIT_SPOOL_FOLDER)) ? join(given, AUDIT_SPOOL_FOLDER) : given;
     const place = storePlaceOf(readSettings().config);
@@ -23,6 +24,7 @@ export const importAudit: LocalCommand = {
     const counts = { imported: 0, skipped: 0 };
     try {
       const store = await Store.open(place, { cluster: "main", console: "import-audit" });
+      if (store.isNew) noteNewDatabase(place, output);
       try {
         for (const name of await listPendingFiles(folder)) {
           signal.throwIfAborted();

@@ -32,8 +32,10 @@ export const restore: LocalCommand = {
     if (!existsSync(path)) throw new UsageError(`File not found: ${path}`);
     return runCopy(given, async (place, onRows) => {
       const { describeDatabase, restoreBackup } = await import("@/lib/database");
+      const { noteNewDatabase } = await import("../new-database");
       const { dataDir } = readSettings().config;
-      const { entries, mayBeIncomplete, warnings } = await restoreBackup(path, place, onRows, dataDir);
+      const { entries, isNew, mayBeIncomplete, warnings } = await restoreBackup(path, place, onRows, dataDir);
+      if (isNew) noteNewDatabase(place, given.output);
       given.output.note(
         `Restored ${path} into ${describeDatabase(place)}: ${entries} entries in its audit log (two per action).`,
       );

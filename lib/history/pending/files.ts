@@ -1,6 +1,6 @@
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
-import { dirname } from "node:path";
-import { errorCode, OWNER_ONLY, type StorePlace } from "@/lib/database";
+import { dirname, relative } from "node:path";
+import { errorCode, inheritOwner, OWNER_ONLY, type StorePlace } from "@/lib/database";
 
 /** Where rows wait for the database. Several processes may share the folder. */
 export interface PendingOptions {
@@ -27,9 +27,13 @@ export async function writeDurably(
   await mkdir(dirname(path), { recursive: place.kind !== "file" }).catch((error: unknown) => {
     if (errorCode(error) !== "EEXIST") throw error;
   });
+  if (relative(dataDir, dirname(path)) !== "") inheritOwner(dirname(path));
   const temporary = `${path}.tmp`;
-  const file = await open(temporary, "w", OWNER_ONLY);
+  // A leftover is not opened: it could be a link.
+  await rm(temporary, { force: true });
+  const file = await open(temporary, "wx", OWNER_ONLY);
   try {
+    inheritOwner(temporary);
     await file.writeFile(`${JSON.stringify(value)}\n`);
     await file.sync();
     await rename(temporary, path);

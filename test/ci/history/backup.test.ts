@@ -136,8 +136,9 @@ describeStores("stored data", (newPlace) => {
     expect(statSync(backup).mode & 0o777).toBe(0o600);
     copyFileSync(backup, moved);
     const target = await newPlace();
-    for (const _ of [1, 2])
+    for (const isNew of [true, false])
       expect(await restoreBackup(moved, target)).toEqual({
+        isNew,
         entries: NAMES.length,
         mayBeIncomplete: false,
         warnings: [],

@@ -48,6 +48,6 @@ test("a backup is restored without a usable temporary folder", async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   await createBackup({ kind: "file", path: source }, backup);
   const restored = await restoreBackup(backup, { kind: "file", path: target }, undefined, join(folder, "data"));
-  expect(restored).toEqual({ entries: 0, mayBeIncomplete: false, warnings: [] });
+  expect(restored).toEqual({ entries: 0, isNew: true, mayBeIncomplete: false, warnings: [] });
   expect(statSync(target).size).toBeGreaterThan(0);
 });
