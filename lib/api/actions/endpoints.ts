@@ -47,22 +47,107 @@ import { revoke } from "./removal/revoke";
 import { listRules, previewRule, removeRule, saveRule } from "./rules/rules";
 import { checkTrace, trace, traceRefused } from "./traces/trace";
 
-/** Every endpoint that answers with JSON. If several match a path, the first one is used. */
-export const ENDPOINTS = [
-  ...[listClusters, readCluster, bootstrap, drain, undrain, setFault, healFault],
-  ...[listLocks, acquire, readLock, extend, release, bulkForceExpire, forceExpire, bulkRevoke, revoke],
-  ...[listConnections, saveConnection, removeConnection, sampleOtherDatabases],
-  requestRelease,
-  findKeys,
-  searchHolds,
-  checkTrace,
-  ...[trace, traceRefused, listHolds, listStats, readHoldTimes, listCauses, readCause, listNotes, addNote, endNote],
-  ...[listFamilies, listClients, readClient],
-  ...[reviewPossibleLocks, listRules, previewRule, saveRule, removeRule],
-  ...[listAlerts, mute, endMute, testWebhook],
-  ...[listIncidents, discover, listActions, listHistory, readHistoryMoment, setDemonstration],
-  ...[readLab, listLabScenarios, startLabScenario, startLabRun, readLabRun, stopLabRun, takeOverLabRun, commandLabRun],
-];
+/** Every endpoint that answers with JSON, by OpenAPI tag and operation ID. */
+export const ENDPOINT_GROUPS = {
+  Locks: {
+    description: "Read, acquire, release and remove locks.",
+    endpoints: {
+      listLocks,
+      acquireLock: acquire,
+      readLock,
+      extendLock: extend,
+      releaseLock: release,
+      bulkForceExpire,
+      forceExpireLock: forceExpire,
+      bulkRevoke,
+      revokeLock: revoke,
+      requestRelease,
+      findKeys,
+      listFamilies,
+      listNotes,
+      addNote,
+      removeNote: endNote,
+    },
+  },
+  Nodes: {
+    description: "Clusters, their nodes and their quorum.",
+    endpoints: {
+      listClusters,
+      readCluster,
+      bootstrapCluster: bootstrap,
+      drainNode: drain,
+      undrainNode: undrain,
+      setFault,
+      clearFault: healFault,
+    },
+  },
+  Connections: {
+    description: "Clusters that were connected in the page.",
+    endpoints: { listConnections, saveConnection, removeConnection },
+  },
+  Holders: {
+    description: "Client processes, and traces that find holders and waiters.",
+    endpoints: { listClients, readClient, checkTrace, traceLock: trace, traceRefused },
+  },
+  Issues: {
+    description: "Issues, alerts and silences.",
+    endpoints: {
+      listIssues: listCauses,
+      readIssue: readCause,
+      listAlerts,
+      addSilence: mute,
+      removeSilence: endMute,
+      testWebhook,
+    },
+  },
+  Rules: {
+    description: "Which keys are locks.",
+    endpoints: {
+      reviewPossibleLocks,
+      listRules,
+      previewRule,
+      saveRule,
+      removeRule,
+      sampleKeys: discover,
+      sampleOtherDatabases,
+    },
+  },
+  History: {
+    description: "Recorded holds, statistics, incidents and the audit log.",
+    endpoints: {
+      listHolds,
+      searchHolds,
+      listStats,
+      readHoldTimes,
+      listIncidents,
+      listAuditEntries: listActions,
+      listHistory,
+      readHistoryMoment,
+    },
+  },
+  Lab: {
+    description: "The demonstration and the lab's scenarios.",
+    endpoints: {
+      setDemonstration,
+      readLab,
+      listLabScenarios,
+      startLabScenario,
+      startLabRun,
+      readLabRun,
+      stopLabRun,
+      takeOverLabRun,
+      commandLabRun,
+    },
+  },
+};
+
+type ValueOf<Table> = Table extends unknown ? Table[keyof Table] : never;
+type AnyEndpoint = ValueOf<ValueOf<typeof ENDPOINT_GROUPS>["endpoints"]>;
+
+/** If several match a path, the first one is used. */
+export const ENDPOINTS = Object.values(ENDPOINT_GROUPS).flatMap(({ endpoints }) =>
+  Object.values<AnyEndpoint>(endpoints),
+);
 
 /** The types of their requests and answers. */
 export type Calls = CallsOf<(typeof ENDPOINTS)[number]>;

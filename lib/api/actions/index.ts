@@ -10,7 +10,7 @@ export type {
   ConsoleContext,
   ConsoleServices,
 } from "./context";
-export { type Calls, ENDPOINTS } from "./endpoints";
+export { type Calls, ENDPOINT_GROUPS, ENDPOINTS } from "./endpoints";
 export { alertsNow } from "./issues/alerts";
 export { readCauses } from "./issues/causes";
 export { bootstrap, bootstrapAnswerSchema } from "./nodes/bootstrap";

@@ -129,7 +129,7 @@ const labEvents = endpoint("GET /lab/events", {
 });
 
 /** The endpoints that answer with server-sent events. */
-export const STREAMS = [events, labEvents];
+export const STREAMS = { streamEvents: events, streamLabEvents: labEvents };
 
 /** A stream that ends with the connection, the console, or the login of its request. */
 function streamFor(

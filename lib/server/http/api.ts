@@ -1,4 +1,5 @@
-import { type Calls, ENDPOINTS } from "@/lib/api/actions";
+import { SESSION_COOKIE } from "@/lib/access";
+import { type Calls, ENDPOINT_GROUPS, ENDPOINTS } from "@/lib/api/actions";
 import { checkPermission, createCaller, runEndpoint } from "@/lib/api/run-endpoint";
 import { AppError, type Endpoint, mayUse, openApiDocument, type Person, refusedField } from "@/lib/contract";
 import type { ClusterRuntime } from "../cluster";
@@ -168,7 +169,7 @@ export const onlyGet = Object.fromEntries(
   ]),
 );
 
-const ALL = [...ENDPOINTS, ...STREAMS, ...SESSION_ENDPOINTS];
+const ALL = [...ENDPOINTS, ...Object.values(STREAMS), ...Object.values(SESSION_ENDPOINTS)];
 
 /** Handles every request below `/api/v1`. */
 export const api = apiOf(ALL);
@@ -180,4 +181,11 @@ export function routeOf(...names: readonly (keyof Calls)[]): Record<Method, Rout
 }
 
 /** The OpenAPI document of all of it. */
-export const openApi = () => openApiDocument(ALL);
+export function openApi(basePath: string = ""): object {
+  const groups = {
+    ...ENDPOINT_GROUPS,
+    Events: { description: "Server-sent events.", endpoints: STREAMS },
+    Session: { description: "Logins and permissions.", endpoints: SESSION_ENDPOINTS },
+  };
+  return openApiDocument(groups, { basePath, sessionCookie: SESSION_COOKIE });
+}

@@ -77,11 +77,11 @@ export function metrics(request: Request): Promise<Response> {
 }
 
 /** A route outside of `/api/v1` that every viewer may read. */
-export function behindLogin(answer: () => Response): (request: Request) => Promise<Response> {
+export function behindLogin(answer: (basePath: string) => Response): (request: Request) => Promise<Response> {
   return (request) =>
     whenStarted(request, async () => {
       await authenticate(request);
-      return answer();
+      return answer((await getConsole()).config.basePath);
     });
 }
 

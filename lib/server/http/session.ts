@@ -89,7 +89,7 @@ const readMe = endpoint("GET /me", {
   run: async (_, { caller: { person } }: SessionContext) => meOf(person),
 });
 
-export const SESSION_ENDPOINTS = [logIn, logOut, readWays, readMe];
+export const SESSION_ENDPOINTS = { logIn, logOut, listLoginMethods: readWays, readMe };
 
 function meOf(person: Person): Me {
   const { name, role, patterns, clusters } = person;

@@ -108,6 +108,8 @@ const TABLE = {
     sources: [apt("postgresql"), conda("postgresql")],
     install: { dnf: "postgresql-server", pacman: "postgresql", apk: "postgresql", brew: "postgresql@17" },
   },
+  curl: { label: "curl", commands: ["curl"], sources: [apt("curl"), conda("curl")], install: { brew: "curl" } },
+  jq: { label: "jq", commands: ["jq"], sources: [apt("jq"), conda("jq")], install: { brew: "jq" } },
   nginx: {
     label: "nginx",
     commands: ["nginx"],

@@ -10,14 +10,28 @@ interface Operation {
 const document = openApi() as { paths: Record<string, Record<string, Operation>> };
 
 describe("the OpenAPI document", () => {
-  it("names the fields of a body and the parameters of a path", () => {
+  it("names the schema of a body and the parameters of a path", () => {
     const operation = document.paths["/api/v1/locks/{id}/force-expire"]?.post;
     expect(operation?.parameters).toEqual([
       expect.objectContaining({ name: "id", in: "path", required: true }),
       expect.objectContaining({ name: "cluster", in: "query", required: false }),
     ]);
-    expect(JSON.stringify(operation?.requestBody)).toContain('"fingerprint"');
+    expect(JSON.stringify(operation?.requestBody)).toContain("#/components/schemas/ForceExpire");
     expect(document.paths["/api/v1/locks"]?.get?.parameters.map(({ name }) => name)).toContain("cursor");
+  });
+
+  it("describes every field and parameter", () => {
+    const missing: string[] = [];
+    const visit = (node: unknown, path: string): void => {
+      if (typeof node !== "object" || node === null) return;
+      for (const [name, child] of Object.entries(node)) {
+        if (/\.(properties|parameters)$/.test(path) && !child.description)
+          missing.push(`${path}.${child.name ?? name}`);
+        visit(child, `${path}.${name}`);
+      }
+    };
+    visit(document, "");
+    expect(missing).toEqual([]);
   });
 
   it("says which query parameters are required", () => {

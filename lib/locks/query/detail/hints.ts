@@ -32,6 +32,10 @@ export function hintsOf(lock: LockState, layouts: Layouts): string[] {
       `${lock.layout?.label ?? "Its client"} keeps the key after its holders expire. The last holder has expired, so clients of this library can acquire the lock.`,
     );
   }
+  if (lock.verdict === "free" && /%[0-9A-F]{2}/.test(lock.resource))
+    hints.push(
+      "This name looks percent-encoded, so the lock that you mean may be held. Use its plain name, or in the API its pathId.",
+    );
   const unread = lock.nodes.flatMap(({ node, reading }) => (reading === "unknown" ? [node] : []));
   if (lock.verdict === "free" && unread.length > 0) {
     hints.push(`A key may remain on ${unread.join(", ")}, which could not be read.`);
