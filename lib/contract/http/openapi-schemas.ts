@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { capitalize } from "../helpers/words";
 import { COMMON_FIELDS } from "./common-fields";
 
 export type JsonSchema = z.core.JSONSchema.JSONSchema;
@@ -19,23 +20,27 @@ export class SchemaComponents {
     return Object.fromEntries([...this.#byName].sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 
-  #visit(schema: JsonSchema, io: Direction): JsonSchema {
-    const { title, description, default: fallback, ...model } = schema;
+  /** @param place names an object without a title, since some generators fail on unnamed objects in unions */
+  #visit(schema: JsonSchema, io: Direction, place?: string): JsonSchema {
+    const { title = schema.properties && place, description, default: fallback, ...model } = schema;
+    const prefix = title ?? place ?? "";
     for (const key of ["anyOf", "oneOf", "allOf"] as const)
-      model[key] &&= model[key].map((each) => this.#visit(each, io));
+      model[key] &&= model[key].map((each, index, all) =>
+        this.#visit(each, io, prefix + nameAlternative(each, index, all)),
+      );
     for (const key of ["items", "additionalProperties", "propertyNames"] as const)
-      if (typeof model[key] === "object") model[key] = this.#visit(model[key] as JsonSchema, io);
+      if (typeof model[key] === "object") model[key] = this.#visit(model[key] as JsonSchema, io, `${prefix}Item`);
     model.properties &&= Object.fromEntries(
       Object.entries(model.properties).map(([name, field]) => [
         name,
-        this.#visit(describeField(name, field as JsonSchema), io),
+        this.#visit(describeField(name, field as JsonSchema), io, prefix + capitalize(name)),
       ]),
     );
     // Later versions add fields to responses, which a generated client must accept.
     if (io === "output" && model.additionalProperties === false) model.additionalProperties = undefined;
     const ofField = { description, default: fallback };
     if (title === undefined) return { ...model, ...ofField };
-    const isInputModel = io === "input" && model.enum === undefined && !/(Request|Input)$/.test(title);
+    const isInputModel = io === "input" && model.enum === undefined && !/Request|Input/.test(title);
     return { $ref: this.#add(isInputModel ? `${title}Input` : title, model), ...ofField };
   }
 
@@ -45,6 +50,13 @@ export class SchemaComponents {
     this.#byName.set(name, model);
     return `#/components/schemas/${name}`;
   }
+}
+
+/** By its discriminator, if it has one. The only object of a union needs no name of its own. */
+function nameAlternative({ properties = {} }: JsonSchema, index: number, all: readonly JsonSchema[]): string {
+  if (all.filter(({ type }) => type !== "null").length === 1) return "";
+  const [kind = index + 1] = Object.values(properties).flatMap((field) => (field as JsonSchema).const ?? []);
+  return String(kind).split("_").map(capitalize).join("");
 }
 
 /** Zod puts the description of a nullable schema on its first alternative. */

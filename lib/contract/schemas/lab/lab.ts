@@ -328,7 +328,7 @@ export const labSchema = z
     runs: z.array(labRunSummarySchema).describe("Recent runs, newest first."),
     audience: labAudienceSchema.describe("The open lab pages."),
   })
-  .meta({ title: "Lab" });
+  .meta({ title: "LabOverview" });
 
 /** The scenarios, and whether they can be played here. */
 export const labScenariosSchema = labSchema.pick({ unavailableBecause: true, scenarios: true });
