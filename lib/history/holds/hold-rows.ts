@@ -74,7 +74,8 @@ export async function writeHolds(
     for (let from = 0; from < locks.length; from += LOCKS_PER_QUERY) {
       const next = locks.slice(from, from + LOCKS_PER_QUERY).flatMap((ofLock) => ofLock[round] ?? []);
       const near = groupedBy(await readNear(transaction, cluster, next), (row) => row.resource_hash);
-      for (const row of next) await writeHold(transaction, cluster, row, near.get(row.resource_hash) ?? []);
+      const writes = next.flatMap((row) => planWrite(row, near.get(row.resource_hash) ?? []) ?? []);
+      await applyWrites(transaction, cluster, writes);
     }
     locks = locks.filter((ofLock) => ofLock.length > round + 1);
   }
@@ -95,23 +96,39 @@ function readNear(transaction: Transaction<Tables>, cluster: string, rows: reado
   return queries.reduce((all, query) => all.unionAll(query)).execute();
 }
 
-async function writeHold(
-  transaction: Transaction<Tables>,
-  cluster: string,
-  row: HoldRow,
-  near: readonly HoldRow[],
-): Promise<void> {
+interface HoldWrite {
+  readonly row: HoldRow;
+  /** The starts of the stored versions that it replaces. Each console dates a hold itself. */
+  readonly starts: readonly number[];
+}
+
+/** @returns null if a stored version knows more */
+function planWrite(row: HoldRow, near: readonly HoldRow[]): HoldWrite | null {
   const hold = decodeHold(row);
   const same = near.map(decodeHold).filter((other) => other.startedAt === hold.startedAt || isSameHold(hold, other));
-  if (same.some((other) => knowsMore(other, hold))) return;
-  const starts = same.map(({ startedAt }) => startedAt);
-  if (starts.length > 0)
+  return same.some((other) => knowsMore(other, hold)) ? null : { row, starts: same.map(({ startedAt }) => startedAt) };
+}
+
+/** At most two statements, since thousands of lasting holds are written again every minute. */
+async function applyWrites(
+  transaction: Transaction<Tables>,
+  cluster: string,
+  writes: readonly HoldWrite[],
+): Promise<void> {
+  const replacing = writes.filter(({ starts }) => starts.length > 0);
+  if (replacing.length > 0)
     await transaction
       .deleteFrom("holds")
-      .where((build) => build.and({ cluster, resource_hash: row.resource_hash }))
-      .where("started_at", "in", starts)
+      .where((build) =>
+        build.or(
+          replacing.map(({ row: { resource_hash }, starts }) =>
+            build.and({ cluster, resource_hash }).and("started_at", "in", starts),
+          ),
+        ),
+      )
       .execute();
-  await addRows(transaction, "holds", [{ ...row, cluster }]);
+  const rows = writes.map(({ row }) => ({ ...row, cluster }));
+  await addRows(transaction, "holds", rows);
 }
 
 /** Versions of a hold arrive in any order: from two queues, other consoles and files. */
