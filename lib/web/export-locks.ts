@@ -1,9 +1,8 @@
-import { type ListFilter, type LockState, listQuery, mayLackLocks, type Scan } from "@/lib/contract";
+import { type ListFilter, type LockState, listQuery, mayLackLocks, readLockPages, type Scan } from "@/lib/contract";
 import { readPage } from "./read-pages";
 
-const PAGE_LOCKS = 1000;
 /** Limit, because the page holds the whole file in memory. */
-const PAGES_MAX = 200;
+const LOCKS_MAX = 200_000;
 
 export type ExportFormat = "csv" | "json";
 
@@ -25,18 +24,12 @@ export interface ExportedFile {
   readonly text: string;
 }
 
-/** Exports all locks that match the filter. The server keeps the order of the first page, so no lock that exists all the time is missed. @throws ApiError */
+/** Exports all locks that match the filter. No lock that exists all the time is missed. @throws ApiError */
 export async function exportLocks(asked: ListFilter, format: ExportFormat): Promise<ExportedFile> {
-  const locks = new Map<string, LockState>();
-  let cursor: string | undefined;
-  for (let pages = 1; ; pages += 1) {
-    const { nextCursor, scan, readAt: at, ...page } = await readPage(listQuery(asked), { limit: PAGE_LOCKS, cursor });
-    for (const lock of page.locks) locks.set(lock.id, lock);
-    cursor = nextCursor ?? undefined;
-    if (nextCursor !== null && pages < PAGES_MAX) continue;
-    const filter = { q: asked.q, show: asked.preset, sort: asked.sort };
-    return exportedFile({ locks: [...locks.values()], isWhole: nextCursor === null, scan, at, filter }, format);
-  }
+  const list = listQuery(asked);
+  const { locks, total, scan, readAt } = await readLockPages((range) => readPage(list, range), asked.sort, LOCKS_MAX);
+  const filter = { q: asked.q, show: asked.preset, sort: asked.sort };
+  return exportedFile({ locks, isWhole: total === locks.length, scan, at: readAt, filter }, format);
 }
 
 /** The name contains `partial` if the list may be incomplete. */

@@ -9,7 +9,10 @@ import {
 import { call } from "./request";
 
 /** @param list filter and order, as `listQuery` encodes them @throws ApiError */
-export function readPage(list: string, range: Pick<LocksQuery, "limit" | "offset" | "cursor">): Promise<LockList> {
+export function readPage(
+  list: string,
+  range: Partial<Pick<LocksQuery, "sort" | "limit" | "offset" | "cursor">>,
+): Promise<LockList> {
   return call("GET /locks", { query: { ...Object.fromEntries(new URLSearchParams(list)), ...range } });
 }
 
@@ -23,8 +26,8 @@ export async function readFirstLocks(
   max: number,
 ): Promise<{ readonly locks: readonly LockState[]; readonly total: number }> {
   const list = listQuery(asked);
-  const { locks, total, nextCursor } = await readLockPages((range) => readPage(list, range), max);
+  const { locks, total } = await readLockPages((range) => readPage(list, range), asked.sort, max);
   // A released lock stays in the list for a moment.
   const present = locks.filter(({ verdict }) => verdict !== "free");
-  return { locks: present, total: nextCursor === null ? present.length : total };
+  return { locks: present, total: total === locks.length ? present.length : total };
 }

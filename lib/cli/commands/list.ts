@@ -8,6 +8,7 @@ import {
   type LockList,
   type LockState,
   looksLikeToken,
+  mayLackLocks,
   noteFormerHolder,
   noteUnextendable,
   readableKey,
@@ -52,7 +53,11 @@ export const list: Command = {
     await readAllKeys(session, output, signal);
     const q = [certainty, ...words].join(" ").trim();
     const query = { q, ...readSearchOptions(values), sort: String(values.sort ?? "verdict") };
-    const read = await readLockPages((range) => session.call("GET /locks", { query: { ...query, ...range } }), limit);
+    const read = await readLockPages(
+      (range) => session.call("GET /locks", { query: { ...query, ...range } }),
+      query.sort,
+      limit,
+    );
     const exactKey = read.locks.some(({ id }) => id === read.exactKey?.id) ? undefined : read.exactKey;
     const found = { ...read, exactKey, locks: await addTracedHolders(read.locks, session) };
     const terms = findHistoryTerms(session, `${q} ${query.exclude ?? ""}`, query.sort);
@@ -65,7 +70,7 @@ export const list: Command = {
     else if (found.total === 0) offerKeySearch(query.q, output, session);
     for (const note of listClientNotes(session)) output.note(plain(note));
     if (terms.length > 0) output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
-    return (await reportGaps(session, output)) || terms.length > 0 ? EXIT.unknown : EXIT.done;
+    return (await reportGaps(session, output, mayLackLocks(read.scan))) || terms.length > 0 ? EXIT.unknown : EXIT.done;
   },
 };
 

@@ -122,7 +122,7 @@ export async function takeAwayMatches(verb: Verb, given: Arguments, session: Ses
   const answers = targets.flatMap(({ resource }) => found.dryRuns.get(resource)?.answer ?? []);
   printCautions(verb, answers, output);
   for (const text of warnings) output.note(`Warning: ${plain(text)}`);
-  const isIncomplete = (await reportGaps(session, output)) || beyondLimit > 0;
+  const isIncomplete = (await reportGaps(session, output, !found.isScanComplete)) || beyondLimit > 0;
   if (reason === null) {
     if (targets.length > 0) printNextCommand(verb, { targets, previewId, mayRepeat }, given, session);
     return isIncomplete ? EXIT.unknown : EXIT.done;

@@ -1,7 +1,6 @@
-import { FAMILY_LOCKS_MAX, type FamilySummary, groupedBy, LOCK_STATUSES, PURPOSES } from "@/lib/contract";
+import { FAMILY_LOCKS_MAX, type FamilySummary, groupedBy, LOCK_STATUSES, PURPOSES, rankSeverity } from "@/lib/contract";
 import { RecentMap } from "../common/recent-map";
 import type { LockStore } from "../diagnose/lock-store";
-import { rankSeverity } from "../diagnose/rows/lock-rows";
 import type { LockRow } from "../diagnose/rows/row";
 import type { RowGroup } from "../diagnose/rows/row-groups";
 import { compareAges, selectFirst } from "../diagnose/rows/traits";

@@ -5,6 +5,8 @@ import {
   type LockList,
   type LocksQuery,
   maySeeLock,
+  type Order,
+  orderOf,
   type PageNow,
   resourceIdOf,
   type Scan,
@@ -13,12 +15,17 @@ import {
 } from "@/lib/contract";
 import type { LockStore } from "../diagnose/lock-store";
 import { IDLE_MS_MAX } from "../diagnose/rows/kept-orders";
-import { encodeListing, firstPlace, isWhole, type Listing, type Order, orderOf } from "../diagnose/rows/lock-rows";
+import { encodeListing, firstPlace, isWhole, type Listing } from "../diagnose/rows/lock-rows";
 import type { LockRow } from "../diagnose/rows/row";
 import type { ViewContext } from "../observe/context";
 
 /** One page of the locks that fit a query. */
 export type LockPage = Omit<LockList, "readAt" | "scan">;
+
+/** The longest cursor that the API accepts. */
+const CURSOR_MAX = 2048;
+/** A cursor has room for this many characters of a name, even if JSON escapes each one. */
+const CURSOR_NAME_MAX = 220;
 
 interface Rows {
   readonly page: readonly LockRow[];
@@ -36,8 +43,7 @@ interface Rows {
 export function pageOf(store: LockStore, query: LocksQuery & Listing, context: ViewContext): LockPage {
   const rows = store.rows.list(query, context);
   const order = orderOf(query.sort);
-  const { page, nextCursor } =
-    isWhole(query) && order.isSteady ? steadyPage(rows, query, order) : keptPage(store, rows, query, context);
+  const { page, nextCursor } = order.isSteady ? steadyPage(rows, query, order) : keptPage(store, rows, query, context);
   return {
     locks: page.map((row) => store.published(row.resource, context, query.reader)),
     total: rows.length,
@@ -55,26 +61,44 @@ function countExcluded({ rows }: LockStore, listing: Listing, context: ViewConte
   });
 }
 
-/** Where no lock ever changes its place, the last resource of a page says where the next one begins. */
-function steadyPage(rows: readonly LockRow[], { cursor, offset = 0, limit }: LocksQuery, order: Order): Rows {
-  const [sort, key, resource] = cursor === undefined ? [] : listIn(cursor);
-  if (cursor !== undefined && (sort !== order.name || typeof key !== "string" || typeof resource !== "string")) {
-    throw cursorRefused("it belongs to another query");
-  }
-  const start =
-    typeof resource === "string" ? firstPlace(rows, (row) => order.compareTo(row, resource, resource) > 0) : offset;
+/** Where no lock ever changes its place, the last resource of a page tells any console where the next one begins. */
+function steadyPage(rows: readonly LockRow[], query: LocksQuery, order: Order): Rows {
+  const { cursor, offset = 0, limit } = query;
+  const after = cursor === undefined ? null : readLastName(cursor, rows, query);
+  const start = after === null ? offset : firstPlace(rows, (row) => order.compareTo(row, after, after) > 0);
   const page = rows.slice(start, start + limit);
   const last = page.at(-1)?.resource;
-  const hasMore = last !== undefined && start + page.length < rows.length;
-  return { page, nextCursor: hasMore ? cursorOf(order.name, last, last) : null };
+  if (last === undefined || start + page.length >= rows.length) return { page, nextCursor: null };
+  const whole = cursorOf(order.name, hashListing(query), last);
+  if (whole.length <= CURSOR_MAX) return { page, nextCursor: whole };
+  // Half of a number would sort elsewhere.
+  const prefix = last.slice(0, CURSOR_NAME_MAX).replace(/\d+$/, "");
+  return { page, nextCursor: cursorOf(order.name, hashListing(query), prefix, hashName(last)) };
 }
 
-/** Everywhere else the order is kept from page to page. */
+/** The name after which a page begins. A cursor has only the beginning and the hash of a very long one. */
+function readLastName(cursor: string, rows: readonly LockRow[], query: LocksQuery): string {
+  const [sort, listing, name, nameHash] = listIn(cursor);
+  // Before 0.7, the cursor of an unfiltered list had the name in both places.
+  const isSameList = listing === hashListing(query) || (isWhole(query) && listing === name);
+  if (sort !== query.sort || !isSameList || typeof name !== "string")
+    throw cursorRefused("it belongs to another query");
+  const alike = nameHash === undefined ? [] : rows.filter(({ resource }) => resource.startsWith(name));
+  if (alike.length === 0) return name;
+  const last = alike.find(({ resource }) => hashName(resource) === nameHash);
+  if (last === undefined) throw cursorRefused("the lock that it names is no longer listed");
+  return last.resource;
+}
+
+function hashName(resource: string): string {
+  return hash("sha256", Buffer.from(resource, "utf16le"));
+}
+
+/** Every other order is kept from page to page, by this console. */
 function keptPage(store: LockStore, rows: readonly LockRow[], query: LocksQuery, context: ViewContext): Rows {
   const { cursor, offset = 0, limit } = query;
   const { keptOrders } = store.rows;
-  // Hashed, since `q` may contain a token.
-  const listing = hash("sha256", encodeListing(query));
+  const listing = hashListing(query);
   if (cursor === undefined) {
     const page = rows.slice(offset, offset + limit);
     if (offset + page.length >= rows.length) return { page, nextCursor: null };
@@ -86,7 +110,7 @@ function keptPage(store: LockStore, rows: readonly LockRow[], query: LocksQuery,
   if (order === undefined || typeof from !== "number" || !Number.isInteger(from) || from < 0) {
     const minutes = IDLE_MS_MAX / 60_000;
     throw cursorRefused(
-      `it belongs to another query, was not used for ${minutes} minutes, or the console was restarted`,
+      `it belongs to another query or console, was not used for ${minutes} minutes, or the console was restarted. With sort=resource, a cursor works on any console`,
     );
   }
   const find = store.rows.finder(query, context);
@@ -98,6 +122,11 @@ function keptPage(store: LockStore, rows: readonly LockRow[], query: LocksQuery,
     if (page.length === limit) return { page, nextCursor: cursorOf(id, place) };
     page.push(row);
   }
+}
+
+/** Hashed, since `q` may contain a token. */
+function hashListing(listing: Listing): string {
+  return hash("sha256", encodeListing(listing));
 }
 
 function cursorOf(...parts: readonly unknown[]): string {

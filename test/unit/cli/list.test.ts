@@ -3,7 +3,7 @@ import { list } from "@/lib/cli/commands/list";
 import { sessionOf } from "@/lib/cli/direct-session";
 import type { Runtime } from "@/lib/server";
 import { fakeMasters } from "../../support/fakes/fake-master";
-import { clusterOf, lockView } from "../../support/fakes/view-fixtures";
+import { clusterOf, lockView, scanOf } from "../../support/fakes/view-fixtures";
 import { contextOver } from "../api/actions/context-over";
 
 test.each([{ sort: "colour" }, { limit: "many" }])("list refuses %j as the API does", async (values) => {
@@ -27,7 +27,7 @@ test("list gives no time of availability for a holder that keeps renewing", asyn
       freeFromMs: 9300,
     }),
   );
-  const call = (async () => ({ locks, total: 2, nextCursor: null })) as unknown as typeof session.call;
+  const call = (async () => ({ locks, total: 2, nextCursor: null, scan: scanOf(5) })) as unknown as typeof session.call;
   const lines: string[] = [];
   const output = {
     isTerminal: false,

@@ -1,25 +1,4 @@
-// Reading and changing more locks than one request takes.
-
-import type { LockList } from "../../schemas/locks/answers";
-
-const PAGE_LOCKS = 1000;
-
-/** The first `max` locks of a list, with the other fields of its first page. */
-export async function readLockPages(
-  readPage: (range: { readonly limit: number; readonly cursor?: string }) => Promise<LockList>,
-  max: number,
-): Promise<LockList> {
-  const first = await readPage({ limit: Math.min(max, PAGE_LOCKS) });
-  const locks = [...first.locks];
-  let { nextCursor, total } = first;
-  while (nextCursor !== null && locks.length < max) {
-    const next = await readPage({ limit: Math.min(max - locks.length, PAGE_LOCKS), cursor: nextCursor });
-    locks.push(...next.locks);
-    ({ nextCursor, total } = next);
-  }
-  // Locks come and go between pages.
-  return { ...first, locks, nextCursor, total: nextCursor === null ? locks.length : Math.max(total, locks.length) };
-}
+// Sending more items than one request takes.
 
 export interface BatchOptions {
   /** Ends the work after the locks in progress. */

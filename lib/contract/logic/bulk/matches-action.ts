@@ -1,10 +1,11 @@
 // The requests of an action on all matches. The pages and the CLI supply only the transport.
 
 import { mayLackLocks } from "../../schemas/cluster/gaps";
-import type { LockList } from "../../schemas/locks/answers";
+import type { LockList, LockState } from "../../schemas/locks/answers";
 import type { LocksQuery } from "../../schemas/locks/inputs";
+import { compareLocks } from "../locks/lock-order";
 import type { LockStatusKind } from "../locks/lock-status";
-import { readLockPages } from "./batches";
+import { readLockPages } from "./lock-pages";
 import { type ItemResult, MATCHES_MAX, type MatchesPlan, type MatchesPreview, type Target } from "./matches";
 
 /** The API requires a reason. A dry run is not recorded. */
@@ -29,14 +30,23 @@ interface Transport<Result> {
   readonly signal: AbortSignal;
 }
 
+const compareByAttention = compareLocks("attention");
+
+/** Each console first saw a lock at another time, and all of them must choose the same `MATCHES_MAX` locks. */
+function compareWithoutAge(a: LockState, b: LockState): number {
+  return compareByAttention({ ...a, firstSeenAt: null }, { ...b, firstSeenAt: null });
+}
+
 /** Fixes the holds that match now, those with issues first. */
 export async function previewMatches<Result extends ItemResult>(
   { q, exclude, family }: Partial<Pick<LocksQuery, "q" | "exclude" | "family">>,
   { list, send, signal }: Transport<Result>,
 ): Promise<MatchesPreview<Result>> {
   // `family` alone is widened to the whole family: `tenant:7:job:*` lists the jobs of every tenant.
-  const query = { q, exclude, family, pattern: family, sort: "attention" };
-  const found = await readLockPages((range) => list({ ...query, ...range, count: "excluded" }), MATCHES_MAX);
+  const query = { q, exclude, family, pattern: family };
+  const readMatches = (more?: { readonly count: "excluded" }): Promise<LockList> =>
+    readLockPages((range) => list({ ...query, ...range, ...more }), "attention", MATCHES_MAX, compareWithoutAge);
+  const found = await readMatches({ count: "excluded" });
   // A released lock stays in the list for a moment.
   const matches = found.locks.filter(({ verdict }) => verdict !== "free");
   const items = matches.flatMap(({ id, resource, holder }) =>
@@ -44,13 +54,14 @@ export async function previewMatches<Result extends ItemResult>(
   );
   const results = await send(items, DRY_RUN);
   signal.throwIfAborted();
+  const rechecked = await readMatches();
   return {
     matches,
     dryRuns: new Map(results.map((result, index) => [items[index]?.resource ?? "", result])),
-    rechecked: (await readLockPages((range) => list({ ...query, ...range }), MATCHES_MAX)).locks,
+    rechecked: rechecked.locks,
     excluded: found.excluded ?? [],
     beyondLimit: found.total - found.locks.length,
-    isScanComplete: !mayLackLocks(found.scan),
+    isScanComplete: !mayLackLocks(found.scan) && !mayLackLocks(rechecked.scan),
   };
 }
 

@@ -9,6 +9,8 @@ import {
   EVIDENCE_KINDS,
   type Evidence,
   lockIdsOf,
+  orderOf,
+  rankSeverity,
   toApiConnection,
   VERDICTS,
   type Waiting,
@@ -18,7 +20,6 @@ import { HOLDER_ISSUES } from "../assess/assess";
 import { ABANDONED } from "../assess/conditions/stuck";
 import { has, type LockIssue } from "../assess/facts";
 import { EXPIRES_SOON_MS, investigate } from "../assess/phrases";
-import { orderOf, rankSeverity } from "../rows/lock-rows";
 import type { LockRow } from "../rows/row";
 import { joinRows, type RowGroup } from "../rows/row-groups";
 import { encodeConnection, NAMED_MAX, selectFirst } from "../rows/traits";

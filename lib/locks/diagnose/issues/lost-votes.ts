@@ -1,6 +1,5 @@
-import { type Cause, countOf, lockIdsOf, readableKey } from "@/lib/contract";
+import { type Cause, compareNames, countOf, lockIdsOf, readableKey } from "@/lib/contract";
 import { isHeld, type LockFacts } from "../assess/facts";
-import { compareNames } from "../rows/compare-names";
 import type { LockRow } from "../rows/row";
 import { joinRows, type RowGroup } from "../rows/row-groups";
 import { NAMED_MAX, selectFirst } from "../rows/traits";

@@ -2,15 +2,15 @@ import {
   createPatternTest,
   dependsOnTime,
   includesFree,
-  type LOCK_SORTS,
   type LocksQuery,
   mayContainToken,
   maySeeEveryKey,
   maySeeKey,
   maySeeLock,
+  type Order,
+  orderOf,
   type PageNow,
   type Reader,
-  SEVERITY,
   searchedTest,
   setBounded,
   VERDICTS,
@@ -19,7 +19,6 @@ import { DueHeap } from "../../common/due-heap";
 import { deriveHolderMarks } from "../../holds/holders/holder-marks";
 import type { ViewContext } from "../../observe/context";
 import type { Families } from "../../recognize/families";
-import { compareNames } from "./compare-names";
 import { KeptOrders } from "./kept-orders";
 import type { LockRow, Moment } from "./row";
 import { joinRows, RowGroups } from "./row-groups";
@@ -262,64 +261,6 @@ function filterOf(listing: Listing, families: Families): (row: LockRow, at: Mome
     fits(row, at);
 }
 
-type SortKey = string | number;
-
-type Column = (typeof LOCK_SORTS)[number];
-
-/** An order of the list: by a column, equal rows by their resource. */
-export interface Order {
-  /** As in the query: the column, with `-` in front for descending. */
-  readonly name: string;
-  /** No lock ever changes its place. */
-  readonly isSteady: boolean;
-  compare(a: LockRow, b: LockRow): number;
-  /** Compares a row with a place, given by sort key and resource: negative = before it, positive = after it. */
-  compareTo(row: LockRow, key: SortKey, resource: string): number;
-}
-
-/** Above every severity and Unix time in milliseconds. */
-const LAST = 1e14;
-/** Confirmed locks come first. Of the possible ones, those without a TTL lead: if they are locks, they block forever. */
-const rankCertainty = ({ confirmedBy, noExpiry }: LockRow): number =>
-  confirmedBy === null ? (noExpiry ? 2 : 4) * LAST : 0;
-
-export const rankSeverity = ({ severity }: LockRow): number =>
-  severity === "critical" ? 0 : severity === "warning" ? 1 : 2;
-/** Below every monotonic time, which is negative for a hold from before the start. Within a verdict, locks without a vote come last. */
-const rankIssue = (row: LockRow): number =>
-  -LAST / 2 + 2 * (SEVERITY.length * rankSeverity(row) + SEVERITY.indexOf(row.verdict)) + Number(row.votes === 0);
-
-const KEYS: Readonly<Record<Column, (row: LockRow) => SortKey>> = {
-  // Within a verdict, locks with issues come first, so that a stuck lock is not buried among held ones.
-  verdict: (row) => rankCertainty(row) + 3 * SEVERITY.indexOf(row.verdict) + rankSeverity(row),
-  resource: ({ resource }) => resource,
-  holder: ({ fingerprint, recognition, client }) =>
-    fingerprint === null ? "" : (client?.name ?? recognition?.holderLabel ?? fingerprint),
-  remaining: ({ endAt }) => endAt,
-  since: ({ firstSeenAt }) => firstSeenAt ?? 0,
-  votes: ({ votes }) => votes,
-  waiting: ({ shownWaiters }) => shownWaiters ?? -1,
-  client: ({ recognition }) => recognition?.label ?? "",
-  // Locks with issues, worst first, then the others by the time at which they were seen first.
-  attention: (row) => rankCertainty(row) + (row.severity === null ? (row.firstSeenAt ?? LAST) : rankIssue(row)),
-};
-
-/** @param sort checked by the schema of the query */
-export function orderOf(sort: string): Order {
-  const isDescending = sort.startsWith("-");
-  const column = (isDescending ? sort.slice(1) : sort) as Column;
-  const keyOf = KEYS[column];
-  const direction = isDescending ? -1 : 1;
-  const compareTo = (row: LockRow, key: SortKey, resource: string) =>
-    direction * ascending(keyOf(row), key) || ascending(row.resource, resource);
-  return {
-    name: sort,
-    isSteady: column === "resource",
-    compareTo,
-    compare: (a, b) => compareTo(a, keyOf(b), b.resource),
-  };
-}
-
 /** The first place in sorted rows at which `isBehind` holds; it must hold for all that follow. */
 export function firstPlace(rows: readonly LockRow[], isBehind: (row: LockRow) => boolean): number {
   let [low, high] = [0, rows.length];
@@ -330,11 +271,6 @@ export function firstPlace(rows: readonly LockRow[], isBehind: (row: LockRow) =>
     else low = middle + 1;
   }
   return low;
-}
-
-function ascending(a: SortKey, b: SortKey): number {
-  if (typeof a === "string" && typeof b === "string") return compareNames(a, b);
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 /** With fewer changes a list is always updated, never built again. */

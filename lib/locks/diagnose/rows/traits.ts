@@ -1,8 +1,7 @@
 // Families, issues and polls read groups of rows. Whatever they use of a row must be among its traits, or be covered by the sample.
 
-import { FAMILY_LOCKS_MAX, maySeeLock } from "@/lib/contract";
+import { compareNames, FAMILY_LOCKS_MAX, maySeeLock } from "@/lib/contract";
 import { isNamedLikeData, suggestsData } from "@/lib/masters/layouts";
-import { compareNames } from "./compare-names";
 import type { LockRow } from "./row";
 
 /** Locks that an issue names in lists and alerts. */

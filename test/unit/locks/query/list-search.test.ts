@@ -1,8 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { listQuery, locksQuerySchema, nameInSearch, searchedName, splitSearch } from "@/lib/contract";
+import { compareNames, listQuery, locksQuerySchema, nameInSearch, searchedName, splitSearch } from "@/lib/contract";
 import type { LockStore } from "@/lib/locks/diagnose/lock-store";
-import { compareNames } from "@/lib/locks/diagnose/rows/compare-names";
 import { pageOf } from "@/lib/locks/query/page";
 import { contextAt, newLockStore, statesAt } from "../diagnose/lock-store-rig";
 
