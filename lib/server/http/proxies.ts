@@ -22,7 +22,11 @@ export function trustIn(proxies: readonly string[]): (address: string) => boolea
  * Replaces what a request says of its client by what is known: `X-Forwarded-For`, `-Proto` and `-Host` count only from trusted proxies. Afterwards they
  * have one value each, and `Host` is the name that the client used, so that every later check has the same answer. `clientOf` in lib/server reads them.
  */
-export function identifyClient({ headers, socket }: IncomingMessage, isTrusted: ReturnType<typeof trustIn>): void {
+export function identifyClient(
+  { headers, socket }: IncomingMessage,
+  isTrusted: ReturnType<typeof trustIn>,
+  publicUrl: URL | null,
+): void {
   let address = plain(socket.remoteAddress ?? "");
   const before = valuesOf(headers["x-forwarded-for"]);
   let proxies = 0;
@@ -35,12 +39,20 @@ export function identifyClient({ headers, socket }: IncomingMessage, isTrusted: 
   const forwarded = (name: string) => (proxies === 0 ? undefined : valuesOf(headers[name]).slice(-proxies)[0]);
   const protocol = forwarded("x-forwarded-proto") ?? ("encrypted" in socket && socket.encrypted ? "https" : "http");
   const host = forwarded("x-forwarded-host") ?? headers.host;
+  // Apache and HAProxy send no protocol by default. A client that forges the name only makes its own cookie `Secure`.
+  const names = [host ?? "", ...valuesOf(headers["x-forwarded-host"])];
+  const isPublicHttps = publicUrl?.protocol === "https:" && names.some((name) => isHostOf(publicUrl, name));
   for (const name of Object.keys(headers)) if (/^(x-)?forwarded/.test(name)) delete headers[name];
   headers["x-forwarded-for"] = address;
-  headers["x-forwarded-proto"] = protocol.toLowerCase() === "https" ? "https" : "http";
+  headers["x-forwarded-proto"] = isPublicHttps || protocol.toLowerCase() === "https" ? "https" : "http";
   if (host === undefined) return;
   headers["x-forwarded-host"] = host;
   headers.host = host;
+}
+
+/** Some proxies drop the port. Another port is another way in, such as a port-forward. */
+function isHostOf({ hostname, port }: URL, host: string): boolean {
+  return [hostname, `${hostname}:${port || 443}`].includes(host.toLowerCase());
 }
 
 function addressFamily(address: string): "ipv4" | "ipv6" {

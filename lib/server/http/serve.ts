@@ -65,6 +65,7 @@ export async function serve(config: Config, host: Host): Promise<never> {
 
 async function startServer(settings: Config, { root, dev }: Host, command: StartCommand): Promise<void> {
   const { host, port, basePath } = settings;
+  const publicUrl = settings.isPublicUrlSet ? new URL(settings.publicUrl) : null;
   const isTrusted = trustIn(settings.trustedProxies);
   const server = createServer({ maxHeaderSize: HEAD_BYTES_MAX, keepAliveTimeout: IDLE_MS });
   const end = endInOrder(server);
@@ -89,7 +90,7 @@ async function startServer(settings: Config, { root, dev }: Host, command: Start
       request.url = removeBasePath(request.url ?? "/", basePath);
       // Once for the name in the address, which a foreign site cannot forge, and once for that which the proxy names.
       if (refuseForeignName(request, response, settings)) return;
-      identifyClient(request, isTrusted);
+      identifyClient(request, isTrusted, publicUrl);
       if (refuseForeignName(request, response, settings) || refuseMalformed(request, response)) return;
       const page = notePage(request);
       request.url = addBasePath(request.url, basePath);

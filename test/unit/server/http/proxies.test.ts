@@ -6,9 +6,9 @@ import { identifyClient, trustIn } from "@/lib/server/http/proxies";
 const PROXIES = ["10.0.0.0/8", "192.0.2.7", "2001:db8::/32"];
 
 /** What is known of the client of a request from `remoteAddress`: address, protocol and host. */
-function clientOf(remoteAddress: string, headers: IncomingHttpHeaders) {
+function clientOf(remoteAddress: string, headers: IncomingHttpHeaders, publicUrl: URL | null = null) {
   const known: IncomingHttpHeaders = { host: "127.0.0.1:3000", ...headers };
-  identifyClient({ headers: known, socket: { remoteAddress } } as IncomingMessage, trustIn(PROXIES));
+  identifyClient({ headers: known, socket: { remoteAddress } } as IncomingMessage, trustIn(PROXIES), publicUrl);
   const { host, ...others } = known;
   const { "x-forwarded-for": address, "x-forwarded-proto": protocol, "x-forwarded-host": same, ...more } = others;
   expect([same, more]).toEqual([host, {}]);
@@ -57,4 +57,16 @@ test("REDLOCK_TRUSTED_PROXIES takes addresses and networks, and refuses names", 
   });
   expect(errors).toHaveLength(3);
   expect(readEnvironment({ REDLOCK_TRUSTED_PROXIES: PROXIES.join(", ") }).config.trustedProxies).toEqual(PROXIES);
+});
+
+test.each([
+  ["https://example.com/locks", { host: "example.com" }, "https"],
+  ["https://example.com", { host: "Example.com:443" }, "https"],
+  ["https://example.com:8443", { host: "example.com" }, "https"],
+  ["https://example.com", { "x-forwarded-host": "example.com" }, "https"],
+  ["https://example.com", { host: "example.com:3000" }, "http"],
+  ["https://localhost:8443", { host: "localhost:3000" }, "http"],
+  ["http://example.com", { host: "example.com" }, "http"],
+])("with the public URL %s, a request with %j uses %s", (url, headers, protocol) => {
+  for (const sender of ["10.0.0.2", "127.0.0.1"]) expect(clientOf(sender, headers, new URL(url))[1]).toBe(protocol);
 });
