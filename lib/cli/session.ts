@@ -19,6 +19,10 @@ export interface LockListener {
   onStart(count: number): void;
   onLocks(changes: LockChanges): void;
   onCluster(cluster: Cluster): void;
+  /** A console's stream was lost, and is being opened again. */
+  onDisconnect(reason: string): void;
+  /** Nothing was reported between these Unix times. The locks that differ now follow. */
+  onReconnect(from: number, until: number): void;
 }
 
 /** One person's access to one cluster: directly, or through a running console. */

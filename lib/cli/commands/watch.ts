@@ -21,6 +21,7 @@ export const watch: Command = {
     let isIncomplete = false;
     let reportedGaps = "";
     let isTruncated = false;
+    let isDisconnected = false;
     const listener: LockListener = {
       onStart(count) {
         if (terms.length > 0) output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
@@ -44,9 +45,17 @@ export const watch: Command = {
         reportedGaps = gaps;
         if (wasIncomplete && !isIncomplete) output.note("All nodes are readable again.");
       },
+      onDisconnect(reason) {
+        isDisconnected = true;
+        output.note(`${plain(reason)} Reconnecting.`);
+      },
+      onReconnect(from, until) {
+        isDisconnected = false;
+        output.note(`Reconnected. Changes in the gap from ${clock(from)} to ${clock(until)} may be missing.`);
+      },
     };
     await session.follow(search, listener, signal);
-    return isIncomplete || isTruncated || terms.length > 0 ? EXIT.unknown : EXIT.done;
+    return isDisconnected || isIncomplete || isTruncated || terms.length > 0 ? EXIT.unknown : EXIT.done;
   },
 };
 

@@ -1,9 +1,15 @@
-import { createInterface } from "node:readline";
-import { Readable } from "node:stream";
 import type { ReadableStream } from "node:stream/web";
+import { createParser, type EventSourceMessage } from "eventsource-parser";
 import * as z from "zod";
 import { type Config, isLoopback } from "@/lib/config";
-import { errorBodySchema, formatRequest, type NamedEvent, STREAM_PING_MS, type StreamEvents } from "@/lib/contract";
+import {
+  errorBodySchema,
+  formatRequest,
+  type NamedEvent,
+  STREAM_PING_MS,
+  type StreamEvents,
+  setBounded,
+} from "@/lib/contract";
 import { createOutboundFetch } from "@/lib/server";
 import { ConsoleError, explainOtherResponse, explainRefusal, explainTransportError } from "./failures";
 import { addGaps } from "./older-console";
@@ -12,6 +18,7 @@ const READ_TIMEOUT_MS = 15_000;
 const CHANGE_TIMEOUT_MS = 30_000;
 const BULK_ITEM_MS = 200;
 const SILENT_MS_MAX = 3 * STREAM_PING_MS;
+const COOKIES_MAX = 20;
 const MAY_HAVE_CHANGED = "The change may have been made, and was not repeated. Check the result before you try again.";
 
 const envelopeSchema = z.union([
@@ -39,6 +46,8 @@ export class ConsoleClient {
   readonly #token: string | null;
   readonly #fetch: (url: string, init: RequestInit) => Promise<Response>;
   readonly #interrupt: AbortSignal;
+  /** A load balancer's cookies, by name. They keep a command on one console. */
+  readonly #cookies = new Map<string, string>();
   #hasChanged = false;
 
   constructor(url: string, config: Config, interrupt: AbortSignal) {
@@ -88,34 +97,48 @@ export class ConsoleClient {
         ? explainRefusal(envelope, this.#url, this.#token !== null)
         : explainOtherResponse(response, this.#url);
     }
-    let name = "";
+    const received: EventSourceMessage[] = [];
+    const parser = createParser({ onEvent: (message) => received.push(message) });
+    const decoder = new TextDecoder();
     try {
-      for await (const line of createInterface({ input: Readable.fromWeb(response.body as ReadableStream) })) {
+      for await (const chunk of response.body as ReadableStream<Uint8Array>) {
         deadline.timer.refresh();
-        if (line.startsWith("event: ")) name = line.slice("event: ".length);
-        if (line.startsWith("data: "))
-          yield { name, data: addGaps(JSON.parse(line.slice("data: ".length))) } as NamedEvent<StreamEvents>;
+        parser.feed(decoder.decode(chunk, { stream: true }));
+        for (const { event, data } of received.splice(0))
+          yield { name: event, data: addGaps(JSON.parse(data)) } as NamedEvent<StreamEvents>;
       }
     } catch (error) {
       throw explainTransportError(error, this.#url);
     } finally {
       clearTimeout(deadline.timer);
     }
-    throw new ConsoleError("unknown", `${this.#url} ended the stream, so later changes are not shown.`);
+    throw new ConsoleError("unknown", `${this.#url} ended the stream.`);
   }
 
-  #send(name: string, { params, query, body }: Sent, deadline: AbortSignal): Promise<Response> {
+  /** Lets a load balancer choose another console. */
+  clearCookies(): void {
+    this.#cookies.clear();
+  }
+
+  async #send(name: string, { params, query, body }: Sent, deadline: AbortSignal): Promise<Response> {
     const { method, path } = formatRequest(name, params ?? {}, query);
-    return this.#fetch(this.#url + path, {
+    const response = await this.#fetch(this.#url + path, {
       method,
       headers: {
         ...(this.#token !== null && { authorization: `Bearer ${this.#token}` }),
+        ...(this.#cookies.size > 0 && { cookie: [...this.#cookies].map((pair) => pair.join("=")).join("; ") }),
         ...(body !== undefined && { "content-type": "application/json" }),
       },
       body: JSON.stringify(body),
       redirect: "manual",
       signal: AbortSignal.any([deadline, this.#interrupt]),
     }).catch((error: unknown) => Promise.reject(explainTransportError(error, this.#url)));
+    for (const line of response.headers.getSetCookie()) {
+      const [, cookie = "", value] = /^([^=;]+)=([^;]*)/.exec(line) ?? [];
+      if (value && !/;\s*max-age=[0-]/i.test(line)) setBounded(this.#cookies, cookie, value, COOKIES_MAX);
+      else this.#cookies.delete(cookie);
+    }
+    return response;
   }
 
   async #readEnvelope(response: Response): Promise<z.infer<typeof envelopeSchema>> {

@@ -15,6 +15,9 @@ export class ConsoleError extends Error {
   }
 }
 
+/** The console requires another token, so the request must not be repeated. */
+export class TokenError extends ConsoleError {}
+
 export const CHECK_URL = "Use the address of the console's Overview page, with any base path.";
 const CHECK_LOGIN =
   "If a proxy asks for a login, first give the console its own login (docs/access.md), and check that it answers /api/v1/me with 401 without a token. " +
@@ -47,6 +50,13 @@ export function explainTransportError(error: unknown, url: string): ConsoleError
 export function explainOtherResponse({ status, headers }: Response, url: string): ConsoleError {
   if (status >= 500)
     return new ConsoleError("unknown", `${url} answered with HTTP status ${status}. The console may be down.`);
+  if (status === 429) {
+    const seconds = /^\d{1,6}$/.exec(headers.get("retry-after") ?? "")?.[0];
+    return new ConsoleError(
+      "usage",
+      `A proxy or gateway in front of ${url} limits the rate of requests (HTTP status 429). Try again ${seconds ? `in ${seconds}s` : "later"}, or raise its rate limit.`,
+    );
+  }
   if (status >= 300 && status < 400) {
     // The query of a login page can hold secrets.
     const [target] = (headers.get("location") ?? "another address").split(/[?#]/);
@@ -68,7 +78,7 @@ export function explainRefusal({ error }: ErrorBody, url: string, hasToken: bool
   const { code, message, details, requestId } = error;
   if (code === "unauthenticated") {
     const problem = hasToken ? "rejected the token" : "requires a token";
-    return new ConsoleError("usage", `${url} ${problem}. Set REDLOCK_TOKEN to one of the console's API tokens.`);
+    return new TokenError("usage", `${url} ${problem}. Set REDLOCK_TOKEN to one of the console's API tokens.`);
   }
   if (code === "cross_origin" || code === "record_unavailable") return new ConsoleError("usage", message);
   const refusal = new AppError(code as ErrorCode, code === "internal" ? `${message} ${requestId}` : message, {

@@ -6,10 +6,11 @@ import type { Arguments, Command } from "../command";
 import { formatNextCommand } from "../next-command";
 import { isRead, selectCluster } from "../other-clusters";
 import { containsText, quoteName } from "../resource";
-import type { LockListener, Session } from "../session";
+import type { Session } from "../session";
 import { plain } from "../text";
 import { ConsoleClient } from "./client";
 import { CHECK_URL, ConsoleError } from "./failures";
+import { followLocks } from "./follow";
 import { compareNodes, findNamedTarget } from "./named-target";
 
 const PARALLEL_READS = 8;
@@ -80,9 +81,7 @@ export async function openRemoteSession(
       return { names: [...new Set(names)], notes: complete ? [] : notes };
     },
     follow: (search, listener, signal) =>
-      follow(client, { ...search, sort: "resource", cluster: id }, listener).catch((error: unknown) => {
-        if (!signal.aborted) throw error;
-      }),
+      followLocks(client, { ...search, sort: "resource", cluster: id }, listener, signal),
     formatCommand: (words) => formatNextCommand(words, { url: suggestedUrl, cluster }),
   };
 }
@@ -94,16 +93,5 @@ async function readIdentity(client: ConsoleClient, url: string): Promise<z.infer
   } catch (error) {
     const isOtherApi = error instanceof z.ZodError || (AppError.is(error) && error.status < 500);
     throw isOtherApi ? new ConsoleError("usage", `No console's API is at ${url}/api/v1. ${CHECK_URL}`) : error;
-  }
-}
-
-async function follow(client: ConsoleClient, query: object, listener: LockListener): Promise<void> {
-  for await (const { name, data } of client.readEvents(query)) {
-    if (name === "locks") listener.onLocks(data);
-    if (name === "cluster") listener.onCluster(data);
-    if (name !== "snapshot") continue;
-    listener.onStart(data.page?.total ?? data.total);
-    listener.onCluster(data.cluster);
-    listener.onLocks({ readAt: data.readAt, changed: [], removed: [], page: data.page });
   }
 }

@@ -7,6 +7,7 @@ import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
+import { clusterOf, HELD_SPECS, lockList, lockView, scanOf } from "../../support/fakes/view-fixtures";
 import { Authority } from "../../support/servers/certificates";
 import { freePort } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
@@ -61,6 +62,12 @@ test.each<[string, RequestListener, number, RegExp]>([
   ],
   ["another API", (_, response) => response.writeHead(200, JSON_TYPE).end("[]"), 2, /not with the console's API/],
   ["a proxy's error", (_, response) => response.writeHead(502, HTML).end(), 3, /502. The console may be down/],
+  [
+    "a rate limit",
+    (_, response) => response.writeHead(429, { "retry-after": "7" }).end(),
+    2,
+    /429.*in 7s, or raise its rate limit.\n$/,
+  ],
   ["silence", () => undefined, 3, /timed out/],
 ])("%s gets a clear error after one request", async (_, listener, code, message) => {
   const { url, methods } = await serve(listener);
@@ -83,6 +90,26 @@ test("a closed port, an invalid URL and an invalid token exit with 2, and no sec
     expect([code, err]).toEqual([2, expect.stringContaining(message)]);
     expect(err).not.toContain("SECRET");
   }
+});
+
+test.each(["http", "https"])("a dead proxy for %s is named as the cause, without its password", async (scheme) => {
+  const variable = `${scheme.toUpperCase()}_PROXY`;
+  const env = { [variable]: `http://ann:SECRET@127.0.0.1:${await freePort()}` };
+  const { code, err } = await cli.run(["acquire", "job", "--url", `${scheme}://console.invalid`], env);
+  expect([code, err]).toEqual([2, expect.stringContaining(`proxy in ${variable} cannot be reached (ECONNREFUSED)`)]);
+  expect(err).not.toMatch(/SECRET|Check the URL/);
+});
+
+test("a load balancer's cookies are returned until it deletes them", async () => {
+  const returned: unknown[] = [];
+  const cookies = [["SERVER=a=1; Path=/", "route=x; HttpOnly"], ["route=x; Max-Age=0"]];
+  const { url } = await serve((request, response) => {
+    returned.push(request.headers.cookie);
+    response.setHeader("set-cookie", cookies.shift() ?? []);
+    afterOpening(() => response.writeHead(502).end())(request, response);
+  });
+  await cli.run(["rules", "--url", url]);
+  expect(returned).toEqual([undefined, "SERVER=a=1; route=x", "SERVER=a=1"]);
 });
 
 test("an unknown CA is named, and the advice makes it trusted", async () => {
@@ -135,13 +162,46 @@ test("a change that is interrupted exits with 3", async () => {
   expect(await finished).toEqual(UNKNOWN_CHANGE);
 });
 
-test.each(["end", "destroy"] as const)("watch exits with 3 after the stream's %s", async (ending) => {
-  const { url } = await serve(
-    afterOpening((_, response) =>
-      response.writeHead(200, { "content-type": "text/event-stream" }).write(":\n\n", () => response[ending]()),
-    ),
+test.each(["end", "destroy"] as const)(
+  "watch exits with 3 after the %s of a stream without a snapshot",
+  async (ending) => {
+    const { url } = await serve(
+      afterOpening((_, response) =>
+        response.writeHead(200, { "content-type": "text/event-stream" }).write(":\n\n", () => response[ending]()),
+      ),
+    );
+    expect(await cli.run(["watch", "--url", url])).toEqual({ code: 3, out: "", err: expect.stringContaining(url) });
+  },
+);
+
+test("watch prints what changed in a gap, calls nothing gone by half a list, and does not retry a rejected token", async () => {
+  const [a, b, c] = ["a", "b", "c"].map((resource) => lockView("held", HELD_SPECS, { resource }));
+  const snapshots = [{ locks: [a, b] }, { locks: [b, c] }, { locks: [b] }];
+  const { url, methods } = await serve(
+    afterOpening((_, response) => {
+      if (snapshots.length === 0) return response.writeHead(401, JSON_TYPE).end(apiError("unauthenticated"));
+      const data = JSON.stringify({ ...snapshots.shift(), total: 2, readAt: 0, cluster: clusterOf(), scan: scanOf(5) });
+      response.writeHead(200, { "content-type": "text/event-stream" });
+      return response.end(`event:snapshot\r\ndata:${data}\r\n\r\nevent: locks\ndata: {"cut`);
+    }),
   );
-  expect(await cli.run(["watch", "--url", url])).toEqual({ code: 3, out: "", err: expect.stringContaining(url) });
+  const { code, out, err } = await cli.run(["watch", "--json", "--url", url]);
+  const lines = out.trim().split("\n");
+  expect(lines.map((line) => JSON.parse(line))).toMatchObject([{ resource: "c" }, { id: "a", removed: true }]);
+  expect(err).toMatch(/gap from.*gap from.*requires a token/s);
+  expect([code, methods.length]).toEqual([3, 6]);
+});
+
+test("a list from a console that is still scanning is incomplete, even if the next console has finished", async () => {
+  const { url } = await serve(
+    afterOpening((request, response) => {
+      const list = lockList([], { scan: { ...scanOf(5), gaps: ["unread_keys"] } });
+      response
+        .writeHead(200, JSON_TYPE)
+        .end(JSON.stringify({ data: request.url?.includes("/locks") ? list : clusterOf() }));
+    }),
+  );
+  expect(await cli.run(["list", "--url", url])).toMatchObject({ code: 3, err: expect.stringContaining("incomplete") });
 });
 
 test.each([
