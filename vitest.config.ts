@@ -35,8 +35,13 @@ const PROJECTS: Record<string, TestUserConfig> = {
   integration: { ...SHARED, ...WITH_SERVERS, include: ["test/integration/**/*.test.ts"] },
   ci: { ...long("ci"), ...WITH_SERVERS, include: ["test/ci/**/*.test.ts"], exclude: ["test/ci/simulation/**"] },
   simulation: { ...SHARED, ...long("ci"), include: ["test/ci/simulation/**/*.test.ts"] },
-  soak: { ...long("soak"), ...WITH_SERVERS, include: ["test/soak/**/*.test.ts"], exclude: ["test/soak/load/**"] },
-  load: { ...long("soak"), maxWorkers: 1, include: ["test/soak/load/**/*.test.ts"] },
+  soak: {
+    ...long("soak"),
+    ...WITH_SERVERS,
+    include: ["test/soak/**/*.test.ts"],
+    exclude: ["test/soak/{load,deploy}/**"],
+  },
+  load: { ...long("soak"), maxWorkers: 1, include: ["test/soak/{load,deploy}/**/*.test.ts"] },
 };
 
 /** The seed of a random order of files and tests. Vitest's own flags for that would replace each project's `groupOrder`. */

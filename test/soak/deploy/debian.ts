@@ -1,0 +1,81 @@
+// A new Debian system with systemd, Redis and PostgreSQL, booted without a network.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, type TestContext } from "vitest";
+import { findOnPath, runProgram } from "@/lib/setup/children.mjs";
+import { ensurePrograms } from "@/lib/setup/programs/ensure.mjs";
+import { cacheFolder, requireProgram } from "@/lib/setup/programs/find.mjs";
+import { skipOnThisMachine } from "../../support/skip";
+
+export const CACHE = join(cacheFolder(), "deploy");
+/** The first run bootstraps Debian and builds two packages. */
+export const TRIAL_MS_MAX = 1_800_000;
+const CLEANUP_MS_MAX = 120_000;
+
+/** Runs a script that must succeed. @returns what it printed */
+export type Shell = (script: string) => Promise<string>;
+
+export interface Debian {
+  /** For the test's files. The system is in its `root`. */
+  readonly folder: string;
+  /** Of its systemd. */
+  readonly pid: string;
+  /** As root, in `/root`. */
+  readonly inside: Shell;
+}
+
+function createShell(...prefix: string[]): Shell {
+  return async (script) => {
+    const { code, output } = await runProgram("env", [...prefix, "bash", "-ec", script], { limitMs: TRIAL_MS_MAX });
+    expect(code, `${script}\n${output}`).toBe(0);
+    return output.trim();
+  };
+}
+
+export const onHost = createShell();
+
+export async function bootDebian(context: TestContext): Promise<Debian> {
+  if (process.getuid?.() !== 0 || findOnPath(["apt-get"]) === null)
+    skipOnThisMachine(context, "booting a Debian system needs root and apt");
+  await ensurePrograms(["node-24"]);
+  const node = await onHost(`"${requireProgram("node-24")}" -p 'path.resolve(process.execPath, "../..")'`);
+  if (node === "/usr") skipOnThisMachine(context, "the system's own Node.js 24 cannot be copied into another system");
+  await onHost(`bash test/soak/deploy/prepare.sh "${CACHE}" "${node}"`);
+  const folder = mkdtempSync(join(tmpdir(), "redlock-deploy-"));
+  context.onTestFinished(async () => void (await onHost(`rm -rf --one-file-system ${folder}`)), CLEANUP_MS_MAX);
+  await onHost(`cp -a "${CACHE}/server" ${folder}/root`);
+  const options = "--private-network --register=no --keep-unit --link-journal=no --resolv-conf=off --console=passive";
+  const child = spawn("systemd-nspawn", ["-qbD", `${folder}/root`, ...options.split(" ")], {
+    stdio: ["ignore", "ignore", "inherit"],
+  });
+  const closed = once(child, "close");
+  context.onTestFinished(async () => {
+    child.kill("SIGTERM");
+    await closed;
+  }, CLEANUP_MS_MAX);
+  const findInit = (): Promise<string> => onHost(`pgrep -x -P ${child.pid} systemd`);
+  await expect.poll(findInit).toMatch(/^\d+$/);
+  const pid = await findInit();
+  const enter = `nsenter -a -t ${pid} env -i -C /root HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin`;
+  const inside = createShell(...enter.split(" "));
+  await expect.poll(() => inside("redis-cli ping && pg_isready"), { interval: 500 }).toContain("accepting");
+  return { folder, pid, inside };
+}
+
+/** Lets npm install a package in that root file system without a network. */
+export async function cacheDependencies(root: string, archive: string): Promise<void> {
+  await onHost(`npm install --no-audit --cache ${root}/root/.npm --prefix ${root}/tmp/fill "${archive}"
+    rm -r ${root}/tmp/fill`);
+}
+
+/** The manual's first code block with that text, pointed at the local Redis. */
+export function readSnippet(page: string, text: string): string {
+  const blocks = readFileSync(`docs/${page}.md`, "utf8").matchAll(/```\w+\n(.*?)```/gs);
+  const block = Array.from(blocks, ([, code = ""]) => code).find((code) => code.includes(text));
+  if (block === undefined) throw new Error(`docs/${page}.md has no code with "${text}".`);
+  return block.replaceAll("redis.example.com", "127.0.0.1").replace(/^ +/gm, "");
+}

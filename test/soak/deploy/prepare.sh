@@ -1,0 +1,43 @@
+#!/bin/bash
+# prepare.sh CACHE NODE_PREFIX: installs the tools of the deployment tests, and fills CACHE with what it lacks. Needs root.
+set -euo pipefail
+cache=$1 node=$2
+export DEBIAN_FRONTEND=noninteractive
+
+if ! hash debootstrap systemd-nspawn buildah podman runc; then
+  apt-get update
+  apt-get install -y --no-install-recommends debootstrap systemd-container buildah podman runc
+fi
+
+# debian NAME [OPTION]: a root file system with Node.js
+debian() {
+  [ -e "$cache/$1" ] && return
+  local draft
+  draft=$(mktemp -d "$cache/draft-XXXXXX")
+  chmod 755 "$draft"
+  # In a mount namespace, so that an interruption leaves nothing mounted.
+  unshare --mount debootstrap --variant=minbase "${@:2}" bookworm "$draft"
+  rm -f "$draft"/var/cache/apt/archives/*.deb
+  cp -a "$node" "$draft/opt/node"
+  chmod -R a+rX "$draft/opt/node"
+  ln -s /opt/node/bin/{npm,npx} "$draft/usr/local/bin/"
+  # conda's build looks for openssl.cnf where it was installed, in root's home, and exits if it may not.
+  printf '#!/bin/sh\nOPENSSL_CONF=/dev/null exec /opt/node/bin/node "$@"\n' >"$draft/usr/local/bin/node"
+  chmod 755 "$draft/usr/local/bin/node"
+  # It has no network, so the tests fill npm's cache.
+  echo offline=true >"$draft/root/.npmrc"
+  mv "$draft" "$cache/$1"
+}
+
+mkdir -p "$cache"
+debian server --include=systemd,systemd-sysv,libnss-systemd,dbus,procps,curl,redis-server,postgresql
+debian slim
+
+# The last release whose unit had a dynamic user.
+if [ ! -e "$cache/released.tgz" ]; then
+  draft=$(mktemp -d "$cache/draft-XXXXXX")
+  git archive bac308f9 | tar -x -C "$draft"
+  (cd "$draft" && npm run package)
+  mv "$draft"/redlock-console-[0-9]*.tgz "$cache/released.tgz"
+  rm -rf "$draft"
+fi
