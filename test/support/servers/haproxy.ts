@@ -7,12 +7,20 @@ import { until } from "../until";
 import { freePort } from "./redis-server";
 import { isListening } from "./twemproxy";
 
+type Defer = (stop: () => void) => void;
+
 /** A TCP proxy that closes idle connections. @returns its port, once it listens */
-export async function startHaproxy(
-  serverPort: number,
-  idleMs: number,
-  defer: (stop: () => void) => void,
-): Promise<number> {
+export function startHaproxy(serverPort: number, idleMs: number, defer: Defer): Promise<number> {
+  return launch(["mode tcp", `server redis 127.0.0.1:${serverPort} check`], idleMs, defer);
+}
+
+/** An HTTP load balancer without sticky sessions or forwarding headers. @returns its port, once it listens */
+export function startHaproxyBalancer(ports: readonly number[], defer: Defer): Promise<number> {
+  const servers = ports.map((port) => `server console${port} 127.0.0.1:${port}`);
+  return launch(["mode http", "balance roundrobin", ...servers], 120_000, defer);
+}
+
+async function launch(settings: readonly string[], idleMs: number, defer: Defer): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), "redlock-haproxy-"));
   const file = join(folder, "haproxy.cfg");
   const port = await freePort();
@@ -20,13 +28,12 @@ export async function startHaproxy(
     file,
     `global
   maxconn 100
-listen redis
-  mode tcp
+listen proxy
   bind 127.0.0.1:${port}
   timeout connect 5s
   timeout client ${idleMs}
   timeout server ${idleMs}
-  server redis 127.0.0.1:${serverPort} check
+  ${settings.join("\n  ")}
 `,
   );
   const child = spawn(requireProgram("haproxy"), ["-db", "-f", file], { stdio: "ignore" });
