@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import {
@@ -21,6 +21,9 @@ import { type CommandRequest, parseArguments } from "./parser";
 import { ConsoleError } from "./remote/failures";
 import { REMOTE_FLAGS, selectConsole } from "./select-console";
 import { plain } from "./text";
+
+/** The settings file of the supplied systemd unit. */
+const SERVICE_SETTINGS = "/etc/redlock-console.env";
 
 /** Refusals after which the state of the lock is not known. */
 const OPEN = ["quorum_unreachable", "not_recorded", "internal", "starting", "stopping"];
@@ -90,6 +93,7 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
     if (config === null) return EXIT.usage;
     url = selectConsole({ name, command, values }, readSettings());
     if (url === null) {
+      warnOfService();
       checkDataFolderLinks(config.dataDir);
       checkDirectFlags(config, values);
     } else warnOfIgnoredFlags(settings, url);
@@ -148,6 +152,15 @@ function warnOfIgnoredFlags(settings: CommandRequest["settings"], url: string): 
   for (const { name, variable } of FLAGS)
     if (variable in settings && !REMOTE_FLAGS.test(name))
       warn(`--${name} is ignored: the console at ${url} has its own settings.`);
+}
+
+/** In another folder than the service's, a command would back up or audit into a database that no console reads. */
+function warnOfService(): void {
+  const { config, sources } = readSettings();
+  if (sources.has("REDLOCK_DATA_DIR") || !existsSync(SERVICE_SETTINGS)) return;
+  warn(
+    `This machine has a console service, but this command uses the data folder ${config.dataDir}, so it may miss the service's database and audit log. Pass --env-file ${SERVICE_SETTINGS}, which must set REDLOCK_DATA_DIR.`,
+  );
 }
 
 function checkDirectFlags(config: Config, values: Values): void {

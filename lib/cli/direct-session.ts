@@ -10,6 +10,7 @@ import {
 } from "@/lib/api/run-endpoint";
 import { readSettings } from "@/lib/config";
 import { AppError, type Endpoint, mayUse, needsShellToken, type Person, SHELL_TOKEN_COMMAND } from "@/lib/contract";
+import { describeDatabase } from "@/lib/database";
 import { embeddedNodesIn } from "@/lib/embedded";
 import { findHoldsNamed, readHoldsOf } from "@/lib/history";
 import { BootError, clusterConfigsOf, openSingleCluster, type Runtime, storePlaceOf } from "@/lib/server";
@@ -37,7 +38,7 @@ const NO_TOKENS_CONFIGURED =
 const NO_MASTERS =
   "No nodes are configured, and no embedded cluster is running here. Set --nodes or REDLOCK_NODES, for example: " +
   "--nodes redis://10.0.0.1:6379#eu,redis://10.0.0.2:6379#us,redis://10.0.0.3:6379#ap\n" +
-  "To ask a running console instead, use --url.";
+  "To ask a running console instead, use --url. To use its settings, pass --env-file.";
 
 /**
  * Connects to the masters of the settings, or of the chosen cluster; without any, to those of a console that runs on this machine with the same data folder.
@@ -70,6 +71,8 @@ export async function openDirectSession(
   const runtime = await openSingleCluster(config, caller, { ...options, only, embeddedNodes });
   const { rules, store } = runtime.cluster;
   if (store.isNew) noteNewDatabase(storePlaceOf(config), given.output);
+  if (given.values.emergency === true && store.isAvailable)
+    given.output.note(plain(`The ${describeDatabase(storePlaceOf(config))} works, so the audit entries go there.`));
   if (!rules.isLoaded) {
     given.output.note(`Warning: rules and recorded holds are not loaded. ${plain(store.failure?.message ?? "")}`);
   }

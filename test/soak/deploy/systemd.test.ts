@@ -41,6 +41,8 @@ test("a new service keeps every action through damage and an outage", { timeout:
   expect(await inside("systemd-analyze verify redlock-console.service")).toBe("");
   await logIn(inside);
   await acquire(inside, "orders:1");
+  const withoutSettings = "cd /root; /opt/redlock-console/node_modules/.bin/redlock-console backup x.db 2>&1 || true";
+  expect(await inside(withoutSettings)).toContain("This machine has a console service");
   const elsewhere = await inside(`${readSnippet("emergency", "REDLOCK_TOKENS")}
     /opt/redlock-console/node_modules/.bin/redlock-console force-expire orders:1 --reason "by root" \\
       ${await readConfirmation(inside, "orders:1")} --env-file ${SETTINGS}`);
