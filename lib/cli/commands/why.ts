@@ -56,7 +56,7 @@ export const why: Command = {
       if (isVerbose || (lock.verdict !== "held" && !lock.looksLikeData))
         print(describeAvailability(lock, scope, isRedisCluster));
       print(describeFacts(lock));
-      if (isVerbose || (!hasIssue && lock.verdict !== "held")) print(describeState(lock));
+      if (isVerbose || (!hasIssue && (lock.verdict !== "held" || lock.rule))) print(describeState(lock));
       print(isVerbose ? [...describeClients(lock), ...describeConnections(lock)] : describeHolderProcess(lock));
       print([...describeSaturation(saturation), ...describeFindings(lock)]);
       if (asksAboutPast || (overlaps.length > 0 && (!hasIssue || next === null))) {

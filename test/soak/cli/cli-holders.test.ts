@@ -152,7 +152,7 @@ test("run declares its intent and label", async () => {
   await findResponsiveHolder("service");
   const { out } = await commands.run(["why", "service"]);
   expect(out).toMatch(/scheduler.*Advice: .*A leader is expected/s);
-  expect(out).not.toContain("Unknown");
+  expect(out).not.toMatch(/Advice: (Unknown|Investigate)/);
 });
 
 test("nodes warns about the eviction policy", async () => {
