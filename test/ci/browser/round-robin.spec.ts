@@ -1,4 +1,4 @@
 import { testPair } from "../../support/console/pair";
 import { startRoundRobin } from "../../support/servers/round-robin";
 
-testPair({ count: 1010, sorts: ["verdict", "resource"], startBalancer: startRoundRobin });
+testPair({ count: 1010, sorts: ["verdict", "resource"], isComplete: false, startBalancer: startRoundRobin });

@@ -21,6 +21,8 @@ interface PairTrial {
   /** More than one page. */
   readonly count: number;
   readonly sorts: readonly string[];
+  /** Adds the tests that take minutes and both cores, which would starve the browser tests beside them in CI. */
+  readonly isComplete: boolean;
   startBalancer(ports: readonly number[], defer: (stop: () => void) => void): Promise<number>;
 }
 
@@ -29,7 +31,7 @@ function getExpectedCode(err: string): number {
   return err.includes("The list is incomplete") ? 3 : 0;
 }
 
-export function testPair({ count, sorts, startBalancer }: PairTrial): void {
+export function testPair({ count, sorts, isComplete, startBalancer }: PairTrial): void {
   const names = Array.from({ length: count }, (_, id) => `lock:job:${id}`);
   const stops: (() => unknown)[] = [];
   const consoles: RunningConsole[] = [];
@@ -69,7 +71,7 @@ export function testPair({ count, sorts, startBalancer }: PairTrial): void {
     const old = consoles[index] as RunningConsole;
     await old.stop();
     // A write can time out on a busy machine, and only the soak has an idle one.
-    if (test.info().project.name === "soak") expect(old.output()).not.toMatch(/cannot be written/);
+    if (isComplete) expect(old.output()).not.toMatch(/cannot be written/);
     consoles[index] = await startConsole({ ...settings, ...changed, PORT: new URL(old.url).port });
   }
 
@@ -124,48 +126,50 @@ export function testPair({ count, sorts, startBalancer }: PairTrial): void {
     }
   });
 
-  test("the page exports all matches, and force-expires the previewed holds but no later one", async ({ page }) => {
-    // Drawing animations without a GPU takes the processor from the consoles.
-    await page.emulateMedia({ reducedMotion: "reduce" });
-    await page.request.post(`${url}/api/v1/session`, { data: { token: TOKEN } });
-    await openPage(page, `${url}/locks?q=lock:job:*`);
-    const saving = page.waitForEvent("download", SLOW);
-    await page.getByRole("button", { name: "Export", exact: true }).click();
-    await page.getByRole("menuitem", { name: /CSV/ }).click();
-    const saved = await readFile(await (await saving).path(), "utf8");
-    expect(saved.match(/^lock:job:\d+/gm)?.sort()).toEqual(names.toSorted());
+  if (isComplete)
+    test("the page exports all matches, and force-expires the previewed holds but no later one", async ({ page }) => {
+      // Drawing animations without a GPU takes the processor from the consoles.
+      await page.emulateMedia({ reducedMotion: "reduce" });
+      await page.request.post(`${url}/api/v1/session`, { data: { token: TOKEN } });
+      await openPage(page, `${url}/locks?q=lock:job:*`);
+      const saving = page.waitForEvent("download", SLOW);
+      await page.getByRole("button", { name: "Export", exact: true }).click();
+      await page.getByRole("menuitem", { name: /CSV/ }).click();
+      const saved = await readFile(await (await saving).path(), "utf8");
+      expect(saved.match(/^lock:job:\d+/gm)?.sort()).toEqual(names.toSorted());
 
-    await page.getByRole("checkbox", { name: "Select all" }).click();
-    await page.getByRole("button", { name: /^Select all .* matches/ }).click();
-    await page.keyboard.press("Enter");
-    const dialog = page.getByRole("dialog");
-    await dialog.getByLabel(`${count.toLocaleString("en-US")} held`).check(SLOW);
-    await set("lock:job:7");
-    await acquireAgainWithSameValue("lock:job:8");
-    await dialog.getByLabel("Reason").fill("the workers have stopped");
-    await dialog.getByLabel(/to confirm/).fill(String(count));
-    await dialog.getByRole("button", { name: /^Force-expire/ }).click();
-    await expect(dialog.getByRole("button", { name: "Done" })).toBeVisible(SLOW);
-    expect((await listKeys())?.sort()).toEqual(["lock:job:7", "lock:job:8"]);
-  });
+      await page.getByRole("checkbox", { name: "Select all" }).click();
+      await page.getByRole("button", { name: /^Select all .* matches/ }).click();
+      await page.keyboard.press("Enter");
+      const dialog = page.getByRole("dialog");
+      await dialog.getByLabel(`${count.toLocaleString("en-US")} held`).check(SLOW);
+      await set("lock:job:7");
+      await acquireAgainWithSameValue("lock:job:8");
+      await dialog.getByLabel("Reason").fill("the workers have stopped");
+      await dialog.getByLabel(/to confirm/).fill(String(count));
+      await dialog.getByRole("button", { name: /^Force-expire/ }).click();
+      await expect(dialog.getByRole("button", { name: "Done" })).toBeVisible(SLOW);
+      expect((await listKeys())?.sort()).toEqual(["lock:job:7", "lock:job:8"]);
+    });
 
-  test("a command force-expires the holds of its dry run", async () => {
-    await acquireAll("mail");
-    const words = ["force-expire", "--search", "lock:mail:*", "--include", "held"];
-    const { previewId } = JSON.parse((await run(...words, "--dry-run", "--json")).out);
-    const { code, out, err } = await run(
-      ...words,
-      "--preview",
-      previewId,
-      "--count",
-      String(count),
-      "--reason",
-      "test",
-      "--yes",
-    );
-    expect(code, out + err).toBe(getExpectedCode(err));
-    expect(await cli.servers[0]?.client.keys("lock:mail:*")).toEqual([]);
-  });
+  if (isComplete)
+    test("a command force-expires the holds of its dry run", async () => {
+      await acquireAll("mail");
+      const words = ["force-expire", "--search", "lock:mail:*", "--include", "held"];
+      const { previewId } = JSON.parse((await run(...words, "--dry-run", "--json")).out);
+      const { code, out, err } = await run(
+        ...words,
+        "--preview",
+        previewId,
+        "--count",
+        String(count),
+        "--reason",
+        "test",
+        "--yes",
+      );
+      expect(code, out + err).toBe(getExpectedCode(err));
+      expect(await cli.servers[0]?.client.keys("lock:mail:*")).toEqual([]);
+    });
 
   for (const state of ["was running", "started later", "names its nodes differently"])
     test(`a console that ${state} applies the other's preview, and spares a later hold with the same value`, async () => {
@@ -186,23 +190,24 @@ export function testPair({ count, sorts, startBalancer }: PairTrial): void {
       });
     });
 
-  test("watch continues through a rolling restart, and exits with 3 when both consoles stay away", async () => {
-    await acquireAll("report");
-    const { child, finished, output } = cli.start(["watch", "--json", "--url", url], { REDLOCK_TOKEN: TOKEN });
-    stops.push(() => child.kill());
-    let notes = "";
-    child.stderr.on("data", (text) => {
-      notes += text;
+  if (isComplete)
+    test("watch continues through a rolling restart, and exits with 3 when both consoles stay away", async () => {
+      await acquireAll("report");
+      const { child, finished, output } = cli.start(["watch", "--json", "--url", url], { REDLOCK_TOKEN: TOKEN });
+      stops.push(() => child.kill());
+      let notes = "";
+      child.stderr.on("data", (text) => {
+        notes += text;
+      });
+      await expect.poll(() => notes).toContain("Watching");
+      for (const index of [0, 1]) await restart(index);
+      await expect.poll(() => notes.split("Reconnecting.").at(-1)).toContain("gap from");
+      await set("lock:after");
+      await expect.poll(output).toContain("lock:after");
+      await Promise.all(consoles.map((each) => each.stop()));
+      const { code, out, err } = await finished;
+      expect([code, err]).toEqual([3, expect.stringContaining("Could not reconnect")]);
+      const lines = out.trim().split("\n");
+      expect(lines.filter((line) => typeof JSON.parse(line).id !== "string")).toEqual([]);
     });
-    await expect.poll(() => notes).toContain("Watching");
-    for (const index of [0, 1]) await restart(index);
-    await expect.poll(() => notes.split("Reconnecting.").at(-1)).toContain("gap from");
-    await set("lock:after");
-    await expect.poll(output).toContain("lock:after");
-    await Promise.all(consoles.map((each) => each.stop()));
-    const { code, out, err } = await finished;
-    expect([code, err]).toEqual([3, expect.stringContaining("Could not reconnect")]);
-    const lines = out.trim().split("\n");
-    expect(lines.filter((line) => typeof JSON.parse(line).id !== "string")).toEqual([]);
-  });
 }
