@@ -54,7 +54,7 @@ function listPurposes(): string {
     needsTtl ? "–" : formatLimit(age?.initial.warningMs),
     needsTtl ? "–" : formatLimit(age?.initial.criticalMs),
   ]);
-  const limits = ["Earliest warning", "Earliest alert", "Initial warning", "Initial alert"];
+  const limits = ["Warning with baseline", "Alert with baseline", "Warning without baseline", "Alert without baseline"];
   return formatTable(["Purpose", "While it is held", ...limits], rows);
 }
 
