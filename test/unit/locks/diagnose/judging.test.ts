@@ -3,13 +3,12 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { locksQuerySchema } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
-import { systemClock } from "@/lib/engine/redis";
+import { VirtualClock } from "@/lib/engine/testing";
 import type { Inventory } from "@/lib/locks";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { Holds } from "@/lib/locks/holds/holds";
 import { type FakeMaster, fakeMasters } from "../../../support/fakes/fake-master";
 import { inventoryOver } from "../../../support/locks/inventory-over";
-import { until } from "../../../support/until";
 
 const TOKEN = "8f3a91c21b77d0ab8f3a91c25b77d0ab";
 /** More than are judged at a stretch. */
@@ -17,7 +16,11 @@ const LOCKS = 1500;
 
 let masters: FakeMaster[];
 let inventory: Inventory;
+let clock: VirtualClock;
 beforeEach(() => {
+  clock = new VirtualClock(setImmediate);
+  // The fake masters read this clock.
+  vi.spyOn(performance, "now").mockImplementation(() => clock.now());
   masters = fakeMasters(5);
   for (const master of masters) {
     for (let index = 0; index < LOCKS; index += 1) master.put(`orders:${index}`, TOKEN, 600_000);
@@ -28,32 +31,27 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-async function start(clock: Clock = systemClock): Promise<void> {
-  inventory = inventoryOver(masters, { clock });
-  await inventory.start();
+async function start(ownClock: Clock = clock): Promise<void> {
+  inventory = inventoryOver(masters, { clock: ownClock, wallClock: () => Date.UTC(2026, 0, 1) + clock.now() });
+  await clock.until(inventory.start());
 }
 
-const list = () => inventory.list(locksQuerySchema.parse({ limit: 1 }));
+const list = () => clock.until(inventory.list(locksQuerySchema.parse({ limit: 1 })));
 const firstMaster = () => masters[0] ?? fakeMasters(1)[0];
 
-/** A lock that is told of after everything that was to be looked at before it. */
+/** Lets more than one turn of the loop pass. */
 async function untilLooked(): Promise<void> {
-  const startedAt = performance.now();
-  await until(() => performance.now() - startedAt > 400, "what is affected to be looked at");
-  await until(async () => (await list()).scan.unjudged === undefined, "everything to be judged");
+  await clock.advance(400);
+  expect((await list()).scan.unjudged).toBeUndefined();
 }
 
 describe("a node whose state changes", () => {
   test("has no lock judged again when no verdict rests on it", async () => {
-    // No TTL runs and time stands still, since a slow poll or a deadline would have the locks judged too.
+    // No TTL runs, since a deadline would have the locks judged too.
     for (const master of masters) {
       for (let index = 0; index < LOCKS; index += 1) master.put(`orders:${index}`, TOKEN, null);
     }
-    const now = systemClock.now();
-    await start({
-      now: () => now,
-      schedule: (delayMs, run) => (delayMs < 500 ? systemClock.schedule(delayMs, run) : () => undefined),
-    });
+    await start();
     await untilLooked();
     const judge = vi.spyOn(LockStore.prototype, "judge");
     for (let flap = 0; flap < 5; flap += 1) {
@@ -88,19 +86,19 @@ test("a list does not wait until very many locks are judged, and says how many a
   const pauses: (() => void)[] = [];
   // Others never let the work between two stretches have its turn.
   const busy: Clock = {
-    now: systemClock.now,
+    now: () => clock.now(),
     schedule(delayMs, run) {
-      if (delayMs > 0) return systemClock.schedule(delayMs, run);
+      if (delayMs > 0) return clock.schedule(delayMs, run);
       pauses.push(run);
       return () => undefined;
     },
   };
   await start(busy);
   expect(await list()).toMatchObject({ total: 100, scan: { complete: 5, unjudged: LOCKS - 100 } });
-  const isJudged = async () => {
+  for (let stretch = 0; stretch < LOCKS / 100; stretch += 1) {
     for (const run of pauses.splice(0)) run();
-    return (await list()).scan.unjudged === undefined;
-  };
-  await until(isJudged, "the rest to be judged");
+    await clock.advance(250);
+  }
+  expect((await list()).scan.unjudged).toBeUndefined();
   expect(await list()).toMatchObject({ total: LOCKS });
 });
