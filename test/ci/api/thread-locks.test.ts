@@ -1,7 +1,8 @@
 import { randomUUID } from "node:crypto";
 import type { Redis } from "ioredis";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { resourceIdOf } from "@/lib/contract";
+import type { Master } from "@/lib/masters";
 import { AlertWorld } from "../../support/console/alert-world";
 import { connectWorker, keepSending, RELEASE, startWatching } from "../../support/console/holder-world";
 
@@ -38,18 +39,31 @@ async function start(key = KEY) {
     const { holdId } = await call("POST /locks/{id}/force-expire", { params, body: { ...body, dryRun: true } });
     return () => call("POST /locks/{id}/force-expire", { params, body: { ...body, holdId } });
   };
-  return { ...watching, world, connect, preview, pause: (ms: number) => world.redis.blpop("nothing", ms / 1000) };
+  const master = watching.cluster.masters[0] as Master;
+  const releaseLock = master.releaseLock.bind(master);
+  /** Runs `write` between the console's last check and its next attempt to delete the key. */
+  const beforeNextDelete = (write: () => Promise<unknown>): void => {
+    vi.spyOn(master, "releaseLock").mockImplementationOnce((recipe) => write().then(() => releaseLock(recipe)));
+  };
+  const pause = (ms: number) => world.redis.blpop("nothing", ms / 1000);
+  return { ...watching, world, connect, preview, beforeNextDelete, pause };
 }
 
 test("a force-expire works at the first try while the watchdog renews in bursts, and the thread's next hold is no issue", async () => {
-  const { connect, preview, pause, read, readConnection } = await start();
+  const { connect, preview, beforeNextDelete, pause, read, readConnection } = await start();
   const [hung, next] = [createThread(await connect()), createThread(await connect())];
   await hung.lock();
-  keepSending(100, hung.renew);
+  const stopRenewing = keepSending(100, hung.renew);
   await expect.poll(() => readConnection(KEY)).toMatchObject({ status: "open" });
   const expire = await preview();
   await pause(1000);
+  // On a busy machine, a timer would renew during every attempt, and the console makes only a few.
+  stopRenewing();
+  const renewInBurst = () => pause(10).then(hung.renew).then(hung.renew);
+  await renewInBurst();
+  beforeNextDelete(renewInBurst);
   expect([await next.lock(), (await expire()).outcome, await next.lock()]).toEqual([false, "expired", true]);
+  keepSending(100, hung.renew);
   await next.unlock();
   await pause(1500);
   await hung.lock();
@@ -125,32 +139,24 @@ test.each(["9e107d9d372bb6826bd81d3542a419d6", ""])(
 );
 
 test("a force-expire of a reentrant lock waits for its lowest count", async () => {
-  const { call, connect, preview, read } = await start();
+  const { call, cluster, connect, preview, beforeNextDelete, read } = await start();
   await call("POST /rules", { body: { pattern: KEY, kind: "locks", expectedHoldMs: 1000 } });
-  const redis = await connect();
-  const thread = createThread(redis);
+  const thread = createThread(await connect());
   await thread.lock();
-  const keptLock: boolean[] = [];
-  let isServing = true;
-  const serving = (async () => {
-    while (isServing) {
-      await thread.lock();
-      await redis.blpop("nothing", 0.5);
-      keptLock.push(await thread.unlock());
-      await redis.blpop("nothing", 0.2);
-    }
-  })();
-  const stop = () => {
-    isServing = false;
-    return serving;
-  };
-  onTestFinished(stop);
+  for (let pair = 0; pair < 3; pair += 1) await thread.lock().then(thread.unlock);
   await expect.poll(async () => (await read(KEY)).advice.reason).toContain("missing unlock()");
   const expire = await preview();
-  await expect.poll(() => keptLock.length).toBeGreaterThan(4);
-  expect((await expire()).outcome).toBe("expired");
-  await stop();
-  expect(keptLock).not.toContain(false);
+  const checks = vi.spyOn(cluster.inventory.keys, "findCyclingCount");
+  const unlockWhileConsoleWaits = async (): Promise<boolean> => {
+    checks.mockClear();
+    await expect.poll(() => checks.mock.calls.length).toBeGreaterThan(3);
+    return thread.unlock();
+  };
+  // The thread is at work when the request arrives, and enters again just before the first attempt to delete.
+  await thread.lock();
+  const reentered = new Promise((resolve) => beforeNextDelete(() => thread.lock().then(resolve)));
+  const results = await Promise.all([expire(), unlockWhileConsoleWaits(), reentered.then(unlockWhileConsoleWaits)]);
+  expect(results).toMatchObject([{ outcome: "expired" }, true, true]);
 });
 
 test("on several masters, a count that stays high on one does not hide the deletion on the others", async () => {
