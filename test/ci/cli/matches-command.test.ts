@@ -5,6 +5,8 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { fingerprintOf, ROLL_CALL_CHANNEL } from "@/lib/engine/redis";
 import { bundleWorker, hasEntered, Worker } from "../../support/advice-safety/workers";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
+import { traceDuring } from "../../support/locks/trace-during";
+import type { TestServer } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
 const HOUR_MS = 3_600_000;
@@ -135,14 +137,16 @@ test.each([
 
 test("trace says how to tell a pool from two leaders, and that clients may wait silently", async () => {
   const name = "rq:scheduler-lock:default";
-  const clients = [1, 2].flatMap(() => cli.servers[0]?.client.duplicate() ?? []);
-  await clients[0]?.set(name, "4242", "EX", 61);
-  const timer = setInterval(() => Promise.allSettled(clients.map((client) => client.expire(name, 61))), 100);
+  const { client: admin } = cli.servers[0] as TestServer;
+  const clients = [admin.duplicate(), admin.duplicate()];
   onTestFinished(() => {
-    clearInterval(timer);
     for (const client of clients) client.disconnect();
   });
-  const { err } = await cli.run(["trace", name, "--yes", "--duration", "2s"], { REDLOCK_NODES: cli.nodes[0] ?? "" });
+  await admin.set(name, "4242", "EX", 61);
+  const tracing = cli.run(["trace", name, "--yes", "--duration", "30s"], { REDLOCK_NODES: cli.nodes[0] ?? "" });
+  const { err } = await traceDuring(admin, tracing, async () => {
+    for (const client of [...clients, ...clients]) await client.expire(name, 61);
+  });
   expect(err).toMatch(/pool.*two leaders.*PIDs.*may be waiting/s);
   for (const { stream } of clients) expect(err).toContain(`sport = :${stream.localPort}`);
 });

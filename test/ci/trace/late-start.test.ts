@@ -2,11 +2,12 @@
 
 import { Redis } from "ioredis";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
-import { lockDetailSchema, resourceIdOf, traceSchema } from "@/lib/contract";
+import { lockDetailSchema, resourceIdOf, TRACE_MS_MAX, type Trace, traceSchema } from "@/lib/contract";
 import { callApi, dataOf } from "../../support/console/api";
-import { startConsoleForTest, TOKEN } from "../../support/console/api-console";
+import { PATIENT_MS, startConsoleForTest, TOKEN } from "../../support/console/api-console";
 import { recordIn } from "../../support/console/record";
 import { settled } from "../../support/console/settled";
+import { traceDuring } from "../../support/locks/trace-during";
 import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
@@ -22,12 +23,14 @@ beforeEach(async () => {
 });
 
 const readLock = (name: string) => dataOf(callApi(`locks/${resourceIdOf(name)}`), lockDetailSchema);
-const trace = (name: string) =>
-  dataOf(callApi(`locks/${resourceIdOf(name)}/trace`, { method: "POST", body: { durationMs: 2000 } }), traceSchema);
+const trace = (name: string, durationMs: number) =>
+  dataOf(callApi(`locks/${resourceIdOf(name)}/trace`, { method: "POST", body: { durationMs } }), traceSchema);
 const addressOf = ({ stream }: Redis): string => `${stream.localAddress}:${stream.localPort}`;
 
 async function startConsole(): Promise<string> {
-  const dataDir = await startConsoleForTest((env) => Object.assign(env, { REDLOCK_NODES: server.url }));
+  const dataDir = await startConsoleForTest((env) =>
+    Object.assign(env, { REDLOCK_NODES: server.url, REDLOCK_NODE_TIMEOUT_MS: String(PATIENT_MS) }),
+  );
   await settled();
   return dataDir;
 }
@@ -38,12 +41,16 @@ function connect(): Redis {
   return client;
 }
 
-/** On a new connection, until the end of the test. */
-function repeat(step: (client: Redis) => Promise<unknown>): Redis {
-  const client = connect();
-  const timer = setInterval(() => step(client).catch(() => null), 400);
-  onTestFinished(() => clearInterval(timer));
-  return client;
+/** The trace lasts for four renewals, however long a busy machine takes for them. */
+function traceRenewals(name: string, renew: () => Promise<unknown>): Promise<Trace> {
+  return traceDuring(server.client, trace(name, TRACE_MS_MAX), async () => {
+    for (let renewal = 0; renewal < 4; renewal += 1) {
+      const dueAt = performance.now() + 400;
+      await until(() => performance.now() >= dueAt, "the next renewal");
+      await renew();
+      await settled();
+    }
+  });
 }
 
 test.each([
@@ -53,8 +60,8 @@ test.each([
 ])("names the renewing connection of %s", async (_, name, token, script) => {
   await server.client.set(name, token, "PX", 60_000);
   await startConsole();
-  const holder = repeat((client) => client.eval(script, 1, name, token, 60_000));
-  const { notes } = await trace(name);
+  const holder = connect();
+  const { notes } = await traceRenewals(name, () => holder.eval(script, 1, name, token, 60_000));
   expect((await readLock(name)).holder?.connection?.address).toBe(addressOf(holder));
   expect(notes.join()).toContain(`ss -tnp 'sport = :${holder.stream.localPort}'`);
 });
@@ -63,8 +70,9 @@ test("two RQ schedulers are a pool or two leaders, and their addresses stay out 
   const name = "rq:scheduler-lock:default";
   await server.client.set(name, "4242", "EX", 61);
   const dataDir = await startConsole();
-  const schedulers = [1, 2].map(() => repeat((client) => client.expire(name, 61)));
-  const { notes, conclusions } = await trace(name);
+  const schedulers = [connect(), connect()];
+  const renew = () => Promise.all(schedulers.map((client) => client.expire(name, 61)));
+  const { notes, conclusions } = await traceRenewals(name, renew);
   expect(notes.join()).toMatch(/pool is normal.*two leaders.*Compare their PIDs/);
   expect(conclusions).toEqual([]);
   const audit = JSON.stringify(await recordIn(dataDir));
@@ -83,7 +91,7 @@ test.each([0, 600])("python-redis-lock's silent waiters are not taken for none (
   for (const waiter of [1, 2, 3].map(connect)) waiter.blpop("lock-signal:report", seconds).catch(() => null);
   await until(async () => (await server.client.info("clients")).includes("blocked_clients:3"), "the waiters");
   await startConsole();
-  expect((await trace("lock:report")).notes.join()).toContain("may be waiting");
+  expect((await trace("lock:report", 2000)).notes.join()).toContain("may be waiting");
   expect((await readLock("lock:report")).waiters).toMatchObject({
     count: 3,
     atMost: true,
