@@ -14,7 +14,7 @@ let nodes: Cluster["nodes"];
 let page: Page;
 
 test.beforeAll(async () => {
-  running = await startConsole();
+  running = await startConsole({ REDLOCK_NODE_TIMEOUT_MS: "5000" });
   nodes = (await running.cluster()).nodes;
 });
 
@@ -75,6 +75,11 @@ test("two of three selected locks are gone on all nodes after count and reason, 
 
 test("a lock that changed hands after it was looked at is reported as changed and keeps its new token", async () => {
   await setOnAllNodes("bulk:4", "bulk:5");
+  // The dialog repeats its preview every two seconds, which would drop the lock before the confirmation.
+  await page.route(/\/bulk\/force-expire/, async (route) => {
+    const { dryRun, items } = route.request().postDataJSON();
+    if (!dryRun || items[0].holdId === undefined) await route.continue();
+  });
   const dialog = await open("bulk:4", "bulk:5");
   const successor = tokenOf("the next holder");
   await onNodes("SET", "bulk:5", successor, "PX", "600000");

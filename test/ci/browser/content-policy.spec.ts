@@ -17,7 +17,7 @@ const OPENER = /…|^(Acquire a lock|Command palette|Help)/;
 let running: RunningConsole;
 
 test.beforeAll(async () => {
-  running = await startConsole({ REDLOCK_BASE_PATH: PATH });
+  running = await startConsole({ REDLOCK_BASE_PATH: PATH, REDLOCK_NODE_TIMEOUT_MS: "5000" });
   await running.send("POST", "/api/v1/locks", { resources: ["orders:42"], ttlMs: 600_000 });
   await running.send("POST", "/api/v1/cluster/nodes/e/faults", { fault: "stop" });
 });

@@ -5,11 +5,12 @@ import { type RunningConsole, redisCli, startConsole } from "../../support/conso
 
 /** After so long without a ping from the console a page takes it for gone. Tests set the page's clock ahead instead of waiting. */
 const SILENCE_MS = 20_000;
+const SETTINGS = { REDLOCK_NODE_TIMEOUT_MS: "5000" };
 
 let running: RunningConsole;
 
 test.beforeAll(async () => {
-  running = await startConsole();
+  running = await startConsole(SETTINGS);
   await running.send("POST", "/api/v1/locks", { resources: ["orders:42"], ttlMs: 600_000 });
 });
 
@@ -99,7 +100,7 @@ test("a page that was open while the console was restarted shows the present aga
   await openPage(page, `${running.url}/locks`);
   await running.stop();
   await expect(page.locator("[data-connection=live]")).toHaveCount(0);
-  running = await startConsole({ PORT: new URL(running.url).port });
+  running = await startConsole({ ...SETTINGS, PORT: new URL(running.url).port });
   await running.send("POST", "/api/v1/locks", { resources: ["while:away"], ttlMs: 600_000 });
   await expect(page.getByRole("link", { name: "while:away" })).toBeVisible();
   await expect(page.locator("[data-connection=live]")).toBeVisible();

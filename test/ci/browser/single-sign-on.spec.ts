@@ -61,6 +61,8 @@ for (const { account, role, own, other } of [
     await expect(page.getByRole("banner")).toContainText(`${account} (${role})`);
     expect(await acquire(page, "orders:42")).toBe(own);
     expect(await acquire(page, "pay:42")).toBe(other);
+    // The server renders the button, but a click does nothing until the scripts run.
+    await expect(page.locator("[data-connection=live]").filter({ visible: true })).toBeVisible();
     await page.getByRole("button", { name: "Log out" }).click();
     await page.getByRole("button", { name: "Log out of everything" }).click();
     await expect(page).toHaveURL(`${running.url}${PATH}/login`);

@@ -9,7 +9,7 @@ import {
   pickSampledNames,
 } from "@/lib/contract";
 import { callApi, dataOf } from "../../support/console/api";
-import { startConsoleForTest } from "../../support/console/api-console";
+import { PATIENT_MS, startConsoleForTest } from "../../support/console/api-console";
 import { cookieOf, PASSWORD } from "../../support/console/login-console";
 import { quickHash } from "../../support/fakes/quick-hash";
 import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
@@ -24,6 +24,7 @@ beforeEach(async () => {
   client = server.client;
   await startConsoleForTest((env) => {
     env.REDLOCK_NODES = `${server.url}#a`;
+    env.REDLOCK_NODE_TIMEOUT_MS = String(PATIENT_MS);
     env.REDLOCK_USERS = JSON.stringify(
       ["viewer", "operator"].map((role) => ({ name: role, role, password: quickHash(PASSWORD) })),
     );

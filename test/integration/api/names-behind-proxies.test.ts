@@ -6,9 +6,9 @@ import { nodeParamsSchema } from "@/lib/api/actions/input";
 import { formatRequest, getLockPath, lockDetailSchema, lockIdsOf, resourceIdOf, resourceOfId } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
 import { callApi, dataOf } from "../../support/console/api";
-import { apiConsole, FINGERPRINT } from "../../support/console/api-console";
+import { apiConsole, FINGERPRINT, PATIENT_MS } from "../../support/console/api-console";
 
-const real = apiConsole(1);
+const real = apiConsole(1, {}, PATIENT_MS);
 
 const PARTS = [..."/\\.;?#%+~:&={}\"' \t\n\0aé🔒", "..", "//", "%2F", "%2e", "%25", "e\u0301", "bulk", "holds", ".rsc"];
 const texts = fc.string({ unit: fc.constantFrom(...PARTS), minLength: 1, maxLength: 5 });
