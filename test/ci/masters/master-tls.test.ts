@@ -1,8 +1,11 @@
 import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import { copyFileSync, readFileSync } from "node:fs";
 import { createServer } from "node:tls";
+import { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { Redlock } from "@/lib/engine/redis";
+import { parseNodeUrl } from "@/lib/engine/redis/node-api";
 import { MasterWorld, RELEASE, request, untilState } from "../../support/engine/test-master";
 import { Authority, type Certificate, tlsArguments } from "../../support/servers/certificates";
 import { freePort } from "../../support/servers/redis-server";
@@ -105,6 +108,22 @@ describe("a master with TLS", () => {
     expect(received).toBe("");
     world.master(url + new X509Certificate(cert).fingerprint256);
     await until(() => received.includes("secret"), "the login with the correct fingerprint");
+  });
+
+  test("throws no uncaught error if it is closed during the handshake", async () => {
+    const certificate = ca.issue("closing");
+    const { host } = await tlsServer(certificate);
+    const { fingerprint256 } = new X509Certificate(readFileSync(certificate.cert));
+    for (const option of [`cacert=${ca.cert}`, `fingerprint=${fingerprint256}`, `fingerprint=${"0".repeat(64)}`]) {
+      const { connect } = parseNodeUrl(`rediss://${host}?${option}`);
+      for (let attempt = 0; attempt < 20; attempt++) {
+        const redis = new Redis({ ...connect, retryStrategy: () => null }).on("error", () => {});
+        const ended = new Promise((resolve) => redis.once("end", resolve));
+        await once(redis, "connecting");
+        redis.disconnect();
+        await ended;
+      }
+    }
   });
 
   test("is connected to with the renewed certificate, without a restart", async () => {

@@ -91,6 +91,8 @@ export function fileConnector(tlsFiles: NodeFiles & ServerIdentity): NonNullable
             ? checkServerIdentity(urlHost, certificate) && checkServerIdentity(servername, certificate)
             : checkFingerprint(fingerprint, certificate),
       });
+      // A socket that is closed during its handshake can emit a second error, and ioredis handles only the first.
+      socket.on("error", () => {});
       socket.once("connect", () => {
         const late = Object.assign(new Error("no TLS handshake"), { code: "ERR_NO_TLS_HANDSHAKE" });
         const timer = setTimeout(() => socket.destroy(late), HANDSHAKE_MS);
