@@ -17,11 +17,13 @@ import { expect, test } from "vitest";
 import { createHold, type DoubleHolder, type HoldRecord, maskIds, type PatternStats, type Rule } from "@/lib/contract";
 import { createBackup, Notes, restoreBackup, Sessions, Store, StoredRules, type StorePlace } from "@/lib/database";
 import { withConnection } from "@/lib/database/database";
+import { readDeletions } from "@/lib/database/deletions";
 import { readSchemaVersion } from "@/lib/database/migrator";
 import {
   ActionRecord,
   HoldRecorder,
   Measurements,
+  readHolds,
   readHoldsOf,
   readHoldTrend,
   readMoment,
@@ -110,6 +112,9 @@ async function readTables({ database }: Store): Promise<Record<string, string[]>
   return tables;
 }
 
+const parseRows = (tables: Record<string, string[]>): Record<string, unknown[]> =>
+  Object.fromEntries(Object.entries(tables).map(([name, rows]) => [name, rows.map((row) => JSON.parse(row))]));
+
 function expectNames(place: StorePlace, names: readonly string[]): Promise<void> {
   return withStore(place, async (store, audit) => {
     for (const resource of names) {
@@ -170,14 +175,34 @@ describeStores("stored data", (newPlace) => {
     for (const each of [place, target]) await expectNames(each, RELEASED.slice(0, place.kind === "file" ? 4 : 3));
   });
 
+  test("a trimmed database of version 0.7.0 and its backup open whole, with deletions and lower bounds", async () => {
+    const [place, backup, target] = [await newPlace(), filePlace(), await newPlace()];
+    loadSample(place, "5d3fc582");
+    const { at, tables, ...released } = JSON.parse(readSample("read.json", "5d3fc582").toString())[place.kind];
+    await createBackup(place, backup.path);
+    await restoreBackup(backup.path, target);
+    expect(parseRows(await withStore(place, readTables))).toMatchObject(parseRows(tables));
+    for (const each of [place, target])
+      await withStore(each, async (store, audit) => {
+        const holds = await readHoldsOf(store, "lock:newsletter", { from: 0, to: at, limit: 99 });
+        const entries = await audit.list({ limit: 99 });
+        expect({ holds, entries, deletions: await readDeletions(store.database, "main") }).toMatchObject(released);
+        expect(entries[0]).toMatchObject({ action: "audit.trimmed", details: { entries: 1 } });
+        for (const records of [holds, holds.flatMap(({ renewedAt }) => renewedAt)])
+          expect(records).toContainEqual(expect.objectContaining({ isTtlLowerBound: true }));
+        const { gaps } = await readHolds(store, { resource: "order:1", pattern: "order:*", holds: [], limit: 9 }, at);
+        expect(gaps).toContainEqual(
+          expect.objectContaining({ deleted: true, reason: expect.stringContaining("REDLOCK_STORE_MAX_MB") }),
+        );
+      });
+  });
+
   test("a released database of migration 0006 opens whole, with its holds and their statistics", async () => {
     const place = await newPlace();
     loadSample(place, "8181e103");
     expect(await withConnection(place, "raw", readSchemaVersion)).toBe("0006_holds");
     const released: ReleasedReadings = JSON.parse(readSample("read.json", "8181e103").toString())[place.kind];
     const { at } = released;
-    const parseRows = (tables: Record<string, string[]>): Record<string, unknown[]> =>
-      Object.fromEntries(Object.entries(tables).map(([name, rows]) => [name, rows.map((row) => JSON.parse(row))]));
     await withStore(place, async (store) => {
       expect(parseRows(await readTables(store))).toMatchObject(parseRows(released.tables));
       const holds: HoldRecord[] = [];
