@@ -16,6 +16,7 @@ import { openOverlay } from "../ui/overlay";
 import { Loaded, Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
 import { ConnectionFields } from "./connection-fields";
+import { PinCertificates } from "./pin-certificates";
 
 const LEVELS = {
   ok: { icon: CircleCheck, color: "text-ok", word: "OK" },
@@ -63,17 +64,23 @@ function Form({ saved, taken }: FormProps): ReactNode {
   const { isBusy, problem, act } = useAct();
   const result = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    if (test ?? problem) result.current?.scrollIntoView({ block: "center" });
+    if (test ?? problem) result.current?.scrollIntoView({ block: test?.certificates ? "start" : "center" });
   }, [test, problem]);
   const nameError = taken.includes(form.id)
     ? "another connection has this name"
     : (connectionIdSchema.safeParse(form.id).error?.issues[0]?.message ?? null);
   const isDegraded = test?.outcome === "minority_unreachable" || test?.outcome === "quorum_unreachable";
   const releases = test?.releases ?? [];
-  const submit = (dryRun: boolean): void =>
+  const submit = (dryRun: boolean, pins = form.pins): void =>
     act(async () => {
       setTest(null);
-      const answer = await submitConnection({ ...form, dryRun, allowUnreachable: isDegraded, mayRelease: releases });
+      const answer = await submitConnection({
+        ...form,
+        pins,
+        dryRun,
+        allowUnreachable: isDegraded,
+        mayRelease: releases,
+      });
       setTest(answer);
       // A page load, not a change of page: see `clusterOfPage`.
       if (answer.isSaved) window.location.assign(belowProxy(withCluster("/", form.id)));
@@ -92,13 +99,27 @@ function Form({ saved, taken }: FormProps): ReactNode {
           saved={saved}
           nameError={nameError && `${capitalize(nameError)}.`}
           onChange={(change) => {
-            setForm({ ...form, ...change });
+            // A pin would override a fingerprint in the address, and outlast the CA that is meant to replace it.
+            const pins = "nodes" in change || "tlsCa" in change ? undefined : form.pins;
+            setForm({ ...form, ...change, pins });
             setTest(null);
           }}
         />
         {saved && <Settings lines={saved.settings} />}
-        <div ref={result}>
+        <div ref={result} tabIndex={-1} className="scroll-mt-32 outline-none">
           <div role="status">{isBusy ? <p className="text-mute">Testing…</p> : test && <Findings test={test} />}</div>
+          <PinCertificates
+            certificates={test?.certificates ?? []}
+            pins={form.pins ?? []}
+            hasSavedSecret={Boolean(saved?.hasPassword || saved?.tlsCert)}
+            disabledReason={blocked}
+            onPin={(pins) => {
+              // The button that has the focus is about to go.
+              result.current?.focus();
+              setForm({ ...form, pins });
+              submit(true, pins);
+            }}
+          />
           <Releases action="Saving" resources={releases} />
           <Problem text={problem} />
         </div>

@@ -15,7 +15,7 @@ type Props = {
 
 /** Browsers may send spell-checked text to a service. */
 const VERBATIM = { spellCheck: false, autoCapitalize: "none", autoComplete: "off" } as const;
-const KEPT = "Saved. Enter it again if you change an address or the CA.";
+const KEPT = "Saved. Enter it again if you change an address, a pin or the CA.";
 
 export function ConnectionFields({ form, saved, nameError, onChange }: Props): ReactNode {
   const isOnByDefault = useConnections().data?.identifiesHoldersByDefault === true;

@@ -1,7 +1,7 @@
 // Converts between the connection form and a saved connection. Passwords go in, and never come out.
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { AppError, type Connection, type ConnectionBody } from "@/lib/contract";
+import { AppError, type CertificatePin, type Connection, type ConnectionBody } from "@/lib/contract";
 import { type NodeUrl, readNodeUrl } from "@/lib/engine/node-url";
 import { withOptions } from "./common-files";
 import { parseNodes } from "./node-urls";
@@ -19,7 +19,7 @@ interface Login {
 /** @param before the connection that it replaces @throws AppError invalid_request */
 export function readConnectionForm(form: ConnectionBody, before?: SavedConnection): SavedConnection {
   const hasPassword = Boolean(form.password ?? before?.nodes.some((url) => readLogin(url).password !== ""));
-  const urls = readAddresses(form.nodes, hasPassword);
+  const urls = applyPins(readAddresses(form.nodes, hasPassword), form.pins ?? []);
   const cacert = form.tlsCa ?? before?.tls.cacert ?? "";
   // Another CA may vouch for another server at the same address.
   const trusted = cacert === before?.tls.cacert ? before.nodes : [];
@@ -123,6 +123,22 @@ function readAddresses(text: string, hasPassword: boolean): readonly string[] {
   if (urls.map(readUrl).some(({ place, files }) => "path" in place || Object.keys(files).length > 0))
     refuse("nodes", "An address cannot name a file or socket. Paste passwords and certificates, or use REDLOCK_NODES.");
   return urls;
+}
+
+function applyPins(urls: readonly string[], pins: readonly CertificatePin[]): string[] {
+  const unused = new Set(pins);
+  const pinned = urls.map((url) => {
+    const { place } = readUrl(url);
+    const pin = pins.find(({ host, port }) => "host" in place && place.host === host && place.port === port);
+    if (pin === undefined || !isTlsUrl(url)) return url;
+    unused.delete(pin);
+    const [, base, query, label] = /^([^?#]*)([^#]*)(.*)$/s.exec(url) ?? [];
+    const options = new URLSearchParams(query);
+    options.set("fingerprint", pin.fingerprint.replaceAll(":", ""));
+    return `${base}?${options}${label}`;
+  });
+  if (unused.size > 0) refuse("pins", "Each pin needs its own rediss:// address with the same host and port.");
+  return pinned;
 }
 
 function checkTls({ cacert, cert, key }: SavedConnection["tls"]): void {

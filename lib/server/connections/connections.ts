@@ -33,6 +33,7 @@ import { type ClusterConfig, type Config, configureConnection } from "../env";
 import { storePlaceOf } from "../record";
 import { assessChange } from "./change";
 import { judgeProbes } from "./findings";
+import { readCertificateToPin } from "./read-certificate";
 
 /** Closes the cluster with this ID if its settings differ, and opens the next in its place. */
 type ReplaceCluster = (id: string, next: ClusterConfig | null) => Promise<void>;
@@ -135,9 +136,19 @@ export class Connections implements ConnectionServices {
     const folder = await mkdtemp(join(/* turbopackIgnore: true */ tmpdir(), "redlock-connection-"));
     try {
       const use = { keyPatterns: connection.keyPatterns ?? this.#config.keyPatterns, readOnly: connection.readOnly };
-      const probes = await Promise.all(writeTlsFiles(folder, connection).map((url) => probeServer(url, use)));
+      const results = await Promise.all(
+        writeTlsFiles(folder, connection).map(async (url) => {
+          const probe = await probeServer(url, use);
+          return { probe, certificate: await readCertificateToPin(url, probe) };
+        }),
+      );
+      const probes = results.map(({ probe }) => probe);
+      const certificates = results.flatMap(({ certificate }) => certificate ?? []);
       const embedded = this.home.masters.map((master) => master.status().runId);
-      return judgeProbes(probes, use.keyPatterns !== null, embedded);
+      return {
+        ...judgeProbes(probes, use.keyPatterns !== null, embedded),
+        ...(certificates.length > 0 && { certificates }),
+      };
     } finally {
       await rm(folder, { recursive: true, force: true });
     }

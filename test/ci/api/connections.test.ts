@@ -101,7 +101,7 @@ test("a wrong address, password or certificate names its cause and saves nothing
   await expectRefusal({ nodes: `127.0.0.1:${await freePort()}` }, /Connection refused/);
   await expectRefusal({ username: "app", password: SECRET }, /password is wrong/);
   await expectRefusal({ nodes: `${a.url.replace(/\/0$/, "")}/99` }, /database/);
-  await expectRefusal({ nodes: tlsUrl }, /unknown CA.*\?fingerprint=/);
+  await expectRefusal({ nodes: tlsUrl }, /unknown CA.*pin the server's/);
   await expectRefusal({ nodes: `${tlsUrl}?servername=other`, tlsCa: pem(ca.cert) }, /another host name/);
   await expectRefusal({ nodes: tlsUrl, tlsCa: pem(ca.cert) }, /client certificate/);
   await expectRefusal({ nodes: tlsUrl.replace("rediss", "redis") }, /rediss:/);

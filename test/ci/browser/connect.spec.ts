@@ -41,6 +41,10 @@ test("from an empty data folder to a freed node-redlock lock behind a password a
   await dialog.getByLabel("Addresses").fill(`redis-cli --tls -h 127.0.0.1 -p ${port}`);
   await press("Connect");
   await expect(dialog.getByRole("status")).toContainText("unknown CA");
+  await expect(dialog.getByText("CN=server")).toBeVisible();
+  await expectNoViolationsInBothThemes(page);
+  await press("Pin certificate");
+  await expect(dialog.getByRole("status")).toContainText("password is wrong or missing");
   await dialog.getByText("Password and TLS", { exact: true }).click();
   await dialog.getByLabel("CA certificate").fill(readFileSync(ca.cert, "utf8"));
   await press("Test");

@@ -1,4 +1,4 @@
-import { act, screen } from "@testing-library/react";
+import { act, screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it } from "vitest";
 import { openConnectionDialog } from "@/components/clusters/connection-dialog";
@@ -47,4 +47,44 @@ it("offers to connect without a quorum", { timeout: 20_000 }, async () => {
     { body: { allowUnreachable: false } },
     { body: { allowUnreachable: true, dryRun: false } },
   ]);
+});
+
+it("shows certificates as text, and pins them only on request", { timeout: 20_000 }, async () => {
+  const pins = ["AA", "AA", "BB"].map((byte, index) => ({
+    host: `redis-${index}`,
+    port: 6380,
+    fingerprint: Array(32).fill(byte).join(":"),
+  }));
+  const certificates = pins.map((pin) => ({ ...pin, subject: "CN=<b>x</b>", issuer: "CN=CA", replacesPin: false }));
+  let details: object = { outcome: "failed", findings: [], certificates };
+  const requests = stubApi({
+    "GET /connections": () => [{ connections: [] }],
+    "POST /connections": () => [{ code: "connection_failed", message: "", requestId: "r", details }, 422],
+  });
+  const click = async (label: string) => {
+    await userEvent.click(screen.getByText(label));
+    await waitFor(() => expect(screen.queryByText("Testing…")).toBeNull());
+    return requests.findLast(({ method }) => method === "POST")?.body;
+  };
+  show(<div />);
+  act(() => openConnectionDialog());
+  await userEvent.type(await screen.findByLabelText("Addresses"), "a");
+  await click("Test");
+  expect(screen.getAllByText("CN=<b>x</b>")).toHaveLength(2);
+  expect(screen.getByText("redis-0:6380, redis-1:6380").closest("dl")?.textContent).toContain(pins[0]?.fingerprint);
+  expect(document.body.textContent).toContain("openssl x509 -noout -fingerprint -sha256");
+  expect(document.body.textContent).not.toMatch(/hold ID|baseline|layout|verdict|this engine|intercepting/i);
+  expect(await click("Connect")).not.toHaveProperty("pins");
+
+  const renewed = { ...pins[0], fingerprint: Array(32).fill("CC").join(":") };
+  details = { ...details, certificates: [{ ...certificates[0], ...renewed, replacesPin: true }] };
+  expect(await click("Pin 2 certificates")).toEqual(expect.objectContaining({ pins, dryRun: true }));
+  screen.getByText(/may be intercepting/);
+  details = { outcome: "failed", findings: [] };
+  await click("Pin certificate");
+  screen.getByText(/Certificate pinned for redis-0:6380/);
+  expect(await click("Connect")).toMatchObject({ pins: [renewed, ...pins.slice(1)], dryRun: false });
+
+  await userEvent.type(screen.getByLabelText("Addresses"), "b");
+  expect(await click("Connect")).not.toHaveProperty("pins");
 });

@@ -13,6 +13,23 @@ export const connectionIdSchema = z
 
 const pemSchema = z.string().trim().max(300_000).optional();
 
+const pinSchema = z.strictObject({
+  host: z.string().max(1000).describe("Host of a `rediss://` address, without brackets."),
+  port: z.int().min(1).max(65_535).describe("Port of that address."),
+  fingerprint: z
+    .string()
+    .regex(/^[0-9A-Fa-f]{2}(:?[0-9A-Fa-f]{2}){31}$/, "use 64 hexadecimal digits, with or without colons")
+    .describe("SHA-256 fingerprint of the server's own certificate."),
+});
+export type CertificatePin = z.infer<typeof pinSchema>;
+
+const certificateSchema = pinSchema.extend({
+  subject: z.string().describe("Unverified subject, for display; empty if none."),
+  issuer: z.string().describe("Unverified issuer, for display; empty if none."),
+  replacesPin: z.boolean().describe("Another certificate is pinned for this address."),
+});
+export type ServerCertificate = z.infer<typeof certificateSchema>;
+
 /** A password or PEM text that is left out stays as it was saved, for addresses that have not changed. An empty one removes it. */
 export const connectionBodySchema = z
   .strictObject({
@@ -48,6 +65,11 @@ export const connectionBodySchema = z
     tlsKey: pemSchema.describe(
       "Private key as PEM text. If omitted, unchanged addresses keep the saved one; an empty string removes it.",
     ),
+    pins: z
+      .array(pinSchema)
+      .max(100)
+      .optional()
+      .describe("Certificates to pin. Each sets `fingerprint` in its address, which counts as a change of address."),
     keyPatterns: z
       .union([z.string().max(2000), z.array(z.string().min(1).max(500)).max(100)])
       .default("")
@@ -113,6 +135,10 @@ export const connectionTestSchema = z.strictObject({
   outcome: z
     .enum(["passed", "minority_unreachable", "quorum_unreachable", "failed"])
     .describe("Result of the test. With `allowUnreachable`, status 200 does not mean that it passed."),
+  certificates: z
+    .array(certificateSchema)
+    .optional()
+    .describe("Untrusted certificates that `pins` can accept; absent if none. Their servers were sent no password."),
   releases: z
     .array(z.string())
     .optional()
