@@ -54,6 +54,13 @@ export async function trimFamilies(
   for (let freed = 0; excess > 0; ) {
     const [busiest] = families.sort((a, b) => b.remaining - a.remaining);
     if (busiest === undefined || busiest.remaining <= kept) return;
+    // Another console may have trimmed it since. With the old count, both would keep choosing the same family.
+    const remaining = await recount(busiest);
+    if (remaining < busiest.remaining) {
+      busiest.remaining = remaining;
+      [excess, freed] = [await measureExcess(), 0];
+      continue;
+    }
     const count = Math.min(DELETED_AT_ONCE, Math.ceil(busiest.remaining / 4), busiest.remaining - kept);
     freed += await deleteOldest(busiest, count, scope);
     // Measuring is slow in PostgreSQL, but other consoles may be making room too.
@@ -78,6 +85,12 @@ async function countFamilies(store: Store): Promise<Family[]> {
     spared: 0,
     isQuiet: new Map(),
   }));
+}
+
+/** A family that is too large for one statement keeps its estimate. */
+async function recount({ store, pattern, after, remaining }: Family): Promise<number> {
+  const total = (await countPart(store, pattern, after)).find((count) => count.pattern === pattern)?.total ?? 0;
+  return total < COUNTED_AT_ONCE ? total : remaining;
 }
 
 type Count = { readonly pattern: string; readonly total: number; readonly latest: number };

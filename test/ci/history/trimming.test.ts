@@ -17,6 +17,7 @@ import { ActionRecord, findHoldsNamed, readHistory, readHolds, readStats, trimHi
 import { createFigures } from "@/lib/history/holds/figures";
 import { encodeHold } from "@/lib/history/holds/hold-rows";
 import { createSlice, writeSlices } from "@/lib/history/holds/stats-rows";
+import { trimFamilies } from "@/lib/history/recording/trim-families";
 import { DAY_MS, describeStores, entry, filePlace, NOW, OWNER } from "../../support/servers/both-stores";
 
 const START = NOW - 6 * DAY_MS;
@@ -81,6 +82,25 @@ describeStores("trimming", (newPlace) => {
       const latest = await read(other, name, { from: NOW - 3_600_000 });
       expect([latest.holds.length > 0, latest.gaps]).toEqual([true, []]);
     }
+  });
+
+  test("a family that another console has trimmed meanwhile no longer counts as the busiest", async () => {
+    const store = await open(await newPlace(), [...busyOrders(), ...spread(4000, () => "task:1")]);
+    const count = async (pattern: string) =>
+      (await store.database.selectFrom("holds").select("until").where("pattern", "=", pattern).execute()).length;
+    await trimFamilies([store], "ordinary", async () => {
+      // After the first deletion, the other console leaves one day of the orders.
+      if ((await count("order:*")) < 8000)
+        await store.write((each) =>
+          each
+            .deleteFrom("holds")
+            .where("pattern", "=", "order:*")
+            .where("until", "<", NOW - DAY_MS)
+            .execute(),
+        );
+      return (await count("order:*")) + (await count("task:*")) - 4500;
+    });
+    expect([await count("order:*"), await count("task:*")]).toEqual([1333, 3000]);
   });
 
   test("a flood of problems displaces no quiet family", async () => {
