@@ -107,7 +107,9 @@ export function monitor(
       }
       startedAt = performance.now();
       clearTimeout(timer);
-      if (Number.isFinite(limits.durationMs)) timer = setTimeout(() => end("duration"), limits.durationMs);
+      // After a stall, lines may be waiting in the socket.
+      if (Number.isFinite(limits.durationMs))
+        timer = setTimeout(() => setImmediate(() => end("duration")), limits.durationMs);
       listener.started();
     }
     function noteUnlimited(): void {
