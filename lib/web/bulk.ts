@@ -69,6 +69,8 @@ export interface BulkReport {
   readonly error?: { readonly code: string; readonly message: string };
   /** For a force-expire that was refused because the audit log is unavailable. */
   readonly emergency?: EmergencyOffer;
+  /** The console refused because it could not tell whether a holder is working. */
+  readonly isInDoubt?: true;
 }
 
 /** Locks in one request of a dry run. Small, so that it shows progress. Each request of the action itself is as large as possible, and one entry in the record. */
@@ -146,8 +148,8 @@ export async function takeAway(
   } catch (cause) {
     const error = asApiError(cause);
     const { code, requestId, details } = error;
-    const offer = reportEmergencyOffer(item, details);
-    if (offer !== null) return offer;
+    const refusal = reportEmergencyOffer(item, details) ?? reportDoubt(item, details);
+    if (refusal !== null) return refusal;
     const text = `${describeFailure(error, dryRun)}${requestId === null ? "" : ` Request ID: ${requestId}`}`;
     return mayHaveApplied(error, dryRun) ? report(item, "unknown", text) : await reportError(item, code, text);
   } finally {
@@ -195,6 +197,16 @@ function reportEmergencyOffer(item: BulkItem, details: unknown): BulkReport | nu
   if (typeof details !== "object" || details === null || !("prerequisites" in details)) return null;
   const emergency = details as EmergencyOffer;
   return { ...report(item, "failed", emergency.refusal), emergency };
+}
+
+/** @returns null if the error is not one that expiry "any" overrides */
+function reportDoubt(item: BulkItem, details: unknown): BulkReport | null {
+  if (typeof details !== "object" || details === null || !("doubt" in details)) return null;
+  const reason =
+    details.doubt === "working"
+      ? "Skipped: its thread was last seen working under the lock. Check whether it makes progress."
+      : "Skipped: the console cannot tell whether this is still the holder that you previewed, or a new one.";
+  return { ...report(item, "changed", reason), isInDoubt: true };
 }
 
 async function reportError(item: BulkItem, code: string, message: string): Promise<BulkReport> {

@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
 import { type LockStatusKind, mayLackLocks } from "@/lib/contract";
-import { readLock, type TakeAwayVerb, useCluster } from "@/lib/web";
+import { type BulkItem, readLock, type TakeAwayVerb, useCluster } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { Dialog } from "../../ui/dialog";
 import { Options, SelectField } from "../../ui/field";
@@ -10,7 +10,7 @@ import { Problem } from "../../ui/states";
 import { useAct } from "../../ui/use-act";
 import { ActionForm } from "./action-form";
 import { ActionResult } from "./action-result";
-import { ACTIONS, isApplied, OUTCOME_LOOKS } from "./outcomes";
+import { ACTIONS, isApplied, isOverridable, OUTCOME_LOOKS } from "./outcomes";
 import { Progress } from "./progress";
 import { type ActionItem, toActionItems } from "./targets";
 import { useActionRun } from "./use-action-run";
@@ -28,9 +28,11 @@ type Props = {
 /** Force-expires or revokes one or many locks: preview, confirmation and result. */
 export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Props): ReactNode {
   const [items, setItems] = useState(initialItems);
-  const [wasRefused, setWasRefused] = useState(false);
-  const { step, confirm } = useActionRun(verb, items, statuses, (reports) => {
-    setWasRefused(reports.some(({ outcome }) => outcome === "changed"));
+  // The lock and token of the last attempt, if a check could not tell whether they had a new holder.
+  const [doubted, setDoubted] = useState<BulkItem | null>(null);
+  const { step, confirm } = useActionRun(verb, items, statuses, (reports, [previewed]) => {
+    const [report] = reports;
+    setDoubted(reports.length === 1 && report && previewed && isOverridable(report, previewed) ? report.item : null);
     onDone?.(reports.filter(({ outcome }) => !OUTCOME_LOOKS[outcome].isWorthRetry).map(({ item }) => item.id));
   });
   const { problem, act } = useAct();
@@ -69,14 +71,21 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
         {isConfirmable && isListIncomplete && (
           <p className="text-mute">Not every key was read, so the list may lack similar locks.</p>
         )}
-        {isConfirmable && <ActionForm verb={verb} preview={step.preview} wasRefused={wasRefused} onConfirm={confirm} />}
+        {isConfirmable && (
+          <ActionForm
+            verb={verb}
+            preview={step.preview}
+            offersOverride={doubted !== null && doubted.fingerprint === only?.fingerprint}
+            onConfirm={confirm}
+          />
+        )}
         {step.kind === "running" && <Progress label={ACTIONS[verb].running} done={0} {...step} />}
         {results !== null && (
           <ActionResult reports={results} preview={step.kind === "done" ? step.preview : null}>
             <Problem text={problem} />
             {only !== undefined && results[0]?.outcome === "changed" && (
               <Button onClick={() => (only.tokens ? act(() => reviewHolder(only.id)) : setItems([only]))}>
-                {only.tokens ? "Review current holder" : "Preview again"}
+                {doubted === null && only.tokens ? "Preview current holder" : "Preview again"}
               </Button>
             )}
             {retryable.length > 0 && <Button onClick={() => setItems(retryable)}>Preview again</Button>}

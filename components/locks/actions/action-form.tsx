@@ -13,8 +13,8 @@ import { ACTIONS, confirmationFor, isApplied, OUTCOME_LOOKS } from "./outcomes";
 type Props = {
   readonly verb: TakeAwayVerb;
   readonly preview: readonly BulkReport[];
-  /** An earlier attempt was refused because the key had changed. */
-  readonly wasRefused: boolean;
+  /** An earlier attempt was refused by a check that could not tell. */
+  readonly offersOverride: boolean;
   readonly onConfirm: (reason: string, ignoresExpiry: boolean) => void;
 };
 
@@ -22,7 +22,7 @@ type Props = {
 const BULK_BODY = "-m-1 flex flex-col gap-3 overflow-y-auto p-1 sm:max-h-[max(14rem,100dvh-23.5rem)]";
 
 /** The result of the dry run, and the form that confirms the action. */
-export function ActionForm({ verb, preview, wasRefused, onConfirm }: Props): ReactNode {
+export function ActionForm({ verb, preview, offersOverride, onConfirm }: Props): ReactNode {
   const [ignoresExpiry, setIgnoresExpiry] = useState(false);
   const only = preview.length === 1 ? preview[0] : undefined;
   const targets = preview.filter(isApplied);
@@ -63,10 +63,10 @@ export function ActionForm({ verb, preview, wasRefused, onConfirm }: Props): Rea
       </DatabaseNotice>
       {only && <ActionWarning verb={verb} reports={targets} />}
       {only?.answer && <ConnectionLine answer={only.answer} />}
-      {only?.answer && (only.answer.mayRepeat || wasRefused) && (
+      {offersOverride && (
         <label className="flex items-center gap-2">
           <input type="checkbox" checked={ignoresExpiry} onChange={(event) => setIgnoresExpiry(event.target.checked)} />
-          Ignore the expiry: act even if this may be a new holder's lock
+          Skip the check that refused this. That may {verb === "revoke" ? "revoke" : "delete"} a working holder's lock.
         </label>
       )}
       <div className={only ? "contents" : BULK_BODY}>

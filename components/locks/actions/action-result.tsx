@@ -94,6 +94,6 @@ function listNotes(report: BulkReport, preview: BulkReport): string[] {
     unreachable.length > 0 &&
       `Down: ${unreachable.join(", ")}. The key may remain there. Check the lock after recovery.`,
     kept.length > 0 && `Another token remains on ${kept.join(", ")} and still blocks clients there.`,
-    added.length > 0 && `New token on ${added.join(", ")} since the preview: left unchanged.`,
+    added.length > 0 && `New token or expiry on ${added.join(", ")} since the preview: left unchanged.`,
   ].filter((note) => typeof note === "string");
 }

@@ -16,9 +16,9 @@ import { ACTIONS, getCountdownStart } from "./outcomes";
 
 type Answer = NonNullable<BulkReport["answer"]>;
 
-/** The server's warnings, and what its advice says to check first. */
+/** The server's warnings, and what its advice says to check first. A dialog always sends the hold ID. */
 export function listCautions({ warnings = [], check }: Answer): readonly string[] {
-  return [...warnings.map(({ text }) => text), ...(check == null ? [] : [check])];
+  return [...warnings.flatMap(({ text, isPrevented }) => (isPrevented ? [] : text)), ...(check == null ? [] : [check])];
 }
 
 /** A warning already gives the state of a connection that has not closed. */

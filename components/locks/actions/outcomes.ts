@@ -88,6 +88,12 @@ export function listNodes({ answer }: BulkReport, wanted: NodeResult): string[] 
   return answer?.nodes.filter(({ result, isRefused }) => result === wanted && !isRefused).map(({ node }) => node) ?? [];
 }
 
+/** Whether a check that the operator can override left a key. A node cannot tell a renewal from a repeated value. */
+export function isOverridable(report: BulkReport, preview: BulkReport): boolean {
+  const hasChanged = listNodes(report, "changed").length > listNodes(preview, "changed").length;
+  return report.isInDoubt === true || (report.answer?.mayRepeat === true && hasChanged);
+}
+
 /** Details of one report. */
 export function detailOf(report: BulkReport): string {
   if (report.answer === null) return report.reason ?? "";
@@ -98,7 +104,7 @@ export function detailOf(report: BulkReport): string {
     deleted.length > 0 && `${isDry ? "delete" : "deleted"} on ${countOf(deleted.length, "node")}`,
     revoked.length > 0 &&
       `${isDry ? "replace token" : "token replaced"} on ${countOf(revoked.length, "node")}, TTL kept`,
-    changed.length > 0 && `other token on ${changed.join(", ")}: skipped`,
+    changed.length > 0 && `other token${isDry ? "" : " or expiry"} on ${changed.join(", ")}: skipped`,
     silent.length > 0 && `${silent.join(", ")} down: key may remain`,
     ...listStillBlocked(report.answer).map(({ kind }) => STILL_BLOCKED_LABELS[kind]),
     ...describeRefusals(report.answer.nodes),

@@ -152,6 +152,7 @@ describe.each([
     await settle();
     const previewed = [];
     const unwarned = [];
+    const promised: Case[] = [];
     for (const { each, name } of locks) {
       const body = {
         fingerprint: (await cluster.inventory.lookup.detail(name)).holder?.fingerprint ?? "",
@@ -162,6 +163,7 @@ describe.each([
       const isWarned = warnings.some(({ kind }) => /^(not_watched|constant_value|holders_indist)/.test(kind));
       if (isWarned !== (each.value === "constant" || (watch === "polled" && each.value !== "engine")))
         unwarned.push(each);
+      if (warnings.some(({ isPrevented }) => isPrevented) && each.caller !== "command") promised.push(each);
       previewed.push({ each, name, body: { ...body, holdId, dryRun: false } });
     }
     expect(unwarned).toEqual([]);
@@ -190,6 +192,9 @@ describe.each([
       if (outcome === "expired") removed.push(each);
     }
     expect(removed.filter((each) => !isSameHold(each) && !isDocumentedLimit(each, watch))).toEqual([]);
+    // The dialog omits a warning that is marked as prevented.
+    expect(promised.length > 0).toBe(watch !== "polled");
+    expect(removed.filter((each) => !isSameHold(each) && promised.includes(each))).toEqual([]);
     const refused = CASES.filter((each) => isSameHold(each) && !removed.includes(each));
     expect(refused).toEqual(CASES.filter((each) => isSameHold(each) && isIndistinguishable(each, watch)));
   });

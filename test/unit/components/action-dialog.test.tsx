@@ -71,31 +71,39 @@ describe("force-expire", () => {
     await waitFor(() => expect(seen.findLast(({ method }) => method === "POST")?.body.fingerprint).toBe("ad062c19"));
   });
 
-  it.each(["1798000000000", "any"])(
-    "shows the server's warnings and check, and sends the expiry %s",
-    async (expiry) => {
-      const warnings = [{ kind: "constant_value" as const, text: "Not a unique token." }];
-      const seen = stub((request) =>
-        answerTo(request, {
-          warnings,
-          check: "Check that it has stopped.",
-          expiry: "1798000000000",
-          holdId: "seen",
-          mayRepeat: true,
-        }),
-      );
-      show(<Dialog />);
-      const list = await screen.findByRole("list", { name: "Warnings" });
-      expect(list.textContent).toBe(
-        "If the old process is still running, two workers may do this job at once.Not a unique token.Check that it has stopped.",
-      );
-      if (expiry === "any") await userEvent.click(screen.getByLabelText(/^Ignore the expiry/));
-      await userEvent.click(screen.getByRole("button", { name: "holder crashed" }));
-      await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
-      await screen.findByRole("table", { name: "Result per node" });
-      expect(seen.find(({ body }) => body.dryRun === false)?.body).toMatchObject({ expiry, holdId: "seen" });
-    },
-  );
+  it("shows the check and the warnings, except one that the dialog prevents", async () => {
+    const warnings = [
+      { kind: "unchecked_release" as const, text: "No comparison." },
+      { kind: "constant_value" as const, text: "Not a unique token.", isPrevented: true as const },
+    ];
+    stub((request) => answerTo(request, { warnings, check: "Check that it has stopped.", mayRepeat: true }));
+    show(<Dialog />);
+    expect((await screen.findByRole("list", { name: "Warnings" })).textContent).toBe(
+      "If the old process is still running, two workers may do this job at once.No comparison.Check that it has stopped.",
+    );
+    expect(screen.queryByRole("checkbox")).toBeNull();
+  });
+
+  it("offers the override, unchecked, only after the console could not tell", async () => {
+    const unclear = { code: "lock_changed", message: "unclear", requestId: "r-1", details: { doubt: "later_hold" } };
+    const seen = stub((request) =>
+      request.body.dryRun || request.body.expiry === "any"
+        ? answerTo(request, { expiry: "17", holdId: "seen", mayRepeat: true })
+        : [unclear, 409],
+    );
+    const submit = async () => userEvent.type(await screen.findByLabelText("Reason"), "crashed{Enter}");
+    show(<Dialog />);
+    for (const _ of [1, 2]) {
+      await submit();
+      expect((await screen.findByRole("alert")).textContent).toContain("cannot tell");
+      await userEvent.click(screen.getByRole("button", { name: "Preview again" }));
+    }
+    await userEvent.click(await screen.findByLabelText(/may delete a working holder's lock/));
+    await submit();
+    await screen.findByRole("table", { name: "Result per node" });
+    const sent = seen.filter(({ body }) => body.dryRun === false).map(({ body }) => `${body.expiry} ${body.holdId}`);
+    expect(sent).toEqual(["17 seen", "17 seen", "any seen"]);
+  });
 
   it("does nothing without a reason, then acts on the token that was seen and shows every node's result", async () => {
     const seen = stub((request) => answerTo(request));
@@ -149,9 +157,10 @@ describe("force-expire", () => {
     await userEvent.type(await screen.findByLabelText("Reason"), "worker crashed");
     await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
     expect((await screen.findByRole("alert")).textContent).toContain("no node has the selected token");
-    await userEvent.click(screen.getByRole("button", { name: "Review current holder" }));
+    await userEvent.click(screen.getByRole("button", { name: "Preview current holder" }));
     await screen.findByLabelText("Reason");
     expect(looks).toBe(2);
+    expect(screen.queryByRole("checkbox")).toBeNull();
     expect(seen.filter(({ body }) => body.dryRun === false)).toHaveLength(1);
   });
 
@@ -212,7 +221,7 @@ describe("force-expire", () => {
     await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
     expect(await screen.findByText("Force-expired")).toBeTruthy();
     expect(screen.getByText(/^Another token remains on b /)).toBeTruthy();
-    expect(screen.getByText(/^New token on c /)).toBeTruthy();
+    expect(screen.getByText(/^New token or expiry on c /)).toBeTruthy();
   });
 
   it("does not offer to revoke what cannot be swapped", async () => {

@@ -21,6 +21,10 @@ const warningSchema = z
       ])
       .describe("Type of risk."),
     text: z.string(),
+    isPrevented: z
+      .literal(true)
+      .optional()
+      .describe("The console watches the key, and prevents this risk if the action sends the preview's `holdId`."),
   })
   .meta({ title: "RemovalWarning" });
 export type Warning = z.infer<typeof warningSchema>;

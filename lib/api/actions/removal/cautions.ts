@@ -103,17 +103,17 @@ function warnOfLaterHolds(
 ): Warning[] {
   if (scope === "engine" || (scope !== "constant" && isWatched !== false)) return [];
   if (scope === "unique") return [NOT_WATCHED];
+  const isPrevented = (isWatched && expiresAt !== undefined) || undefined;
   if (expiresAt !== undefined && !expiresAt.includes(NO_TTL)) {
     const text =
       "The value is not a unique token, so the holder ID cannot tell holds apart. Only a comparison with a preview can, and a renewal may also count as a change.";
-    return [{ kind: "constant_value", text }];
+    return [{ kind: "constant_value", text, isPrevented }];
   }
   const cause = expiresAt === undefined ? "its expiry is not compared" : "the key has no TTL";
-  const text =
-    isWatched && expiresAt !== undefined
-      ? "The value is not a unique token and the key has no TTL, so only a running console can tell this hold from a later one, by the hold ID of this preview."
-      : `The console cannot tell holders apart: the value is not a unique token and ${cause}. If the lock has a new holder, this action affects that holder.`;
-  return [{ kind: "holders_indistinguishable", text }];
+  const text = isPrevented
+    ? "The value is not a unique token and the key has no TTL, so only a running console can tell this hold from a later one, by the hold ID of this preview."
+    : `The console cannot tell holders apart: the value is not a unique token and ${cause}. If the lock has a new holder, this action affects that holder.`;
+  return [{ kind: "holders_indistinguishable", text, isPrevented }];
 }
 
 /** What to verify before any action whose advice names nothing. The console never knows that a holder has stopped. */

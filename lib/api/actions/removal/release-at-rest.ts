@@ -40,7 +40,7 @@ export async function releaseAtRest(
   }
   // Other nodes may have deleted their keys meanwhile, which the answer and the audit log must show.
   if (lock.counted.length > 1) return { kind: "error", reason: "its thread kept working under the lock" };
-  throw new AppError("lock_changed", IN_USE);
+  throw new AppError("lock_changed", IN_USE, { details: { doubt: "working" } });
 }
 
 function expectCount(recipe: ReleaseRecipe, { elements }: KeyReading): ReleaseRecipe {

@@ -58,8 +58,8 @@ export async function verifyHold(
     evidence = await collectEvidence(context, check);
   let decision = decideHold(evidence);
   if (decision.kind === "unverified" && started === null) decision = await decideWithAuditLog(context, check, evidence);
-  if (decision.kind === "ended" || decision.kind === "unclear")
-    throw new AppError("lock_changed", decision.kind === "ended" ? ENDED : UNCLEAR);
+  if (decision.kind === "ended") throw new AppError("lock_changed", ENDED);
+  if (decision.kind === "unclear") throw new AppError("lock_changed", UNCLEAR, { details: { doubt: "later_hold" } });
 
   const { expiresAt } = decision;
   if (started === null) {

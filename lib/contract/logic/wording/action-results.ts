@@ -6,7 +6,7 @@ import { CONNECTION_LABELS, type HolderConnection } from "../../schemas/holders/
 const NODE_RESULT_LABELS = {
   deleted: { will: "key will be deleted", did: "key deleted" },
   revoked: { will: "token will be replaced, TTL kept", did: "token replaced, TTL kept" },
-  changed: { will: "other token: skipped", did: "other token: skipped" },
+  changed: { will: "other token: skipped", did: "other token or expiry: skipped" },
   gone: { will: "no key", did: "no key" },
   unreachable: { will: "down: key may remain", did: "down: key may remain" },
 } as const;
