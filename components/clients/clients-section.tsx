@@ -103,11 +103,11 @@ function Clients({ list: { clients, notes } }: { readonly list: ClientList }) {
         {clients.length === 0 ? (
           <EmptyState
             icon={<Cpu aria-hidden />}
-            title="No clients of this engine"
+            title="No clients use the redlock-console library"
             actions={<ButtonLink href="/locks">Show holders in Locks</ButtonLink>}
           >
             Holders that use other libraries are listed in Locks, once a trace or Identify holders has found them. This
-            page lists only processes that use the engine or <code>redlock-console run</code>.
+            page lists only processes that use that library or <code>redlock-console run</code>.
           </EmptyState>
         ) : matching.length === 0 ? (
           <EmptyState title="No matching clients" actions={<Button onClick={clearFilters}>Clear filters</Button>}>

@@ -4,6 +4,7 @@ import {
   atLeast,
   CONNECTION_LABELS,
   describeHoldEnd,
+  describeLibrary,
   describeRenewing,
   escapeInvisible,
   formatDuration,
@@ -24,7 +25,6 @@ import { TimeLeft, Timer } from "../ui/time-left";
 import { EVIDENCE_WORDS } from "./detail/evidence-words";
 import { getHost } from "./holder-connection";
 import { describeWaiting, isFromTrace } from "./impact";
-import { getShortLibraryName } from "./library-names";
 import { type RowTimes, useSeenFor } from "./row-times";
 import { BarAt } from "./validity-bar";
 import { getLockLook, isPossibleLock, RESEMBLANCES } from "./verdicts";
@@ -185,7 +185,7 @@ export const HolderName = memo(function HolderName({ lock, hasProcess = false, h
       >
         {label ?? holder.fingerprint}
       </span>{" "}
-      {hasLibrary && <BriefClientName lock={lock} />}
+      {hasLibrary && <span className="block truncate text-[12px] text-mute">{describeLibrary(lock.layout)}</span>}
     </>
   );
 });
@@ -290,28 +290,3 @@ export function SeenSince({ lock }: Pick<TimedProps, "lock">) {
     </>
   );
 }
-
-/** A question mark, which is never cut off, marks a guess. */
-function BriefClientName({ lock: { layout } }: Props): ReactNode {
-  if (layout === null) return null;
-  return (
-    <span title={`${layout.label} (${layout.confidence})`} className="flex text-[12px] text-mute">
-      <span className="truncate">{getShortLibraryName(layout)}</span>
-      {layout.confidence !== "certain" && (
-        <span role="img" aria-label={`(${layout.confidence})`}>
-          ?
-        </span>
-      )}
-    </span>
-  );
-}
-
-/** The client library that wrote the lock. */
-export const ClientName = memo(function ClientName({ lock: { layout } }: Props) {
-  if (layout === null) return <span className="text-mute">unknown</span>;
-  return (
-    <span title={`${layout.label} (${layout.confidence})`}>
-      {layout.label} <span className="text-mute">({layout.confidence})</span>
-    </span>
-  );
-});

@@ -15,7 +15,14 @@ import {
   TriangleAlert,
   UserX,
 } from "lucide-react";
-import { groupedBy, LOCK_STATUS_TABLE, type LockState, type LockStatusKind, type Severity } from "@/lib/contract";
+import {
+  groupedBy,
+  LOCK_STATUS_TABLE,
+  type LockState,
+  type LockStatusKind,
+  nameLibrary,
+  type Severity,
+} from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 
 export interface VerdictLook {
@@ -113,7 +120,7 @@ function explainVerdict(lock: LockState, isSingleNode: boolean): string {
   if (isSingleNode) return SINGLE_NODE_MEANINGS[verdict] ?? "Its holder is unknown.";
   if (!isHeldByOneKey(lock)) return VERDICT_LOOKS[verdict].meaning;
   if (renewals > 0) return "Held: its client extended it although the key is on one server only.";
-  const client = layout?.label ?? "its client";
+  const client = nameLibrary(layout) ?? "its client";
   return layout?.isOneServer === true
     ? `Held on one server: ${client} needs no quorum.`
     : `Presumed held: ${client} may lock on one server, where one key is enough.`;

@@ -172,7 +172,7 @@ const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
   crash_loop: "holders keep dying soon after they start",
   expiring: "the TTL keeps running out before a release",
   stuck: "",
-  no_expiry: "never expires",
+  no_expiry: "blocks clients until it is deleted",
   no_leader: "no scheduler or other leader is running",
   unclear: "holder unknown: too few responses",
   nodes: "no current locks known to be affected",

@@ -9,7 +9,7 @@ import { getLockLook } from "../locks/verdicts";
 import { AddRuleButton } from "../rules/rule-buttons";
 import { toRulePattern } from "../rules/rule-form";
 import { PanelLink } from "../ui/panel";
-import { HoldCell, hasManyNames, ROW } from "./family-row";
+import { HoldCell, ROW } from "./family-row";
 
 const LOCK_ROW = `${ROW} h-22 content-center bg-bg/60 text-[13px] md:h-16 lg:h-[34px]`;
 
@@ -27,13 +27,11 @@ type Props = {
 /** The first locks of an expanded family. */
 export function FamilyLocks({ family, list, rows, isFrozen, ownId }: Props): ReactNode {
   const { family: name, held, locks } = family;
-  const isMany = hasManyNames(name);
-  const extraId = isMany ? ownId : null;
-  const current = (locks ?? []).filter(({ id }) => id !== extraId).map((lock) => timedWithin(list, lock));
-  const places = useLockPlaces(current, extraId === null ? Math.max(1, rows) : rows, isFrozen);
+  const current = (locks ?? []).filter(({ id }) => id !== ownId).map((lock) => timedWithin(list, lock));
+  const places = useLockPlaces(current, ownId === null ? Math.max(1, rows) : rows, isFrozen);
   return (
     <>
-      {extraId !== null && <WatchedLockRow id={extraId} />}
+      {ownId !== null && <WatchedLockRow id={ownId} />}
       {places.map((lock, place) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: a row is a place, which one lock after another takes
         <Fragment key={place}>
@@ -48,17 +46,15 @@ export function FamilyLocks({ family, list, rows, isFrozen, ownId }: Props): Rea
           )}
         </Fragment>
       ))}
-      {isMany && (
-        <tr className="block bg-bg/60">
-          <td colSpan={5} className="flex h-[34px] items-center gap-4 pl-11">
-            <PanelLink href={getInsightsPath({ pattern: name })}>Statistics</PanelLink>
-            <AddRuleButton pattern={toRulePattern(name)} />
-            <PanelLink href={`/locks?family=${encodeURIComponent(name)}`}>
-              {held > 1 ? `All ${countOf(held, "lock")}` : "Open in Locks"}
-            </PanelLink>
-          </td>
-        </tr>
-      )}
+      <tr className="block bg-bg/60">
+        <td colSpan={5} className="flex h-[34px] items-center gap-4 pl-11">
+          <PanelLink href={getInsightsPath({ pattern: name })}>Statistics</PanelLink>
+          <AddRuleButton pattern={toRulePattern(name)} />
+          <PanelLink href={`/locks?family=${encodeURIComponent(name)}`}>
+            {held > 1 ? `All ${countOf(held, "lock")}` : "Open in Locks"}
+          </PanelLink>
+        </td>
+      </tr>
     </>
   );
 }

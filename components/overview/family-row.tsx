@@ -2,16 +2,15 @@ import { ChevronRight } from "lucide-react";
 import type { ComponentProps, ReactNode } from "react";
 import {
   atLeast,
+  describeLibrary,
   type FamilyList,
   type FamilySummary,
   formatDuration,
   getLockPath,
-  PURPOSES,
   readableKey,
   resourceIdOf,
 } from "@/lib/contract";
 import { type Timed, timedWithin, useServerTime } from "@/lib/web";
-import { getShortLibraryName } from "../locks/library-names";
 import { PipNames } from "../locks/pips";
 import { getLockLook } from "../locks/verdicts";
 import { Badge } from "../ui/badge";
@@ -23,6 +22,9 @@ import { VotesAndValidity } from "./votes-and-validity";
 /** The columns have fixed widths, so that no figure moves another. Narrow screens get several lines. */
 export const ROW =
   "grid grid-cols-[minmax(0,1fr)_auto_auto] items-center gap-x-3 px-4 md:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem] lg:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem_19.5rem] xl:grid-cols-[minmax(0,1fr)_10rem_11rem_6rem_23rem]";
+
+/** Narrow screens have no column heads to explain a dash. */
+const NO_FIGURE = <span className="text-mute max-lg:hidden">–</span>;
 
 export function hasManyNames(family: string): boolean {
   return family.includes("*");
@@ -37,19 +39,35 @@ type Props = {
 };
 
 export function FamilyRow({ family, list, missesLocks, isExpanded, onToggle }: Props): ReactNode {
-  const { id, family: name, held, worst, severity, library, purpose, typicalMs, oldest, estimated } = family;
+  const {
+    id,
+    family: name,
+    held,
+    worst,
+    severity,
+    library,
+    purpose,
+    typicalMs,
+    oldest,
+    estimated,
+    lastHeldAt,
+  } = family;
   const isOneName = !hasManyNames(name);
   const word = held > 0 ? null : missesLocks ? "unknown" : isOneName ? "free" : null;
   return (
     <tr className={`${ROW} relative h-21 content-center hover:bg-hover md:h-16 lg:h-10`}>
       <th scope="row" className="flex min-w-0 items-center gap-2 text-left font-normal max-md:col-span-full">
-        <ExpandButton name={name} isExpanded={isExpanded} onToggle={onToggle} />
+        {isOneName ? (
+          <span className="w-5 shrink-0" />
+        ) : (
+          <ExpandButton name={name} isExpanded={isExpanded} onToggle={onToggle} />
+        )}
         <span className="flex min-w-0 font-semibold text-[13.5px]">
           {isOneName ? (
             <Link
               href={getLockPath(id)}
               prefetch={false}
-              className="relative flex min-h-6 min-w-0 items-center hover:underline"
+              className="flex min-h-6 min-w-0 items-center before:absolute before:inset-0 hover:underline"
             >
               <FamilyName name={name} />
             </Link>
@@ -57,15 +75,7 @@ export function FamilyRow({ family, list, missesLocks, isExpanded, onToggle }: P
             <FamilyName name={name} />
           )}
         </span>
-        {library !== null && (
-          <span
-            title={`${library.label} (${library.confidence})`}
-            className="min-w-0 flex-1 truncate text-[13px] text-mute"
-          >
-            {getShortLibraryName(library)}
-            {library.confidence !== "certain" && "?"}
-          </span>
-        )}
+        <span className="min-w-0 flex-1 truncate text-[13px] text-mute">{describeLibrary(library)}</span>
       </th>
       <td className="flex items-center gap-2 tabular-nums">
         <span className={held === 0 ? "text-mute" : "whitespace-nowrap"}>
@@ -78,27 +88,29 @@ export function FamilyRow({ family, list, missesLocks, isExpanded, onToggle }: P
             {getLockLook(family).word}
           </Badge>
         )}
+        {severity === null && purpose === "leader" && <Badge isSmall>leader</Badge>}
       </td>
       <td className="flex items-center gap-2.5 whitespace-nowrap tabular-nums max-md:justify-end">
         <Activity family={family} />
       </td>
       <td className="tabular-nums max-md:text-right">
-        {PURPOSES[purpose].age === null && (typicalMs === null || purpose === "leader") ? (
-          <Badge isSmall>{purpose === "expire" ? "expires" : purpose}</Badge>
+        {typicalMs === null || purpose === "leader" ? (
+          NO_FIGURE
         ) : (
-          typicalMs !== null && (
-            <span
-              title={estimated ? "Includes short holds, whose times are estimated" : undefined}
-              className="relative"
-            >
-              {estimated && "~"}
-              {formatDuration(typicalMs)}
-              <span className="text-mute lg:hidden"> each</span>
-            </span>
-          )
+          <span title={estimated ? "Includes short holds, whose times are estimated" : undefined} className="relative">
+            {estimated && "~"}
+            {formatDuration(typicalMs)}
+            <span className="text-mute lg:hidden"> each</span>
+          </span>
         )}
       </td>
-      <HoldCell lock={oldest && timedWithin(list, oldest)} hasLink={!isOneName} />
+      {held === 0 && !oldest && lastHeldAt !== null ? (
+        <td className="flex min-h-6 items-center gap-1 text-[13px] text-mute max-lg:col-span-full">
+          last held <ClockTime at={lastHeldAt} />
+        </td>
+      ) : (
+        <HoldCell lock={oldest && timedWithin(list, oldest)} hasLink={!isOneName} />
+      )}
     </tr>
   );
 }
@@ -166,20 +178,10 @@ export function ExpandButton({ name, isExpanded, onToggle }: ExpandProps): React
   );
 }
 
-function Activity({ family: { perSecond, minutes, partial, held, lastHeldAt } }: Pick<Props, "family">): ReactNode {
+function Activity({ family: { perSecond, minutes, partial } }: Pick<Props, "family">): ReactNode {
   const top = Math.max(0, ...minutes.map((rate) => rate ?? 0));
   const rate = scaleRate(perSecond ?? 0);
-  if (scaleRate(top) === null && rate === null) {
-    const isRecorded = held === 0 && lastHeldAt !== null;
-    // The minutes count a hold when it ends.
-    const none = held > 0 ? "no hold ended" : "none seen";
-    return (
-      <span className="text-[13px] text-mute">
-        {isRecorded ? "last held " : perSecond === null ? "not known yet" : perSecond > 0 ? "rare" : none}
-        {isRecorded && <ClockTime at={lastHeldAt} />}
-      </span>
-    );
-  }
+  if (scaleRate(top) === null && rate === null) return perSecond && !partial ? "< 1/min" : NO_FIGURE;
   return (
     <>
       <span aria-hidden className="flex h-5 w-16 max-sm:hidden shrink-0 items-end gap-px border-line border-b xl:w-24">

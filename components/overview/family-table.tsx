@@ -18,7 +18,7 @@ import { ExpandButton, FamilyRow, HoldHead, hasManyNames, ROW } from "./family-r
 const EXPANDED_MAX = 50;
 const COLUMNS = ["Family", "Held now", "Acquires, last 15 minutes", "Typical hold"] as const;
 
-/** One row for each family of confirmed locks. A row expands to its first locks. */
+/** One row for each family of confirmed locks. A family with many names expands to its first locks. */
 export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNode {
   const missesLocks = mayHideLocks(cluster);
   // The number of lock rows of each expanded family, by its ID.
@@ -34,7 +34,7 @@ export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNo
   const idle = useIdleFamilies(state.data, isFrozen);
   const folded = ordered.filter(({ id }) => search === "" && idle.includes(id));
   const renderFamily = (family: FamilySummary, list: Timed<FamilyList>): ReactNode => {
-    const rows = expansion[family.id];
+    const rows = hasManyNames(family.family) ? expansion[family.id] : undefined;
     const onToggle = (): void => expand(family.id, rows === undefined ? countRows(family) : null);
     return (
       <tbody key={family.id} className="block border-line border-t max-lg:first-of-type:border-0">
@@ -108,7 +108,7 @@ export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNo
 }
 
 /** Rows for the locks that it has now, or usually has. */
-function countRows({ family, held, problems, perSecond, typicalMs }: FamilySummary): number {
+function countRows({ held, problems, perSecond, typicalMs }: FamilySummary): number {
   const usual = Math.ceil(((perSecond ?? 0) * (typicalMs ?? 0)) / 1000);
-  return hasManyNames(family) ? Math.min(FAMILY_LOCKS_MAX, Math.max(1, held, problems, usual)) : 1;
+  return Math.min(FAMILY_LOCKS_MAX, Math.max(1, held, problems, usual));
 }

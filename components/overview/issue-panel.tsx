@@ -124,7 +124,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
       <h2 className="line-clamp-3 font-semibold text-[17px]">{describeHeadline(cause)}</h2>
       <Figures cause={cause} lock={hasAction ? lock : undefined} takenAt={list.takenAt} />
       {lock !== undefined && isOwnAdvice && <OldHolderWarning lock={lock} />}
-      {lock !== undefined && usesDiagnosis(cause) && <LockEvidence lock={lock} />}
+      {lock !== undefined && showsDiagnosis(cause, lock) && <LockEvidence lock={lock} />}
       {advice !== null && <AdviceSteps advice={advice} />}
       <FollowedList followed={followed} label="Action result" isInline />
       {cause.kind === "lost" && cause.locks > 1 && <AffectedLocks cause={cause} />}
@@ -179,6 +179,16 @@ function usesDiagnosis(cause: Cause): boolean {
   return isAboutSeries(cause) || cause.locks === 1;
 }
 
+/** The heading already says that the lock never expires. */
+function isEndless({ kind }: Cause, { verdict, heldForAtLeastMs }: LockDetail): boolean {
+  return kind === "no_expiry" && (verdict === "held" || verdict === "at_risk") && heldForAtLeastMs === null;
+}
+
+/** A diagnosis that only repeats the heading is folded. */
+function showsDiagnosis(cause: Cause, lock: LockDetail): boolean {
+  return usesDiagnosis(cause) && !(isEndless(cause, lock) && cause.evidence.every((kind) => kind === "no_expiry"));
+}
+
 type FiguresProps = {
   readonly cause: Cause;
   readonly lock: Timed<LockDetail> | undefined;
@@ -196,7 +206,7 @@ function Figures({ cause, lock, takenAt }: FiguresProps): ReactNode {
       {lock !== undefined && lock.verdict !== "free" && (
         <span className="flex min-w-0 flex-wrap items-center gap-x-4">
           {cause.locks > 1 && <code className="max-w-64 truncate">{readableKey(lock.resource)}</code>}
-          <VotesAndValidity lock={lock} note={describeRenewing(lock)} />
+          <VotesAndValidity lock={lock} note={isEndless(cause, lock) ? "" : describeRenewing(lock)} />
           {host !== null && (
             <span>
               Holder on <code>{host}</code>
@@ -223,7 +233,7 @@ function Evidence({ lock, cause }: { readonly lock: Timed<LockDetail>; readonly 
   const cycle = getCycle(lock);
   return (
     <>
-      {!usesDiagnosis(cause) && <LockEvidence lock={lock} />}
+      {!showsDiagnosis(cause, lock) && <LockEvidence lock={lock} />}
       <Sentences of={splitFacts(lock).folded} />
       <Conclusions of={lock.trace?.conclusions} />
       {cycle.length > 0 && <DeadlockCycle cycle={cycle} />}

@@ -33,7 +33,6 @@ export function formatSort({ column, isDescending }: Sort): string {
 export const QUALIFIERS = [
   { example: "lock:import:*", meaning: "the whole name matches this pattern, with * and ? as in Redis" },
   { example: "-word", meaning: "leaves out what matches the word, pattern or qualifier" },
-  { example: "verdict:at_risk", meaning: "held, at_risk, possibly_held, split, leftover or free" },
   { example: "holder:8f3a", meaning: "holder ID prefix, part of the holder's name, or a full token or client ID" },
   { example: "process:billing", meaning: "held by the client with this name, ID or PID" },
   { example: "host:worker-3", meaning: "held by a client on this host" },

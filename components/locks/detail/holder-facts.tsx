@@ -14,7 +14,7 @@ import { ClockTime } from "../../ui/clock-time";
 import { CopyButton } from "../../ui/copy-button";
 import { Link } from "../../ui/link";
 import { TextWithDurations, TimeLeft, TimeSince } from "../../ui/time-left";
-import { ClientName, getHolderLabel } from "../lock-cells";
+import { getHolderLabel } from "../lock-cells";
 import { ValiditySentence } from "../validity-note";
 import { Facts } from "./facts";
 import { LockWaiters } from "./lock-waiters";
@@ -126,10 +126,6 @@ export function LockHolder({ lock, besideHolder }: Props & { readonly besideHold
             <Link href={`/locks?q=holder:${holder.fingerprint}`} className="text-accent underline underline-offset-4">
               All locks of this holder
             </Link>
-          ),
-          // The value's row names a library unless it is a mere guess.
-          Library: holder && !revoked && client === null && lock.layout?.confidence === "possible" && (
-            <ClientName lock={lock} />
           ),
         }}
       />

@@ -91,7 +91,7 @@ export function PresetChips({ chosen, page, onChoose, children }: ChipsProps) {
     (preset) =>
       preset === "all" ||
       preset === chosen ||
-      (formatCount(preset, page) !== "0" && (preset !== "confirmed" || page.possible > 0)),
+      (countRows(preset, page) > 0 && (preset !== "confirmed" || page.possible > 0)),
   );
   return (
     // A chip that comes and goes must not add a line, which would move the rows.
@@ -106,21 +106,18 @@ export function PresetChips({ chosen, page, onChoose, children }: ChipsProps) {
           onClick={() => onChoose(preset)}
           className={FILTER_CHIP}
         >
-          {LABELS[preset]} {formatCount(preset, page)}
+          {LABELS[preset]} {countRows(preset, page).toLocaleString("en-US")}
         </button>
       ))}
     </fieldset>
   );
 }
 
-/** Possible locks are counted separately, because they raise no issues. */
-function formatCount(preset: Preset, page: LockPage): string {
-  const format = (count: number, possible = 0): string =>
-    count.toLocaleString("en-US") + (possible > 0 ? ` + ${possible.toLocaleString("en-US")} possible` : "");
-  const { leftover } = page.confirmedCounts;
-  if (preset === "all") return format(presetCounts(page).all + (page.freeWithIssues ?? 0));
-  if (preset === "leftover") return format(leftover, page.counts.leftover - leftover);
-  return format(presetCounts(page)[preset], preset === "no-expiry" ? page.possibleNoExpiry : 0);
+/** The number of rows that a filter lists, with possible locks. */
+function countRows(preset: Preset, page: LockPage): number {
+  const count = presetCounts(page)[preset];
+  if (preset === "all") return count + (page.freeWithIssues ?? 0);
+  return preset === "no-expiry" ? count + (page.possibleNoExpiry ?? 0) : count;
 }
 
 /** Whether all nodes were read completely. */

@@ -96,7 +96,7 @@ export function LocksList({
         </span>
         <Button
           size="small"
-          className="min-w-32 shrink-0"
+          className={`min-w-32 shrink-0 ${total + waiting === 0 ? "invisible" : ""}`}
           title="Shows the present locks in order, without the ended ones"
           onClick={refresh}
         >

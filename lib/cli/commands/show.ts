@@ -1,4 +1,4 @@
-import { CONFIRMATION_TEXTS, codedIdOf, formatLockStatus, type LockDetail } from "@/lib/contract";
+import { CONFIRMATION_TEXTS, codedIdOf, describeLibrary, formatLockStatus, type LockDetail } from "@/lib/contract";
 import { describeClients, describeConnections } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import {
@@ -82,7 +82,8 @@ function printLock(lock: LockDetail, scope: Scope | null, output: Output): void 
     output.print(`Holder ID: ${plain(holderText(lock))}${votes}`);
   }
   if (lock.confirmedBy !== null) output.print(`Confirmed by: ${CONFIRMATION_TEXTS[lock.confirmedBy]}`);
-  if (layout !== null) output.print(`${lock.mayNotBeLock ? "Possible library:" : "Library:"} ${plain(layout.label)}`);
+  const library = describeLibrary(layout);
+  if (library !== null) output.print(`${lock.mayNotBeLock ? "Possible library:" : "Library:"} ${plain(library)}`);
   const rows = nodes.map(({ node, reading, fingerprint, remainingMs, reason }) => [
     node,
     reading === "token"

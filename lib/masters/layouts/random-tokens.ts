@@ -56,7 +56,7 @@ export const hexTokens: readonly Layout[] = [
     waiters: (key) => ({
       sources: [ownQueue(key), { kind: "sorted_set", key: `${bytesOf(key)}:queue` }],
       isComplete: false,
-      note: "From the fair lock queue of this engine or redlock4j, which other clients do not use.",
+      note: "From the fair lock queue of redlock-console or redlock4j, which other clients do not use.",
       nameOf: ownWaiter,
     }),
   }),
@@ -68,7 +68,7 @@ export const hexTokens: readonly Layout[] = [
     waiters: (key) => ({
       sources: [ownQueue(key)],
       isComplete: false,
-      note: "From this engine's fair lock queue, which other clients do not use.",
+      note: "From redlock-console's fair lock queue, which other clients do not use.",
       nameOf: ownWaiter,
     }),
   }),

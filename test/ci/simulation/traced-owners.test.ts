@@ -40,7 +40,7 @@ test("waiters that set the TTL although they are refused renew nothing, and the 
   expect([issuesAt(40), issuesAt(329)]).toEqual([["warning stuck"], ["critical stuck"]]);
   expect(pages).toMatchObject([{ status: "stuck", renewals: 0 }]);
   expect(pages[0]?.diagnosis.facts.join(" ")).toContain("it will not expire");
-  expect(pages[0]?.advice.reason).not.toMatch(/wait for its TTL|frees itself|a leader\./);
+  expect(pages[0]?.advice.reason).not.toMatch(/wait for the TTL|frees itself|a leader\./);
 });
 
 test.for([

@@ -60,7 +60,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
       /session:1/,
       /session:2/,
     ]);
-    await expect(page.getByRole("button", { name: "no TTL 0 + 1 possible" })).toBeVisible();
+    await expect(page.getByRole("button", { name: "no TTL 1" })).toBeVisible();
     await expectNoQuorumTerms(page);
   });
 

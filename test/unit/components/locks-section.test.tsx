@@ -217,7 +217,7 @@ describe("the list of locks", () => {
       layout: { ...held.layout, ...layout } as typeof held.layout,
     }));
     open(list(lockList(locks)));
-    expect(await screen.findAllByText("node-redlock or similar")).toHaveLength(2);
+    expect(await screen.findAllByText("like node-redlock")).toHaveLength(2);
     expect(screen.queryByRole("columnheader", { name: "Waiting" })).toBeNull();
     expect(screen.getByRole("columnheader", { name: "Nodes a, b, c, d, e" })).toBeTruthy();
   });

@@ -61,7 +61,7 @@ export const LOCK_STATUS_TABLE = {
   },
   possibly_held: {
     label: "unknown",
-    meaning: "The verdict depends on nodes that are down or not voting.",
+    meaning: "Whether it is held depends on nodes that are down or not voting.",
     action: "Treat it as held, and check the Nodes page.",
   },
   leftover: {

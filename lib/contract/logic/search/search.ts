@@ -2,6 +2,7 @@ import { readDuration } from "../../helpers/duration";
 import type { Evidence } from "../../schemas/history/past";
 import type { LockState } from "../../schemas/locks/answers";
 import type { VERDICTS } from "../../schemas/locks/inputs";
+import { OWN_LIBRARY } from "../locks/library-name";
 import { getSecondaryVerdict } from "../locks/lock-status";
 import { type HolderMarks, mayContainToken, readHolderText } from "./holder-search";
 import {
@@ -166,6 +167,7 @@ function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test 
     case "node:":
       return (lock) => lock.hasKeyOn(value);
     case "client:":
+      if (value === OWN_LIBRARY.name) return (lock) => lock.layout?.id === OWN_LIBRARY.id;
       return (lock) => lock.layout !== null && (contains(lock.layout.id, value) || contains(lock.layout.label, value));
     case "evidence:": {
       const [beginning = ""] = spelledValues(value);

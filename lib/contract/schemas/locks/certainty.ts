@@ -31,7 +31,7 @@ export const CONFIRMATION_TEXTS: Readonly<Record<Confirmation, string>> = {
   configuration: "the configured key patterns",
   console: "this console, which acquired it",
   client: "its holder, which is registered as a lock client",
-  layout: "its library's layout",
+  layout: "its format, which is that of a lock library",
   masters: "the same token on independent masters",
   name_and_token: "a lock word in its name and a token as its value",
   behavior: "observed lock behavior",

@@ -29,7 +29,7 @@ function explainNoRevoke({ isRevoked, layout }: LockFacts): string | null {
 }
 
 function explainNoRequest({ holder }: LockFacts): string | null {
-  if (holder === null) return "Only a holder that uses this engine can be asked.";
+  if (holder === null) return "Only a holder that uses the redlock-console library can be asked.";
   if (holder.client.status !== "responsive") return "The holder does not respond.";
   return holder.holding.canRequestRelease ? null : "The holder does not use the lock's abort signal.";
 }

@@ -84,7 +84,7 @@ function stopOrRevoke(facts: LockFacts, summary: string): SafeAdvice {
   const advice = investigate(summary, ...listHolderSteps(facts), {
     look: `If you cannot stop it: ${check}`,
     check: "If so",
-    action: "revoke the lock.",
+    action: "revoke.",
     buttons: ["revoke"],
   });
   return { ...advice, action: "revoke", check };

@@ -1,4 +1,4 @@
-// The building blocks of advice.
+// The building blocks of advice. An issue shows the same steps for one lock or many, so a removal names no number.
 
 import {
   type Advice,
@@ -49,7 +49,7 @@ export const forceExpire = (reason: string, check: string): SafeAdvice => ({
   reason,
   check,
   summary: reason,
-  steps: [check, "Force-expire the lock."],
+  steps: [check, "If so, force-expire."],
   buttons: ["force_expire"],
 });
 
@@ -91,8 +91,8 @@ export function describeRemoval(
   if (refusal !== undefined && howToClear === undefined)
     return { text: `The console does not remove this key. ${refusal}`, buttons: [] };
   const ways = [
-    refusal === undefined ? "force-expire the lock" : [],
-    howToClear ?? (verdict.noExpiry || refusals?.extendsTtl ? [] : "wait for its TTL"),
+    refusal === undefined ? "force-expire" : [],
+    howToClear ?? (verdict.noExpiry || refusals?.extendsTtl ? [] : "wait for the TTL"),
   ];
   return {
     check,

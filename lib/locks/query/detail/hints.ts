@@ -1,4 +1,4 @@
-import { isAssumedHeld, type LockState } from "@/lib/contract";
+import { isAssumedHeld, type LockState, nameLibrary } from "@/lib/contract";
 import type { Layouts } from "@/lib/masters/layouts";
 import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
 import { isOverYear } from "../../diagnose/assess/limits";
@@ -14,7 +14,7 @@ export function hintsOf(lock: LockState, layouts: Layouts): string[] {
     reading === "token" && (isOneServer || isEnough) ? [node] : [],
   );
   if (lock.nodes.length > 1 && alone.length > 0) {
-    const client = lock.layout?.label ?? "Its client";
+    const client = nameLibrary(lock.layout) ?? "Its client";
     const locks = isOneServer ? "locks on one server" : "may lock on one server";
     hints.push(
       `${client} ${locks} (${alone.join(", ")}). The console acquires on a quorum, which may be free, so both could hold the lock.`,
@@ -29,7 +29,7 @@ export function hintsOf(lock: LockState, layouts: Layouts): string[] {
   }
   if (lock.verdict === "free" && lock.nodes.some(({ reading }) => reading === "foreign")) {
     hints.push(
-      `${lock.layout?.label ?? "Its client"} keeps the key after its holders expire. The last holder has expired, so clients of this library can acquire the lock.`,
+      `${nameLibrary(lock.layout) ?? "Its client"} keeps the key after its holders expire. The last holder has expired, so clients of this library can acquire the lock.`,
     );
   }
   if (lock.verdict === "free" && /%[0-9A-F]{2}/.test(lock.resource))

@@ -12,6 +12,7 @@ import {
   type KeyFact,
   type KeyFacts,
   type LockDetail,
+  nameLibrary,
 } from "@/lib/contract";
 import { isRandomTokenLayout } from "@/lib/masters/layouts";
 import { findDataSign } from "../../diagnose/assess/data-signs";
@@ -74,11 +75,9 @@ function describeValue(facts: LockFacts): KeyFact {
   if (key === null) return verdict.kind === "free" ? known("No key") : unknown();
   if (isRevoked) return known("The marker of a revoke");
   const { type, valueShape, valueKind } = key;
-  // A weak match of a random value says nothing about its writer.
-  const isLibrary =
-    facts.holder === null && layout !== null && layout.confidence !== "possible" && findDataSign(facts) === null;
+  const name = facts.holder === null && findDataSign(facts) === null ? nameLibrary(layout) : null;
   const isGuess = certainty === "possible" || isRandomTokenLayout(layout?.id ?? "");
-  const library = isLibrary ? `, ${isGuess ? "like that of" : "in the format of"} ${layout.label}` : "";
+  const library = name !== null ? `, ${isGuess ? "like that of" : "in the format of"} ${name}` : "";
   if (typeof valueShape === "string") return known(STRINGS[valueShape] + library);
   if (type === "string") return known((valueKind === "token" ? "A token" : "A short string") + library);
   const collection = COLLECTIONS[type];

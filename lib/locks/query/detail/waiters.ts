@@ -9,9 +9,9 @@ import type { QueueReader } from "../../diagnose/waits/queues";
 type Waiters = LockDetail["waiters"];
 type Seen = Extract<WaiterAnswer, { readonly kind: "waiters" }>;
 
-const NOT_VISIBLE = "Waiters unknown: this library does not record them.";
+const NOT_VISIBLE = "Waiters unknown: no record of them was found in Redis.";
 
-const REPORTED = "Reported by clients of this engine; others may be waiting too.";
+const REPORTED = "Reported by clients that use the redlock-console library; others may be waiting too.";
 const NONE_REPORTED = "No client has reported a wait, but unidentified clients may be waiting.";
 const NOT_ASKED = "Waiters unknown: some clients may not have been reached.";
 const CLIENTS_MAX = 1000;

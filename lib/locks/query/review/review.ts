@@ -1,6 +1,7 @@
 import {
   escapeGlob,
   maySeeLock,
+  nameLibrary,
   REVIEW_SIGNS,
   type Reader,
   type Review,
@@ -154,8 +155,7 @@ function isDataName({ resource, layout }: LockRow): boolean {
 function describeShape(row: LockRow): Shape {
   const { resource, states, recognition } = row;
   const isToken = states.some(({ key }) => key?.valueKind === "token");
-  const library =
-    recognition === null || recognition.counts !== undefined ? null : recognition.label.replace(/ \(.*/, "");
+  const library = nameLibrary(recognition);
   return { resource, isToken, library, hasLibraryToken: isLockLibraryToken(recognition?.id), isData: isDataName(row) };
 }
 

@@ -151,7 +151,7 @@ test("advice is safe whatever the facts", () => {
       const { action, check } = advice;
       expect(formatSteps(advice)).not.toContain("?");
       expect(formatSteps(advice)).toContain(check ?? "");
-      expect(advice.steps?.[0] ?? "").not.toMatch(/revoke|force-expire the/i);
+      expect(advice.steps?.[0] ?? "").not.toMatch(/revoke|, force-expire/i);
       const unique = { ...all, purpose: "unique" } as const;
       expect(formatSteps(advise(unique, assess(unique)))).not.toMatch(/\b(stop|restart|request a release)\b/i);
       if (facts.certainty === "possible") expect(assessment.issue).toBeNull();
@@ -213,7 +213,7 @@ test("a holder that has gone is checked, and its lock force-expired", () => {
   expect(adviceFor(HELD, gone)).toMatchObject({
     steps: [
       "Check that PID 7 on web-1 has exited, and that no other process continues its work.",
-      "Force-expire the lock.",
+      "If so, force-expire.",
     ],
     buttons: ["force_expire"],
   });
@@ -246,7 +246,7 @@ test.each<[string, FactChanges, RegExp, string | undefined]>([
   ["is a Java thread", { layout: REDISSON }, /thread 45\) .*`jcmd PID Thread.dump_to_file.*asynchronous.*stop it/, SS],
   ["is unknown", { connection: undefined }, /^\(1\) Find the process: trace .* logs/, undefined],
   [
-    "uses this engine",
+    "uses the redlock-console library",
     { connection: undefined, holder: holderWith("responsive") },
     /PID 7 on web-1.*\(2\).*request a release.*\(3\).*stop it/,
     undefined,

@@ -38,10 +38,12 @@ export const NO_EXPIRY: ConditionRow = {
           workStopped("the old holder"),
         )
       : (adviseOnMinority(facts) ??
-        investigate(
-          PURPOSES[facts.purpose].firstStep !== null ? "" : "The key has no TTL, so it stays if its holder dies.",
-          ...listHolderSteps(facts),
-        )),
+        (PURPOSES[facts.purpose].firstStep !== null
+          ? investigate("", ...listHolderSteps(facts))
+          : restate(
+              "The key has no TTL.",
+              investigate("It stays even if its holder dies.", ...listHolderSteps(facts)),
+            ))),
 };
 
 export const LONG_EXPIRY: ConditionRow = {
