@@ -156,7 +156,7 @@ describe("the Overview", () => {
     const lock = await within(table).findByRole("row", { name: /order:1/ });
     expect(within(lock).getByRole("img").getAttribute("aria-label")).toMatch(/^a holds/);
     expect(within(lock).getByRole("button", { name: "Force-expire order:1" })).toBeTruthy();
-    expect(table.textContent).toMatch(/order:\*9 held 2 stuck6\/s1\.2s.*All 9 locks.*reportfree none/);
+    expect(table.textContent).toMatch(/order:\*9 held 2 stuck6\/s1\.2s.*All 9 locks.*reportfree ––/);
   });
 
   it.each([
