@@ -1,5 +1,13 @@
-import { useSyncExternalStore } from "react";
-import { formatAgo, formatMoment, formatMomentExactly, useServerTime, useZone } from "@/lib/web";
+import { type ReactNode, useSyncExternalStore } from "react";
+import {
+  formatAgo,
+  formatMoment,
+  formatMomentExactly,
+  formatRange,
+  useServerTime,
+  useZone,
+  type Zone,
+} from "@/lib/web";
 import { Timer } from "./time-left";
 
 const MINUTE_MS = 60_000;
@@ -9,21 +17,34 @@ function never(): () => void {
 }
 
 /**
- * A point in time in the user's time zone. The server does not know the zone and renders UTC.
+ * A point in time in the user's time zone.
  *
  * @param at epoch ms of the server
- * @param since start of a range that ends at `at`; the date is then shown if it differs from that of the start
+ * @param since a time that is printed before this one; the date is then shown if it differs from that time's
  */
-export function ClockTime({ at, since }: { readonly at: number; readonly since?: number }) {
+export function ClockTime({ at, since }: { readonly at: number; readonly since?: number }): ReactNode {
+  return <ZonedTime at={at} format={(zone, nowMs) => formatMoment(at, zone, since ?? nowMs)} />;
+}
+
+/** Two times, in epoch ms of the server, with "to" between them. */
+export function ClockRange({ from, until }: { readonly from: number; readonly until: number }): ReactNode {
+  return (
+    <>
+      <ZonedTime at={from} format={(zone, nowMs) => formatRange(from, until, zone, nowMs)[0]} /> to{" "}
+      <ZonedTime at={until} format={(zone, nowMs) => formatRange(from, until, zone, nowMs)[1]} />
+    </>
+  );
+}
+
+type ZonedProps = { readonly at: number; readonly format: (zone: Zone, nowMs: number | null) => string };
+
+/** The server does not know the user's zone and renders UTC. */
+function ZonedTime({ at, format }: ZonedProps): ReactNode {
   const zone = useZone();
   // Only used to tell whether it is today, so one update a minute is enough.
   const nowMs = useServerTime((now) => (now === null ? null : Math.floor(now / MINUTE_MS) * MINUTE_MS));
   const inBrowser = (text: string) => () => text;
-  const text = useSyncExternalStore(
-    never,
-    inBrowser(formatMoment(at, zone, since ?? nowMs)),
-    inBrowser(formatMoment(at, "utc", null)),
-  );
+  const text = useSyncExternalStore(never, inBrowser(format(zone, nowMs)), inBrowser(format("utc", null)));
   const exact = useSyncExternalStore(never, inBrowser(formatMomentExactly(at, zone)), inBrowser(""));
   return (
     <time dateTime={new Date(at).toISOString()} title={exact} className="whitespace-nowrap">

@@ -4,7 +4,7 @@ import { type ReactElement, type ReactNode, useRef } from "react";
 import { RANGES, type TimeRange, zoomed } from "../history/range";
 import { rangeAround, useRange, useSteppedNow } from "../history/use-range";
 import { Button } from "./button";
-import { ClockTime } from "./clock-time";
+import { ClockRange } from "./clock-time";
 import { MENU_ITEM, MenuContent, MenuSeparator } from "./menu";
 import { openOverlay } from "./overlay";
 import { TimeForm } from "./time-form";
@@ -60,7 +60,7 @@ export function RangePicker({ range, minMs }: Props): ReactNode {
     <div className="flex flex-wrap items-center gap-x-2.5 gap-y-1">
       {range !== null && (
         <p className="text-[13px] text-mute">
-          <ClockTime at={from} /> to <ClockTime at={to} since={from} />
+          <ClockRange from={from} until={to} />
         </p>
       )}
       <DropdownMenu.Root modal={false}>

@@ -41,7 +41,16 @@ export { type HeldLock, heldLocks, useHeldLocks } from "./held-locks";
 export { type LabSeen, useLabRun } from "./lab-stream";
 export { LiveProvider } from "./live-provider";
 export type { ConnectionState } from "./live-stream";
-export { formatAgo, formatInput, formatMark, formatMoment, formatMomentExactly, type Zone, zoneName } from "./moment";
+export {
+  formatAgo,
+  formatInput,
+  formatMark,
+  formatMoment,
+  formatMomentExactly,
+  formatRange,
+  type Zone,
+  zoneName,
+} from "./moment";
 export { followAlerts, notificationChoice, useNotifications } from "./notifications";
 export { readFirstLocks } from "./read-pages";
 export { formatSort, parseSort, QUALIFIERS, type Sort, type SortColumn, searchHints } from "./search";

@@ -49,6 +49,13 @@ export function formatMoment(at: number, zone: Zone, nowMs: number | null): stri
   return `${isThisYear ? day.format(at) : itsDay} ${clock}`;
 }
 
+/** The start and the end of a range. Over midnight, both have their date. Parameters as for `formatMoment`. */
+export function formatRange(from: number, until: number, zone: Zone, nowMs: number | null): [string, string] {
+  const { dayOfYear } = FORMATS[zone];
+  const startsToday = nowMs !== null && dayOfYear.format(from) === dayOfYear.format(nowMs);
+  return [formatMoment(from, zone, startsToday ? until : nowMs), formatMoment(until, zone, from)];
+}
+
 /** Date and time with milliseconds, for the title. @param at epoch milliseconds */
 export function formatMomentExactly(at: number, zone: Zone): string {
   return FORMATS[zone].whole.format(at);

@@ -5,7 +5,7 @@ import type { TimeRange } from "../../history/range";
 import { useRange, useRangeRequest } from "../../history/use-range";
 import { formatShare } from "../../insights/metrics";
 import { getInsightsPath } from "../../insights/paths";
-import { ClockTime } from "../../ui/clock-time";
+import { ClockRange, ClockTime } from "../../ui/clock-time";
 import { Paged } from "../../ui/paged";
 import { PanelLink, PanelWaiting } from "../../ui/panel";
 import { RangePicker } from "../../ui/range-picker";
@@ -115,7 +115,7 @@ function Gaps({ gaps }: Pick<HoldList, "gaps">): ReactNode {
   return gaps.map(({ from, until, reason, deleted }) => (
     <p key={`${from} ${reason}`} className="text-[13px]">
       <b className={deleted ? "font-semibold" : "font-semibold text-risk"}>
-        Gap from <ClockTime at={from} /> to <ClockTime at={until} />:
+        Gap from <ClockRange from={from} until={until} />:
       </b>{" "}
       {reason}
     </p>

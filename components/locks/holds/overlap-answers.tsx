@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { labelCause, OVERLAP_TITLES, type OverlapAnswer } from "@/lib/contract";
-import { ClockTime, TimeAgo } from "../../ui/clock-time";
+import { ClockRange, ClockTime, TimeAgo } from "../../ui/clock-time";
 import { Facts } from "../detail/facts";
 
 /** Healthy locks also have mere possibilities, and so does every force-expire. */
@@ -53,16 +53,11 @@ export function OverlapFacts({ answer }: { readonly answer: OverlapAnswer }): Re
 function HoldTimes({ holder, from, until, releasedAt }: OverlapAnswer["first"]): ReactNode {
   return (
     <>
-      <bdi className="font-semibold">{holder}</bdi>, from <ClockTime at={from} />
-      {until !== null && (
-        <>
-          {" "}
-          to <ClockTime at={until} since={from} />
-        </>
-      )}
+      <bdi className="font-semibold">{holder}</bdi>, from{" "}
+      {until === null ? <ClockTime at={from} /> : <ClockRange from={from} until={until} />}
       {releasedAt !== null && (
         <>
-          , released at <ClockTime at={releasedAt} since={from} />
+          , released at <ClockTime at={releasedAt} since={until ?? from} />
         </>
       )}
     </>

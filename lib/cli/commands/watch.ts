@@ -5,6 +5,7 @@ import { findHistoryTerms, READING_LIMITS, readAllKeys } from "../observation";
 import { formatName } from "../resource";
 import type { LockListener } from "../session";
 import { plain } from "../text";
+import { formatMoment } from "../time-range";
 import { holderText, nodesText, readSearchOptions, SEARCH_OPTIONS, warnOfInvalidFilters } from "./list";
 
 export const watch: Command = {
@@ -51,7 +52,9 @@ export const watch: Command = {
       },
       onReconnect(from, until) {
         isDisconnected = false;
-        output.note(`Reconnected. Changes in the gap from ${clock(from)} to ${clock(until)} may be missing.`);
+        output.note(
+          `Reconnected. Changes in the gap from ${formatMoment(from)} to ${formatMoment(until)} may be missing.`,
+        );
       },
     };
     await session.follow(search, listener, signal);

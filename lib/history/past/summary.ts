@@ -258,13 +258,19 @@ class Words {
 
   time(at: number): string {
     const { from, to } = this.#range;
-    return to - from > DAY_MS ? `${this.#day.format(at)} ${this.#time.format(at)}` : this.#time.format(at);
+    return to - from > DAY_MS ? this.#dayAndTime(at) : this.#time.format(at);
   }
 
-  /** For example `02:53 to 04:12`. */
+  #dayAndTime(at: number): string {
+    return `${this.#day.format(at)} ${this.#time.format(at)}`;
+  }
+
+  /** For example `02:53 to 04:12`, with both dates over midnight. */
   period({ at, until }: { readonly at: number; readonly until: number | null }): string {
     const end = until ?? this.#range.to;
     const length = end - at < SHORT_MS ? ` (${formatDuration(end - at)})` : "";
+    if (this.#day.format(at) !== this.#day.format(end))
+      return `${this.#dayAndTime(at)} to ${this.#dayAndTime(end)}${length}`;
     const isSameMinute = length !== "" && this.time(at) === this.time(end);
     return `${this.time(at)}${isSameMinute ? "" : ` to ${this.time(end)}`}${length}`;
   }

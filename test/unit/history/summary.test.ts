@@ -88,6 +88,12 @@ test("a quiet night is called so, but a time without a console is not", () => {
   expect(all).toMatch(/No data for 00:00 to 08:00\./);
 });
 
+test("a period over the reader's midnight has both dates", () => {
+  expect(summaryOf(RANGE, { ...QUIET, gaps: [{ at: RANGE.from, until: null }] }, "America/New_York")).toContain(
+    "No data for 19 Dec 19:00 to 20 Dec 03:00.",
+  );
+});
+
 test("the summary names nodes that are still unavailable, and a short outage by its minute", () => {
   const nodes = [away("a", "06:26", "06:27"), { node: "b", states: [{ at: at("06:26"), state: "unreachable" }] }];
   const outages = outagesIn({ quorum: quorum(["06:26:00", 2], ["06:26:02.700", 3]), nodes });

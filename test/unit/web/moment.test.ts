@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { formatAgo, formatMoment, formatMomentExactly, zoneName } from "@/lib/web";
+import { formatAgo, formatMoment, formatMomentExactly, formatRange, zoneName } from "@/lib/web";
 
 const AT = Date.UTC(2026, 11, 1, 14, 3, 22, 120);
 const DAY_MS = 86_400_000;
@@ -27,6 +27,20 @@ describe("an absolute time", () => {
 
   it("has every digit on hover", () => {
     expect(formatMomentExactly(AT, "utc")).toMatch(/Tue.* 1 Dec 2026.* 14:03:22\.120 UTC/);
+  });
+});
+
+describe("a range", () => {
+  it.each([0, 1, 2])("over midnight has both dates, %i days after its start", (days) => {
+    expect(formatRange(AT, AT + DAY_MS - 180_000, "utc", AT + days * DAY_MS)).toEqual([
+      "1 Dec 14:03:22 UTC",
+      "2 Dec 14:00:22 UTC",
+    ]);
+  });
+
+  it("within a day has its date once, unless that is today", () => {
+    expect(formatRange(AT, AT + 1000, "utc", AT + DAY_MS)).toEqual(["1 Dec 14:03:22 UTC", "14:03:23 UTC"]);
+    expect(formatRange(AT, AT + 1000, "utc", AT)).toEqual(["14:03:22 UTC", "14:03:23 UTC"]);
   });
 });
 
