@@ -24,7 +24,7 @@ export const clocks: Scenario = {
   question: "Keys expire by each node's wall clock. What happens when that clock jumps?",
   steps: [
     "Every node's clock is measured.",
-    `Alice acquires a lock on exactly a quorum. The clock of one of those nodes (two in an even-sized cluster) jumps ${formatDuration(STEP_MS)} ahead. Bob tries with this engine, Xavier with plain SET NX PX.`,
+    `Alice acquires a lock on exactly a quorum. The clock of one of those nodes (two in an even-sized cluster) jumps ${formatDuration(STEP_MS)} ahead. Bob tries with the console's Redlock client, Xavier with plain SET NX PX.`,
     "Carol acquires another lock. The clocks of a majority jump ahead. Dave tries to acquire it.",
   ],
   expected:
@@ -133,7 +133,7 @@ async function minority(stage: Stage): Promise<void> {
   const { nodes, quorum, machines } = stage;
   const [holder, rival, careless] = await Promise.all([
     stage.enter("A", "holds the lock"),
-    stage.enter("B", "uses this engine, which compares clocks"),
+    stage.enter("B", "uses the console's Redlock client, which compares clocks"),
     stage.enter("X", "uses plain SET NX PX"),
   ]);
   const voters = stage.pick(quorum);
@@ -179,7 +179,7 @@ async function majority(stage: Stage): Promise<void> {
   const { quorum, machines } = stage;
   const [holder, next, fenced] = await Promise.all([
     stage.enter("C", "holds another lock"),
-    stage.enter("D", "uses this engine"),
+    stage.enter("D", "uses the console's Redlock client"),
     stage.ledger(FENCED, true),
   ]);
   const held = await holder.acquireFree(SECOND_DOOR, TTL_MS, { fencing: true });

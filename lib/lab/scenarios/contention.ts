@@ -39,7 +39,7 @@ export const contention: Scenario = {
   question: "Many clients compete for one lock. How long do they wait, and how many votes are wasted?",
   steps: [
     `Clients repeatedly acquire and release one lock with your settings. They share ${PROCESSES} processes, each with its own seeded latency to every node.`,
-    "Baselines: 10, 2 and 50 clients with retry jitter and parallel requests.",
+    "Comparison runs: 10, 2 and 50 clients with retry jitter and parallel requests.",
     "Variants: 10 clients with sequential requests, each in its own node order, and 10 clients without jitter.",
     `The configurations alternate over ${ROUNDS} short rounds, so that machine load affects all of them.`,
   ],
@@ -87,7 +87,7 @@ export const contention: Scenario = {
     const [usual, few, many, inTurn] = COMPARED.map((each) => contestOf(events, each));
     return {
       "There was never more than one holder": of(events, "granted").length > 0 && !hadTwoHolders(events),
-      "Every configuration ran, yours first; the baselines of 2 and 10 clients acquired the lock":
+      "Every configuration ran, yours first; the comparison runs of 2 and 10 clients acquired the lock":
         contests.map(({ name }) => name).join() === contestsOf(crowd).map(nameOf).join() &&
         wonIn(few) > 0 &&
         wonIn(usual) > 0,

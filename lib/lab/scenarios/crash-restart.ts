@@ -16,7 +16,7 @@ export const crashRestart: Scenario = {
   steps: [
     "Alice acquires the lock on exactly a quorum. Her links to the other nodes are cut.",
     "One of her nodes (two in an even-sized cluster) is killed and restarts empty. Bob tries to acquire the lock.",
-    "Carol and Dave repeat this with the restart guard.",
+    "Carol and Dave repeat this with the restart guard, which keeps a restarted node from voting for a while.",
   ],
   expected:
     "Without the guard, Alice and Bob both hold the lock. With it, a restarted node is quarantined until the first lock has expired.",

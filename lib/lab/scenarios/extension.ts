@@ -22,7 +22,7 @@ export const extension: Scenario = {
   title: "Lock extension",
   question: "A long job keeps extending its lock while nodes fail. When must it stop?",
   steps: [
-    "Alice acquires a lock with a short TTL and starts a job. The engine extends the lock automatically.",
+    "Alice acquires a lock with a short TTL and starts a job. Her client extends the lock automatically.",
     "A minority of the nodes is killed. One restarts empty.",
     "Alice is partitioned from a majority. Bob waits for the lock.",
   ],

@@ -17,7 +17,7 @@ export const failover: Scenario = {
   steps: [
     "Node a is the master and node b its replica. Replication is cut, and Alice acquires the lock on node a.",
     "Node a is killed before the lock replicates, and node b is promoted. Bob tries to acquire the lock there.",
-    "Carol and Dave repeat this with the restart guard and the node roles swapped.",
+    "Carol and Dave repeat this with the node roles swapped and the restart guard, which keeps a new primary from voting for a while.",
   ],
   expected:
     "Replication is asynchronous, so Alice and Bob both hold the lock. The guard quarantines the promoted replica until the first lock has expired.",

@@ -68,7 +68,7 @@ export const hungNode: Scenario = {
   async play(stage) {
     const { nodes, quorum } = stage;
     const [client, careless] = await Promise.all([
-      stage.enter("A", "uses this engine"),
+      stage.enter("A", "uses the console's Redlock client"),
       stage.enter("X", "uses plain SET NX PX with the same timeout"),
     ]);
     const hung = stage.pick(quorum);

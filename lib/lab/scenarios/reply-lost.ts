@@ -14,7 +14,7 @@ export const replyLost: Scenario = {
   question: "A quorum votes for Alice, but the responses are lost. Is the lock blocked until it expires?",
   steps: [
     "Responses from a majority of the nodes to Alice and Xavier are blocked. Their requests still arrive.",
-    "Alice, using this engine, times out and releases on every node, including those that did not respond.",
+    "Alice, using the console's Redlock client, times out and releases on every node, including those that did not respond.",
     "Xavier sends plain SET NX PX to one node, times out and disconnects. Bob then requests both locks.",
   ],
   expected: "Alice's keys are set and then removed, so Bob acquires her lock immediately. Xavier's key remains.",
@@ -49,7 +49,7 @@ export const replyLost: Scenario = {
   async play(stage) {
     const { nodes, quorum } = stage;
     const [client, careless, next] = await Promise.all([
-      stage.enter("A", "uses this engine", { nodeTimeoutMs: PATIENT_MS }),
+      stage.enter("A", "uses the console's Redlock client", { nodeTimeoutMs: PATIENT_MS }),
       stage.enter("X", "uses plain SET NX PX and does not release after a timeout"),
       stage.enter("B", "requests the lock next"),
     ]);

@@ -22,7 +22,7 @@ export const sandbox: Scenario = {
   title: "Sandbox",
   question: "Can you make two clients hold one lock?",
   steps: [
-    `Without the restart guard, ${CLIENTS} clients repeatedly acquire, hold and release one lock.`,
+    `${CLIENTS} clients repeatedly acquire, hold and release one lock. They lack the restart guard, which keeps a restarted node from voting for a while.`,
     "Inject faults at any time: kill, pause or flush nodes, cut or delay links, skew clocks and slow disks. Add clients or change their workload.",
     "Every vote is synced to disk. A node loses it only when flushed or restarted empty.",
     `The run lasts until you end it, up to ${OPEN_MS / 60_000} minutes. The checks then run on its event log.`,

@@ -34,7 +34,7 @@ test.afterEach(async () => {
   expect(await running.send("DELETE", `/api/v1/lab/runs/${run.id}?viewer=${viewer}`)).toMatchObject({ status: 200 });
 });
 
-const verdictOf = (page: Page) => page.getByRole("region", { name: "Verdict" });
+const verdictOf = (page: Page) => page.getByRole("region", { name: "Result" });
 const recordOf = (page: Page) => page.getByRole("region", { name: "Event log" });
 
 async function expectMet(page: Page) {

@@ -78,7 +78,7 @@ export const FORGERIES: Readonly<Partial<Record<LabScenarioId, Forgeries>>> = {
   },
   contention: {
     "There was never more than one holder": [changed("granted", (event) => ({ ...event, atMs: event.askedMs - 1000 }))],
-    "Every configuration ran, yours first; the baselines of # and # clients acquired the lock": [
+    "Every configuration ran, yours first; the comparison runs of # and # clients acquired the lock": [
       without("contest", ({ crowd }) => crowd.clients > 10),
       (events) => events.toReversed(),
       changed("contest", (event) => ({ ...event, wins: event.wins.map(() => 0) })),

@@ -12,7 +12,7 @@ afterEach(clearBrowser);
 describe("the lab", () => {
   it("shows what just happened, and the verdict with what was not so", async () => {
     await openLab();
-    const verdict = within(await screen.findByRole("region", { name: "Verdict" }));
+    const verdict = within(await screen.findByRole("region", { name: "Result" }));
     expect(verdict.getByText("Not as expected")).toBeTruthy();
     expect(verdict.getByText(/With the guard no two did/).textContent).toContain("no");
     expect(screen.getByRole("status").textContent).toContain("two holders");
