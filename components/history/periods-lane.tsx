@@ -72,7 +72,9 @@ export function PeriodsLane({ label, periods, scale }: Props) {
       ))}
       {rest.length > 0 && (
         <span className="relative block h-7 pt-1 text-mute">
-          {rest.length.toLocaleString("en-US")} more: zoom in for names
+          <span className="pointer-events-none relative z-10 bg-panel">
+            {rest.length.toLocaleString("en-US")} more: zoom in for names
+          </span>
           {rest.map(drawBar)}
         </span>
       )}
@@ -85,7 +87,7 @@ function Caption({ period, left, right, isEndAligned }: Placed) {
   return (
     <span
       // Over the hatching of times that were not measured, and without keeping clicks from the timeline.
-      className={clsx("pointer-events-none absolute top-1 z-10 truncate", isEndAligned && "text-right")}
+      className={clsx("pointer-events-none absolute top-1 z-10 truncate *:bg-panel", isEndAligned && "text-right")}
       style={{ left: `${left}%`, width: `${right - left}%` }}
     >
       <bdi className="font-mono">{eventWords(period).subject}</bdi>
