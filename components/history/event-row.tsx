@@ -5,6 +5,7 @@ import { useServerTime } from "@/lib/web";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
+import { WrappingName } from "../ui/resource-name";
 import { TextWithDurations } from "../ui/time-left";
 import { ActionDetails } from "./action-details";
 import type { Entry } from "./entries";
@@ -43,7 +44,7 @@ export function EventRow({ entry, to }: Props) {
         )}
         {subject !== "" && (
           <b className="mr-2 inline-block max-w-[min(100%,66ch)] truncate align-bottom font-mono font-semibold group-open:inline group-open:whitespace-normal max-md:not-group-open:line-clamp-2 max-md:whitespace-normal">
-            {subject}
+            <WrappingName text={subject} />
           </b>
         )}
         <span className="text-mute">

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { countOf, getLockPath, readableKey, type ServerEvent } from "@/lib/contract";
 import { Link } from "../ui/link";
+import { WrappingName } from "../ui/resource-name";
 
 const EXPLANATIONS: Readonly<Record<ServerEvent["kind"], string>> = {
   restart: "A server that restarts loses the keys that it had not written to disk.",
@@ -19,7 +20,7 @@ export function ServerEventDetails({ event: { kind, holds, lost } }: { readonly 
           {holds.map(({ id, resource, fingerprint }) => (
             <li key={`${fingerprint} ${id}`}>
               <Link href={getLockPath(id)} prefetch={false} className="font-mono text-accent underline">
-                {readableKey(resource)}
+                <WrappingName text={readableKey(resource)} />
               </Link>
               {fingerprint !== null && (
                 <span className="ml-2 text-mute">

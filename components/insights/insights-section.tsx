@@ -9,6 +9,7 @@ import { useRange, useRangeRequest } from "../history/use-range";
 import { BackLink } from "../ui/back-link";
 import { ButtonLink } from "../ui/link";
 import { RangePicker } from "../ui/range-picker";
+import { WrappingName } from "../ui/resource-name";
 import { Segments } from "../ui/segments";
 import { EmptyState, Loaded } from "../ui/states";
 import { LoadChart } from "./load-chart";
@@ -43,7 +44,11 @@ function Insights({ pattern }: { readonly pattern: string | null }): ReactNode {
       <div className="flex flex-wrap items-center gap-2">
         <h1 className="wrap-anywhere mr-auto line-clamp-3 font-semibold text-[20px]">
           <span className={isName ? "font-mono" : undefined}>
-            {pattern === null ? "Insights" : formatPattern(state.data?.patterns[0]?.pattern ?? pattern)}
+            {pattern === null ? (
+              "Insights"
+            ) : (
+              <WrappingName text={formatPattern(state.data?.patterns[0]?.pattern ?? pattern)} />
+            )}
           </span>
         </h1>
         <RangePicker range={state.data ? { from: state.data.from, to: state.data.to } : null} />
@@ -114,7 +119,7 @@ function Empty({ stats }: { readonly stats: Stats }): ReactNode {
         actions={<ButtonLink href="/discovery">Open Discovery</ButtonLink>}
       >
         Insights counts the holds of confirmed locks while a console runs. If your locks are listed as possible locks,
-        confirm their family under Discovery. Locks taken with this engine are confirmed automatically.
+        confirm their family under Discovery.
       </EmptyState>
     </div>
   );

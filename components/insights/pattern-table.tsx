@@ -3,6 +3,7 @@ import { OTHER_PATTERNS, type PatternStats } from "@/lib/contract";
 import { Facts } from "../locks/detail/facts";
 import { Link } from "../ui/link";
 import { Paged } from "../ui/paged";
+import { WrappingName } from "../ui/resource-name";
 import { Cell, ColumnHead, SortableColumnHead, Table } from "../ui/table";
 import { useIsNarrow } from "../ui/use-media";
 import { HoldTimes } from "./hold-times";
@@ -47,9 +48,9 @@ export function PatternTable({ patterns, metric, onRank, getPath }: Props): Reac
       href={getPath(pattern)}
       prefetch={false}
       title={formatPattern(pattern)}
-      className={`line-clamp-2 break-all font-semibold text-accent leading-6 underline-offset-4 hover:underline ${pattern === OTHER_PATTERNS ? "" : "font-mono"}`}
+      className={`line-clamp-2 wrap-anywhere font-semibold text-accent leading-6 underline-offset-4 hover:underline ${pattern === OTHER_PATTERNS ? "" : "font-mono"}`}
     >
-      {formatPattern(pattern)}
+      <WrappingName text={formatPattern(pattern)} />
     </Link>
   );
   const renderHead = ({ label, look, ranks }: Column): ReactNode =>

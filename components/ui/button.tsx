@@ -6,7 +6,10 @@ type Props = ComponentProps<"button"> & {
   readonly size?: "small" | "medium";
   /** The label may wrap. */
   readonly isLong?: boolean;
-  /** Why the button is disabled. It stays in the tab order, so that keyboard users can read the reason. */
+  /**
+   * Why the button is disabled. It stays in the tab order, so that keyboard users can read the reason.
+   * A submit button also shows the reason beside it.
+   */
   readonly disabledReason?: string | null;
 };
 
@@ -22,7 +25,7 @@ const SIZES = { small: "min-h-7 px-2.5 text-[13px]", medium: "min-h-9 px-3.5" } 
 export function Button(given: Props) {
   const { look = "plain", size = "medium", isLong = false, disabledReason, className, onClick, ...props } = given;
   const isDisabled = typeof disabledReason === "string";
-  return (
+  const button = (
     <button
       type="button"
       {...props}
@@ -41,5 +44,21 @@ export function Button(given: Props) {
       {props.children}
       {isDisabled && <span className="sr-only"> ({disabledReason})</span>}
     </button>
+  );
+  if (props.type !== "submit") return button;
+  // A phone has no tooltips, and the missing field may be out of sight. Screen readers get the reason from the button.
+  return (
+    <>
+      {isDisabled && (
+        <span
+          aria-hidden
+          data-disabled-reason
+          className="wrap-anywhere min-w-20 flex-1 self-center text-right text-[13px] text-mute leading-4 first-letter:uppercase"
+        >
+          {disabledReason}
+        </span>
+      )}
+      {button}
+    </>
   );
 }

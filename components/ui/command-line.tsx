@@ -19,7 +19,7 @@ export function CommandLine({ commands }: { readonly commands: readonly Command[
     <details className="text-[13px] text-mute">
       <summary className="cursor-pointer hover:text-ink">CLI command</summary>
       <div className="mt-1.5 flex items-start gap-2 rounded-lg bg-track px-3 py-2">
-        <code className="min-w-0 flex-1 whitespace-pre-wrap break-all text-ink">
+        <code className="min-w-0 flex-1 whitespace-pre-wrap wrap-anywhere text-ink">
           {first}
           {lines.length > 1 && ` … and ${(lines.length - 1).toLocaleString("en-US")} more`}
         </code>

@@ -116,7 +116,7 @@ function DialogCard({ onClose, onClosed, className, children }: CardProps) {
 /** The buttons at the end of a dialog. They stay visible while the content scrolls. */
 export function DialogActions({ children }: { readonly children: ReactNode }) {
   return (
-    <div className="-mx-5 sticky bottom-0 mt-4 flex flex-wrap justify-end gap-2 border-line border-t bg-raised px-5 py-3">
+    <div className="-mx-5 sticky bottom-0 mt-4 flex flex-wrap justify-end gap-2 border-line border-t bg-raised px-5 py-3 *:data-disabled-reason:order-first">
       {children}
     </div>
   );

@@ -3,6 +3,7 @@ import { Button } from "./button";
 import { type Command, CommandLine } from "./command-line";
 import { CloseButton, DialogActions } from "./dialog";
 import { TextField } from "./field";
+import { WrappingName } from "./resource-name";
 import { Problem } from "./states";
 
 /** Same limits as `reasonSchema` on the server, for reason and ticket together. */
@@ -80,7 +81,11 @@ export function ReasonedForm(props: Props) {
           <TextField
             label={
               <>
-                Type <code className="break-all rounded bg-track px-1 py-0.5">{confirmation.expected}</code> to confirm
+                Type{" "}
+                <code className="wrap-anywhere rounded bg-track px-1 py-0.5">
+                  <WrappingName text={confirmation.expected} />
+                </code>{" "}
+                to confirm
               </>
             }
             value={typed}

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { readableKey } from "@/lib/contract";
 import { useDistinctStart } from "@/lib/web";
+import { splitAfterSeparators } from "./resource-name";
 
 /** The names of a family differ near their end, so this many characters of it stay. */
 const END_LENGTH = 12;
@@ -8,12 +9,23 @@ const END_LENGTH = 12;
 const WRAPPED_LENGTH = 64;
 const PART = "inline-block overflow-hidden text-ellipsis whitespace-pre align-bottom";
 
+/** From the separator nearest to the middle, or from the middle if a line would then be too long. */
+function findSecondLine(text: string): string {
+  const longerLine = (end: string): number => Math.max(end.length, text.length - end.length);
+  const parts = text.length <= WRAPPED_LENGTH ? splitAfterSeparators(text) : [];
+  const ends = parts.map((_, index) => parts.slice(index).join("")).slice(1);
+  const [best] = ends.sort((a, b) => longerLine(a) - longerLine(b));
+  if (best !== undefined && longerLine(best) <= WRAPPED_LENGTH / 2) return best;
+  const characters = Array.from(text);
+  return characters.slice(-characters.length / 2).join("");
+}
+
 /** A key name that keeps its start and its end, or else the part that tells it from similar names. With `mayWrap`, it can take two lines. */
 export function ShortName({ name, mayWrap = false }: { readonly name: string; readonly mayWrap?: boolean }): ReactNode {
   const text = readableKey(name);
   const distinctAt = useDistinctStart(mayWrap && text.length <= WRAPPED_LENGTH ? "" : text);
   const characters = Array.from(text);
-  const tail = characters.slice(-(mayWrap ? characters.length / 2 : END_LENGTH)).join("");
+  const tail = mayWrap ? findSecondLine(text) : characters.slice(-END_LENGTH).join("");
   const end = distinctAt > 0 ? text.slice(distinctAt) : characters.length > 1.5 * END_LENGTH ? tail : "";
   const start = text.slice(0, text.length - end.length);
   const leaveRoom = (other: string, least: string) => ({

@@ -1,4 +1,5 @@
 import { type FormEvent, type KeyboardEvent, useState } from "react";
+import { flushSync } from "react-dom";
 import { capitalize, readableKey, readDuration } from "@/lib/contract";
 import { TTL_MS_MAX, TTL_MS_MIN } from "@/lib/engine/core";
 import { type AcquireBody, type ApiError, formatDuration } from "@/lib/web";
@@ -35,7 +36,9 @@ export function AcquireForm({ resource, isFixed, isWaiting, risks, error, onSubm
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (isWaiting) return;
-    setIsChecked(true);
+    flushSync(() => setIsChecked(true));
+    // On a phone, the field with the error may be out of sight.
+    event.currentTarget.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus();
     if (names.length === 0 || ttl.ms === null || wait.ms === null || (keepAlive && keepFor.ms === null)) return;
     onSubmit({
       resources: names,

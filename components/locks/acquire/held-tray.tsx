@@ -6,6 +6,7 @@ import { toast } from "sonner";
 import { countOf, getLockPath, readableKey } from "@/lib/contract";
 import { type HeldLock, heldLocks, useHeldEnd, useHeldLocks } from "@/lib/web";
 import { Link } from "../../ui/link";
+import { WrappingName } from "../../ui/resource-name";
 import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
 import { HeldLockControls } from "./held-lock-controls";
 import { announceRelease } from "./release-button";
@@ -41,12 +42,17 @@ function EndNotice({ held }: { readonly held: HeldLock }): ReactNode {
     const forget = (): void => {
       if (isCurrent) heldLocks.forget(held.token);
     };
-    const id = toast(<span className="line-clamp-2 break-all">{held.resources.map(readableKey).join(", ")}</span>, {
-      description: `Ended: ${why}`,
-      duration: END_NOTICE_MS,
-      onAutoClose: forget,
-      onDismiss: forget,
-    });
+    const id = toast(
+      <span className="line-clamp-2 wrap-anywhere">
+        <WrappingName text={held.resources.map(readableKey).join(", ")} />
+      </span>,
+      {
+        description: `Ended: ${why}`,
+        duration: END_NOTICE_MS,
+        onAutoClose: forget,
+        onDismiss: forget,
+      },
+    );
     return () => {
       isCurrent = false;
       toast.dismiss(id);

@@ -3,6 +3,7 @@ import { toast } from "sonner";
 import { type LockState, readableKey } from "@/lib/contract";
 import { describeError, type HeldLock, releaseLock } from "@/lib/web";
 import { Button } from "../../ui/button";
+import { WrappingName } from "../../ui/resource-name";
 import { useAct } from "../../ui/use-act";
 import { RELEASED } from "./held-lock-controls";
 
@@ -16,7 +17,11 @@ export function findOwnHold({ resource, holder }: LockState, held: readonly Held
 
 export function announceRelease({ resources }: HeldLock, outcome: string): void {
   toast(outcome, {
-    description: <span className="line-clamp-2 break-all text-mute">{resources.map(readableKey).join(", ")}</span>,
+    description: (
+      <span className="line-clamp-2 wrap-anywhere text-mute">
+        <WrappingName text={resources.map(readableKey).join(", ")} />
+      </span>
+    ),
   });
 }
 

@@ -12,6 +12,9 @@ import { navigation } from "../fakes/next-navigation";
 // The usual second is less than a busy machine may take to draw a page.
 configure({ asyncUtilTimeout: 10_000 });
 
+// In happy-dom a span is not inline, so it would add a space to an accessible name.
+globalThis.document?.head.insertAdjacentHTML("beforeend", "<style>.wrap-point { display: inline }</style>");
+
 /** What a stubbed API answers to one request: `[data]`, or `[error body, status]`. */
 export type Answer = readonly [body: unknown, status?: number];
 
