@@ -7,6 +7,7 @@ import { Button } from "../ui/button";
 import { Dialog } from "../ui/dialog";
 import { closeOverlay, openOverlay } from "../ui/overlay";
 import { ReasonedForm } from "../ui/reasoned-form";
+import { WrappingName } from "../ui/resource-name";
 import { TimeLeft } from "../ui/time-left";
 import { useAct } from "../ui/use-act";
 
@@ -92,7 +93,10 @@ function HeldLocksWarning(): ReactNode {
   const names = held.slice(0, NAMES_MAX).map(({ resource }) => readableKey(resource));
   return (
     <p role="status" className="wrap-anywhere line-clamp-4 font-semibold text-bad">
-      Not safe now. Currently held: <code>{names.join(", ")}</code>
+      Not safe now. Currently held:{" "}
+      <code>
+        <WrappingName text={names.join(", ")} />
+      </code>
       {held.length > NAMES_MAX && " and others"}
     </p>
   );

@@ -6,6 +6,7 @@ import { IdentifyHoldersButton } from "../clusters/identify-holders";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
 import { CopyButton } from "../ui/copy-button";
+import { WrappingName } from "../ui/resource-name";
 import { TextWithDurations, TimeLeft, TimeSince } from "../ui/time-left";
 import { DrainControls } from "./drain-controls";
 import { FaultControls } from "./fault-controls";
@@ -117,7 +118,9 @@ function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt
       </dl>
       <div className="mt-2 text-[13px] text-mute">
         <p className="flex min-w-0 items-center">
-          <code className="wrap-anywhere text-ink">{node.address}</code>
+          <code className="wrap-anywhere text-ink">
+            <WrappingName text={node.address} />
+          </code>
           <CopyButton text={node.address} what={`address of node ${node.id}`} />
           {node.process !== null && <span className="ml-auto shrink-0 pl-2">{processWords(node.process)}</span>}
         </p>

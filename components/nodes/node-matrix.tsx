@@ -29,7 +29,7 @@ const NARROW_COLUMNS_MAX = 5;
 
 // On a narrow screen a row becomes three lines: the lock, its keys below their nodes, and the result.
 const ROW = "border-line max-lg:flex max-lg:flex-wrap max-lg:items-center max-lg:px-2 max-lg:py-1.5";
-const NAME_CELL = "text-left font-normal max-lg:basis-full max-lg:px-1 lg:py-1 lg:pr-2 lg:pl-4";
+const NAME_CELL = "text-left font-normal max-lg:basis-full max-lg:px-1 lg:pr-2 lg:pl-4";
 const NODE_CELL = "px-0.5 text-center max-lg:min-w-0 max-lg:basis-[calc(100%/var(--columns))]";
 const HEAD = "px-2 pb-2 text-left align-bottom font-semibold text-[13px] text-mute max-lg:sr-only";
 
@@ -142,9 +142,12 @@ const LockRow = memo(function LockRow({ lock, nodes, isGone, onAim }: RowProps):
   return (
     <tr data-row data-id={lock.id} className={`${ROW} border-t lg:h-11`}>
       <th scope="row" className={NAME_CELL}>
-        <div className="flex items-center justify-between gap-3">
-          <ResourceLink lock={lock} />
-          {isGone ? <span className="shrink-0 text-mute">no longer listed</span> : <LockStatus lock={lock} />}
+        <div className="flex items-center gap-3 max-lg:min-h-8">
+          <ResourceLink mayWrap lock={lock} />
+          {/* A long status wraps before the name gives way. */}
+          <span className="flex flex-1 justify-end leading-4 [&_button]:whitespace-normal [&_button]:text-left">
+            {isGone ? <span className="text-mute">no longer listed</span> : <LockStatus lock={lock} />}
+          </span>
         </div>
       </th>
       {nodes.map((column) => {

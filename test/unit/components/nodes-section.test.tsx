@@ -50,6 +50,16 @@ describe("the nodes", () => {
     expect([...marks].map((mark) => mark.getAttribute("title")?.[0]).join("")).toBe("bcdea");
   });
 
+  it.each([
+    ["up", "Latency 1.5ms10.0.0.9:6379"],
+    ["down", "Latency –10.0.0.9:6379"],
+  ] as const)("show address and current latency without a click, when %s", async (state, text) => {
+    const cluster = withNode({ state, address: "10.0.0.9:6379", roundTripMs: 1.5 });
+    stubApi({ "GET /cluster": () => [cluster], "GET /locks": () => [lockList([])] });
+    show(<NodesSection />);
+    expect((await screen.findByRole("columnheader", { name: /^Node e/ })).textContent).toContain(text);
+  });
+
   it("say what is wrong with a node, and the next step", async () => {
     const { card } = await open(withNode({ state: "down", faults: ["connect ECONNREFUSED: start the server"] }));
     expect(card.getByText("connect ECONNREFUSED: start the server")).toBeTruthy();
