@@ -153,12 +153,13 @@ describe("force-expiring a selection", () => {
     const button = dialog.getByRole("button", { name: /^Force-expire 2/ });
     await userEvent.type(dialog.getByLabelText("Reason"), "worker crashed");
     await userEvent.click(button);
-    expect(posts()).toHaveLength(1);
+    // The dialog repeats its dry run while it is open.
+    const listActions = () => posts().flatMap(({ body }) => (body.dryRun === true ? [] : [body]));
+    expect([posts()[0]?.body.dryRun, listActions()]).toEqual([true, []]);
     await userEvent.type(dialog.getByLabelText(/to confirm/), "2");
     await userEvent.click(button);
     await dialog.findByText("2 force-expired");
-    expect(posts().map(({ body }) => body)).toEqual([
-      expect.objectContaining({ dryRun: true }),
+    expect(listActions()).toEqual([
       {
         items: ["orders:1", "orders:2"].map((resource) => ({ resource, fingerprint: "8f3a91c2" })),
         reason: "worker crashed",
