@@ -85,7 +85,7 @@ function Form({ saved, taken }: FormProps): ReactNode {
       // A page load, not a change of page: see `clusterOfPage`.
       if (answer.isSaved) window.location.assign(belowProxy(withCluster("/", form.id)));
     });
-  const blocked = isBusy ? "in progress" : nameError;
+  const blocked = isBusy ? "in progress" : nameError && `name: ${nameError}`;
   return (
     <form
       onSubmit={(event) => {

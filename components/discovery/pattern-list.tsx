@@ -84,7 +84,7 @@ function Pattern({ group, isChosen, onChoose }: PatternProps): ReactNode {
             checked={isChosen}
             onChange={({ target }) => onChoose(target.checked)}
           />
-          <span className="line-clamp-3 break-all font-semibold">
+          <span className="line-clamp-3 wrap-anywhere font-semibold">
             <ResourceName name={pattern} />
           </span>
         </label>

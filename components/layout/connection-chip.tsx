@@ -24,7 +24,7 @@ export function ConnectionChip() {
     : LOOKS[staleBecause !== null && isConnected ? "offline" : state];
   return (
     <span
-      className={badgeLook("plain", "min-h-7 bg-panel px-2 text-[12.5px] sm:px-2.5")}
+      className={badgeLook("plain", "min-h-7 bg-panel px-1 text-[12.5px] sm:px-2.5")}
       data-connection={state}
       title={
         isBehind
@@ -36,7 +36,9 @@ export function ConnectionChip() {
     >
       <span aria-hidden className={clsx("size-2 rounded-full", dot)} />
       <span className="text-ink">{word}</span>
-      {lastAnswerAt !== null && !isBehind && <Age since={lastAnswerAt} isStale={staleBecause !== null} />}
+      {lastAnswerAt !== null && !isBehind && (state !== "connecting" || staleBecause !== null) && (
+        <Age since={lastAnswerAt} isStale={staleBecause !== null} />
+      )}
     </span>
   );
 }

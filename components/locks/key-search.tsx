@@ -6,6 +6,7 @@ import { Dialog } from "../ui/dialog";
 import { Link } from "../ui/link";
 import { closeOverlay } from "../ui/overlay";
 import { Paged } from "../ui/paged";
+import { WrappingName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
 import { RefusedKeysButton } from "./trace/refused-keys";
 
@@ -77,10 +78,12 @@ function FoundKeys({ keys }: { readonly keys: readonly FoundKey[] }) {
                 onClick={closeOverlay}
                 className="font-mono underline underline-offset-4"
               >
-                {readableKey(resource)}
+                <WrappingName text={readableKey(resource)} />
               </Link>
             ) : (
-              <code>{readableKey(resource)}</code>
+              <code>
+                <WrappingName text={readableKey(resource)} />
+              </code>
             )}{" "}
             <span className="text-mute">
               in database {database} on {nodes.join(", ")}

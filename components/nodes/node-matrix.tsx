@@ -21,6 +21,7 @@ import { PanelLink, PanelWaiting } from "../ui/panel";
 import { TimeLeft } from "../ui/time-left";
 import { NodeHeader } from "./node-header";
 import { isNodeDown } from "./node-looks";
+import { useKeptPlaces } from "./use-kept-places";
 
 /** As many as fit on a laptop's screen. */
 const ROWS_MAX = 9;
@@ -49,7 +50,7 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen }: Props): ReactNode
   const filter: ListFilter = { q, preset: "all", sort: "attention" };
   const state = useLocks(filter, { offset: 0, limit: 2 * ROWS_MAX });
   const page = state.data;
-  const { rows, gone } = useFrozenOrder(page?.rows ?? NO_ROWS, isAiming, q);
+  const { rows, gone } = useFrozenOrder(useKeptPlaces(page?.rows ?? NO_ROWS, ROWS_MAX), isAiming, q);
   const shown = rows.slice(0, ROWS_MAX);
   const isComplete = page !== undefined && !mayLackLocks(page.scan);
   return (

@@ -8,6 +8,7 @@ import { ADVISED_ACTIONS, listQuickActions } from "../locks/quick-actions";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { openOverlay } from "../ui/overlay";
+import { WrappingName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
 import { getAdvisedLock, getIssueFamily, isAboutConnections } from "./cause-words";
@@ -66,7 +67,7 @@ export function AdvisedAction({ cause, lock }: Props): ReactNode {
     <Button look={look} isLong disabledReason={blocked ?? action.disabledReason} onClick={action.open}>
       <span className="wrap-anywhere line-clamp-2">
         {action.label}
-        {locks > 1 && ` ${readableKey(lock.resource)}`}…
+        {locks > 1 && <WrappingName text={` ${readableKey(lock.resource)}`} />}…
       </span>
     </Button>
   );

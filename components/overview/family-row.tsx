@@ -16,6 +16,7 @@ import { getLockLook } from "../locks/verdicts";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
+import { WrappingName } from "../ui/resource-name";
 import { Timer } from "../ui/time-left";
 import { VotesAndValidity } from "./votes-and-validity";
 
@@ -150,11 +151,11 @@ export function HoldCell({ lock, hasLink }: HoldProps): ReactNode {
 export function FamilyName({ name }: { readonly name: string }): ReactNode {
   const text = readableKey(name);
   return (
-    <span title={text} className="line-clamp-2 break-all text-left font-mono leading-4">
+    <span title={text} className="line-clamp-2 wrap-anywhere text-left font-mono leading-4">
       {text.split(/(\*+)/).map((part, index) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: the parts of one name never change their order
         <span key={index} className={index % 2 === 1 ? "text-accent" : undefined}>
-          {part}
+          <WrappingName text={part} />
         </span>
       ))}
     </span>
@@ -178,7 +179,7 @@ export function ExpandButton({ name, isExpanded, onToggle }: ExpandProps): React
   );
 }
 
-function Activity({ family: { perSecond, minutes, partial } }: Pick<Props, "family">): ReactNode {
+function Activity({ family: { perSecond, averagedOverMs, minutes, partial } }: Pick<Props, "family">): ReactNode {
   const top = Math.max(0, ...minutes.map((rate) => rate ?? 0));
   const rate = scaleRate(perSecond ?? 0);
   if (scaleRate(top) === null && rate === null) return perSecond && !partial ? "< 1/min" : NO_FIGURE;
@@ -199,6 +200,12 @@ function Activity({ family: { perSecond, minutes, partial } }: Pick<Props, "fami
         {rate
           ? `${rate.count.toLocaleString("en-US")}/${rate.unit === "second" ? "s" : "min"}`
           : perSecond === 0 && !partial && "0/s"}
+        {rate && averagedOverMs !== undefined && (
+          <span className="absolute top-4 left-0 text-[11px] text-mute leading-4">
+            {" "}
+            over {formatDuration(averagedOverMs)}
+          </span>
+        )}
       </span>
     </>
   );

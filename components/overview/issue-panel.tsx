@@ -26,6 +26,7 @@ import { Conclusions } from "../locks/trace/conclusions";
 import { RunbookLink } from "../rules/runbook-link";
 import { Options } from "../ui/field";
 import { PanelLink, PanelWaiting } from "../ui/panel";
+import { WrappingName } from "../ui/resource-name";
 import { TimeLeft } from "../ui/time-left";
 import { AdvisedAction } from "./advised-action";
 import { AffectedLocks } from "./affected-locks";
@@ -97,7 +98,11 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
       <IssueOutcome outcome={assessLockIssue(state, items, list)} next={list.causes[0]} onChoose={selection.choose}>
         {followed.length > 0 ? <FollowedList followed={followed} isInline /> : ending && <p>{ending.text}</p>}
         {lock !== undefined && followed.length === 0 && <OldHolderWarning lock={lock} />}
-        <PanelLink href={getLockPath(item.id)}>Open {readableKey(item.resource)}</PanelLink>
+        <PanelLink href={getLockPath(item.id)}>
+          <span>
+            Open <WrappingName text={readableKey(item.resource)} />
+          </span>
+        </PanelLink>
       </IssueOutcome>
     );
   }
@@ -121,7 +126,9 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
       onPointerEnter={() => setIsHovered(true)}
       onPointerLeave={() => setIsHovered(false)}
     >
-      <h2 className="line-clamp-3 font-semibold text-[17px]">{describeHeadline(cause)}</h2>
+      <h2 className="line-clamp-3 font-semibold text-[17px]">
+        <WrappingName text={describeHeadline(cause)} />
+      </h2>
       <Figures cause={cause} lock={hasAction ? lock : undefined} takenAt={list.takenAt} />
       {lock !== undefined && isOwnAdvice && <OldHolderWarning lock={lock} />}
       {lock !== undefined && showsDiagnosis(cause, lock) && <LockEvidence lock={lock} />}

@@ -47,7 +47,9 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   const figures = [
     waiting > 0 && `${waiting.toLocaleString("en-US")} waiting`,
     isBlind ? "Held locks unknown" : total?.families === 0 ? "No confirmed locks" : held && `${held} held`,
-    rate && !isBlind && `${atLeast(countOf(rate.count, "acquire"), missesLocks)} a ${rate.unit}`,
+    rate &&
+      !isBlind &&
+      `${atLeast(countOf(rate.count, "acquire"), missesLocks)} a ${rate.unit}${rate.unit === "minute" ? " on average" : ""}`,
   ];
   const { tone, title: quorumTitle, meaning } = clusterStatus(cluster);
   const { n, quorum, available } = assessAvailability(cluster);

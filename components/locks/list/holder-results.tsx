@@ -6,6 +6,7 @@ import { Dialog } from "../../ui/dialog";
 import { Link } from "../../ui/link";
 import { closeOverlay } from "../../ui/overlay";
 import { PanelWaiting } from "../../ui/panel";
+import { WrappingName } from "../../ui/resource-name";
 import { ExactKeyLine } from "../exact-key";
 import { RecordedHolds } from "./recorded-holds";
 
@@ -65,7 +66,7 @@ function Row({ lock, children }: RowProps): ReactNode {
         onClick={closeOverlay}
         className="mr-2 font-mono underline underline-offset-4"
       >
-        {readableKey(lock.resource)}
+        <WrappingName text={readableKey(lock.resource)} />
       </Link>{" "}
       <span className="text-mute">{children}</span>
     </li>

@@ -9,13 +9,14 @@ import {
   type ListFilter,
   readableKey,
 } from "@/lib/contract";
-import { formatDuration, formatMoment, useHolderSearch, useZone } from "@/lib/web";
+import { formatDuration, formatMoment, formatRange, useHolderSearch, useZone } from "@/lib/web";
 import { getLockPathAt } from "../../history/use-range";
 import { Button } from "../../ui/button";
 import { Link } from "../../ui/link";
 import { closeOverlay } from "../../ui/overlay";
 import { Paged } from "../../ui/paged";
 import { PanelWaiting } from "../../ui/panel";
+import { WrappingName } from "../../ui/resource-name";
 
 const HOLDS_PER_LOCK_MAX = 4;
 const GAPS_MAX = 3;
@@ -60,7 +61,9 @@ export function RecordedHolds({ found }: { readonly found: HolderSearch }): Reac
   // The notes describe deletions.
   const gaps = (found.gaps ?? []).filter(({ reason }) => reason === undefined);
   const toTime = (at: number): string => formatMoment(at, zone, readAt);
-  const unobserved = gaps.slice(-GAPS_MAX).map(({ from, until }) => `${toTime(from)} to ${toTime(until)}`);
+  const unobserved = gaps
+    .slice(-GAPS_MAX)
+    .map(({ from, until }) => formatRange(from, until, zone, readAt).join(" to "));
   return (
     <>
       <Paged items={[...groupedBy(holds, ({ resource }) => resource).values()]} what="locks">
@@ -74,7 +77,7 @@ export function RecordedHolds({ found }: { readonly found: HolderSearch }): Reac
                   onClick={closeOverlay}
                   className="font-mono underline underline-offset-4"
                 >
-                  {readableKey(resource)}
+                  <WrappingName text={readableKey(resource)} />
                 </Link>
                 {locks[index]?.slice(0, HOLDS_PER_LOCK_MAX).map((hold) => (
                   <p key={hold.startedAt} className="text-[13px] text-mute">

@@ -20,7 +20,10 @@ const READ_MS_MAX = 500;
 const PAUSE_MS_MAX = 15_000;
 const FIRST_ACQUIRES_MAX = 1000;
 
-type FamilyTrend = Pick<FamilySummary, "perSecond" | "minutes" | "partial" | "estimated" | "typicalMs" | "lastHeldAt">;
+type FamilyTrend = Pick<
+  FamilySummary,
+  "perSecond" | "averagedOverMs" | "minutes" | "partial" | "estimated" | "typicalMs" | "lastHeldAt"
+>;
 
 interface Trends {
   readonly byFamily: ReadonlyMap<string, FamilyTrend>;
@@ -96,7 +99,13 @@ export class FamilyTrends {
       const isCounted = countedMs >= RATE_OVER_MS;
       const { rate = null, inMinute = 0, lastAt = 0 } = rates.get(family) ?? {};
       const perSecond = rate ?? (isRare ? trend.perSecond : isCounted ? toRate(inMinute, countedMs) : null);
-      all.set(family, { ...trend, perSecond, lastHeldAt: Math.max(lastAt, trend.lastHeldAt ?? 0) || null });
+      const averagedOverMs = rate === null && isRare ? trend.averagedOverMs : undefined;
+      all.set(family, {
+        ...trend,
+        perSecond,
+        averagedOverMs,
+        lastHeldAt: Math.max(lastAt, trend.lastHeldAt ?? 0) || null,
+      });
     }
     return { byFamily: all, quiet, isStored };
   }
@@ -147,6 +156,8 @@ export class FamilyTrends {
       const observedMs = Math.max(sumObservedMs(minutes, from, now), Math.min(MINUTE_MS, allObservedMs));
       return {
         perSecond: observedMs < OBSERVED_MS_MIN ? null : toRate(latest.holds, observedMs),
+        averagedOverMs:
+          latest.holds > 0 && observedMs > MINUTE_MS ? MINUTE_MS * Math.round(observedMs / MINUTE_MS) : undefined,
         minutes: observed.map(({ at, ms }) => (ms === 0 || at + MINUTE_MS <= from ? null : toRate(countIn(at), ms))),
         partial: own.at(-1)?.figures.isPartial === true,
         estimated: latest.inferred + all.inferred > 0,

@@ -1,6 +1,7 @@
 import { renderHook } from "@testing-library/react";
 import { afterEach, expect, it } from "vitest";
 import { useFrozenOrder } from "@/components/locks/list/rows";
+import { useKeptPlaces } from "@/components/nodes/use-kept-places";
 import { clearBrowser } from "../../support/browser/browser-rig";
 import { HELD_SPECS, lockView } from "../../support/fakes/view-fixtures";
 
@@ -38,4 +39,12 @@ it("obeys a new filter at once, frozen or not", () => {
   const { result, rerender } = render(true);
   rerender({ locks: [c], frozen: true, reason: "q=c" });
   expect(shown(result.current)).toEqual(["c", 0]);
+});
+
+it("on Nodes, a new lock takes the row of an ended one, and a lock with an issue still comes first", () => {
+  const { result, rerender } = renderHook((locks) => useKeptPlaces(locks, 2), { initialProps: [a, b] });
+  rerender([b, c]);
+  expect(result.current).toEqual([c, b]);
+  rerender([{ ...b, status: "stuck" }, c, a]);
+  expect(result.current.map(({ resource }) => resource)).toEqual(["b", "c", "a"]);
 });

@@ -55,6 +55,11 @@ const familySummarySchema = z
       .describe("The library, recognized by the form of a key; null if none was read."),
     purpose: purposeSchema,
     perSecond: z.number().nonnegative().nullable().describe("Recent acquires per second; null while unknown."),
+    averagedOverMs: z
+      .number()
+      .positive()
+      .optional()
+      .describe("The observed time that `perSecond` averages, rounded to minutes (ms); absent for a minute or less."),
     minutes: z
       .array(z.number().nonnegative().nullable())
       .describe("Holds ended per second in each of the last 15 minutes, oldest first; null for an unobserved minute."),
