@@ -9,7 +9,7 @@ import { useAct } from "../ui/use-act";
 import { useClusters } from "./clusters-context";
 
 export const IDENTIFY_NOTICE =
-  "Keeps MONITOR running, so all commands on these servers reach the console, with their values. Those that do not concern a lock are dropped at once. It costs Redis about 3% of a core at 2,000 small commands a second, and pauses above 1 MB a second, or about 8,000 of them. Writing a value of several MB then blocks Redis for some tenths of a second.";
+  "Keeps MONITOR running, so all commands on these servers reach the console, with their values. Those that do not concern a lock are dropped at once. It costs Redis about 3% of a core at 2,000 small commands a second, and pauses above 1 MB a second, or about 8,000 commands. Writing a value of several MB then blocks Redis for some tenths of a second.";
 
 /** Opens the switch of a saved connection, or else names the setting. */
 export function IdentifyHoldersButton({ isOn }: { readonly isOn: boolean }): ReactNode {

@@ -49,8 +49,8 @@ export function PinCertificates({ certificates, pins, hasSavedSecret, disabledRe
         <CopyButton text={COMMAND} what="command" />
       </div>
       <p className="text-[13px] text-mute">
-        This test sent no password to {certificates.length === 1 ? "this server" : "these servers"}. Pinning tests
-        again, and sends it. If certificates get renewed, or differ within a Redis Cluster, paste their CA instead.
+        This test sent no password to {certificates.length === 1 ? "this server" : "these servers"}. It is sent once you
+        pin. If certificates get renewed, or differ within a Redis Cluster, paste their CA instead.
       </p>
       <Button className="justify-self-start" disabledReason={disabledReason} onClick={pinAll}>
         {groups.length === 1 ? "Pin certificate" : `Pin ${groups.length} certificates`}

@@ -9,14 +9,16 @@ export function PaletteButton() {
   return (
     <button
       type="button"
-      aria-label="Command palette: pages, locks, nodes, actions"
       aria-keyshortcuts="Control+K Meta+K"
       title="Search pages, locks, nodes and actions (Ctrl K or ⌘ K)"
       onClick={() => openOverlay(<CommandPalette />)}
-      className="inline-flex min-h-8 min-w-8 items-center justify-center gap-2 rounded-lg border border-line bg-panel px-2 text-[13px] text-mute hover:bg-hover hover:text-ink"
+      className="relative inline-flex min-h-8 min-w-8 items-center justify-center gap-2 rounded-lg border border-line bg-panel px-2 text-[13px] text-mute hover:bg-hover hover:text-ink"
     >
       <Search aria-hidden className="size-4" />
-      <span className={labelLook}>Search</span>
+      <span className="sr-only">Search pages, locks, nodes and actions</span>
+      <span aria-hidden className={labelLook}>
+        Search
+      </span>
       <kbd aria-hidden className={`font-sans text-[11.5px] ${labelLook}`}>
         Ctrl K
       </kbd>

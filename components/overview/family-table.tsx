@@ -16,7 +16,7 @@ import { ExpandButton, FamilyRow, HoldHead, hasManyNames, ROW } from "./family-r
 
 /** The server takes no more. */
 const EXPANDED_MAX = 50;
-const COLUMNS = ["Family", "Held now", "Acquires, last 15 minutes", "Typical hold"] as const;
+const COLUMNS = ["Family (* stands for an ID)", "Held now", "Acquires, last 15 minutes", "Typical hold"] as const;
 
 /** One row for each family of confirmed locks. A family with many names expands to its first locks. */
 export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNode {

@@ -205,8 +205,8 @@ function reportDoubt(item: BulkItem, details: unknown): BulkReport | null {
   const reason =
     details.doubt === "working"
       ? "Skipped: its thread was last seen working under the lock. Check whether it makes progress."
-      : "Skipped: the console cannot tell whether this is still the holder that you previewed, or a new one.";
-  return { ...report(item, "changed", reason), isInDoubt: true };
+      : "Skipped: a client wrote to the key after the preview, or the console could not watch it. It cannot tell whether the lock has a new holder.";
+  return { ...report(item, "changed", `${reason} Preview again to retry, or to skip this check.`), isInDoubt: true };
 }
 
 async function reportError(item: BulkItem, code: string, message: string): Promise<BulkReport> {

@@ -103,7 +103,7 @@ function Target({ item: { tokens = [], fingerprint, holderName }, onToken }: Tar
     return (
       <p className="wrap-anywhere">
         <span className="text-mute">Holder</span> <bdi className="font-semibold">{holderName}</bdi>{" "}
-        <code>{fingerprint}</code> <span className="text-mute">· Other tokens are not affected.</span>
+        <code>{fingerprint}</code>
       </p>
     );
   }

@@ -66,7 +66,8 @@ export function ActionForm({ verb, preview, offersOverride, onConfirm }: Props):
       {offersOverride && (
         <label className="flex items-center gap-2">
           <input type="checkbox" checked={ignoresExpiry} onChange={(event) => setIgnoresExpiry(event.target.checked)} />
-          Skip the check that refused this. That may {verb === "revoke" ? "revoke" : "delete"} a working holder's lock.
+          Skip the check for a new or active holder. This may {verb === "revoke" ? "revoke" : "delete"} a working
+          holder's lock.
         </label>
       )}
       <div className={only ? "contents" : BULK_BODY}>
@@ -105,7 +106,6 @@ export function BulkPreview({ verb, preview }: Pick<Props, "verb" | "preview">):
         {tallyConnections(targets.map(({ answer }) => answer?.connection)).map((text) => (
           <span key={text}>{text}</span>
         ))}
-        <span className="text-mute">Other tokens are not affected.</span>
       </p>
       <LocksTable stated={stated} reports={[...new Set([...flagged, ...skipped, ...targets])]} isPreview />
     </>

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { labelNodeResult } from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
+import { WrappingName } from "../../ui/resource-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
 import { TimeLeft } from "../../ui/time-left";
 import { getCountdownStart } from "./outcomes";
@@ -34,7 +35,7 @@ export function NodesTable({ report }: { readonly report: BulkReport }): ReactNo
           {answer.nodes.map(({ node, result, remainingMs, reason, isRefused }) => (
             <tr key={node} className="border-line border-b last:border-b-0">
               <th scope="row" className="wrap-anywhere px-2.5 text-left font-semibold">
-                {node}
+                <WrappingName text={node} />
               </th>
               <Cell isWrapping>
                 <span className={COLORS[result]}>{labelNodeResult({ result, isRefused }, answer.dryRun)}</span>

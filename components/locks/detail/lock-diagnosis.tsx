@@ -7,7 +7,7 @@ import { meaningOf } from "../verdicts";
 import { DeadlockCycle, findCycle } from "./deadlock-cycle";
 import { Fold } from "./fold";
 import { OldHolderWarning } from "./holder-facts";
-import { keepHeight } from "./keep-height";
+import { isBusyLock, keepHeight } from "./keep-height";
 import { AdviceSteps } from "./lock-advice";
 import { LockEvidence, Sentences, splitFacts } from "./lock-evidence";
 import { StepButtons } from "./step-buttons";
@@ -24,7 +24,7 @@ export function LockDiagnosis({ lock }: Props): ReactNode {
   const { folded } = splitFacts(lock);
   return (
     <div
-      ref={severity === null ? keepHeight : null}
+      ref={isBusyLock(lock) ? keepHeight : null}
       className="wrap-anywhere flex @max-5xl:flex-col gap-x-8 gap-y-3 rounded-xl border border-line border-l-(--status) border-l-4 bg-panel px-3 py-3 sm:px-5"
     >
       <div className="grid min-w-0 flex-1 content-start gap-2">

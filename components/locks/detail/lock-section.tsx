@@ -16,7 +16,7 @@ import { LockStatus } from "../lock-status";
 import { LastTrace } from "../trace/lock-trace";
 import { BlockingTree } from "./blocking-tree";
 import { LockHolder } from "./holder-facts";
-import { keepHeight } from "./keep-height";
+import { isBusyLock, keepHeight } from "./keep-height";
 import { LockActions } from "./lock-actions";
 import { LockCertainty } from "./lock-certainty";
 import { getCycle, LockDiagnosis } from "./lock-diagnosis";
@@ -100,7 +100,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
     <>
       <LockDiagnosis lock={lock} />
       <div
-        ref={severity === null ? keepHeight : null}
+        ref={isBusyLock(lock) ? keepHeight : null}
         className="grid min-w-0 grid-cols-1 @4xl:grid-cols-[minmax(0,4fr)_minmax(0,3fr)] rounded-xl border border-line bg-panel"
       >
         <section aria-label="Facts" className="grid grid-cols-1 content-start gap-1.5 p-3 sm:px-5">

@@ -24,7 +24,7 @@ const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
     "The server is in protected mode. Set a password for its default user, and give it to its local clients too.",
   max_clients: "The server has reached maxclients.",
   unknown_ca:
-    "Its certificate is signed by an unknown CA. Paste that CA's certificate under Password and TLS, or leave that field empty and pin the server's.",
+    "Its certificate is signed by an unknown CA. Paste that CA's certificate under Password and TLS, or leave that field empty and pin the server's certificate.",
   cert_name: "Its certificate is for another host name. Use that name, or add ?servername=NAME to the address.",
   cert_expired: "Its certificate has expired.",
   cert_not_yet_valid: "Its certificate is not valid yet. Check this machine's clock.",

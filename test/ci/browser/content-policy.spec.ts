@@ -12,7 +12,7 @@ const PATH = "/locks-console";
 const LOGIN = "/login";
 const NODE_DETAILS = ["/nodes?node=a", "/nodes?node=e"];
 /** Names of the buttons that open a dialog. */
-const OPENER = /…|^(Acquire a lock|Command palette|Help)/;
+const OPENER = /…|^(Acquire a lock|Search pages|Help)/;
 
 let running: RunningConsole;
 

@@ -234,7 +234,7 @@ test("a lock that is always released from another host is a unique job, whose we
   web.close(20);
   const { pages, issuesAt } = await script.play(120, { read: [LOCK, 119] });
   expect([pages[0]?.purpose, issuesAt(119)]).toEqual(["unique", []]);
-  expect(pages[0]?.advice.reason).not.toMatch(/(its|the|holder's) process|stop it/i);
+  expect(pages[0]?.advice.reason).not.toMatch(/(its|the|holder's) process|stop (it|the whole)/i);
 });
 
 test("the next renewal names the holder of a job that began before the console, although its token is packed", async () => {

@@ -46,7 +46,7 @@ test("the palette leads with the keyboard alone to a page, a held lock, a free o
 
 test("the palette acquires nothing by itself, and gives the focus back", async ({ page }) => {
   await open(page, "/locks");
-  const button = page.getByRole("button", { name: /^Command palette/ });
+  const button = page.getByRole("button", { name: /^Search pages/ });
   await button.focus();
   await (await openPalette(page)).fill("fresh:name");
   await page.getByRole("option", { name: "Acquire “fresh:name”…" }).click();
@@ -62,7 +62,7 @@ test("the palette fits a wide and a narrow screen and has no axe violation there
   await open(page, "/");
   for (const width of [1280, 390]) {
     await page.setViewportSize({ width, height: 800 });
-    await page.getByRole("button", { name: /^Command palette/ }).click();
+    await page.getByRole("button", { name: /^Search pages/ }).click();
     await expect(page.getByRole("option", { name: /^Locks/ })).toBeVisible();
     await expectNoViolationsInBothThemes(page, "[role=dialog]");
     await page.getByRole("combobox").fill("or");

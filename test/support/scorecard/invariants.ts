@@ -10,7 +10,8 @@ const ISSUE_KINDS: Partial<Record<string, readonly Issue["kind"][]>> = {
   no_expiry: ["no_expiry"],
 };
 
-const DESTROYS = /\b(stop|restart|force-expire|revoke) (it|its|one|that|the|them|any)\b|request a release/i;
+const DESTROYS =
+  /\b(stop|restart|force-expire|revoke) (it|its|one|that|the|them|any)\b|, (force-expire|revoke)\b|request a release/i;
 const CHECKS = /\b(if|once)\b/i;
 
 /** Principles 1 and 14: neither a removal nor stopping a process is advised without a check. */

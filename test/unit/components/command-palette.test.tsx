@@ -48,7 +48,7 @@ async function open(query = "", cluster: Cluster = clusterOf()) {
       <OverlayKeys />
     </>,
   );
-  screen.getByRole("button", { name: /^Command palette/ }).focus();
+  screen.getByRole("button", { name: /^Search pages/ }).focus();
   await userEvent.keyboard("{Control>}k{/Control}");
   const input = await screen.findByRole("combobox");
   await screen.findByRole("option", { name: /^Node a/ });
@@ -127,7 +127,7 @@ describe("the command palette", () => {
     await userEvent.keyboard("{Enter}");
     await screen.findByRole("dialog", { name: "Help" });
     await userEvent.keyboard("{Escape}");
-    const button = screen.getByRole("button", { name: /^Command palette/ });
+    const button = screen.getByRole("button", { name: /^Search pages/ });
     await waitFor(() => expect(document.activeElement).toBe(button));
   });
 
@@ -172,7 +172,7 @@ it("on the page about all clusters finds the clusters, and reads nothing of a si
     { Around: TwoClusters },
   );
   for (const name of [/^Help/, /^Settings/]) expect(screen.getByRole("button", { name })).toBeTruthy();
-  await userEvent.click(screen.getByRole("button", { name: /^Command palette/ }));
+  await userEvent.click(screen.getByRole("button", { name: /^Search pages/ }));
   await screen.findByRole("option", { name: "Cluster EU" });
   expect(options("Actions")).toContain("Dark theme");
   await userEvent.keyboard("us{Enter}");

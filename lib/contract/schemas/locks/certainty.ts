@@ -33,7 +33,7 @@ export const CONFIRMATION_TEXTS: Readonly<Record<Confirmation, string>> = {
   client: "its holder, which is registered as a lock client",
   layout: "its format, which is that of a lock library",
   masters: "the same token on independent masters",
-  name_and_token: "a lock word in its name and a token as its value",
+  name_and_token: 'a word such as "lock" in its name, and a token as its value',
   behavior: "observed lock behavior",
   trace: "a trace, in which clients used it or its family as a lock",
   cycles:

@@ -12,14 +12,14 @@ import {
 import { listActions } from "./actions";
 import { type LockFacts, wasTraced } from "./facts";
 import { findHolderState } from "./holder-state";
-import { describeRemoval, nameHolder, nameHost, processExited, type Step, withoutCode } from "./phrases";
+import { describeRemoval, nameHolder, nameHost, processExited, type Step } from "./phrases";
 
 /** With a longer TTL, a force-expire saves time after the holder was stopped. */
 const SHORT_TTL_MS = 60_000;
 const JAVA_LAYOUT = /^(redisson|shedlock|spring)/;
 const JAVA_CLIENT = /lettuce|jedis|redisson/i;
 /** The holder may be a whole server, and a child that outlives it goes on without the lock. */
-const STOP = "stop it with its children, which interrupts all its other work.";
+const STOP = "stop the whole process with its children, which interrupts all its other work.";
 const NOT_FOUND = "Finding nothing does not prove that it has exited";
 
 /** jstack omits virtual threads. */
@@ -67,8 +67,7 @@ export function listHolderSteps(facts: LockFacts): (string | Step)[] {
 }
 
 export function describeExitCheck(facts: LockFacts): string {
-  const client = facts.holder?.client;
-  if (client) return processExited(`PID ${client.pid} on ${withoutCode(client.host)}`);
+  if (facts.holder !== null) return processExited(nameHolder(facts));
   const holder = facts.showsAddresses ? `the holder's process on ${nameHost(facts)}` : "the holder's process";
   return `${processExited(holder)} To identify it, look in your logs for the job that began and never finished.`;
 }

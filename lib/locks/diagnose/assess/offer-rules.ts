@@ -40,7 +40,7 @@ export function offerRules(facts: LockFacts, raised: readonly Condition[]): Step
   const purposes = listOtherPurposes(facts);
   if (purposes.includes("leader"))
     return {
-      text: "If it is a leader, add a Leader rule; if the job takes this long, a rule with its hold time.",
+      text: "If it is a leader, add a Leader rule. If the job can take this long, add a rule with its hold time.",
       buttons: ["leader", "hold_time"],
     };
   return {

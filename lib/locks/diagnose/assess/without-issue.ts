@@ -64,7 +64,9 @@ function describeDoubt(facts: LockFacts): string {
   if (age === null && !hasBaseline(hold))
     return `${meaning} A holder that hangs is found only by a rule with a hold time.`;
   if (!hold.isStartExact && holder?.heldMs == null)
-    return `${describeAgeDoubt(facts)}, so it may be in use or left behind.`;
+    return hold.renewals > 0 || hold.maybeRetakenAt !== undefined
+      ? `${describeAgeDoubt(facts)}, but a client has reset its TTL, so it may be in use.`
+      : `${describeAgeDoubt(facts)}, so it may be in use or left behind.`;
   return hasBaseline(hold)
     ? "Its value has stayed for longer than the normal holds did, which a slow job also explains."
     : "Too few holds were observed to tell whether this one is unusually long.";

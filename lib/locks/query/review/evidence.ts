@@ -84,7 +84,7 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
   if (candidates.some(({ isToken }) => isToken)) add("token", library ? `Token like ${library}` : "Random token");
   add(
     "lock_word",
-    "Lock word in the name",
+    "Named like a lock",
     candidates.filter(({ resource }) => hasLockWord(resource)),
   );
   const hasBounds = candidates.some(({ holds }) => holds.at(-1)?.isTtlLowerBound);

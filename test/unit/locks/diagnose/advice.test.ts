@@ -212,7 +212,7 @@ test("a holder that has gone is checked, and its lock force-expired", () => {
   expect(headlineFor({ ...gone, hold: { isStartExact: false } })).toContain("at least 1m ago");
   expect(adviceFor(HELD, gone)).toMatchObject({
     steps: [
-      "Check that PID 7 on web-1 has exited, and that no other process continues its work.",
+      "Check that worker (PID 7 on web-1) has exited, and that no other process continues its work.",
       "If so, force-expire.",
     ],
     buttons: ["force_expire"],
@@ -225,7 +225,7 @@ test("a holder that hangs is found and stopped, and its lock then frees itself",
   expect(command).toBe(SS);
   expect(steps?.[0]).toContain(`Find the process. On 10.4.1.17 (billing): \`${SS}\``);
   expect(steps?.[1]).toBe(
-    "If it runs this job and makes no progress, cancel the job or end the child process that hangs. Failing that, stop it with its children, which interrupts all its other work. The lock then frees itself within 10s.",
+    "If it runs this job and makes no progress, cancel the job or end the child process that hangs. Failing that, stop the whole process with its children, which interrupts all its other work. The lock then frees itself within 10s.",
   );
   expect(buttons).not.toContain("force_expire");
 });
@@ -240,21 +240,26 @@ test.each<[string, FactChanges, RegExp, string | undefined]>([
   [
     "does not renew",
     { hold: { ...TRACED.hold, renewals: 0 } },
-    /stop it .* \(3\) Once it has exited.*force-expire/,
+    /stop the whole process .* \(3\) Once it has exited.*force-expire/,
     SS,
   ],
-  ["is a Java thread", { layout: REDISSON }, /thread 45\) .*`jcmd PID Thread.dump_to_file.*asynchronous.*stop it/, SS],
+  [
+    "is a Java thread",
+    { layout: REDISSON },
+    /thread 45\) .*`jcmd PID Thread.dump_to_file.*asynchronous.*stop the whole process/,
+    SS,
+  ],
   ["is unknown", { connection: undefined }, /^\(1\) Find the process: trace .* logs/, undefined],
   [
     "uses the redlock-console library",
     { connection: undefined, holder: holderWith("responsive") },
-    /PID 7 on web-1.*\(2\).*request a release.*\(3\).*stop it/,
+    /PID 7 on web-1.*\(2\).*request a release.*\(3\).*stop the whole process/,
     undefined,
   ],
   [
     "cannot be asked",
     { connection: undefined, holder: holderWith("responsive", { canRequestRelease: false }) },
-    /PID 7 on web-1.*\(2\).*stop it/,
+    /PID 7 on web-1.*\(2\).*stop the whole process/,
     "ps -A -o pid,args | grep '^ *7 '",
   ],
   [
