@@ -23,6 +23,8 @@ import { type EventWriter, type OutgoingEvent, serverSentEvents } from "./writer
 const FILTERED_MAX = 500;
 /** A stream ends when more events are waiting for its snapshot. */
 const BACKLOG_MAX = 10_000;
+/** No connection is accepted while a snapshot is built. Without a pause, each client of a burst would get its own. */
+const SNAPSHOT_PAUSE_MS = 500;
 
 /**
  * A snapshot first, then differences; of every lock, or, with a filter or a `limit` in the query, of what one page shows.
@@ -76,11 +78,15 @@ const events = endpoint("GET /events", {
         data: { cluster: status(), ...locks },
       });
       if (limit !== undefined) return followPage(viewer, { ...view, limit }, createSnapshot, sendSnapshot);
-      const snapshot = await inventory.shared.run(["snapshot"], async () => {
-        // Lower than the IDs of all events during the snapshot: a client that loses the stream in between misses none.
-        const id = events.newId();
-        return createSnapshot(await inventory.snapshot(), id);
-      });
+      const snapshot = await inventory.shared.run(
+        ["snapshot"],
+        async () => {
+          // Lower than the IDs of all events during the snapshot: a client that loses the stream in between misses none.
+          const id = events.newId();
+          return createSnapshot(await inventory.snapshot(), id);
+        },
+        SNAPSHOT_PAUSE_MS,
+      );
       await writer.schedule(() => sendSnapshot(snapshot));
     });
   },
