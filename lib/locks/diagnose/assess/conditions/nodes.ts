@@ -139,6 +139,6 @@ export function adviseOnMinority({ verdict, layout, nodes, lost, isMinorityInUse
   if (!blocks || verdict.votes === 0 || layout?.locksOn === "one_server" || !isCertain || lost) return null;
   return forceExpire(
     "No token has a quorum, but the keys block other clients.",
-    "Check that every client has stopped relying on these keys. If a node lost data, one may still be working.",
+    "Check that every client has stopped relying on these keys, including one whose other keys a node has lost.",
   );
 }
