@@ -1,16 +1,18 @@
 import { accessSync, constants, existsSync, lstatSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { findOnPath, runProgram } from "./children.mjs";
-import { lastLines, SetupError, withProgress } from "./sentences.mjs";
+import { SetupError, withProgress } from "./sentences.mjs";
 
 /** npm's settings for the connection to the registry. The others in the environment belong to the npm that started this process. */
 const NPM_SETTINGS_KEPT =
   /^npm_config_(registry|proxy|http_proxy|https_proxy|noproxy|no_proxy|cafile|ca|strict_ssl|cache|userconfig|globalconfig|_.*|.*:.*)$/i;
 const INSTALL = [
-  ...["ci", "--include=dev", "--no-audit", "--no-fund", "--loglevel=error"],
+  ...["ci", "--include=dev", "--include=optional", "--no-audit", "--no-fund", "--loglevel=error"],
   // By default npm waits many minutes for a dead connection.
   ...["--fetch-retries=2", "--fetch-retry-mintimeout=1000", "--fetch-retry-maxtimeout=5000", "--fetch-timeout=60000"],
 ];
+/** npm names the cause first. After `EUSAGE` it prints its whole help. */
+const ERROR_LINES_MAX = 30;
 const NETWORK_CODES =
   /\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ETIMEDOUT|ERR_SOCKET_TIMEOUT|ENETUNREACH|EHOSTUNREACH|EPROTO)\b/;
 
@@ -42,15 +44,31 @@ export function isInstalled(root) {
   try {
     const wanted = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8")).packages;
     const present = JSON.parse(readFileSync(join(root, "node_modules/.package-lock.json"), "utf8")).packages;
+    const isPresent = (path) =>
+      present[path]?.version === wanted[path].version && existsSync(join(root, path, "package.json"));
     return Object.entries(wanted).every(([path, entry]) => {
       if (path === "") return true;
-      const found = present[path];
-      if (found === undefined) return entry.optional === true; // For another platform.
-      return found.version === entry.version && existsSync(join(root, path, "package.json"));
+      if (present[path] === undefined) return entry.optional === true;
+      const binaries = findBinaries(wanted, path);
+      return isPresent(path) && (binaries.length === 0 || binaries.some(isPresent));
     });
   } catch {
     return false; // A file is missing or incomplete.
   }
+}
+
+/**
+ * The optional packages that hold a package's native code for this platform. It needs one of them: Linux has one for
+ * each C library. npm omits them without an error if it cannot download them, or if they need a newer Node.js.
+ *
+ * @param {Record<string, any>} locked the `packages` of package-lock.json
+ * @param {string} path of the package
+ * @returns {string[]} their paths
+ */
+function findBinaries(locked, path) {
+  return Object.keys(locked[path].optionalDependencies ?? {})
+    .map((name) => (`${path}/node_modules/${name}` in locked ? `${path}/node_modules/${name}` : `node_modules/${name}`))
+    .filter((each) => locked[each]?.os?.includes(process.platform) && locked[each].cpu?.includes(process.arch));
 }
 
 /** `npm ci` empties node_modules first. Behind a link that would be the folder of another project. */
@@ -111,12 +129,12 @@ export function npmEnvironment(env) {
  * @returns {string}
  */
 export function installSentence(output) {
-  const words = lastLines(
-    output.replace(/^npm (error|ERR!) ?/gm, "").replace(/^A complete log of this run.*$/gm, ""),
-    1,
-  );
+  const lines = output
+    .split("\n")
+    .map((line) => line.replace(/^npm (error|ERR!) ?/, ""))
+    .filter((line) => line.trim() !== "" && !/A complete log of this run|^\s*\S+\.log\s*$/.test(line));
   const log = /(\S+\.log)\s*$/m.exec(output)?.[1];
-  const tail = `npm output: ${words.trim()}${log === undefined ? "" : `\nnpm log: ${log}`}`;
+  const tail = ["npm output:", ...lines.slice(0, ERROR_LINES_MAX), ...(log ? [`npm log: ${log}`] : [])].join("\n");
   const network = NETWORK_CODES.exec(output)?.[1];
   if (network !== undefined) {
     return (

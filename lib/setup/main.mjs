@@ -1,9 +1,9 @@
 // The program of every npm script: `node lib/setup/main.mjs <verb>`. It runs before packages are installed, so lib/setup is plain JavaScript without
 // packages. The version of Node is checked before any other file is loaded, since an old one would fail there with a syntax error.
 
-import { oldNodeSentence } from "./node-version.mjs";
+import { CHECKOUT_RANGE, unsupportedNodeSentence } from "./node-version.mjs";
 
-var problem = oldNodeSentence(process.versions.node);
+var problem = unsupportedNodeSentence(process.versions.node, CHECKOUT_RANGE);
 if (problem !== null) {
   console.error(problem);
   process.exitCode = 1;

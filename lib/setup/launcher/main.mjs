@@ -1,9 +1,9 @@
 #!/usr/bin/env node
 // The installed command `redlock-console`. As in ../main.mjs, the version of Node is checked before any other file is loaded.
 
-import { oldNodeSentence } from "../node-version.mjs";
+import { PACKAGE_RANGE, unsupportedNodeSentence } from "../node-version.mjs";
 
-var problem = oldNodeSentence(process.versions.node);
+var problem = unsupportedNodeSentence(process.versions.node, PACKAGE_RANGE);
 if (problem !== null) {
   console.error(problem);
   process.exitCode = 1;

@@ -1,8 +1,8 @@
 // The package.json files of the two packages, from that of the project.
 
-/** @typedef {Record<string, any>} Manifest */
+import { PACKAGE_RANGE } from "../node-version.mjs";
 
-const SHARED = ["version", "license", "engines", "dependencies"];
+/** @typedef {Record<string, any>} Manifest */
 
 /**
  * For the folder `dist`. Without the scripts and development packages of the project, about which npm would warn.
@@ -29,8 +29,9 @@ export function engineManifest(project) {
   return { name: `${name}-engine`, description, type: "commonjs", ...pick(project), dependencies, ...paths };
 }
 
-function pick(project) {
-  return Object.fromEntries(SHARED.map((field) => [field, project[field]]));
+/** The built packages need none of the tools that limit the project's own `engines`. */
+function pick({ version, license, dependencies }) {
+  return { version, license, engines: { node: PACKAGE_RANGE }, dependencies };
 }
 
 /** The same paths, as seen from a folder of the project. */

@@ -48,18 +48,22 @@ describe("npm start on a machine where it cannot work", () => {
     expect(stderr.trim()).toMatch(new RegExp(`^Port ${port} is already in use. .* PORT=\\d+ npm start$`));
   });
 
-  it("says that Node is too old, before it loads anything an old Node cannot read", async () => {
-    await inFolder((folder) => {
-      const stub = join(folder, "old-node.cjs");
-      writeFileSync(
-        stub,
-        'Object.defineProperty(process, "versions", { value: { ...process.versions, node: "18.20.4" } });',
-      );
-      const { status, stdout, stderr } = run(["--require", stub, MAIN, "start"]);
-      expect({ status, stdout }).toEqual({ status: 1, stdout: "" });
-      expect(stderr.trim()).toMatch(/^Redlock Console needs Node 20\.19 or newer; this is Node 18\.20\.4\..*$/);
-    });
-  });
+  it.each(["18.20.4", "22.11.0"])(
+    "refuses Node %s, before it loads anything that an old Node cannot read",
+    async (node) => {
+      await inFolder((folder) => {
+        const stub = join(folder, "old-node.cjs");
+        writeFileSync(
+          stub,
+          `Object.defineProperty(process, "versions", { value: { ...process.versions, node: "${node}" } });`,
+        );
+        const { status, stdout, stderr } = run(["--require", stub, MAIN, "start"]);
+        expect({ status, stdout }).toEqual({ status: 1, stdout: "" });
+        expect(stderr.trim()).toMatch(/^Redlock Console needs Node 20\.19 .*22\.12 .*24\.0 or newer; .*$/);
+        expect(stderr).toContain(`this is Node ${node}.`);
+      });
+    },
+  );
 
   it("says that HOST is not an address of this machine", () => {
     const { status, stderr } = run([MAIN, "start"], { HOST: "192.0.2.1", PORT: "0", REDLOCK_ALLOW_INSECURE: "1" });

@@ -22,11 +22,15 @@ describe("whether the locked packages are there", () => {
 
   beforeEach(() => {
     root = mkdtempSync(join(tmpdir(), "redlock-console-install-"));
+    const binary = { version: "1.0.0", optional: true, os: [process.platform], cpu: [process.arch] };
     const packages = {
       "": { version: "0.1.0" },
       "node_modules/next": { version: "16.0.0" },
       "node_modules/vitest": { version: "4.0.0", dev: true },
       "node_modules/swc-of-another-platform": { version: "1.0.0", optional: true },
+      "node_modules/bundler": { version: "1.0.0", optional: true, optionalDependencies: { gnu: "1", musl: "1" } },
+      "node_modules/gnu": binary,
+      "node_modules/musl": binary,
     };
     writeFileSync(join(root, "package-lock.json"), JSON.stringify({ packages }));
   });
@@ -35,6 +39,14 @@ describe("whether the locked packages are there", () => {
 
   it("is so when every package has its version, those for other platforms aside", () => {
     install({ "node_modules/next": "16.0.0", "node_modules/vitest": "4.0.0" });
+    expect(isInstalled(root)).toBe(true);
+  });
+
+  it("needs one of a package's binaries for this platform, which an older Node.js may have skipped", () => {
+    const packages = { "node_modules/next": "16.0.0", "node_modules/vitest": "4.0.0", "node_modules/bundler": "1.0.0" };
+    install(packages);
+    expect(isInstalled(root)).toBe(false);
+    install({ ...packages, "node_modules/musl": "1.0.0" });
     expect(isInstalled(root)).toBe(true);
   });
 
@@ -88,5 +100,20 @@ describe("what is said when npm ci failed", () => {
     expect(sentence).toMatch(expected);
     expect(sentence).toContain("retry");
     expect(sentence).toContain("npm log: /home/ada/.npm/_logs/1-debug-0.log");
+  });
+
+  it.each(["npm error", "npm ERR!"])("shows the cause that precedes the names of npm's reports: %s", (prefix) => {
+    const lines = [
+      "code ERESOLVE",
+      'peer ioredis@"^5" from @types/ioredis-mock@8.2.8',
+      "",
+      "For a full report see:",
+      "/home/ada/.npm/_logs/1-eresolve-report.txt",
+      "A complete log of this run can be found in:",
+      "    /home/ada/.npm/_logs/1-debug-0.log",
+    ];
+    const sentence = installSentence(lines.map((line) => `${prefix} ${line}`).join("\n"));
+    expect(sentence).toContain(`${lines[0]}\n${lines[1]}\n`);
+    expect(sentence.match(/1-debug-0\.log/g)).toHaveLength(1);
   });
 });
