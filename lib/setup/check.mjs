@@ -8,6 +8,7 @@ import { runProgram } from "./children.mjs";
 import { findProgram } from "./programs/find.mjs";
 import { resultOfExit, resultOfPlaywright, resultOfSkipped, resultOfVitest, summaryOf } from "./reports.mjs";
 import { lastLines, printError, withProgress } from "./sentences.mjs";
+import { createTemporaryFolder } from "./temporary-folder.mjs";
 
 /** Has the whole output and the report of each step. */
 const RESULTS = "test-results";
@@ -85,13 +86,15 @@ export async function runSoak(root, prepareBrowser) {
  */
 async function runLanes(root, env, lanes) {
   mkdirSync(join(root, RESULTS), { recursive: true });
+  const temporary = createTemporaryFolder();
   const done = await Promise.all(
     lanes.map(async (steps) => {
       const rows = [];
-      for (const step of steps) rows.push(await withProgress(step.name, () => runStep(root, env, step)));
+      for (const step of steps)
+        rows.push(await withProgress(step.name, () => runStep(root, { ...env, TMPDIR: temporary.path }, step)));
       return rows;
     }),
-  );
+  ).finally(temporary.remove);
   const { text, failed } = summaryOf(done.flat());
   console.log(`\n${text}`);
   return failed === 0 ? 0 : 1;

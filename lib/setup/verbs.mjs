@@ -40,7 +40,7 @@ const SOAK_PROGRAMS = LONG_TEST_PROGRAMS.filter((name) => !name.startsWith("node
 const VERBS = {
   start: () => runCli([]),
   dev: () => runCli([], { dev: true }),
-  test: () => testWith(runTests, REDIS, OPTIONAL_TEST_PROGRAMS),
+  test: () => testWith(runTests, [...REDIS, "openssl"], OPTIONAL_TEST_PROGRAMS),
   "test:ci": () => testWith(runCiTests, CI_PROGRAMS),
   soak: () => testWith(runSoak, SOAK_PROGRAMS),
   check,

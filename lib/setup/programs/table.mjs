@@ -108,6 +108,14 @@ const TABLE = {
     sources: [apt("postgresql"), conda("postgresql")],
     install: { dnf: "postgresql-server", pacman: "postgresql", apk: "postgresql", brew: "postgresql@17" },
   },
+  openssl: {
+    label: "OpenSSL",
+    commands: ["openssl"],
+    check: ["version"],
+    sources: [apt("openssl"), conda("openssl")],
+    install: { dnf: "openssl", pacman: "openssl", apk: "openssl", brew: "openssl" },
+    prelude: '[ -f "$root/etc/ssl/openssl.cnf" ] && export OPENSSL_CONF="$root/etc/ssl/openssl.cnf"',
+  },
   curl: { label: "curl", commands: ["curl"], sources: [apt("curl"), conda("curl")], install: { brew: "curl" } },
   jq: { label: "jq", commands: ["jq"], sources: [apt("jq"), conda("jq")], install: { brew: "jq" } },
   nginx: {

@@ -3,7 +3,17 @@
 import { execFileSync, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -134,9 +144,12 @@ describe("in a checkout whose tools are scripts", () => {
       write(
         "node_modules/vitest/vitest.mjs",
         `import { writeFileSync } from "node:fs";
+      writeFileSync(process.env.TMPDIR + "/left-behind", "");
       writeFileSync(process.argv.at(-1).split("=")[1], '{ "numPassedTests": 5, "testResults": [] }');`,
       );
-      const result = await run("process.exitCode = await runTests(process.env.HOME);", { CI });
+      const TMPDIR = mkdtempSync(join(home, "tmp-"));
+      const result = await run("process.exitCode = await runTests(process.env.HOME);", { CI, TMPDIR });
+      expect(readdirSync(TMPDIR)).toEqual([]);
       expect(result.code, result.stderr).toBe(code);
       expect(result.stdout.trim().split("\n").slice(-4)).toEqual([
         `${outcome}: test/e2e/a.spec.ts › no browser`,

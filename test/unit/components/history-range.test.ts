@@ -12,7 +12,6 @@ test.each([
 });
 
 test("last night is that of the reader's time zone", () => {
-  const local = rangeOf("night", at("20T12:00"), "local");
-  expect(new Date(local.from).getHours()).toBe(22);
-  expect(new Date(local.to).getHours()).toBe(6);
+  const local = (day: number, hour: number) => new Date(2026, 11, day, hour).getTime();
+  expect(rangeOf("night", local(20, 12), "local")).toEqual({ from: local(19, 22), to: local(20, 6) });
 });
