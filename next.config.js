@@ -50,6 +50,8 @@ export default (phase) => ({
   output: phase === PHASE_PRODUCTION_BUILD ? "standalone" : undefined,
   // Next would otherwise search the folders above for a lock file.
   outputFileTracingRoot: import.meta.dirname,
+  // Nothing loads the source maps of a build, and the package omits them. `npm run dev` keeps them.
+  experimental: phase === PHASE_PRODUCTION_BUILD ? { turbopackSourceMaps: false } : {},
   redirects: () => REDIRECTS,
   instrumentationClientInject: ["./lib/web/without-eval.ts"],
   headers: () => [{ source: "/:path*", headers: STATIC_HEADERS }],
