@@ -14,8 +14,8 @@ interface Call {
 
 /** These run directly on every route, as do the calls with settings of their own. */
 const ONLY_DIRECT = /^(run|backup|restore) |--emergency|--nodes/;
-/** These fields say that nobody watched the lock, which a running console did. */
-const UNOBSERVED = /\/isAgeLowerBound$|\/warnings\/\*/;
+/** These fields say that nobody watched the lock or read the keys, which a running console did. */
+const UNOBSERVED = /\/isAgeLowerBound$|\/warnings\/\*|^nodes .* \/gaps\/\*$/;
 
 /** Replays the recorded calls in order. `$TOKEN` is the last lock token printed, `$HOLDER` the last holder. */
 export async function replayCommands(release: Release, route: Route = "directly"): Promise<void> {
@@ -48,7 +48,7 @@ export async function replayCommands(release: Release, route: Route = "directly"
       const current = listFields(JSON.parse(result.out));
       expect
         .soft(
-          fields.filter((field) => !current.includes(field) && (isDirect || !UNOBSERVED.test(field))),
+          fields.filter((field) => !current.includes(field) && (isDirect || !UNOBSERVED.test(`${line} ${field}`))),
           line,
         )
         .toEqual([]);

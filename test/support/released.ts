@@ -3,7 +3,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 
-export const RELEASES = ["d922d57", "1a11fd45", "0278cc02", "e468cdce", "79b0ec9b", "f283c8aa", "bac308f9"] as const;
+export const RELEASES = [
+  "d922d57",
+  "1a11fd45",
+  "0278cc02",
+  "e468cdce",
+  "79b0ec9b",
+  "f283c8aa",
+  "bac308f9",
+  "a9934156",
+] as const;
 export type Release = (typeof RELEASES)[number];
 
 /** Recordings are never changed to fit the code. */

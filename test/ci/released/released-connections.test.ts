@@ -9,7 +9,7 @@ import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import { readSettings } from "@/lib/config";
 import { readSavedConnections, writeTlsFiles } from "@/lib/config/saved-connections";
 import type { LockState } from "@/lib/contract";
-import { readValue, Store } from "@/lib/database";
+import { readDeletions, readValue, Store } from "@/lib/database";
 import { addPossibleHolders } from "@/lib/history";
 import { readRecentHolds } from "@/lib/history/holds/hold-rows";
 import { readLearned } from "@/lib/history/holds/learned";
@@ -19,7 +19,7 @@ import { findPsql, startPostgres } from "../../support/servers/postgres";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { takeOverWallClock } from "../../support/wall-clock";
 
-const SAMPLES = ["e468cdce", "79b0ec9b", "f283c8aa", "bac308f9"].flatMap((release) =>
+const SAMPLES = ["e468cdce", "79b0ec9b", "f283c8aa", "bac308f9", "a9934156"].flatMap((release) =>
   ["sqlite", "postgres"].map((kind) => [release, kind]),
 );
 
@@ -33,6 +33,7 @@ async function readRecords(cluster: string, possibleLock?: LockState): Promise<o
       holds: await readRecentHolds(store),
       learned: await readLearned(store),
       alerts: readState(await readValue(store.database, `alerts ${cluster}`)),
+      deletions: await readDeletions(store.database, cluster),
       possibleHolder: (await addPossibleHolders(store, unnamed, () => true))[0]?.holder?.connection?.address,
     };
   } finally {
@@ -94,8 +95,8 @@ test.each(SAMPLES)("saved connections and records of %s open whole from %s", asy
       expected,
     );
   }
-  const [, secure] = readSavedConnections(dataDir);
-  expect(secure).toEqual(JSON.parse(atob(old.files["connections.json"])).connections[1]);
+  const [, secure, ...others] = readSavedConnections(dataDir);
+  expect([secure, ...others]).toEqual(JSON.parse(atob(old.files["connections.json"])).connections.slice(1));
   const certificate = Object.keys(old.files).find((name) => name.endsWith(".pem"));
   expect(decodeURIComponent(String(secure && writeTlsFiles(dataDir, secure)))).toContain(certificate);
   const [client] = JSON.parse(atob(old.files["demonstration.json"]));
