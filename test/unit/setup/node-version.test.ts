@@ -1,9 +1,13 @@
-import semver from "semver";
+import { createRequire } from "node:module";
 import { describe, expect, it } from "vitest";
 import { CHECKOUT_RANGE, PACKAGE_RANGE, unsupportedNodeSentence } from "@/lib/setup/node-version.mjs";
 import { consoleManifest, engineManifest } from "@/lib/setup/package/manifest.mjs";
 import project from "@/package.json";
 import lockfile from "@/package-lock.json";
+
+const semver: Record<"satisfies" | "subset", (version: string, range: string) => boolean> = createRequire(
+  import.meta.url,
+)("semver");
 
 const VERSIONS = [9, 18, 20, 21, 22, 23, 24, 26, 100].flatMap((major) =>
   [0, 11, 12, 18, 19, 20].map((minor) => `${major}.${minor}.0`),
