@@ -5,9 +5,8 @@ import { consoleManifest, engineManifest } from "@/lib/setup/package/manifest.mj
 import project from "@/package.json";
 import lockfile from "@/package-lock.json";
 
-const semver: Record<"satisfies" | "subset", (version: string, range: string) => boolean> = createRequire(
-  import.meta.url,
-)("semver");
+const require = createRequire(import.meta.url);
+const semver: Record<"satisfies" | "subset", (version: string, range: string) => boolean> = require("semver");
 
 const VERSIONS = [9, 18, 20, 21, 22, 23, 24, 26, 100].flatMap((major) =>
   [0, 11, 12, 18, 19, 20].map((minor) => `${major}.${minor}.0`),
