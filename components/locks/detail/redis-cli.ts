@@ -10,6 +10,12 @@ function quoteIfNeeded(word: string): string {
   return /^[\w:./-]+$/.test(word) ? word : quoted(word);
 }
 
+/**
+ * redis-cli knows neither a pinned certificate nor NODE_EXTRA_CA_CERTS. The hint is not a comment, because an
+ * interactive zsh would pass that on as arguments.
+ */
+const CA_HINT = " || echo 'If certificate verification failed, add --cacert FILE with the CA of the server.'";
+
 const READ_BY_TYPE: Readonly<Record<string, (key: string) => string>> = {
   string: (key) => `GET ${key}`,
   hash: (key) => `HGETALL ${key}`,
@@ -43,7 +49,8 @@ export function redisCliCommand(
   ].join(" ");
   const key = quoted(isPlain ? resource : escapeBytes(resource));
   const read = READ_BY_TYPE[type ?? "string"] ?? ((name: string) => `TYPE ${name}`);
-  return `redis-cli ${target} ${read(key)}; redis-cli ${target} PTTL ${key}`;
+  const mayLackCa = cliArguments.includes("--tls") && !cliArguments.includes("--cacert");
+  return `redis-cli ${target} ${read(key)}; redis-cli ${target} PTTL ${key}${mayLackCa ? CA_HINT : ""}`;
 }
 
 /** The syntax of `--quoted-input`, for bytes that cannot be pasted into a shell. */

@@ -2,7 +2,7 @@
 
 export { inHome, readNodeUrl } from "../node-url";
 export { ClusterVotes, replyFromError } from "./cluster-votes";
-export type { CauseCode } from "./connection/cause";
+export { type CauseCode, isCertificateCause } from "./connection/cause";
 export { SAFE_OPTIONS } from "./connection/client-options";
 export type { Argument } from "./connection/command";
 export type { ClientFactory } from "./connection/connection";

@@ -3,6 +3,7 @@ import {
   type ClientFactory,
   type Connection,
   type Guard,
+  isCertificateCause,
   type MasterStatus,
   VotingNode,
   withNextStep,
@@ -44,7 +45,7 @@ export class Member extends VotingNode {
   get outage(): string | null {
     const { isDown, cause, reason } = this.reads;
     // The URL's settings fit the configured member, so it is not obvious that they are the cure.
-    if (isDown) return ["cert_name", "unknown_ca"].includes(cause.code) ? withNextStep(cause) : reason;
+    if (isDown) return isCertificateCause(cause) ? withNextStep(cause) : reason;
     return this.info.hasFailed ? "the cluster reports it as failed" : null;
   }
 

@@ -24,19 +24,27 @@ const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
     "The server is in protected mode. Set a password for its default user, and give it to its local clients too.",
   max_clients: "The server has reached maxclients.",
   unknown_ca:
-    "Its certificate is signed by an unknown CA. Paste that CA's certificate under Password and TLS, or leave that field empty and pin the server's certificate.",
+    "Its certificate is signed by an unknown CA. Paste the current certificates of its root CA and any intermediate CA under Password and TLS: a CA that was created again has a new one. For a single server, you can instead leave that field empty and pin the server's certificate.",
+  no_root_ca:
+    "Its certificate leads to an intermediate CA, but the root CA is missing. Paste both certificates under Password and TLS.",
+  cert_purpose:
+    "Its certificate is not issued for use by a server. Give the server one whose extended key usage includes serverAuth.",
+  cert_invalid:
+    "Its certificate, or that of its CA, is invalid. For the reason, run openssl s_client -connect HOST:PORT -CAfile FILE.",
   cert_name: "Its certificate is for another host name. Use that name, or add ?servername=NAME to the address.",
   cert_expired: "Its certificate has expired.",
   cert_not_yet_valid: "Its certificate is not valid yet. Check this machine's clock.",
   cert_pin: "Its certificate is not the pinned one.",
-  client_cert: "It requires a valid client certificate. Paste one, with its key, under Password and TLS.",
+  client_cert:
+    "It requires a valid client certificate, issued for clientAuth by a CA that it trusts. Paste one, with its key, under Password and TLS.",
   no_tls: "This port does not use TLS. Use the server's TLS port, or redis:// on a trusted network.",
   expects_tls: "This port expects TLS. Start the address with rediss://.",
   closed_unread: "It closed the connection without a reply. If it uses TLS, start the address with rediss://.",
   tls: "The TLS handshake failed. Check the certificates on both sides.",
-  is_sentinel: "This is a Sentinel. Use sentinel://host:port/NAME, with the name of its master.",
+  is_sentinel:
+    "This is a Sentinel. Replace all Sentinels with one address, sentinel://host:port,host2:port/NAME, with the name of their master.",
   no_sentinel_majority:
-    "No majority of the Sentinels names this master. Check their addresses, password and the name. With a private CA, paste its certificate under Password and TLS.",
+    "No majority of the Sentinels names this master. Check their addresses, certificates, password and the name.",
 };
 const UNREACHABLE: readonly ProbeFailure["code"][] = ["not_listening", "other", "silent", "busy"];
 

@@ -182,7 +182,32 @@ test("clients of ioredis for several groups are different masters", async () => 
   await redlock.quit();
 });
 
-test("without the restart guard the engine refuses it, since a failover may lose locks", () => {
-  const url = "sentinel://127.0.0.1:1/mymaster";
-  expect(() => new Redlock([url])).toThrow(/need the restart guard/);
+test("a program that passes Sentinels as its masters can lock after following the first error", async () => {
+  const master = await world.server();
+  const group = await sentinels.start("mymaster", [master, master, master]);
+  const addresses = group.map(({ port }) => ({ host: "127.0.0.1", port }));
+  for (const masters of [
+    addresses.map(({ port }) => `redis://127.0.0.1:${port}`),
+    addresses.map((each) => new Redis(each)),
+  ]) {
+    const mistaken = new Redlock(masters, { retryCount: 0 });
+    const error = await mistaken.acquire(["orders:1"], 10_000).catch(String);
+    await mistaken.quit();
+    expect(error).toMatch(/replace all Sentinels with one entry.*new Redis\(\{ sentinels, name \}\).*can lose locks/);
+  }
+  const redlock = new Redlock([new Redis({ sentinels: addresses, name: "mymaster" })]);
+  const lock = await redlock.acquire(["orders:1"], 10_000);
+  expect(await master.client.get("orders:1")).toBe(lock.value);
+  await redlock.quit();
+});
+
+test("without the restart guard the engine refuses the URL, and names the setting and the wait that follows", async () => {
+  const master = await world.server();
+  const url = urlOf(await sentinels.start("mymaster", [master]));
+  expect(() => new Redlock([url])).toThrow(
+    /need the restart guard.*mode: "full", maxTtlMs.*fail for the first maxTtlMs/,
+  );
+  const redlock = new Redlock([url], { guard: { mode: "full", maxTtlMs: TTL_MS }, retryCount: 0 });
+  await expect.poll(() => redlock.acquire(["orders:1"], TTL_MS), { timeout: 20_000 }).toHaveProperty("value");
+  await redlock.quit();
 });

@@ -13,6 +13,10 @@ export interface CertificateOptions {
   /** As in the extension, `IP:127.0.0.1` for instance. */
   readonly names?: string;
   readonly isExpired?: boolean;
+  /** More lines of openssl's extension file. */
+  readonly extensions?: readonly string[];
+  /** An intermediate CA that signs in place of the authority. */
+  readonly issuer?: Certificate;
 }
 
 const NEW_KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
@@ -31,12 +35,17 @@ export class Authority implements Certificate {
   /** @param name of the files, in the folder of the authority */
   issue(
     name: string,
-    { names = "IP:127.0.0.1,DNS:localhost", isExpired = false }: CertificateOptions = {},
+    {
+      names = "IP:127.0.0.1,DNS:localhost",
+      isExpired = false,
+      extensions = [],
+      issuer = this,
+    }: CertificateOptions = {},
   ): Certificate {
     const path = (ending: string) => join(this.#folder, `${name}.${ending}`);
-    writeFileSync(path("ext"), `subjectAltName=${names}`);
+    writeFileSync(path("ext"), [`subjectAltName=${names}`, ...extensions].join("\n"));
     openssl("req", ...NEW_KEY, "-keyout", path("key"), "-out", path("csr"), "-subj", `/CN=${name}`);
-    const signer = ["-CA", this.cert, "-CAkey", this.key, "-CAcreateserial", "-extfile", path("ext")];
+    const signer = ["-CA", issuer.cert, "-CAkey", issuer.key, "-CAcreateserial", "-extfile", path("ext")];
     openssl("x509", "-req", "-in", path("csr"), "-out", path("crt"), ...signer, "-days", isExpired ? "-1" : "2");
     return { cert: path("crt"), key: path("key") };
   }

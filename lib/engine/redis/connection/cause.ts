@@ -16,6 +16,9 @@ export type CauseCode =
   | "cert_expired"
   | "cert_not_yet_valid"
   | "unknown_ca"
+  | "no_root_ca"
+  | "cert_purpose"
+  | "cert_invalid"
   | "cert_name"
   | "cert_pin"
   | "client_cert"
@@ -29,6 +32,22 @@ export type CauseCode =
 export interface Cause {
   readonly code: CauseCode;
   readonly text: string;
+}
+
+const CERTIFICATE_CODES: readonly CauseCode[] = [
+  "cert_expired",
+  "cert_not_yet_valid",
+  "unknown_ca",
+  "no_root_ca",
+  "cert_purpose",
+  "cert_invalid",
+  "cert_name",
+  "cert_pin",
+  "client_cert",
+];
+
+export function isCertificateCause({ code }: Cause): boolean {
+  return CERTIFICATE_CODES.includes(code);
 }
 
 /** Has no duration, because a cause is stored and shown for as long as the outage lasts. See `MasterStatus.lastAnswerMsAgo`. */

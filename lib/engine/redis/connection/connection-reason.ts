@@ -33,7 +33,13 @@ const TLS_REASONS: readonly (readonly [code: RegExp, cause: Cause])[] = [
   [/^CERT_HAS_EXPIRED$/, { code: "cert_expired", text: "its certificate has expired" }],
   [/^CERT_NOT_YET_VALID$/, { code: "cert_not_yet_valid", text: "its certificate is not valid yet" }],
   [
-    /SELF_SIGNED_CERT|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/,
+    /^UNABLE_TO_GET_ISSUER_CERT$/,
+    { code: "no_root_ca", text: "its certificate leads to a trusted intermediate CA, but the root CA is missing" },
+  ],
+  [/^INVALID_PURPOSE$/, { code: "cert_purpose", text: "its certificate is not issued for use by a server" }],
+  [
+    // A signature fails when the trusted CA has the issuer's name, but another key.
+    /SELF_SIGNED_CERT|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|^CERT_SIGNATURE_FAILURE$/,
     { code: "unknown_ca", text: "its certificate is signed by an unknown CA" },
   ],
   [/ALERT_CERTIFICATE_REQUIRED$/, { code: "client_cert", text: "it requires a client certificate" }],
@@ -43,11 +49,20 @@ const TLS_REASONS: readonly (readonly [code: RegExp, cause: Cause])[] = [
   ],
   [/ALERT_CERTIFICATE_EXPIRED$/, { code: "client_cert", text: "the client certificate has expired" }],
   [
+    /ALERT_UNSUPPORTED_CERTIFICATE$/,
+    { code: "client_cert", text: "the client certificate is not issued for use by a client (clientAuth)" },
+  ],
+  [/ALERT_(\w*CERTIFICATE\w*|DECRYPT_ERROR)$/, { code: "client_cert", text: "it rejects the client certificate" }],
+  [
     /^ERR_NO_TLS_HANDSHAKE$|_WRONG_VERSION_NUMBER$|_PACKET_LENGTH_TOO_LONG$/,
     { code: "no_tls", text: "its port does not use TLS" },
   ],
   [/^ERR_SSL_/, { code: "tls", text: "the TLS handshake failed" }],
 ];
+
+/** The remaining X509 error codes of Node.js. It reports those that it has no name for, such as a weak key, as UNSPECIFIED. */
+const INVALID_CERTIFICATE =
+  /^(CERT_|CRL_|UNABLE_TO_|ERROR_IN_C)|^(INVALID_CA|PATH_LENGTH_EXCEEDED|HOSTNAME_MISMATCH|UNSPECIFIED)$/;
 
 /** Why a connection failed, in a few words. @param options of its client */
 export function connectionCause(error: unknown, { passwordFile }: FileOptions = {}): Cause {
@@ -107,7 +122,9 @@ export function hasAnswered(reply: Reply): boolean {
 /** Why a TLS connection failed, in a few words; undefined for another error. */
 function tlsReason(code: string, error: Error): Cause | undefined {
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return { code: "cert_name", text: otherName(error) };
-  return TLS_REASONS.find(([codes]) => codes.test(code))?.[1];
+  const known = TLS_REASONS.find(([codes]) => codes.test(code))?.[1];
+  if (known !== undefined || !INVALID_CERTIFICATE.test(code)) return known;
+  return { code: "cert_invalid", text: `its certificate is invalid, ${error.message}` };
 }
 
 /** @param error has these properties in the documentation of `tls.checkServerIdentity` */

@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import { Redis } from "ioredis";
 import { clearInterval, performance, setInterval, setTimeout } from "../timers";
 import { addressOf } from "./address";
-import { type Cause, CauseError } from "./cause";
+import { type Cause, CauseError, isCertificateCause } from "./cause";
 import { Connection, type Reply, type Send } from "./connection";
 import type { FileOptions } from "./file-connector";
 
@@ -234,8 +234,11 @@ export class Sentinels {
       if (!connection.isUsable) return `${address}: ${connection.reason}`;
       return `${address}: ${named === null ? refusal : addressOf(named.host, named.port)}`;
     });
+    const failures = this.#links.flatMap(({ connection }) => (connection.isUsable ? [] : [connection.cause]));
+    // Without any connection, a certificate error is the thing to fix, and has its own next step.
+    const certificate = failures.length === this.#links.length ? failures.find(isCertificateCause) : undefined;
     return {
-      code: "no_sentinel_majority",
+      code: certificate?.code ?? "no_sentinel_majority",
       text: `no majority of its Sentinels agrees on the master of ${this.name} (${replies.join(", ")})`,
     };
   }

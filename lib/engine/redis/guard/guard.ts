@@ -97,7 +97,9 @@ export function memberOf({ place, database }: Pick<NodeEndpoint, "place" | "data
 export function checkGuard({ mode, isReadOnly }: Guard, nodes: readonly Pick<NodeEndpoint, "place">[]): void {
   if (mode !== "off" || isReadOnly || !nodes.some(({ place }) => place.startsWith(BEHIND_SENTINELS))) return;
   throw new RangeError(
-    "Masters behind Sentinels need the restart guard: a failover may lose locks, and the guard keeps the new master from voting until they have expired.",
+    "Masters behind Sentinels need the restart guard: a failover may lose locks, and the guard keeps the new master from voting until they have expired. " +
+      'Set guard: { mode: "full", maxTtlMs } in every client, and expect acquires to fail for the first maxTtlMs (docs/restart-guard.md). ' +
+      "To accept the risk instead, pass the ioredis client new Redis({ sentinels, name }).",
   );
 }
 

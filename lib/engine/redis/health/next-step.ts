@@ -19,7 +19,10 @@ const STEPS: Readonly<Record<CauseCode, string>> = {
   cert_expired: "renew the server certificate",
   cert_not_yet_valid: "synchronize this machine's clock (NTP), or correct the certificate",
   unknown_ca:
-    "set cacert in its URL to the CA certificate file, or REDLOCK_TLS_CA if the URL has no cacert, cert or key, or pin the certificate with ?fingerprint=SHA256",
+    "set cacert in its URL, or REDLOCK_TLS_CA if the URL has no cacert, cert or key, to a file with the current certificates of its root CA and any intermediate CA; for a single server, you can instead set no CA and pin the certificate with ?fingerprint=SHA256",
+  no_root_ca: "add the root CA's certificate to the CA file, and keep the intermediate one",
+  cert_purpose: "give the server a certificate whose extended key usage includes serverAuth",
+  cert_invalid: "issue the server certificate again, or correct the certificate of its CA",
   cert_name: "add ?servername=NAME to its URL with a name from the certificate, or pin it with ?fingerprint=SHA256",
   cert_pin: "if the certificate was replaced on purpose, update fingerprint in its URL",
   client_cert:
