@@ -19,14 +19,16 @@ const REDBEAT = {
   id: "redbeat",
   label: "RedBeat scheduler",
   key: /redbeat(?:.{0,100}:|\})?:lock$/,
-  usage: { purpose: "leader" },
+  // Between its attempts to acquire, it sleeps for Celery's `beat_max_loop_interval`.
+  usage: { purpose: "leader", tip: describeSlowStandby("five minutes") },
 } as const;
 const RQ_SCHEDULER = {
   ...WITHOUT_TOKEN,
   id: "rq-scheduler",
   label: "RQ scheduler",
   key: /(?:^|:)rq:scheduler-lock:/,
-  usage: { purpose: "leader" },
+  // A worker tries at its start, and then with its maintenance tasks.
+  usage: { purpose: "leader", tip: describeSlowStandby("ten minutes") },
 } as const;
 const PHP_SESSION = { id: "phpredis-session", label: "phpredis session lock" };
 /** resque-lock acquires when the job is queued. resque-lock-timeout acquires when it starts, but writes the same keys. */
@@ -40,6 +42,10 @@ const RESQUE = {
 
 function describeForceRelease(prefix: string): string {
   return `call \`Cache::lock(NAME)->forceRelease()\`, where NAME is the part of the key that starts with \`${prefix}\``;
+}
+
+function describeSlowStandby(interval: string): string {
+  return `Start a new scheduler only once the lock is free: one that finds it held tries again after ${interval} by default.`;
 }
 
 export const frameworkLocks: readonly Layout[] = [

@@ -43,6 +43,18 @@ test("a dead leader shows its last renewal, its earlier rhythm and the steps, be
   expect(dead).toMatchObject({ severity: null, advice: { action: "investigate", buttons: ["force_expire"] } });
 });
 
+test.each([
+  ["redbeat::lock", TOKEN, 1500, "five"],
+  ["rq:scheduler-lock:default", "4711", 61, "ten"],
+])("the steps for a dead scheduler free %s before a new one starts", async (name, value, ttl, minutes) => {
+  const { ask } = await play(({ worker, at }) => {
+    const leader = worker("scheduler").acquire(name, { ttl, renewEvery: 1, value });
+    at(100, () => leader.kill());
+  });
+  const { advice } = await ask(name, 100 + ttl / 4);
+  expect(formatSteps(advice)).toMatch(new RegExp(`exited.*force-expire.*Start a new scheduler.* ${minutes} minutes`));
+});
+
 test("a leader that died before the console started gets no all-clear", async () => {
   const { ask } = await play(killScheduler, 925);
   const { facts, advice, unknownHolder } = await ask("redbeat::lock", 962.9);

@@ -70,7 +70,7 @@ export const NO_LEADER: ConditionRow = {
     investigate(
       "",
       {
-        look: "Start the process that should hold this lock, unless it is running: it may use another key or server now.",
+        look: "Start the process that should hold this lock, unless it is running: it may use another key or server now, or be a standby that tries only every few minutes.",
         check: "Only if its log shows no progress",
         action: "restart it.",
       },
