@@ -1,3 +1,6 @@
+import { statSync } from "node:fs";
+import { dirname } from "node:path";
+import { formatCommand } from "@/lib/contract";
 import { describeDatabase, type StorePlace } from "@/lib/database";
 import type { Output } from "./command";
 import { plain } from "./text";
@@ -10,4 +13,13 @@ export function noteNewDatabase(place: StorePlace, output: Output): void {
       `Created ${created} ${describeDatabase(place)}. If a console uses another one, pass its settings with --env-file.`,
     ),
   );
+  if (place.kind === "file") noteRootOwner(place.path, output);
+}
+
+/** Root's new database belongs to the owner of its folder, which is root if the command had to create the folder. */
+function noteRootOwner(path: string, output: Output): void {
+  if (process.geteuid?.() !== 0 || statSync(path, { throwIfNoEntry: false })?.uid !== 0) return;
+  // Not recursive, because the folder may also hold other programs' files. The pattern includes SQLite's log.
+  const command = `${formatCommand("chown", ["USER", dirname(path), path], null)}*`;
+  output.note(plain(`Only root can open it. If the console runs as another user, run: ${command}`));
 }

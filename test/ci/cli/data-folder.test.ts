@@ -1,5 +1,6 @@
 // What commands leave in the data folder, and what they say about it.
 
+import { execSync } from "node:child_process";
 import {
   chownSync,
   lchownSync,
@@ -67,8 +68,19 @@ describe("as root, in a service's data folder", () => {
     expect(whileOpen).toEqual([SERVICE, SERVICE, SERVICE]);
     const backup = join(createFolder(SERVICE), "backup.db");
     await run(source, "backup", backup);
-    await run(target, "restore", backup);
+    expect((await run(target, "restore", backup)).err).not.toContain("chown");
     expect([readOwners(target), lstatSync(backup).uid]).toEqual([[SERVICE], 0]);
+  });
+
+  test.for(["restore", "nodes"])("%s says how to give the service a folder that it had to create", async (name) => {
+    const source = createFolder();
+    await run(source, "nodes");
+    await run(source, "backup", `${source}.db`);
+    const target = join(createFolder(), "it's missing");
+    const { err } = await run(target, name, ...(name === "restore" ? [`${source}.db`] : []));
+    const [command = "false"] = /chown .*/.exec(err) ?? [];
+    execSync(command.replace("USER", String(SERVICE)));
+    expect(new Set([lstatSync(target).uid, ...readOwners(target)])).toEqual(new Set([SERVICE]));
   });
 
   test("so do pending audit entries and certificates", async () => {
