@@ -31,6 +31,6 @@ export function selectConsole(
       ? config.nodes !== null || config.clusters !== null
       : config.databaseUrl !== null || sources.has("REDLOCK_DATA_DIR");
   if (isConfigured) return null;
-  const flags = needed === "nodes" ? "--nodes" : "--data-dir or --database-url";
+  const flags = needed === "nodes" ? "--nodes or --env-file" : "--data-dir or --env-file";
   throw new UsageError(`${problem}, so it cannot use REDLOCK_CONSOLE_URL. Name the ${needed} with ${flags}.`);
 }

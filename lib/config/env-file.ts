@@ -71,6 +71,11 @@ export function parseEnvFile(
   return { settings, errors, warnings: [...new Set(warnings)] };
 }
 
+/** Whether a value in the file refers to that variable. */
+export function usesVariable(text: string, name: string): boolean {
+  return [...text.matchAll(VARIABLE)].some(([, braced, , bare]) => (braced ?? bare) === name);
+}
+
 /** In double quotes `\n` is the end of a line. */
 function withLineEnds(value: string): string {
   return value.trimStart().startsWith('"') ? value.replace(/(?<!\\)\\[nr]/g, "\n") : value;

@@ -14,6 +14,7 @@ export {
 export {
   getCliProgram,
   getInvocation,
+  listIgnoredLines,
   listOverriddenTargets,
   listTargetFlags,
   readFileConfig,

@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import { describeFileError, inHome, readTextFile } from "@/lib/engine/node-url";
 import { type EnvironmentResult, readEnvironment } from "./config";
 import { parseEnvFile } from "./env-file";
+import { describeIgnoredLines, SHARED_NAMES } from "./ignored-lines";
 import { describeInvocation, type Invocation } from "./invocation";
 import { isSetting } from "./names";
 import { COMMAND_LINE, ENVIRONMENT, mergeSources, TARGET_SETTINGS } from "./precedence";
@@ -99,6 +100,23 @@ export function listOverriddenTargets(file: string): string[] {
     );
 }
 
+/** A warning for each line of the files that looks like a setting, but has no effect. */
+export function listIgnoredLines(
+  root: string = /* turbopackIgnore: true */ process.cwd(),
+  env: Variables = process.env,
+): string[] {
+  const chosen = selectEnvFile(env);
+  // In a checkout, Next.js loads the other variables of the default files.
+  if (!chosen && !shared.__redlockLauncherDefaults) return [];
+  return (chosen ? [chosen] : filesOf(env)).flatMap((file) => {
+    try {
+      return describeIgnoredLines({ file, text: readTextFile(resolve(root, inHome(file))), isNamed: !!chosen }, env);
+    } catch {
+      return []; // `readSettings` reports a file that cannot be read.
+    }
+  });
+}
+
 /** `readSettings` reports its errors. */
 function readChosenFile(file: string): [string, string][] {
   const request = { root: ".", file: bareText(file), env: process.env, isOptional: false, errors: [], warnings: [] };
@@ -112,8 +130,7 @@ function collectSettings(root: string, env: Variables): ReturnType<typeof mergeS
   const flags = settingsIn(shared.__redlockFlags ?? {});
   const environment = settingsIn(env);
   const chosen = selectEnvFile(env);
-  // Another program's `.env` in the current folder often has its own HOST and PORT.
-  const ignored = launcher && !chosen ? ["HOST", "PORT"] : [];
+  const ignored = launcher && !chosen ? SHARED_NAMES : [];
   const variables = { ...env, ...Object.fromEntries(flags) };
   const files = (chosen ? [chosen] : filesOf(env)).map((file) => ({
     source: file,

@@ -1,4 +1,11 @@
-import { describeConnection, listSettings, readSavedConnections, readSettings, settingsLines } from "@/lib/config";
+import {
+  describeConnection,
+  listIgnoredLines,
+  listSettings,
+  readSavedConnections,
+  readSettings,
+  settingsLines,
+} from "@/lib/config";
 import { EXIT, type LocalCommand } from "../command";
 import { plain } from "../text";
 
@@ -6,7 +13,8 @@ export const config: LocalCommand = {
   summary: "Print every setting in effect and its source. Secrets are masked.",
   async runLocally({ output }) {
     const settings = readSettings();
-    const { errors, warnings } = settings;
+    const { errors } = settings;
+    const warnings = [...settings.warnings, ...listIgnoredLines()];
     output.answer({ settings: listSettings(settings), errors, warnings }, () =>
       output.print(settingsLines(settings).join("\n")),
     );

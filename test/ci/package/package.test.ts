@@ -124,10 +124,11 @@ describe("the console from its package", () => {
     test("has a login with the manual's `docker run` line", async ({ onTestFinished }) => {
       const { servers, stop } = await startRedisServers(1);
       onTestFinished(stop);
-      const [, line] = /^docker run (-d .+?)```/ms.exec(readFileSync("docs/deployment.md", "utf8")) ?? [];
-      const env = { ...environment, HASH: hashPassword() };
-      const words = execFileSync("sh", ["-c", `printf '%s\\n' ${line}`], { env, encoding: "utf8" });
-      const pairs = words.replace(/redis:\/\/.+/, String(servers[0]?.url)).matchAll(/^-e\n(\w+)=(.*)$/gm);
+      const [, script] = /^HASH=.+?\n(.+?)```/ms.exec(readFileSync("docs/deployment.md", "utf8")) ?? [];
+      const env = { ...environment, HOME: base, HASH: hashPassword() };
+      const docker = 'docker() { while [ "$1" != --env-file ]; do shift; done; cat "$2"; }';
+      const lines = execFileSync("sh", ["-ec", `${docker}\n${script}`], { env, encoding: "utf8" });
+      const pairs = lines.replace(/redis:\/\/.+/, String(servers[0]?.url)).matchAll(/^(\w+)=(.*)$/gm);
       const settings = Object.fromEntries(Array.from(pairs, (pair) => pair.slice(1)));
       await logInAndAcquire((await startDeployed(command(), createVolume(), settings)).url);
     });

@@ -38,13 +38,14 @@ function createShell(...prefix: string[]): Shell {
 
 export const onHost = createShell();
 
-export async function bootDebian(context: TestContext): Promise<Debian> {
+/** @param parts what else the test needs in `CACHE`; see prepare.sh */
+export async function bootDebian(context: TestContext, ...parts: ("slim" | "released")[]): Promise<Debian> {
   if (process.getuid?.() !== 0 || findOnPath(["apt-get"]) === null)
     skipOnThisMachine(context, "booting a Debian system needs root and apt");
   await ensurePrograms(["node-24"]);
   const node = await onHost(`"${requireProgram("node-24")}" -p 'path.resolve(process.execPath, "../..")'`);
   if (node === "/usr") skipOnThisMachine(context, "the system's own Node.js 24 cannot be copied into another system");
-  await onHost(`bash test/soak/deploy/prepare.sh "${CACHE}" "${node}"`);
+  await onHost(`bash test/soak/deploy/prepare.sh "${CACHE}" "${node}" server ${parts.join(" ")}`);
   const folder = mkdtempSync(join(tmpdir(), "redlock-deploy-"));
   context.onTestFinished(async () => void (await onHost(`rm -rf --one-file-system ${folder}`)), CLEANUP_MS_MAX);
   await onHost(`cp -a "${CACHE}/server" ${folder}/root`);

@@ -7,7 +7,7 @@ import { bootDebian, CACHE, cacheDependencies, onHost, readSnippet, type Shell, 
 import { acquire, createRole, DATABASE_URL, expectAudited, forceExpireDuringOutage, logIn, PASSWORD } from "./operator";
 
 test("the image keeps every action through damage and an outage", { timeout: TRIAL_MS_MAX }, async (context) => {
-  const { folder, pid, inside } = await bootDebian(context);
+  const { folder, pid, inside } = await bootDebian(context, "slim");
   const storage = `--root ${folder}/images --runroot ${folder}/run --storage-driver overlay`;
   const podman = `podman ${storage} --tmpdir ${folder}/podman --runtime runc --cgroup-manager cgroupfs --events-backend none`;
   // Podman's default limits can exceed those of the machine.
@@ -33,7 +33,9 @@ test("the image keeps every action through damage and an outage", { timeout: TRI
       -f lib/server/deploy/Containerfile -t redlock-console ${folder}/context`);
 
   const start = `HASH=$(echo ${PASSWORD} | docker run --rm -i redlock-console password)
-    ${readSnippet("deployment", "docker run").replace(/^.*(?=docker run)/s, "")}`;
+    ${readSnippet("deployment", "docker run")
+      .replace(/^.*(?=\(umask)/s, "")
+      .replaceAll("~/", "./")}`;
   await withDocker(start);
   await logIn(inside);
   await acquire(inside, "orders:1");

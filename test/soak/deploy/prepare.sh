@@ -1,13 +1,13 @@
 #!/bin/bash
-# prepare.sh CACHE NODE_PREFIX: installs the tools of the deployment tests, and fills CACHE with what it lacks. Needs root.
+# prepare.sh CACHE NODE_PREFIX PART...: installs the tools for those parts, and adds the parts to CACHE. Needs root.
 set -euo pipefail
 cache=$1 node=$2
 export DEBIAN_FRONTEND=noninteractive
 
-if ! hash debootstrap systemd-nspawn buildah podman runc; then
+install_packages() {
   apt-get update
-  apt-get install -y --no-install-recommends debootstrap systemd-container buildah podman runc
-fi
+  apt-get install -y --no-install-recommends "$@"
+}
 
 # debian NAME [OPTION]: a root file system with Node.js
 debian() {
@@ -29,15 +29,27 @@ debian() {
   mv "$draft" "$cache/$1"
 }
 
-mkdir -p "$cache"
-debian server --include=systemd,systemd-sysv,libnss-systemd,dbus,procps,curl,redis-server,postgresql
-debian slim
+server() {
+  hash debootstrap systemd-nspawn || install_packages debootstrap systemd-container
+  debian server --include=systemd,systemd-sysv,libnss-systemd,dbus,procps,curl,redis-server,postgresql
+}
+
+# A stand-in for the image's base.
+slim() {
+  hash debootstrap buildah podman runc || install_packages debootstrap buildah podman runc
+  debian slim
+}
 
 # The last release whose unit had a dynamic user.
-if [ ! -e "$cache/released.tgz" ]; then
+released() {
+  [ -e "$cache/released.tgz" ] && return
+  local draft
   draft=$(mktemp -d "$cache/draft-XXXXXX")
   git archive bac308f9 | tar -x -C "$draft"
   (cd "$draft" && npm run package)
   mv "$draft"/redlock-console-[0-9]*.tgz "$cache/released.tgz"
   rm -rf "$draft"
-fi
+}
+
+mkdir -p "$cache"
+for part in "${@:3}"; do "$part"; done

@@ -15,11 +15,12 @@ import {
 } from "./operator";
 
 const SETTINGS = "/etc/redlock-console.env";
+const PROCESS_SETTINGS = "/etc/redlock-console-process.env";
 const DATA = "/var/lib/redlock-console";
 const FIND_FOREIGN = `find ${DATA}/ ! -user redlock-console`;
 
-async function bootWithPackage(context: TestContext) {
-  const { folder, inside } = await bootDebian(context);
+async function bootWithPackage(context: TestContext, ...parts: "released"[]) {
+  const { folder, inside } = await bootDebian(context, ...parts);
   const root = `${folder}/root`;
   const archive = (await makePackages()).console;
   await onHost(`cp "${archive}" ${root}/root/`);
@@ -31,6 +32,30 @@ async function bootWithPackage(context: TestContext) {
 async function addSettings(shell: Shell): Promise<void> {
   const hash = await shell(`echo ${PASSWORD} | npx redlock-console password`);
   await shell(`cat >>${SETTINGS} <<'END'\n${readSnippet("deployment", '"HASH"').replace("HASH", hash)}END`);
+}
+
+/** Version 0.6, with one action in its audit log. */
+async function bootWithDynamicUser(context: TestContext, configure?: (inside: Shell) => Promise<void>) {
+  const { root, inside, inInstallation } = await bootWithPackage(context, "released");
+  await onHost(`cp "${CACHE}/released.tgz" ${root}/root/`);
+  await cacheDependencies(root, `${CACHE}/released.tgz`);
+  await inside(`npm install --prefix /opt/redlock-console ./released.tgz; install -m 600 /dev/null ${SETTINGS}`);
+  await addSettings(inInstallation);
+  await configure?.(inside);
+  await inInstallation(`cp node_modules/redlock-console/lib/server/deploy/*.service /etc/systemd/system/
+    systemctl enable --now redlock-console`);
+  await logIn(inside);
+  await acquire(inside, "orders:before");
+  return { inside, inInstallation };
+}
+
+/** The secrets that another local user finds in the unit, the processes, the journal and the settings files. */
+async function findExposed(inside: Shell, secrets: readonly string[]): Promise<string[]> {
+  await inside(`runuser -u nobody -- sh -c 'systemctl show redlock-console; systemctl cat redlock-console
+    journalctl -u redlock-console; cat /proc/[0-9]*/cmdline /proc/[0-9]*/environ /etc/redlock-console*' >seen 2>&1 || true
+    grep -qa ^MainPID= seen`);
+  const found = await inside(`grep -aoE '${secrets.join("|")}' seen || true`);
+  return secrets.filter((secret) => found.includes(secret));
 }
 
 test("a new service keeps every action through damage and an outage", { timeout: TRIAL_MS_MAX }, async (context) => {
@@ -73,15 +98,7 @@ test("a new service keeps every action through damage and an outage", { timeout:
 test("an upgrade from the dynamic user keeps the login and the audit log", {
   timeout: TRIAL_MS_MAX,
 }, async (context) => {
-  const { root, inside, inInstallation } = await bootWithPackage(context);
-  await onHost(`cp "${CACHE}/released.tgz" ${root}/root/`);
-  await cacheDependencies(root, `${CACHE}/released.tgz`);
-  await inside(`npm install --prefix /opt/redlock-console ./released.tgz; install -m 600 /dev/null ${SETTINGS}`);
-  await addSettings(inInstallation);
-  await inInstallation(`cp node_modules/redlock-console/lib/server/deploy/*.service /etc/systemd/system/
-    systemctl enable --now redlock-console`);
-  await logIn(inside);
-  await acquire(inside, "orders:before");
+  const { inside, inInstallation } = await bootWithDynamicUser(context);
   expect(await inside(`realpath ${DATA}`)).toBe("/var/lib/private/redlock-console");
 
   await inInstallation(`npx redlock-console backup before.db --env-file ${SETTINGS} --data-dir ${DATA}
@@ -93,4 +110,63 @@ test("an upgrade from the dynamic user keeps the login and the audit log", {
   await acquire(inside, "orders:after");
   await expectAudited(inside, "orders:before", "orders:after");
   expect(await inside(`realpath ${DATA}; ${FIND_FOREIGN}`)).toBe(DATA);
+});
+
+test("an upgrade with PostgreSQL shows no secret to other users", { timeout: TRIAL_MS_MAX }, async (context) => {
+  const secrets = ["change-me", "changed-password", "collector-key"];
+  const headers = "OTEL_EXPORTER_OTLP_HEADERS=key=collector-key";
+  const { inside, inInstallation } = await bootWithDynamicUser(context, async (shell) => {
+    await createRole(shell);
+    await shell(`printf '%s\\n' REDLOCK_DATABASE_URL=${DATABASE_URL.replace(":change-me", "")} \\
+      PGPASSWORD=change-me ${headers} HOST=0.0.0.0 >>${SETTINGS}`);
+  });
+  const setPassword = (password: string): Promise<string> =>
+    inside(`sed -i 's|//redlock[^@]*@|//redlock${password && `:${password}`}@|; /^PGPASSWORD=/d' ${SETTINGS}`);
+  const expectSafeAndWorking = async (name: string): Promise<void> => {
+    await logIn(inside);
+    await acquire(inside, `orders:${name}`);
+    await expectAudited(inside, "orders:before", `orders:${name}`);
+    expect(await findExposed(inside, secrets)).toEqual([]);
+    await inside(`grep -qa ${headers} /proc/$(systemctl show -P MainPID redlock-console)/environ`);
+    expect(await inInstallation(`npx redlock-console backup ${name}.db`)).toMatch(/Backed up PostgreSQL.*verified/);
+  };
+
+  // The step "From 0.6".
+  await setPassword("change-me");
+  await inInstallation(`npx redlock-console backup before.db --env-file ${SETTINGS} --data-dir ${DATA}
+    systemctl stop redlock-console`);
+  await inside(readSnippet("deployment", "useradd"));
+  const listed = await inInstallation("npx redlock-console config");
+  expect(listed).toContain("OTEL_EXPORTER_OTLP_HEADERS in .env is ignored");
+  expect(listed).toContain("HOST in .env is ignored");
+  await inside(`grep ^OTEL_ ${SETTINGS} >>${PROCESS_SETTINGS}; sed -i /^OTEL_/d ${SETTINGS}`);
+  expect(await inInstallation("npx redlock-console config --env-file .env")).toContain("HOST=0.0.0.0");
+  await inside(readSnippet("deployment", "enable --now"));
+  await expectSafeAndWorking("upgraded");
+
+  // What the manual of 0.7 advised. It also shows that the search finds an exposed secret.
+  const override = "/etc/systemd/system/redlock-console.service.d";
+  await setPassword("");
+  await inside(`rm ${PROCESS_SETTINGS}; mkdir ${override}
+    printf '[Service]\\nEnvironment=PGPASSWORD=change-me\\n' >${override}/override.conf
+    systemctl daemon-reload`);
+  expect(await findExposed(inside, secrets)).toEqual(["change-me"]);
+  expect(await inInstallation("npx redlock-console backup failed.db || true")).toContain("Cannot back up");
+
+  // The step "From 0.7".
+  await inside(`runuser -u postgres -- psql -c "ALTER ROLE redlock PASSWORD 'changed-password'"; rm -r ${override}
+    ${readSnippet("deployment", `touch ${PROCESS_SETTINGS}`)}
+    echo ${headers} >>${PROCESS_SETTINGS}`);
+  await setPassword("changed-password");
+  await inInstallation(readSnippet("upgrading", "systemctl restart"));
+  await expectSafeAndWorking("repaired");
+
+  // A restore into SQLite on a machine where the service has not created its data folder yet.
+  const restored = await inInstallation(`systemctl stop redlock-console
+    rm -r ${DATA}; sed -i /^REDLOCK_DATABASE_URL=/d ${SETTINGS}
+    npx redlock-console restore repaired.db`);
+  const [chown = "false"] = /chown .*/.exec(restored) ?? [];
+  await inside(`${chown.replace("USER", "redlock-console")}; systemctl start redlock-console`);
+  await logIn(inside);
+  await expectAudited(inside, "orders:before", "orders:repaired");
 });

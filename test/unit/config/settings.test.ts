@@ -2,7 +2,15 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { getInvocation, listSettings, readSettings, setFlags, setLauncherDefaults, settingsLines } from "@/lib/config";
+import {
+  getInvocation,
+  listIgnoredLines,
+  listSettings,
+  readSettings,
+  setFlags,
+  setLauncherDefaults,
+  settingsLines,
+} from "@/lib/config";
 
 let folder: string;
 beforeEach(() => {
@@ -164,6 +172,36 @@ test("an installed console has its own data folder, and takes PORT only from a f
   expect(read({ REDLOCK_ENV_FILE: ".env", REDLOCK_DATA_DIR: "/mine" }).config).toMatchObject({
     port: 4000,
     dataDir: "/mine",
+  });
+});
+
+describe("`config` names the lines that an installed console ignores", () => {
+  beforeEach(() => setLauncherDefaults({ dataDir: "/var/console", program: "npx redlock-console" }));
+
+  test("HOST and PORT, with a way to see the service's values", () => {
+    write("HOST=0.0.0.0\nPORT=4000\nREDLOCK_ALLOW_INSECURE=1");
+    expect(listIgnoredLines(folder, {})).toEqual([
+      expect.stringMatching(/^HOST in .env is ignored .*systemd service.* --env-file .env/),
+      expect.stringMatching(/^PORT in .env is ignored/),
+    ]);
+    setFlags({ REDLOCK_ENV_FILE: ".env" });
+    expect([read().config.host, listIgnoredLines(folder, {})]).toEqual(["0.0.0.0", []]);
+  });
+
+  test.each([{}, { REDLOCK_ENV_FILE: ".env" }])("variables of libraries, without their values: %j", (env) => {
+    write("PGPASSWORD=S3CRET\nPGSSLMODE=require\nOTEL_EXPORTER_OTLP_HEADERS=key=S3CRET\nNODE_ENV=test\nOTHER=1");
+    const warnings = listIgnoredLines(folder, env);
+    expect(warnings).toEqual([
+      expect.stringMatching(/^PGPASSWORD .*REDLOCK_DATABASE_URL/),
+      expect.stringMatching(/^PGSSLMODE .*REDLOCK_DATABASE_URL/),
+      expect.stringMatching(/^OTEL_EXPORTER_OTLP_HEADERS .*redlock-console-process.env/),
+    ]);
+    expect(warnings.join()).not.toContain("S3CRET");
+  });
+
+  test("but no line that takes effect through the environment or another setting", () => {
+    write("PORT=4000\nNODE_OPTIONS='-a'\nPGPASSWORD=x\nREDLOCK_DATABASE_URL=postgres://ann:$PGPASSWORD@db/locks");
+    expect(listIgnoredLines(folder, { PORT: "4000", NODE_OPTIONS: "-a" })).toEqual([]);
   });
 });
 

@@ -2,7 +2,7 @@
 
 import { execSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, get } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -10,6 +10,7 @@ import { join, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { readEnvironment } from "@/lib/config";
+import { SETTINGS } from "@/lib/config/table";
 import { SHELL_TOKEN_COMMAND } from "@/lib/contract";
 import { refuseForeignName } from "@/lib/server/http/requests";
 import { findCliProgram } from "@/lib/setup/launcher/program.mjs";
@@ -153,6 +154,15 @@ test("the printed commands name a program that exists where there is no npx", ({
   expect(findCliProgram(bin, script)).toBe("redlock-console");
   writeFileSync(join(bin, "npx"), "", { mode: 0o755 });
   expect(findCliProgram(bin, script)).toBe("npx redlock-console");
+});
+
+test("no command in the manual has a secret among its arguments, and the unit has none in `Environment=`", () => {
+  const secrets = SETTINGS.filter(({ secret }) => secret).map(({ variable }) => variable);
+  const exposed = new RegExp(`(-e |Environment=)"?(PGPASSWORD|${secrets.join("|")})=|curl .*Bearer`);
+  const pages = readdirSync("docs").filter((name) => name.endsWith(".md"));
+  const files = ["README.md", join(FOLDER, "redlock-console.service"), ...pages.map((name) => join("docs", name))];
+  const lines = files.flatMap((file) => readFileSync(file, "utf8").split("\n"));
+  expect(lines.filter((line) => exposed.test(line))).toEqual([]);
 });
 
 test("the manual's token command works for a user without a passwd entry", ({ onTestFinished }) => {

@@ -136,7 +136,7 @@ function explainDatabase({ address, sentinelName }: Master, database: number): s
   const example = sentinelName ? `sentinel://SENTINELS/${sentinelName}/${database}` : direct;
   return (
     `To open a key in database ${database}, put that number in each node URL, as in ${example} (keep your scheme, credentials and options). ` +
-    "Pass these URLs as --nodes or REDLOCK_NODES, or add them to REDLOCK_CLUSTERS as another cluster."
+    "Set these URLs in REDLOCK_NODES, or add them to REDLOCK_CLUSTERS as another cluster."
   );
 }
 
