@@ -2,10 +2,8 @@ import { sql } from "kysely";
 import type { Store } from "@/lib/database";
 import { deleteOldRows } from "./delete-rows";
 
-/** Deletes old incidents, hold times and runs, with what those runs measured. @param before epoch milliseconds @throws WriteFailure */
+/** Deletes old runs, with what they measured. @param before epoch milliseconds @throws WriteFailure */
 export async function trimHistory(store: Store, before: number): Promise<void> {
-  for (const table of ["double_holders", "hold_times"] as const)
-    await deleteOldRows(store, { table, time: "at", before }, "age");
   await deleteOldRows(store, { table: "runs", time: "until", before }, "age");
   const condition = sql`console NOT IN (SELECT console FROM ${sql.table("runs")} WHERE cluster = ${store.owner.cluster})`;
   for (const table of ["quorum", "node_states"] as const)

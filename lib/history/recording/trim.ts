@@ -3,6 +3,7 @@ import { type Deletion, lockDeletions, type Store } from "@/lib/database";
 import { deleteOldestActions } from "../audit/trim-actions";
 import { MINUTES_KEPT_MS, STEPS_MS } from "../holds/stats-rows";
 import { deleteOldRows } from "./delete-rows";
+import { listSharingLimit } from "./sharing-limit";
 import { trimFamilies } from "./trim-families";
 
 /** What bounds the store. */
@@ -32,18 +33,14 @@ const TABLES = [
 
 /**
  * Deletes what is older than the retention period. While the store is too large, more goes, in this order: the ordinary
- * holds of the busiest families, their other holds, all holds, measurements, and the oldest actions.
+ * holds of the busiest families, their other holds, all holds, measurements, and the oldest actions. Each stage covers
+ * all clusters that share the limit.
  *
  * @returns number of deleted actions
  * @throws WriteFailure
  */
 export async function trimStore(store: Store, now: number, { retentionMs, maxBytes }: StoreLimits): Promise<number> {
-  // From now on, nothing has to be inferred about deletions.
-  await store.write((transaction) => lockDeletions(transaction, store.owner.cluster));
-  await deleteHolds([store], now - retentionMs, "age");
-  await deleteMeasurements(store, now - retentionMs, "age");
-  const [step] = STEPS_MS;
-  await deleteOldRows(store, { table: "hold_stats", time: "at", step, before: now - MINUTES_KEPT_MS - step }, null);
+  await deleteExpired(store, now, retentionMs);
   if (maxBytes === null) return 0;
 
   // The size in PostgreSQL is an estimate, so measuring again after it has fit could start the next stage by chance.
@@ -52,36 +49,41 @@ export async function trimStore(store: Store, now: number, { retentionMs, maxByt
     if (excess > 0) excess = (await usedBytes(store)) - maxBytes;
     return excess;
   };
+  if ((await measureExcess()) <= 0) return 0;
   const stores = await listSharingLimit(store);
+  for (const other of stores.slice(1)) await deleteExpired(other, now, retentionMs);
   await trimFamilies(stores, "ordinary", measureExcess);
   await trimFamilies(stores, "any", measureExcess);
   for (const [deleteBefore, keptMsMin] of [
-    [(before: number) => deleteHolds(stores, before, "size"), 0],
-    [(before: number) => deleteMeasurements(store, before, "size"), KEPT_MS],
+    [deleteHolds, 0],
+    [deleteMeasurements, KEPT_MS],
   ] as const) {
     for (let keptMs = retentionMs; keptMs > keptMsMin && (await measureExcess()) > 0; ) {
       keptMs = keptMs < KEPT_MS ? keptMsMin : Math.max(keptMsMin, keptMs / 2);
-      await deleteBefore(now - keptMs);
+      for (const each of stores) await deleteBefore(each, now - keptMs, "size");
     }
   }
   return (await measureExcess()) > 0 ? deleteOldestActions(store, now) : 0;
 }
 
-/** All clusters share the limit of a file, so the holds of one must not displace the actions of another. */
-async function listSharingLimit(store: Store): Promise<Store[]> {
-  const others = store.isFile ? await store.database.selectFrom("runs").select("cluster").distinct().execute() : [];
-  return [...new Set([store.owner.cluster, ...others.map((run) => run.cluster)])].map((name) => store.forCluster(name));
+async function deleteExpired(store: Store, now: number, retentionMs: number): Promise<void> {
+  // From now on, nothing has to be inferred about deletions.
+  await store.write((transaction) => lockDeletions(transaction, store.owner.cluster));
+  await deleteHolds(store, now - retentionMs, "age");
+  await deleteMeasurements(store, now - retentionMs, "age");
+  const [step] = STEPS_MS;
+  await deleteOldRows(store, { table: "hold_stats", time: "at", step, before: now - MINUTES_KEPT_MS - step }, null);
 }
 
-async function deleteHolds(stores: readonly Store[], before: number, cause: Deletion["cause"]): Promise<void> {
-  for (const store of stores)
-    await deleteOldRows(store, { table: "holds", time: "until", start: "started_at", before }, cause);
+function deleteHolds(store: Store, before: number, cause: Deletion["cause"]): Promise<void> {
+  return deleteOldRows(store, { table: "holds", time: "until", start: "started_at", before }, cause);
 }
 
 async function deleteMeasurements(store: Store, before: number, cause: Deletion["cause"]): Promise<void> {
   for (const step of STEPS_MS)
     await deleteOldRows(store, { table: "hold_stats", time: "at", step, before: before - step }, cause);
-  await deleteOldRows(store, { table: "lock_counts", time: "at", before }, cause);
+  for (const table of ["lock_counts", "double_holders", "hold_times"] as const)
+    await deleteOldRows(store, { table, time: "at", before }, cause);
   await deleteOldRows(store, { table: "problem_holds", time: "until", start: "since", before }, cause);
   await deleteOldRows(store, { table: "server_events", time: "until", before }, cause);
   // The last row before the limit says how it was at the limit, as seen by its console.

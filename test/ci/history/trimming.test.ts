@@ -175,3 +175,43 @@ describeStores("trimming", (newPlace) => {
     expect(summary).not.toMatch(/no outages/i);
   });
 });
+
+test("the rows of a removed connection make room before the holds or the audit log of a live one", async () => {
+  const store = await open(
+    filePlace(),
+    spread(6, () => "nightly"),
+  );
+  const audit = await ActionRecord.open(store, null);
+  await Promise.all(Array.from({ length: 20 }, (_, at) => audit.append({ ...entry(`${at}`), at: START + at })));
+  const addStatistics = (cluster: string, at: number) =>
+    store.write((transaction) => {
+      const row = { cluster, step: 600_000, at, figures: "x".repeat(3000) };
+      const rows = Array.from({ length: 1000 }, (_, index) => ({ ...row, pattern: `family-${index}:*` }));
+      return addRows(transaction, "hold_stats", rows);
+    });
+  const countStatistics = async () =>
+    (await store.database.selectFrom("hold_stats").select("at").where("cluster", "like", "removed%").execute()).length;
+
+  await addStatistics("removed a month ago", NOW - 30 * DAY_MS);
+  expect([await trimStore(store, NOW, LIMITS), await countStatistics()]).toEqual([0, 0]);
+  expect((await read(store, "nightly")).holds).toHaveLength(6);
+
+  await addStatistics("removed yesterday", NOW - DAY_MS);
+  expect([await trimStore(store, NOW, LIMITS), await countStatistics()]).toEqual([0, 0]);
+  expect(await audit.list({ limit: 100 })).toHaveLength(20);
+});
+
+test("when audit logs fill a file, the oldest entries go, whichever cluster has them", async () => {
+  const store = await open(filePlace());
+  const [live, removed] = [
+    await ActionRecord.open(store, null),
+    await ActionRecord.open(store.forCluster("removed"), null),
+  ];
+  for (let at = 0; at < 20; at += 1) {
+    await removed.append({ ...entry(`old ${at}`), at: START + at });
+    await live.append({ ...entry(`new ${at}`), at: NOW - 100 + at });
+  }
+  expect(await trimStore(store, NOW, { ...LIMITS, maxBytes: 1 })).toBe(4);
+  expect(await live.list({ limit: 100 })).toHaveLength(20);
+  expect(await removed.list({ limit: 1 })).toMatchObject([{ action: "audit.trimmed", details: { entries: 4 } }]);
+});
