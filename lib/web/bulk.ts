@@ -189,7 +189,8 @@ async function reportOf(item: BulkItem, result: BulkAnswer["items"][number] | un
   if (result?.answer != null) return report(item, outcomeOf(result.answer), null, result.answer);
   if (result?.error == null) return report(item, "unknown", "The console returned no result.");
   const { code, message, details } = result.error;
-  return reportEmergencyOffer(item, details) ?? { ...(await reportError(item, code, message)), error: result.error };
+  const refusal = reportDoubt(item, details) ?? (await reportError(item, code, message));
+  return reportEmergencyOffer(item, details) ?? { ...refusal, error: result.error };
 }
 
 /** @returns null if the error has no emergency steps */
@@ -236,6 +237,7 @@ async function reportError(item: BulkItem, code: string, message: string): Promi
 
 function outcomeOf({ outcome, nodes }: ForceExpireAnswer | RevokeAnswer): BulkOutcome {
   if (outcome !== "none") return outcome;
+  if (nodes.some(({ isKept }) => isKept)) return "changed";
   if (nodes.some(({ isRefused }) => isRefused)) return "refused";
   const results = nodes.map(({ result }) => result);
   if (results.includes("unreachable")) return "unreachable";

@@ -30,9 +30,9 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
   const [items, setItems] = useState(initialItems);
   // The lock and token of the last attempt, if a check could not tell whether they had a new holder.
   const [doubted, setDoubted] = useState<BulkItem | null>(null);
-  const { step, confirm } = useActionRun(verb, items, statuses, (reports, [previewed]) => {
+  const { step, confirm } = useActionRun(verb, items, statuses, (reports) => {
     const [report] = reports;
-    setDoubted(reports.length === 1 && report && previewed && isOverridable(report, previewed) ? report.item : null);
+    setDoubted(reports.length === 1 && report && isOverridable(report) ? report.item : null);
     onDone?.(reports.filter(({ outcome }) => !OUTCOME_LOOKS[outcome].isWorthRetry).map(({ item }) => item.id));
   });
   const { problem, act } = useAct();

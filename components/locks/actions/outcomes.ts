@@ -88,10 +88,9 @@ export function listNodes({ answer }: BulkReport, wanted: NodeResult): string[] 
   return answer?.nodes.filter(({ result, isRefused }) => result === wanted && !isRefused).map(({ node }) => node) ?? [];
 }
 
-/** Whether a check that the operator can override left a key. A node cannot tell a renewal from a repeated value. */
-export function isOverridable(report: BulkReport, preview: BulkReport): boolean {
-  const hasChanged = listNodes(report, "changed").length > listNodes(preview, "changed").length;
-  return report.isInDoubt === true || (report.answer?.mayRepeat === true && hasChanged);
+/** Whether a check that the operator can override left a key. */
+export function isOverridable({ isInDoubt, answer }: BulkReport): boolean {
+  return isInDoubt === true || answer?.nodes.some(({ isKept }) => isKept) === true;
 }
 
 /** Details of one report. */

@@ -44,7 +44,7 @@ export function useActionRun(
   verb: TakeAwayVerb,
   items: readonly BulkItem[],
   statuses: LockStatusKind[] | undefined,
-  onEnd: (reports: Reports, preview: Reports) => void,
+  onEnd: (reports: Reports) => void,
 ): ActionRun {
   const [step, setStep] = useState<Step>({ kind: "loading", done: 0 });
   // One lock must not appear as a bulk action in the audit log, but only a bulk action checks the status.
@@ -87,7 +87,7 @@ export function useActionRun(
     const sent = await send(verb, targets, { reason, dryRun: false, statuses, ...holders }, { signal: stop.signal });
     const reports = [...sent, ...preview.filter((report) => !isApplied(report))];
     setStep({ kind: "done", preview, reports });
-    onEnd(reports, preview);
+    onEnd(reports);
   };
   return { step, confirm };
 }

@@ -173,7 +173,8 @@ test("on several masters, a count that stays high on one does not hide the delet
     .poll(() => cluster.inventory.keys.findCyclingCount(cluster.masters[0]?.id ?? "", KEY))
     .toMatchObject({ isAtRest: false });
   const body = { fingerprint: (await read(KEY)).holder?.fingerprint ?? "", reason: "Its job is gone." };
-  const { outcome } = await call("POST /locks/{id}/force-expire", { params: { id: resourceIdOf(KEY) }, body });
+  const { outcome, nodes } = await call("POST /locks/{id}/force-expire", { params: { id: resourceIdOf(KEY) }, body });
+  expect(nodes.map(({ isKept }) => isKept)).toEqual([true, undefined, undefined]);
   expect([outcome, ...(await Promise.all(world.servers.map(({ client }) => client.exists(KEY))))]).toEqual([
     "partial",
     1,

@@ -105,6 +105,25 @@ describe("force-expire", () => {
     expect(sent).toEqual(["17 seen", "17 seen", "any seen"]);
   });
 
+  it.each(["partial", "none"] as const)(
+    "offers the override after a %s outcome, if a node kept the key",
+    async (outcome) => {
+      const kept = {
+        node: "a",
+        result: "unreachable",
+        remainingMs: null,
+        reason: "working",
+        isRefused: true,
+        isKept: true,
+      };
+      stub((request) => answerTo(request, request.body.dryRun ? {} : { outcome, nodes: [kept] }));
+      show(<Dialog />);
+      await userEvent.type(await screen.findByLabelText("Reason"), "crashed{Enter}");
+      await userEvent.click(await screen.findByRole("button", { name: "Preview again" }));
+      expect((await screen.findByLabelText<HTMLInputElement>(/^Skip the check/)).checked).toBe(false);
+    },
+  );
+
   it("does nothing without a reason, then acts on the token that was seen and shows every node's result", async () => {
     const seen = stub((request) => answerTo(request));
     show(<Dialog />);

@@ -52,6 +52,17 @@ const nodeResultSchema = z
         "With `unreachable`: the node was reached, but refuses the change, for example because of an ACL. " +
           "See `reason`.",
       ),
+    isKept: z
+      .literal(true)
+      .optional()
+      .describe(
+        "The key still has the token: the check for a new or active holder left it there. " +
+          'Expiry "any" skips that check.',
+      ),
+    isReplyLost: z
+      .literal(true)
+      .optional()
+      .describe("With `unreachable`: the change was sent, and may have been made."),
   })
   .meta({ title: "RemovalNodeResult" });
 /** What an action did, or would do, on one node. */

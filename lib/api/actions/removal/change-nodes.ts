@@ -3,15 +3,21 @@
 import type { ChangeAnswer } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
-import type { TargetNode } from "./read-target";
+import { readNode } from "./read-nodes";
+import { isSameLock, type TargetNode } from "./read-target";
 import { ATTEMPTS_MAX } from "./verify-hold";
 import type { VerifiedTarget } from "./verify-target";
+
+const MAY_BE_LATER_HOLD = "it has the same value, but may be a new or active hold";
+
+/** `in_use`: the console did not send the change, because the holder was working. */
+export type ApplyAnswer = ChangeAnswer | { readonly kind: "in_use" };
 
 /** How one action changes one node. */
 interface Change {
   /** Result of a node on which it was done. */
   readonly done: "deleted" | "revoked";
-  readonly apply: (node: TargetNode, expiresAt: VerifiedTarget["expiresAt"]) => Promise<ChangeAnswer>;
+  readonly apply: (node: TargetNode, expiresAt: VerifiedTarget["expiresAt"]) => Promise<ApplyAnswer>;
   /** Only report what would happen. */
   readonly isDryRun: boolean;
 }
@@ -21,11 +27,12 @@ interface Change {
  * the lock that was seen.
  */
 export async function changeNodes(
-  { cluster: { inventory } }: ActionContext,
+  context: ActionContext,
   target: VerifiedTarget,
   nodes: readonly TargetNode[],
   change: Change,
 ): Promise<NodeResult[]> {
+  const { inventory } = context.cluster;
   const { resource } = target;
   const { done, isDryRun } = change;
   const followsSelectedNode = ({ original }: TargetNode): boolean => nodes.some(({ master }) => master.id === original);
@@ -36,7 +43,7 @@ export async function changeNodes(
       let result = expected;
       if (hasWork && !followsSelectedNode(node)) {
         // Not even a writable replica is changed: its primary would keep the lock.
-        result = refuseOnReplica(node) ?? (isDryRun ? expected : await changeNode(target, node, change));
+        result = refuseOnReplica(node) ?? (isDryRun ? expected : await changeNode(context, target, node, change));
       }
       // A revoke keeps the TTL.
       if (result.result === "revoked") return { ...result, remainingMs: expected.remainingMs };
@@ -63,7 +70,12 @@ export async function changeNodes(
   });
 }
 
-async function changeNode(target: VerifiedTarget, node: TargetNode, { done, apply }: Change): Promise<NodeResult> {
+async function changeNode(
+  context: ActionContext,
+  target: VerifiedTarget,
+  node: TargetNode,
+  { done, apply }: Change,
+): Promise<NodeResult> {
   let answer = await apply(node, target.expiresAt);
   // A renewal between the reading and the change also fails the comparison of the expiry.
   const mayBeRenewed = node.hasTarget && target.expiresAt !== undefined;
@@ -72,10 +84,24 @@ async function changeNode(target: VerifiedTarget, node: TargetNode, { done, appl
     if (expiresAt === null) break;
     answer = await apply(node, expiresAt);
   }
+  if (answer.kind === "changed") return readAfterRefusal(context, target, node, done);
   if (answer.kind !== "error" || !answer.reason.includes("READONLY")) return toNodeResult(node, done, answer);
   // It was demoted since the last probe.
   await node.master.probe();
   return refuseOnReplica(node) ?? toNodeResult(node, done, answer);
+}
+
+/** A failed comparison does not say which part failed, so only a new reading shows whether the token is still there. */
+async function readAfterRefusal(
+  context: ActionContext,
+  target: VerifiedTarget,
+  node: TargetNode,
+  done: Change["done"],
+): Promise<NodeResult> {
+  const read = await readNode(context, node.master, target.resource);
+  const hasTarget = target.nodes.some((each) => each.hasTarget && isSameLock(read, each));
+  const result = predictResult({ ...node, ...read, hasTarget }, done);
+  return hasTarget ? { ...result, result: "changed", reason: MAY_BE_LATER_HOLD, isKept: true } : result;
 }
 
 function refuseOnReplica({ master }: TargetNode): NodeResult | null {
@@ -108,7 +134,7 @@ function predictResult({ master, reading, hasTarget, fault }: TargetNode, done: 
   }
 }
 
-function toNodeResult({ master }: TargetNode, done: Change["done"], answer: ChangeAnswer): NodeResult {
+function toNodeResult({ master }: TargetNode, done: Change["done"], answer: ApplyAnswer): NodeResult {
   const common = { node: master.id, remainingMs: null, reason: null };
   switch (answer.kind) {
     case "done":
@@ -116,9 +142,18 @@ function toNodeResult({ master }: TargetNode, done: Change["done"], answer: Chan
     case "changed":
     case "gone":
       return { ...common, result: answer.kind };
+    case "in_use":
+      return {
+        ...common,
+        result: "unreachable",
+        reason: "its thread kept working under the lock",
+        isRefused: true,
+        isKept: true,
+      };
     case "timeout":
-      return { ...common, result: "unreachable", reason: "timeout" };
+      return { ...common, result: "unreachable", reason: "timeout", isReplyLost: true };
     case "unreachable":
+      return { ...common, result: "unreachable", reason: answer.reason, isReplyLost: answer.isReplyLost };
     case "quarantined":
       return { ...common, result: "unreachable", reason: answer.reason };
     case "error":

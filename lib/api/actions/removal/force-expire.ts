@@ -13,7 +13,14 @@ import { holdIdSchema } from "./hold-id";
 import { auditClient, notifyHolder } from "./holder";
 import { readTarget, type TargetNode } from "./read-target";
 import { releaseAtRest } from "./release-at-rest";
-import { captureStateBefore, findLongestTtlMs, freeFromMs, mayRemain, type StateBefore } from "./report";
+import {
+  captureStateBefore,
+  findLongestTtlMs,
+  freeFromMs,
+  mayHaveChanged,
+  mayRemain,
+  type StateBefore,
+} from "./report";
 import type { RemovalRequest } from "./request";
 import { type VerifiedTarget, verifyTarget } from "./verify-target";
 
@@ -194,10 +201,11 @@ function outcomeOf(
   selected: readonly TargetNode[],
   results: readonly NodeResult[],
 ): ForceExpireAnswer["outcome"] {
-  if (!results.some(({ result }) => result === "deleted")) return "none";
+  if (!results.some(mayHaveChanged)) return "none";
   const mayStay = results.some((result) => mayRemain(target, result));
   const staysElsewhere = target.counted.some(
     (node) => !selected.includes(node) && (node.hasTarget || node.reading.kind === "unknown"),
   );
-  return mayStay || staysElsewhere ? "partial" : "expired";
+  const isDeleted = results.some(({ result }) => result === "deleted");
+  return mayStay || staysElsewhere || !isDeleted ? "partial" : "expired";
 }

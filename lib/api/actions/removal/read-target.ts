@@ -117,7 +117,7 @@ export async function readTarget(
 }
 
 /** A lock has one owner on all nodes, or one group where its client writes another owner on each. */
-function isSameLock({ reading, identity }: NodeRead, match: NodeRead): boolean {
+export function isSameLock({ reading, identity }: NodeRead, match: NodeRead): boolean {
   if (reading.kind !== "token" || match.reading.kind !== "token") return false;
   const group = identity?.recognition.group;
   const isSameGroup = group !== undefined && group === match.identity?.recognition.group;

@@ -3,9 +3,10 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@/lib/contract";
-import type { ChangeAnswer, KeyReading } from "@/lib/masters";
+import type { KeyReading } from "@/lib/masters";
 import type { ReleaseRecipe } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
+import type { ApplyAnswer } from "./change-nodes";
 import { readNode } from "./read-nodes";
 import type { TargetNode } from "./read-target";
 import type { VerifiedTarget } from "./verify-target";
@@ -20,7 +21,7 @@ export async function releaseAtRest(
   context: ActionContext,
   lock: VerifiedTarget,
   node: TargetNode,
-): Promise<ChangeAnswer> {
+): Promise<ApplyAnswer> {
   const { master, recipe } = node;
   const findCount = () => context.cluster.inventory.keys.findCyclingCount(master.id, lock.resource);
   for (const deadline = performance.now() + WAIT_MS_MAX; performance.now() < deadline; await sleep(CHECK_EVERY_MS)) {
@@ -39,7 +40,7 @@ export async function releaseAtRest(
     if (answer.kind !== "changed") return answer;
   }
   // Other nodes may have deleted their keys meanwhile, which the answer and the audit log must show.
-  if (lock.counted.length > 1) return { kind: "error", reason: "its thread kept working under the lock" };
+  if (lock.counted.length > 1) return { kind: "in_use" };
   throw new AppError("lock_changed", IN_USE, { details: { doubt: "working" } });
 }
 

@@ -73,13 +73,14 @@ export function findLongestTtlMs({ nodes }: VerifiedTarget): number {
   );
 }
 
-/**
- * Whether the holder may still have its key on a node. Where the expiry is compared, `changed` can also mean a renewal.
- */
-export function mayRemain({ expiresAt, counted: nodes }: VerifiedTarget, { node, result }: NodeResult): boolean {
-  if (!nodes.some(({ master }) => master.id === node)) return false;
-  if (result !== "changed" || expiresAt === undefined) return result === "unreachable";
-  return nodes.some(({ master, hasTarget, fault }) => master.id === node && (hasTarget || fault !== null));
+/** Whether the holder may still have its key on a node. */
+export function mayRemain({ counted }: VerifiedTarget, { node, result, isKept }: NodeResult): boolean {
+  return counted.some(({ master }) => master.id === node) && (result === "unreachable" || isKept === true);
+}
+
+/** Whether an action has changed a node, or may have. */
+export function mayHaveChanged({ result, isReplyLost }: NodeResult): boolean {
+  return result === "deleted" || result === "revoked" || isReplyLost === true;
 }
 
 /** When other clients can acquire the lock after these results, milliseconds; null = never by itself, or not known. */

@@ -11,7 +11,7 @@ import { changeNodes } from "./change-nodes";
 import { holdIdSchema } from "./hold-id";
 import { auditClient, notifyHolder } from "./holder";
 import { readTarget } from "./read-target";
-import { captureStateBefore, freeFromMs, mayRemain, type StateBefore } from "./report";
+import { captureStateBefore, freeFromMs, mayHaveChanged, mayRemain, type StateBefore } from "./report";
 import type { RemovalRequest } from "./request";
 import { type VerifiedTarget, verifyTarget } from "./verify-target";
 
@@ -103,7 +103,7 @@ function reportSwap(
   const isRevoked = results.some(({ result }) => result === "revoked");
   const hasNoTtl = nodes.some(({ hasTarget, key }) => hasTarget && key?.remainingMs === null);
   const answer: RevokeAnswer = {
-    outcome: !isRevoked ? "none" : isEnough ? "revoked" : "partial",
+    outcome: !results.some(mayHaveChanged) ? "none" : isRevoked && isEnough ? "revoked" : "partial",
     dryRun,
     oldHolderMayActForMs,
     freeFromMs: freeFromMs(target, results),

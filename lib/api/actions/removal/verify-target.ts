@@ -56,7 +56,7 @@ export async function verifyTarget(
 /** @throws AppError status_changed; lock_changed if the status is that of another holder */
 function checkStatus(
   context: ActionContext,
-  lock: Pick<LockState, "status" | "certainty" | "holder" | "holderState">,
+  lock: Pick<LockState, "status" | "certainty" | "verdict" | "holder" | "holderState">,
   { fingerprint, statuses, skipConnected, includeClosed }: RemovalRequest,
 ): void {
   if (lock.holder?.fingerprint !== fingerprint)
@@ -67,7 +67,10 @@ function checkStatus(
       "status_changed",
       "Its holder may still be connected, and such holds are not included. Nothing was changed.",
     );
-  const status = getSelectionStatus(lock);
+  // A lock keeps its status while too few nodes can confirm it, which is not enough to act on.
+  const isUnconfirmed =
+    lock.certainty === "confirmed" && lock.verdict === "possibly_held" && lock.status !== "no_expiry";
+  const status = isUnconfirmed ? "possibly_held" : getSelectionStatus(lock);
   if (statuses === undefined || statuses.includes(status)) return;
   const message = `Its status is now "${LOCK_STATUS_LABELS[status]}", which is not included. Nothing was changed.`;
   throw new AppError("status_changed", message);
