@@ -105,7 +105,7 @@ function EarlierLink({ alert: { cause, firstSince, since } }: { readonly alert: 
 }
 
 function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
-  const { title, text, nextStep, page, since, endedAt, runbookUrl, successor } = alert;
+  const { title, text, nextStep, page, since, endedAt, runbookUrl, successor, ending } = alert;
   return (
     <li className="grid grid-cols-[minmax(0,1fr)_auto] items-start gap-x-3 gap-y-1 py-2 text-[13px] md:grid-cols-[6.25rem_minmax(0,1fr)_auto_6.5rem]">
       <p className="flex flex-wrap gap-1">
@@ -125,7 +125,10 @@ function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
           </Link>
         )}
         {endedAt !== null ? (
-          <AlertLocks resources={alert.resources ?? []} />
+          <>
+            {ending && <p className="text-mute">{[ending.text, ending.nextStep ?? []].flat().join(" ")}</p>}
+            <AlertLocks resources={alert.resources ?? []} />
+          </>
         ) : (
           <>
             <p className="text-mute">

@@ -7,6 +7,7 @@ import type {
   DoubleHolder,
   FamilyOf,
   HolderConnection,
+  HoldRecord,
   IsRetired,
   LockState,
 } from "@/lib/contract";
@@ -19,6 +20,8 @@ export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
   readonly warnings?: number;
   /** No connection is known for any of the locks. */
   readonly lacksConnections?: boolean;
+  /** An outage keeps the console from checking it. */
+  readonly isUnconfirmed?: boolean;
   /** Its own ID, where `id` is that of the alert that it continues. */
   readonly issueId?: string;
   /** Costly, so it is called only for issues that get an alert. */
@@ -35,10 +38,13 @@ export function describeLock(issue: Issue, resource: string): string {
   return (headline === null ? facts : [`${headline}.`, ...facts]).join(" ");
 }
 
-/** The critical issues, each with only its critical locks: a warning sends no alert and keeps none firing. */
+/**
+ * The critical issues, each with only its critical locks: a warning sends no alert and keeps none firing. An
+ * unconfirmed issue starts no alert, and `markUnconfirmed` marks the one that it has.
+ */
 export function listAlertingIssues({ issues }: Pick<Facts, "issues">): Issue[] {
   return issues
-    .filter(({ severity }) => severity === "critical")
+    .filter(({ severity, isUnconfirmed }) => severity === "critical" && !isUnconfirmed)
     .map(({ warnings, ...issue }) => (warnings ? { ...issue, locks: issue.locks.slice(0, -warnings) } : issue));
 }
 
@@ -63,6 +69,8 @@ export interface Facts {
   readonly isRuledOut?: (resource: string) => boolean;
   /** With its address, which `lockOf` leaves out. */
   readonly findConnection?: (resource: string) => HolderConnection | null;
+  /** The latest hold of a lock with this token, if it is still in memory. */
+  readonly findHold?: (resource: string, fingerprint: string | null) => HoldRecord | undefined;
   readonly isRetired?: IsRetired;
   readonly familyOf?: FamilyOf;
   readonly findRunbook?: (locks: Problem["locks"]) => string | undefined;

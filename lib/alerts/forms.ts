@@ -31,9 +31,11 @@ const json: Form = (message, { cluster, linkTo }) => {
   };
 };
 
-function describeNextStep({ event, nextStep, successor }: Message): string {
+function describeNextStep({ event, nextStep, ending, successor }: Message): string {
   if (event !== "ended") return nextStep;
-  return successor === undefined ? NO_ACTION : `${describeSuccessor(successor)} ${successor.nextStep}`;
+  return successor === undefined
+    ? (ending?.nextStep ?? NO_ACTION)
+    : `${describeSuccessor(successor)} ${successor.nextStep}`;
 }
 
 /** Slack rejects a message with a longer section. */
@@ -138,14 +140,15 @@ function listLinks({ page, runbookUrl }: Message, linkTo: Frame["linkTo"]): { ti
   return runbookUrl === undefined ? links : [...links, { title: "Runbook", url: new URL(runbookUrl).href }];
 }
 
-/** The title first. What to do next is left out when it is over. */
+/** The title first. A resolved alert has a next step only if something remains to be done. */
 function linesOf(
-  { event, title, text, nextStep, endReason, successor }: Message,
+  { event, title, text, nextStep, endReason, ending, successor }: Message,
   cluster: string,
 ): readonly [string, ...string[]] {
   const first = `${BEGINNINGS[event]}${title} (cluster ${cluster})`;
   if (endReason !== undefined) return [first, endReason];
   if (successor !== undefined) return [first, describeSuccessor(successor), `Next step: ${successor.nextStep}`];
+  if (ending !== undefined) return [first, ending.text, ...(ending.nextStep ? [`Next step: ${ending.nextStep}`] : [])];
   return event === "ended" ? [first] : [first, text, `Next step: ${nextStep}`];
 }
 

@@ -36,6 +36,7 @@ export function alertListOf(
       since,
       firstSince: alert.firstSince,
       endedAt: goneAt,
+      ending: alert.ending,
       successor: goneAt === null ? undefined : findSuccessor([alert], lasting),
       raisedAt: hasSilencedLocks ? null : (told[browsers]?.since ?? null),
       isUnconfirmed: goneAt === null && alert.isUnconfirmed === true,

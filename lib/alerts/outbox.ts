@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { STEP_MS_MIN } from "./clock";
+import { joinEndings, prependEnding } from "./ending";
 import { FORMS, type Frame, type Receiver } from "./forms";
 import { appendHosts } from "./lock-rules";
 import { listNotices } from "./notices";
@@ -216,12 +217,9 @@ export function withNews(messages: readonly Message[], news: readonly News[], no
 
 function createMessage({ channel, event, alert, order, endReason, successor }: News, now: number): Message {
   const { id: alertId, cause, title, nextStep, operatorStep, runbookUrl, page, since, members } = alert;
-  const text =
-    endReason ??
-    appendHosts(
-      alert.text,
-      members.flatMap(({ locks }) => locks),
-    );
+  const ending = event === "ended" && endReason === undefined ? joinEndings(members) : undefined;
+  const locks = members.flatMap((member) => member.locks);
+  const text = endReason ?? prependEnding(appendHosts(alert.text, locks), ending);
   const facts = {
     alertId,
     cause,
@@ -231,6 +229,7 @@ function createMessage({ channel, event, alert, order, endReason, successor }: N
     runbookUrl,
     page,
     endReason,
+    ending,
     successor,
     since: Math.min(since, now),
   };

@@ -1,9 +1,10 @@
 import { type AlertCause, assessAvailability } from "@/lib/contract";
+import { describeEnding } from "./ending";
 import type { Before, Facts, Finding, Rule } from "./facts";
 import { twoHolders } from "./holder-rule";
 import { lockRule } from "./lock-rules";
 import { noQuorum, oneFailureAway, quarantined } from "./node-rules";
-import type { StoredAlert } from "./state";
+import type { Ending, StoredAlert } from "./state";
 
 const RULES: Readonly<Record<AlertCause, Rule>> = {
   no_quorum: noQuorum,
@@ -19,6 +20,7 @@ export interface Sight {
   readonly problems: readonly Finding[];
   /** Whether an alert that is not among the problems is known to be over. */
   readonly isOver: (alert: StoredAlert) => boolean;
+  readonly describeEnding?: (alert: StoredAlert) => Ending | undefined;
 }
 
 /** The problems of which people are told. */
@@ -28,6 +30,7 @@ export function sightOf(facts: Facts, before: Before): Sight {
       .flatMap((rule) => rule.find(facts, before))
       .map((problem) => ({ ...problem, runbookUrl: facts.findRunbook?.(problem.locks) })),
     isOver: (alert) => RULES[alert.cause].isOver(alert, facts, before),
+    describeEnding: (alert) => describeEnding(alert, facts),
   };
 }
 

@@ -188,10 +188,11 @@ export function isSuperseded({ cause, goneAt }: StoredAlert, alerts: readonly St
 export function lookedAt(
   alert: StoredAlert,
   finding: Finding | undefined,
-  { isOver }: Sight,
+  { isOver, describeEnding }: Sight,
   now: number,
 ): StoredAlert {
-  if (finding === undefined) return alert.goneAt === null && isOver(alert) ? { ...alert, goneAt: now } : alert;
+  if (finding === undefined)
+    return alert.goneAt === null && isOver(alert) ? { ...alert, goneAt: now, ending: describeEnding?.(alert) } : alert;
   const { overflow, ...problem } = finding;
   const earlier = alert.goneAt === null ? (alert.allResources ?? []) : [];
   return {

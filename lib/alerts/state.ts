@@ -44,6 +44,9 @@ const problemSchema = z.object({
   until: epochMs.nullable(),
 });
 
+/** How the holds of a resolved alert ended, and what remains to be done. */
+const endingSchema = z.object({ text: z.string(), nextStep: z.string().optional() });
+
 /** Who was told of an alert. */
 const toldSchema = z.object({
   /** Since when the alert lasted, as the message said; null when the last message was about its end. */
@@ -64,6 +67,7 @@ const alertSchema = problemSchema.extend({
   firstSince: epochMs.optional(),
   /** Since when it is known to be over. */
   goneAt: epochMs.nullable(),
+  ending: endingSchema.optional(),
   /** Neither observed nor known to be resolved; `text` already says so. */
   isUnconfirmed: z.literal(true).optional(),
   /** For an overflow alert: counts the evaluations in which issues joined it. */
@@ -93,6 +97,7 @@ const messageSchema = problemSchema
     event: z.enum(["began", "ended", "test"]),
     /** Why the alert ended, if its problem is not known to be over. */
     endReason: z.string().optional(),
+    ending: endingSchema.optional(),
     successor: successorSchema.strip().optional(),
     webhook: z.string(),
     since: epochMs,
@@ -120,6 +125,7 @@ const stateSchema = z.object({
 
 export type Problem = z.infer<typeof problemSchema>;
 export type StoredAlert = z.infer<typeof alertSchema>;
+export type Ending = z.infer<typeof endingSchema>;
 export type Told = z.infer<typeof toldSchema>;
 export type Message = z.infer<typeof messageSchema>;
 export type Mute = z.infer<typeof muteSchema>;

@@ -104,6 +104,7 @@ async function factsOf({ cluster, inventory, rules, wallClock }: AlertingParts):
     lacksOnlyPossibleLocks: (node) => inventory.progress.lacksOnlyPossibleLocks(node),
     lockOf: (resource) => inventory.findListed([resource])[0],
     findConnection: (resource) => inventory.lookup.findConnection(resource),
+    findHold: (resource, fingerprint) => inventory.lookup.findHold(resource, fingerprint),
     familyOf: inventory.familyOf,
     isRuledOut: (resource) => rules.match(resource)?.kind === "not_locks",
     findRunbook: (locks) => rules.findRunbook(locks),

@@ -392,7 +392,10 @@ export class LockStore {
     context: ViewContext,
   ): { readonly facts: LockFacts; readonly uneven: Period | null } {
     const { now } = context;
-    const { fingerprint } = verdict;
+    const current = this.holds.findCurrent(resource);
+    // While no node shows the token, an issue is still about the holder that was last seen.
+    const isUnread = verdict.kind === "possibly_held" && before?.assessment.issue?.followsNodes === false;
+    const fingerprint = verdict.fingerprint ?? (isUnread ? (current?.fingerprint ?? null) : null);
     const { rules, maxTtlMs } = this.#options;
     const holder = this.holds.continueAbsence(resource, context.clients?.findHolder(fingerprint, states) ?? null, now);
     const rule = rules?.match(resource) ?? null;
@@ -413,7 +416,6 @@ export class LockStore {
       : null;
     const forced = listForced(holds);
     const lost = rule?.kind === "not_locks" ? null : findLostHold(holds, now);
-    const current = this.holds.findCurrent(resource);
     const traced = current?.end === null && current.fingerprint === fingerprint ? current : undefined;
     const waiting = this.#measureWaiting(resource, { fingerprint, firstSeenAt });
     let readings: readonly Reading[] | undefined;

@@ -243,7 +243,10 @@ function followExpiry(hold: Draft, seen: Reading): void {
   } else if (seen.verdict === "possibly_held" && record.expiresAt !== null && expiry && isWritten(hold, seen.sight))
     // The console may be the one that is cut off.
     record.expiresAt = Math.max(record.expiresAt, Math.round(expiry.earliestEndAt));
-  hold.renewalTimes = advanceRenewals(hold.renewalTimes, { at, expiry, isRenewed: isRenewal });
+  // An outage interrupts the renewals of a healthy holder, but does not explain those that had already stopped.
+  const { until, evidence } = record.conditions.at(-1) ?? {};
+  const hasStopped = seen.fingerprint === null && until === null && evidence?.includes("stopped_renewing");
+  if (!hasStopped) hold.renewalTimes = advanceRenewals(hold.renewalTimes, { at, expiry, isRenewed: isRenewal });
   hold.fullMs = remainingMs === null ? null : Math.max(hold.fullMs ?? 0, remainingMs);
 }
 

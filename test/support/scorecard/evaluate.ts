@@ -22,7 +22,7 @@ export async function evaluate(
     isRetired,
     incidents: simulation.incidents.list(),
     areCausesWhole: true,
-    lockOf: () => undefined,
+    lockOf: (resource: string) => inventory.findListed([resource])[0],
   };
   const channels = [{ id: "browsers", causes: ALERT_CAUSES, afterMs: 0 }];
   const { alerts } = progress(state.alerts, sightOf(facts, { ...state, seenHere: new Set() }), {

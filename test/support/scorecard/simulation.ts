@@ -171,6 +171,15 @@ export class Simulation {
       this.at(this.now + downFor, () => this.startNodes(master.id, comeback));
     });
 
+  /** They keep running, but nobody can reach them for this time. */
+  readonly pauseNodes = (nodes: string, seconds: number): void =>
+    this.onNodes(nodes, (master) => {
+      master.interrupt(1000 * seconds);
+      this.at(this.now + seconds, () => {
+        for (const worker of this.#workers) worker.reconnect(master);
+      });
+    });
+
   /** Skips those that are down. */
   readonly onNodes = (nodes: string, change: (master: SimulatedMaster) => void): void => {
     for (const master of this.masters) if (master.isUp && nodes.includes(master.id)) change(master);

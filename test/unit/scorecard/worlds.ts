@@ -148,6 +148,21 @@ const blocking: World[] = [
     ],
   },
   {
+    name: "a revoked lock that keeps a client waiting is a warning until it is force-expired",
+    story({ worker, at, revoke, forceExpire }) {
+      worker("billing").acquire(LOCK, { ttl: 3600 });
+      at(5, () => revoke(LOCK));
+      at(15, () => worker("mail").wait(LOCK, { ttl: 30 }));
+      at(40, () => forceExpire(LOCK));
+    },
+    only: ENGINE,
+    expected: [
+      { during: [7, 14], issues: [], status: ["revoked", "at_risk"], advice: "wait" },
+      { during: [19, 39], ...BLOCKING, waiting: 1, advice: "force_expire" },
+      { during: [43, 50], evidence: { queue_stalled: false } },
+    ],
+  },
+  {
     row: 4,
     name: "the warning ends when a slow holder releases on request",
     only: ENGINE,

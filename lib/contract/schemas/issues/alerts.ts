@@ -41,6 +41,10 @@ const alertSchema = z
     endedAt: epochMs
       .nullable()
       .describe("When the problem ended (Unix time in ms); null while it lasts or its state is unknown."),
+    ending: z
+      .strictObject({ text: z.string(), nextStep: z.string().optional() })
+      .optional()
+      .describe("For a resolved alert about holds: how they ended, and what remains to be done."),
     successor: successorSchema.optional().describe("For a resolved alert: an ongoing alert about its locks or nodes."),
     raisedAt: epochMs
       .nullable()

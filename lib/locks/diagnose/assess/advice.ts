@@ -6,6 +6,7 @@ import { suggestsData } from "@/lib/masters/layouts";
 import { measureHolderValidityMs } from "../../holds/validity";
 import { findRefusal } from "./actions";
 import { findRow } from "./assess";
+import { CLEARS_SOON_MS } from "./conditions/stuck";
 import type { DataSign } from "./data-signs";
 import { ESCALATION } from "./escalation";
 import { type Assessment, type ConditionKind, has, isHeld, isSilent, type LockFacts, measureTimeLeft } from "./facts";
@@ -16,12 +17,14 @@ import {
   addStep,
   EXPIRES_SOON_MS,
   explainFairQueue,
+  forceExpire,
   investigate,
   nameHolder,
   none,
   type SafeAdvice,
   wait,
   withoutCode,
+  workStopped,
 } from "./phrases";
 import { type AdviceRow, type Situation, toSituation } from "./situation";
 import { describeAgeDoubt } from "./stated-age";
@@ -132,8 +135,24 @@ const PAST: readonly AdviceRow[] = [
       ),
   },
   {
+    when: ({ facts, raised }) =>
+      facts.isRevoked && !facts.verdict.noExpiry && has(raised, "queue_stalled") && !expiresSoon(facts),
+    advise: () =>
+      forceExpire(
+        "The lock was revoked, and blocks other clients until it expires. The old holder may consider it valid until then.",
+        workStopped("the old holder"),
+      ),
+  },
+  {
     when: ({ facts }) => facts.isRevoked && !facts.verdict.noExpiry,
-    advise: () => wait("The lock was revoked. Wait until it expires: the old holder may consider it valid until then."),
+    advise({ facts }) {
+      const advice = wait(
+        "The lock was revoked. Wait until it expires: the old holder may consider it valid until then.",
+      );
+      if (measureTimeLeft(facts) <= CLEARS_SOON_MS) return advice;
+      const check = "Only if clients cannot wait, and the old holder's work has stopped";
+      return addStep(advice, { check, action: "force-expire.", buttons: ["force_expire"] });
+    },
   },
 ];
 
@@ -213,7 +232,8 @@ export function advise(facts: LockFacts, assessment: Assessment): Advice {
   const advice = row?.advise(situation) ?? addDoubt(adviseOnWorst(situation), situation);
   const refusal = advice.check === null ? undefined : findRefusal(facts);
   const allowed = refusal === undefined ? advice : investigate("", advice.check ?? "", refusal);
-  const rules = assessment.issue !== null && facts.areRulesLoaded ? offerRules(facts, situation.raised) : null;
+  const rules =
+    assessment.issue !== null && facts.areRulesLoaded && !facts.isRevoked ? offerRules(facts, situation.raised) : null;
   return rules === null ? allowed : addStep(allowed, rules);
 }
 

@@ -8,13 +8,14 @@ import {
 } from "@/lib/contract";
 import { isCause } from "../../holds/loss-words";
 import type { ConditionRow } from "./conditions/row";
-import { ABANDONED } from "./conditions/stuck";
+import { ABANDONED, HOLDER_ABSENT } from "./conditions/stuck";
 import { CONDITIONS } from "./conditions/table";
 import {
   type Assessment,
   type Condition,
   type Explanation,
   type Found,
+  findRaised,
   has,
   type LockFacts,
   type LockIssue,
@@ -54,15 +55,22 @@ export function assess(facts: LockFacts): Assessment {
 
 function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reassessAt"> {
   const found: Pick<Condition, "kind" | "explainedBy">[] = [];
+  const unconfirmed = new Map<Condition["kind"], Condition>();
   let dueInMs = NEVER;
   for (const row of CONDITIONS) {
     if (facts.verdict.kind === "free" && row.isOfSeries !== true) continue;
     const result = row.detect(facts, found);
-    if (result === false) continue;
-    if (result !== true && result > 0) dueInMs = Math.min(dueInMs, result);
-    else found.push({ kind: row.kind, explainedBy: findExplanation(row, facts, found) });
+    const isDetected = result === true || (result !== false && result <= 0);
+    const known = facts.isInOutage ? recallFromBeforeOutage(row, facts, isDetected) : undefined;
+    if (known !== undefined) {
+      unconfirmed.set(row.kind, known);
+      found.push(known);
+    } else if (isDetected) found.push({ kind: row.kind, explainedBy: findExplanation(row, facts, found) });
+    else if (result !== false) dueInMs = Math.min(dueInMs, result);
   }
   const conditions = found.map((condition): Condition => {
+    const known = unconfirmed.get(condition.kind);
+    if (known !== undefined) return known;
     const { rating, worsensIn } = findRow(condition);
     const worsensInMs = worsensIn?.(facts);
     if (typeof worsensInMs === "number") dueInMs = Math.min(dueInMs, worsensInMs);
@@ -82,6 +90,20 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
   conditions.sort((a, b) => rank(a) - rank(b));
   const { until = NEVER, claimedUntil } = facts.lost ?? {};
   return { conditions, reassessAt: Math.min(facts.now + dueInMs, until, claimedUntil ?? NEVER) };
+}
+
+/**
+ * An outage explains only what began during it. A condition that was raised before it stays as it was, and neither
+ * ends nor gets worse, unless the console can see that it is over.
+ */
+function recallFromBeforeOutage(row: ConditionRow, facts: LockFacts, isDetected: boolean): Condition | undefined {
+  const before = findRaised(facts, row.kind);
+  if (before === undefined || !HOLDER_ISSUES.concat("deadlock").includes(row.issue)) return undefined;
+  const isBack = HOLDER_ABSENT.includes(row.kind) && facts.holder?.client.status === "responsive";
+  const isKept = isDetected ? row.explainedBy?.includes("outage") : facts.verdict.kind === "possibly_held" && !isBack;
+  return isKept && !isNormalForPurpose(row, facts, facts.previous?.conditions ?? [])
+    ? { ...before, isUnconfirmed: true }
+    : undefined;
 }
 
 /** A cache's version key can have the cycles of a lock, so those alone justify no alert. */
@@ -156,6 +178,9 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
       Math.min(...raised.map(({ since }) => since)),
     followsNodes: raised.every((condition) => findRow(condition).followsNodes === true),
     isForceExpireUnfinished,
+    isUnconfirmed:
+      raised.every((each) => each.isUnconfirmed || each.severity !== severity || findRow(each).followsNodes) &&
+      raised.some((each) => each.isUnconfirmed),
     past: findOccurrence(kind, facts),
     loss: lost && {
       client: lost.client,

@@ -147,6 +147,8 @@ export interface Condition extends Rating {
   readonly kind: ConditionKind;
   readonly since: number;
   readonly explainedBy: Explanation | null;
+  /** It was raised before an outage, which keeps the console from checking it now. */
+  readonly isUnconfirmed?: boolean;
 }
 
 /** The conditions that apply to a lock, before they are rated. */
@@ -172,6 +174,8 @@ export interface LockIssue {
   /** If a node has failed, the lock belongs to that node's issue instead. */
   readonly followsNodes: boolean;
   readonly isForceExpireUnfinished: boolean;
+  /** See `Condition`. */
+  readonly isUnconfirmed: boolean;
   /** It is about closed connections, whatever the family. */
   readonly isOfConnection: boolean;
   /** Null unless the issue is about the current holder. */
@@ -189,6 +193,11 @@ export interface LockIssue {
 /** Whether a condition applies and nothing explains it. */
 export function has(conditions: Found, ...kinds: readonly ConditionKind[]): boolean {
   return conditions.some(({ kind, explainedBy }) => explainedBy === null && kinds.includes(kind));
+}
+
+/** The condition from the last assessment of the same hold, if it raised an issue. */
+export function findRaised({ previous }: Pick<LockFacts, "previous">, kind: ConditionKind): Condition | undefined {
+  return previous?.conditions.find((each) => each.kind === kind && each.severity !== null && each.explainedBy === null);
 }
 
 export function isHeld({ verdict: { kind } }: Pick<LockFacts, "verdict">): boolean {

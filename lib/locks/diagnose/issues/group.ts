@@ -45,6 +45,8 @@ export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
   /** So many of the locks, at the end, are only warnings. */
   readonly warnings: number;
   readonly lacksConnections: boolean;
+  /** An outage keeps the console from checking any of its locks. */
+  readonly isUnconfirmed: boolean;
   /** @param itemsMax number of locks to name */
   describe(itemsMax: number): Cause;
   diagnose(resource: string): Diagnosis;
@@ -116,6 +118,7 @@ export function listIssues(
       locks,
       warnings: joinRows(group.parts.filter(({ first }) => first.severity === "warning")).length,
       lacksConnections: group.sample.every(({ connection }) => connection === undefined),
+      isUnconfirmed: group.trouble === null && group.sample.every(({ assessment }) => assessment.issue?.isUnconfirmed),
       describe: (itemsMax) => describeGroup(group, locks, itemsMax, grouping),
       diagnose: (name) => grouping.diagnose(findLock(name)),
       adviseOperator: (name) => grouping.adviseLock(findLock(name), true),

@@ -80,7 +80,8 @@ export class QueueWatch {
   #choose(reader: QueueReader, now: number): LockRow[] {
     for (const [resource, queue] of this.#queues) {
       const row = this.#rows.all.get(resource);
-      if (row === undefined || !isSameHold(queue, row)) this.#queues.delete(resource);
+      const isUnread = row?.verdict === "possibly_held" && row.firstSeenAt === queue.firstSeenAt;
+      if (row === undefined || !(isUnread || isSameHold(queue, row))) this.#queues.delete(resource);
     }
     for (const resource of this.#resumed)
       if (this.#findWaitingSince(resource, now) >= now) this.#resumed.delete(resource);

@@ -37,6 +37,8 @@ interface AwaitedHold extends Pick<LockRow, "fingerprint" | "firstSeenAt" | "pur
   readonly acquiredAt: number;
   /** By the ID of the client or thread. */
   readonly waits: Map<string, Wait>;
+  /** When too few nodes could last be read. Its waiters get time to reconnect after that. */
+  readonly unreadAt?: number | undefined;
 }
 
 export interface Deadlock {
@@ -74,7 +76,13 @@ export class WaitGraph {
     ];
     for (const resource of new Set([...this.#holds.keys(), ...awaited])) {
       const row = this.#rows.get(resource);
-      const isHeld = row !== undefined && !row.revoked && (row.verdict === "held" || row.verdict === "at_risk");
+      // A gap in the readings neither ends a wait nor makes it longer.
+      const before = this.#holds.get(resource);
+      if (row?.verdict === "possibly_held" && before?.firstSeenAt === row.firstSeenAt) {
+        this.#holds.set(resource, { ...before, unreadAt: context.now });
+        continue;
+      }
+      const isHeld = row?.verdict === "held" || row?.verdict === "at_risk";
       const hold = isHeld ? (observeThreads(row, context) ?? this.#observeClients(row, context)) : null;
       if (hold === null) this.#holds.delete(resource);
       else this.#holds.set(resource, hold);
@@ -118,11 +126,13 @@ export class WaitGraph {
       const startedAt = Math.min(known?.startedAt ?? since, now - waitingMs);
       waits.set(id, { since, startedAt, seenAt: now, calls: calls.get(id) ?? 1 });
     }
-    for (const [id, { seenAt }] of waits) if (now - seenAt > RETRY_GAP_MS) waits.delete(id);
+    const unreadAt = before?.unreadAt;
+    for (const [id, { seenAt }] of waits)
+      if (now - Math.max(seenAt, unreadAt ?? seenAt) > RETRY_GAP_MS) waits.delete(id);
     const ownerId = holder?.client.status === "responsive" ? holder.client.id : null;
     return waits.size === 0
       ? null
-      : { fingerprint, firstSeenAt, purpose: row.purpose, ownerId, waits, acquiredAt: now - heldMs };
+      : { fingerprint, firstSeenAt, purpose: row.purpose, ownerId, waits, acquiredAt: now - heldMs, unreadAt };
   }
 
   #findCycles(): void {

@@ -11,6 +11,7 @@ const UNRESPONSIVE_AFTER_REQUESTS = 3;
 
 const STEP_MS_MIN = 2000;
 
+const UNCONFIRMED = "This is the last known status. Too few nodes are available to check it now.";
 const CHECKING = "The console is still checking this client.";
 
 /** What one node shows of a client that did not reply. */
@@ -127,8 +128,16 @@ export class Client {
   }
 
   #noteAbsence(nodes: readonly Presence[], from: number, until: number): void {
-    this.absentSince ??= until;
     const doubt = this.#findDoubt(nodes, until);
+    // A check that cannot tell does not undo an earlier one. Only a sign of life does.
+    const { status } = this.view;
+    const isUnread = nodes.some(({ isDown }) => isDown);
+    const staysKnown = status === "disconnected" ? !this.isRenewedWhileAbsent : status === "unresponsive" && isUnread;
+    if (doubt !== null && staysKnown) {
+      this.statusReason = isUnread ? UNCONFIRMED : null;
+      return;
+    }
+    this.absentSince ??= until;
     if (doubt !== null) {
       this.#disconnectedSince = null;
       this.#setStatus(until, "unknown", doubt);

@@ -206,6 +206,11 @@ export class LockLookup {
     return toApiConnection(selectConnection(hold.connections), true, epochOffsetOf(freshness.context()));
   }
 
+  /** The latest hold in memory that had this token. Its times are monotonic. */
+  findHold(resource: string, fingerprint: string | null): HoldRecord | undefined {
+    return this.#setup.store.holds.list(resource).findLast((hold) => hold.fingerprint === fingerprint);
+  }
+
   /** How long a timed trace must run to see the lock's next renewal. */
   suggestTraceMs(resource: string): number {
     return suggestTraceMs(this.#setup.store.holds.list(resource).at(-1));

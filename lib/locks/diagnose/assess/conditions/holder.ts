@@ -2,13 +2,13 @@
 
 import { formatDuration, readableKey } from "@/lib/contract";
 import { ABSENT_MS } from "../../../observe/clients/directory";
-import { type Found, has, isHeld, type LockFacts, measureTimeLeft, type Rating } from "../facts";
+import { type Found, findRaised, has, isHeld, type LockFacts, measureTimeLeft, type Rating } from "../facts";
 import { detectLongPause, detectStoppedRenewal } from "../holder-state";
 import { describeExitCheck, describeSearch, listHolderSteps } from "../holder-steps";
 import { UNPROVEN_MS } from "../limits";
 import { describeRemoval, forceExpire, investigate, nameHolder, restate } from "../phrases";
 import type { ConditionRow } from "./row";
-import { BLOCKING_MS, CLEARS_SOON_MS, detectHeldFor, rateStuck } from "./stuck";
+import { BLOCKING_MS, CLEARS_SOON_MS, detectHeldFor, HOLDER_ABSENT, rateStuck } from "./stuck";
 
 /** A running client reconnects well within this time. */
 const GONE_MS = 10_000;
@@ -170,5 +170,7 @@ function rateClosedConnection(facts: LockFacts, found: Found): Rating {
 }
 
 function detectAbsence(facts: LockFacts, status: "disconnected" | "unresponsive"): false | number {
-  return isHeld(facts) && facts.holder?.client.status === status && ABSENT_MS - facts.holder.statusForMs;
+  if (!isHeld(facts) || facts.holder?.client.status !== status) return false;
+  // A holder that did not respond and then disconnects has been absent all along.
+  return HOLDER_ABSENT.some((kind) => findRaised(facts, kind)) ? 0 : ABSENT_MS - facts.holder.statusForMs;
 }

@@ -28,7 +28,7 @@ export const NO_EXPIRY: ConditionRow = {
     const endless = nodes().flatMap(({ node, type, remainingMs }) =>
       type !== null && remainingMs === null ? node : [],
     );
-    const text = `No TTL on ${endless.join(", ")}: the key never expires.`;
+    const text = `No TTL ${endless.length === 0 ? "at the last reading" : `on ${endless.join(", ")}`}: the key never expires.`;
     return { kind: "no_expiry", text, numbers: { nodes: endless.length, of: nodeCount } };
   },
   advice: (facts) =>

@@ -4,14 +4,22 @@ import { atLeast, formatDuration } from "@/lib/contract";
 import { ANNOUNCED_MS_MAX } from "../../../holds/age-limits";
 import { hasBlocked } from "../../../holds/baselines/expectations";
 import { BLOCKING_STUCK_MS } from "../../../holds/baselines/hold-limits";
-import { type Found, has, type LockFacts, measureValueAgeMs, wasTraced } from "../facts";
+import { type Found, findRaised, has, type LockFacts, measureTimeLeft, measureValueAgeMs, wasTraced } from "../facts";
 import { listHolderSteps } from "../holder-steps";
 import { findBaseline, findHoldLimitMs, hasBaseline, hasLongTtl } from "../limits";
 import { adviseOnDeadlock, describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "../owner-advice";
 import { investigate, restate } from "../phrases";
 import { adviseOnHolder } from "./age";
 import type { ConditionRow } from "./row";
-import { ABANDONED, BLOCKING_MS, HOLDER_ABSENT, isOverdueStuck, measureHarmfulWaitMs, rateStuck } from "./stuck";
+import {
+  ABANDONED,
+  BLOCKING_MS,
+  CLEARS_SOON_MS,
+  HOLDER_ABSENT,
+  isOverdueStuck,
+  measureHarmfulWaitMs,
+  rateStuck,
+} from "./stuck";
 
 /** Waiting behind a holder that is already overdue or absent is a warning after this time. */
 const BLOCKING_WHEN_OVERDUE_MS = 2000;
@@ -37,10 +45,11 @@ export const DEADLOCK: ConditionRow = {
 
 export const QUEUE_STALLED: ConditionRow = {
   kind: "queue_stalled",
-  summary: `Clients have waited behind one holder for ${formatDuration(BLOCKING_MS)} and longer than 99% of the normal holds. Without a baseline, or if one Redisson thread is the only owner seen, it can become critical after ${formatDuration(BLOCKING_STUCK_MS)}.`,
+  summary: `Clients have waited behind one holder for ${formatDuration(BLOCKING_MS)} and longer than 99% of the normal holds. Without a baseline, or if one Redisson thread is the only owner seen, it can become critical after ${formatDuration(BLOCKING_STUCK_MS)}. Behind a revoked lock with over ${formatDuration(CLEARS_SOON_MS)} left, any wait is a warning.`,
   detect: (facts, found) => facts.waiting !== null && facts.waiting.longestMs >= findWaitLimitMs(facts, found),
   explainedBy: ["outage"],
   rating(facts, found) {
+    if (facts.isRevoked) return { status: "blocking", severity: "warning" };
     if (has(found, ...ABANDONED) || (has(found, "held_long") && isOverdueStuck(facts))) return rateStuck(facts, found);
     const isAnnounced =
       !facts.verdict.noExpiry &&
@@ -59,7 +68,7 @@ export const QUEUE_STALLED: ConditionRow = {
     const { count = 0, longestMs = 0 } = facts.waiting ?? {};
     const doubt = facts.hold.maybeRetakenAt === undefined || has(found, "held_long") ? "" : ` ${ONE_OR_MANY}`;
     const onlyOwner = isKeptByOneThread(facts) ? ", and no other owner was seen" : "";
-    const text = `${count} waiting for ${atLeast(formatDuration(longestMs))} behind this holder${onlyOwner}.${doubt}`;
+    const text = `${count} waiting for ${atLeast(formatDuration(longestMs))} behind ${facts.isRevoked ? "the revoked lock" : "this holder"}${onlyOwner}.${doubt}`;
     const numbers = { waiters: count, stalledMs: longestMs, limitMs: findWaitLimitMs(facts, found) };
     return { kind: "queue_stalled", text, numbers };
   },
@@ -116,6 +125,11 @@ export const ACCESSED: ConditionRow = {
 /** Within the hold time of a rule, waiting is normal however long it takes. */
 function findWaitLimitMs(facts: LockFacts, found: Found): number {
   const { hold } = facts;
+  // Nobody can release a revoked lock, so its waiters stay blocked until it expires.
+  if (facts.isRevoked) {
+    const isLong = measureTimeLeft(facts) > CLEARS_SOON_MS || findRaised(facts, "queue_stalled") !== undefined;
+    return isLong && facts.waiting?.count ? 0 : Number.POSITIVE_INFINITY;
+  }
   if (has(found, ...HOLDER_ABSENT) || (has(found, "held_long") && isOverdueStuck(facts)))
     return BLOCKING_WHEN_OVERDUE_MS;
   if (!isCompared(facts) || has(found, ...ABANDONED, "held_long")) return BLOCKING_MS;

@@ -1,0 +1,59 @@
+// Says how the holds of a resolved lock alert ended. A key that has gone does not show that its work has stopped.
+
+import { countOf, groupedBy, type HoldRecord } from "@/lib/contract";
+import type { Facts } from "./facts";
+import type { Ending, StoredAlert } from "./state";
+
+type End = NonNullable<HoldRecord["end"]> | "held" | "released_late";
+
+const WORDS: Readonly<Record<End, readonly [one: string, many: string]>> = {
+  released: ["was released", "were released"],
+  released_late: ["expired, and its holder has finished since", "expired, and their holders have finished since"],
+  force_expired: ["was force-expired", "were force-expired"],
+  revoked: ["was revoked", "were revoked"],
+  expired: ["expired without a release", "expired without a release"],
+  lost: ["lost its keys", "lost their keys"],
+  unknown: ["ended, but it was not seen how", "ended, but it was not seen how"],
+  held: ["continues, but is no longer critical", "continue, but are no longer critical"],
+};
+
+const UNFINISHED: readonly End[] = ["expired", "lost", "unknown"];
+const MAY_STILL_WORK =
+  "A holder that did not release may still be working, and another client can take its lock now. Check that its work has stopped.";
+const STILL_BLOCKS =
+  "A revoked lock blocks other clients until it expires. To free it sooner, check that its holder's work has stopped, and then force-expire it.";
+
+/** Undefined for an alert that is not about current holds. */
+export function describeEnding({ locks, issueKind, scope }: StoredAlert, facts: Facts): Ending | undefined {
+  if (locks.length === 0 || issueKind === "crash_loop" || issueKind === "no_leader") return undefined;
+  const ends = locks.map((lock) => findEnd(lock, facts));
+  const total = Math.max(locks.length, scope?.count ?? 0);
+  const parts = [...groupedBy(ends, (end) => end)].map(
+    ([end, { length }]) => `${total === 1 ? "The hold" : countOf(length, "hold")} ${WORDS[end][length === 1 ? 0 : 1]}.`,
+  );
+  const unchecked = total > locks.length ? [`See History for the other ${total - locks.length}.`] : [];
+  const steps = [
+    ...(unchecked.length > 0 || ends.some((end) => UNFINISHED.includes(end)) ? [MAY_STILL_WORK] : []),
+    ...(locks.some(({ resource }) => facts.lockOf(resource)?.revoked) ? [STILL_BLOCKS] : []),
+  ];
+  return { text: [...parts, ...unchecked].join(" "), nextStep: steps.join(" ") || undefined };
+}
+
+function findEnd({ resource, fingerprint }: StoredAlert["locks"][number], facts: Facts): End {
+  const hold = facts.findHold?.(resource, fingerprint);
+  if (hold === undefined || hold.mayBeLostBy !== null) return "unknown";
+  return hold.end === "expired" && hold.releasedAt !== null ? "released_late" : (hold.end ?? "held");
+}
+
+/** The text of an alert. Once it has resolved, what it said of the holder is no longer current. */
+export function prependEnding(text: string, ending: Ending | undefined): string {
+  return ending === undefined ? text : `${ending.text} While the alert fired: ${text}`;
+}
+
+/** The ending of several alerts that were announced together. */
+export function joinEndings(alerts: readonly StoredAlert[]): Ending | undefined {
+  if (alerts.length === 1) return alerts[0]?.ending;
+  const steps = new Set(alerts.flatMap(({ ending }) => ending?.nextStep ?? []));
+  const text = "Alerts shows how each hold ended.";
+  return steps.size === 0 ? undefined : { text, nextStep: [...steps].join(" ") };
+}
