@@ -3,6 +3,24 @@ import type { EngineEvent } from "@/lib/engine/core";
 import type { IncidentLog } from "@/lib/locks";
 import type { Series } from "./exposition";
 
+/**
+ * The outcomes of actions on locks, whose series start at 0. Refusals are left out, because each error code would add a
+ * series to each action.
+ */
+const LOCK_OUTCOMES: Readonly<Record<string, readonly string[]>> = {
+  "lock.acquired": [
+    "acquired",
+    ...["held_by_other", "quorum_unreachable", "too_late", "deadline", "aborted"].map((why) => `not_acquired: ${why}`),
+  ],
+  "lock.extended": ["extended", "lost", "unknown"],
+  "lock.released": ["released", "expired", "lost", "unknown"],
+  "lock.lost": ["lost"],
+  "lock.force_expired": ["expired", "partial", "none"],
+  "lock.revoked": ["revoked", "partial", "none"],
+  "lock.release_requested": ["released", "still_held", "not_delivered"],
+  "lock.traced": ["traced", "cancelled"],
+};
+
 /** A counter for each combination of labels. */
 class Counter {
   readonly #counts = new Map<string, { readonly labels: Series["labels"]; value: number }>();
@@ -31,6 +49,8 @@ export class Tally {
     // Each series begins with 0: Prometheus computes no increase for the first value of a series.
     for (const cause of doubleHolderSchema.shape.cause.shape.kind.options) this.incidents.add({ cause }, 0);
     for (const outcome of ["extended", "lost", "unknown"]) this.extensions.add({ outcome }, 0);
+    for (const [action, outcomes] of Object.entries(LOCK_OUTCOMES))
+      for (const outcome of [...outcomes, "failed"]) this.actions.add({ action, ...outcomeOf(action, outcome) }, 0);
     this.possibleOverlaps.add({}, 0);
     watch.onIncident((incident) => {
       if (isExpectedOverlap(incident)) this.possibleOverlaps.add({});

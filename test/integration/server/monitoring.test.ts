@@ -13,7 +13,7 @@ const RULES = "lib/server/deploy/prometheus-rules.yml";
 const DASHBOARD = "lib/server/deploy/grafana-dashboard.json";
 const PAGE = resolve("docs/monitoring.md");
 /** Labels that Prometheus or `REDLOCK_CLUSTERS` adds. */
-const ADDED = ["cluster"];
+const ADDED = ["cluster", "job", "instance", "pod"];
 const { acquire } = apiConsole(3);
 
 /** The expressions of PromQL in a file. */

@@ -28,7 +28,7 @@ tests:
           - exp_labels: { severity: critical, cluster: eu }
             exp_annotations:
               summary: Clients cannot acquire locks in cluster eu.
-              description: Redis is unreachable or refuses writes. The Nodes page shows the fault.
+              description: Redis refuses writes, or a console cannot reach it. The Nodes page shows the fault.
       - alertname: RedlockConsoleDown
         eval_time: 10m
         exp_alerts: []
@@ -151,3 +151,32 @@ tests:
       - alertname: RedlockDatabaseUnavailable
         eval_time: 25m
         exp_alerts: []
+
+  # Two consoles. One is killed, and later its target is removed.
+  - interval: 1m
+    input_series:
+      - { series: 'redlock_quorum{instance="a"}', values: "3x60" }
+      - { series: 'up{instance="a"}', values: "1x60" }
+      - { series: 'redlock_quorum{instance="b"}', values: "3x30 stale" }
+      - { series: 'up{instance="b"}', values: "1x30 0x9 stale" }
+    alert_rule_test:
+      - alertname: RedlockConsoleUnreachable
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: b }
+            exp_annotations:
+              summary: Console b is not reporting metrics.
+              description: Start it, or see the error on the Targets page of Prometheus.
+      - alertname: RedlockConsoleMissing
+        eval_time: 40m
+        exp_alerts: []
+      - alertname: RedlockConsoleUnreachable
+        eval_time: 50m
+        exp_alerts: []
+      - alertname: RedlockConsoleMissing
+        eval_time: 50m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: A console has left service discovery, and none has replaced it.
+              description: Start it, unless it was removed on purpose. This alert ends within an hour in either case.

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { forceExpireAnswerSchema, releaseAnswerSchema, revokeAnswerSchema } from "@/lib/api/actions";
 import { type AuditEntry, createHold } from "@/lib/contract";
 import { addHold, createFigures } from "@/lib/history/holds/figures";
 import { expositionOf, type Series } from "@/lib/server/telemetry/exposition";
@@ -33,7 +34,7 @@ test("actions and votes are counted by closed lists, never by what somebody type
   tally.noteAction(entry("lock.revoked", "refused: lock_changed"));
   tally.noteAction(entry("lab.commanded", "client 17 has been told: wait"));
   tally.noteAction(entry("lab.commanded", "client 18 has been told: wait"));
-  expect([...tally.actions.series()]).toEqual([
+  expect([...tally.actions.series()].filter(({ value }) => value > 0)).toEqual([
     { labels: { action: "lock.acquired", outcome: "acquired", reason: "" }, value: 2 },
     { labels: { action: "lock.acquired", outcome: "not_acquired", reason: "held_by_other" }, value: 1 },
     { labels: { action: "lock.revoked", outcome: "refused", reason: "lock_changed" }, value: 1 },
@@ -43,6 +44,18 @@ test("actions and votes are counted by closed lists, never by what somebody type
     { labels: { action: "lock.acquired", node: "a", vote: "granted" }, value: 2 },
     { labels: { action: "lock.acquired", node: "b", vote: "timeout" }, value: 2 },
   ]);
+});
+
+test("every outcome of a force-expire, a revoke and a release has a series before it first happens", () => {
+  const series = [...new Tally(quiet).actions.series()];
+  const schemas = {
+    "lock.force_expired": forceExpireAnswerSchema,
+    "lock.revoked": revokeAnswerSchema,
+    "lock.released": releaseAnswerSchema,
+  };
+  for (const [action, { shape }] of Object.entries(schemas))
+    for (const outcome of shape.outcome.options)
+      expect(series).toContainEqual({ labels: { action, outcome, reason: "" }, value: 0 });
 });
 
 test("holds are exported by pattern, with exact buckets, and unknown waiting is absent", () => {
