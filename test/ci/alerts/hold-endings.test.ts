@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from "vitest";
+import { assert, expect, onTestFinished, test } from "vitest";
 import { FORMS } from "@/lib/alerts/forms";
 import { resourceIdOf } from "@/lib/contract";
 import { Redlock } from "@/lib/engine/redis";
@@ -11,10 +11,10 @@ async function startWithHolder(ttlMs: number) {
   const world = await AlertWorld.start(1, ["stuck"]);
   const watching = await startWatching(world);
   await expectBriefHolds(watching.call);
-  const [worker, token] = [await connectWorker([world.servers[0].url]), newToken()];
+  const [worker, token] = [await connectWorker(world.servers.map(({ url }) => url)), newToken()];
   await worker.acquire(LOCK, token, ttlMs);
   const act = async (verb: "revoke" | "force-expire") => {
-    const body = { fingerprint: (await watching.read(LOCK)).holder.fingerprint, reason: "It hangs." };
+    const body = { fingerprint: (await watching.read(LOCK)).holder?.fingerprint ?? "", reason: "It hangs." };
     return watching.call(`POST /locks/{id}/${verb}`, { params: { id: resourceIdOf(LOCK) }, body });
   };
   const readResolved = async () => {
@@ -39,10 +39,13 @@ test("the alert of a hold that expired says that its holder may still be working
     nextStep: ending.nextStep,
   });
   const [alert] = (await call("GET /alerts", {})).alerts;
+  assert(alert?.endedAt);
   expect(alert.ending).toEqual(ending);
   const frame = { cluster: "main", linkTo: (page: string) => `https://locks.example.com${page}` };
+  const delivery = { webhook: "", tries: 0, nextAt: 0, failure: null };
+  const message = { ...alert, ...delivery, event: "ended", at: alert.endedAt } as const;
   for (const form of [FORMS.slack, FORMS.teams, FORMS.alertmanager])
-    expect(JSON.stringify(form({ ...alert, event: "ended", at: alert.endedAt }, frame))).toContain("still be working");
+    expect(JSON.stringify(form(message, frame))).toContain("still be working");
 });
 
 test("the alert of a hold that was released needs no action", async () => {
@@ -60,13 +63,13 @@ test.each(["the engine", "another library"])(
   async (library) => {
     const { world, act, call, read, readResolved } = await startWithHolder(3_600_000);
     await world.untilMessages(1);
-    const { url } = world.servers[0];
+    const urls = world.servers.map(({ url }) => url);
     if (library === "the engine") {
-      const redlock = new Redlock([url], { retryCount: 10_000, retryDelay: 100 });
+      const redlock = new Redlock(urls, { retryCount: 10_000, retryDelay: 100 });
       onTestFinished(() => redlock.quit());
       redlock.acquire([LOCK], 60_000).catch(() => undefined);
     } else {
-      const [waiter, token] = [await connectWorker([url], "waiter"), newToken()];
+      const [waiter, token] = [await connectWorker(urls, "waiter"), newToken()];
       keepSending(100, () => waiter.acquire(LOCK, token));
     }
     await act("revoke");

@@ -10,6 +10,8 @@ import { connectWorker, startWatching } from "../../support/console/holder-world
 const TTL_MS = 600_000;
 const ENTER = 'redis.call("hincrby", KEYS[1], ARGV[1], ARGV[2]) redis.call("pexpire", KEYS[1], ARGV[3])';
 
+type Method = (...args: unknown[]) => Promise<{ kind?: string; isReplyLost?: boolean } | null>;
+
 const faults = fc.array(
   fc.record({
     node: fc.nat(2),
@@ -47,16 +49,17 @@ test("an outcome is true, in the answer and in the audit log, whatever fails dur
     const key = `lock:job:${runs}`;
     const verb = lock === "reentrant" ? "force-expire" : asked;
     const token = lock === "constant" ? "locked" : randomUUID();
-    const owners = clients.map(() => (lock === "reentrant" ? `${randomUUID()}:41` : token));
+    const ownerOn = (node: number) => `${token.slice(0, -1)}${node}:41`;
     for (const [node, redis] of clients.entries()) {
       if (lock !== "reentrant") await redis.set(key, token, "PX", TTL_MS, "NX");
-      else for (const by of [1, 1, -1, 1, -1, 1, -1]) await redis.eval(ENTER, 1, key, owners[node], by, TTL_MS);
+      else for (const by of [1, 1, -1, 1, -1, 1, -1]) await redis.eval(ENTER, 1, key, ownerOn(node), by, TTL_MS);
     }
     if (lock === "reentrant")
       await expect.poll(() => cluster.masters.every(({ id }) => keys.findCyclingCount(id, key))).toBe(true);
     const params = { id: resourceIdOf(key) };
     const body = { fingerprint: (await read(key)).holder?.fingerprint ?? "", reason: `Run ${runs}` };
-    const preview = hasPreview && (await call(`POST /locks/{id}/${verb}`, { params, body: { ...body, dryRun: true } }));
+    const route = `POST /locks/{id}/${verb}` as const;
+    const preview = hasPreview ? await call(route, { params, body: { ...body, dryRun: true } }) : undefined;
 
     const calls = new Map<string, number>();
     const findFault = (node: number, step: string) => {
@@ -68,23 +71,24 @@ test("an outcome is true, in the answer and in the audit log, whatever fails dur
       )?.kind;
     };
     let changes = 0;
-    const inject = async (node: number, step: string, send: () => Promise<unknown>): Promise<unknown> => {
+    const inject = async (node: number, step: string, send: Method): ReturnType<Method> => {
       const fault = findFault(node, step);
-      if (fault === "renewal") await clients[node].pexpire(key, TTL_MS + 1000 * calls.size);
-      if (fault === "release") await clients[node].del(key);
-      if (fault === "new holder") await clients[node].set(key, randomUUID(), "PX", TTL_MS);
+      if (fault === "renewal") await clients[node]?.pexpire(key, TTL_MS + 1000 * calls.size);
+      if (fault === "release") await clients[node]?.del(key);
+      if (fault === "new holder") await clients[node]?.set(key, randomUUID(), "PX", TTL_MS);
       const failure = { kind: fault === "timeout" ? "timeout" : "unreachable", reason: "injected" };
       if (fault === "unreachable") return step === "readExpiry" ? null : failure;
       const answer = await send();
-      changes += Number(step === "change" && answer.kind === "done");
+      changes += Number(step === "change" && answer?.kind === "done");
       if (fault !== "timeout" && fault !== "reply lost") return answer;
       return step === "readExpiry" ? null : { ...failure, isReplyLost: true };
     };
     for (const [node, master] of cluster.masters.entries())
-      for (const method of ["read", "readExpiry", "releaseLock", "compareAndSwap"]) {
-        const original = master[method].bind(master);
+      for (const method of ["read", "readExpiry", "releaseLock", "compareAndSwap"] as const) {
+        const target = master as unknown as Record<typeof method, Method>;
+        const original = target[method].bind(master);
         const step = method.startsWith("read") ? method : "change";
-        vi.spyOn(master, method).mockImplementation((...args) =>
+        vi.spyOn(target, method).mockImplementation((...args) =>
           // The console's background reads go on undisturbed.
           method === "read" && !new Error().stack?.includes("/removal/")
             ? original(...args)
@@ -100,13 +104,13 @@ test("an outcome is true, in the answer and in the audit log, whatever fails dur
         ? null
         : findCount(id, name),
     );
-    const answer = await call(`POST /locks/{id}/${verb}`, { params, body: { ...body, holdId: preview.holdId } })
-      .catch((error) => (AppError.is(error) ? { outcome: "refused" } : Promise.reject(error)))
+    const answer = await call(route, { params, body: { ...body, holdId: preview?.holdId } })
+      .catch((error) => (AppError.is(error) ? { outcome: "refused", nodes: [] } : Promise.reject(error)))
       .finally(() => vi.restoreAllMocks());
 
     const hasToken = await Promise.all(
       clients.map(async (redis, node) =>
-        (await redis.type(key)) === "hash" ? redis.hexists(key, owners[node]) : (await redis.get(key)) === token,
+        (await redis.type(key)) === "hash" ? redis.hexists(key, ownerOn(node)) : (await redis.get(key)) === token,
       ),
     );
     const remaining = hasToken.filter(Boolean).length;
@@ -114,8 +118,8 @@ test("an outcome is true, in the answer and in the audit log, whatever fails dur
     if (answer.outcome === "expired") expect(remaining).toBe(0);
     if (answer.outcome === "revoked") expect(remaining).toBeLessThan(2);
     if (answer.outcome === "none" || answer.outcome === "refused") expect(changes).toBe(0);
-    for (const [node, { result }] of (answer.nodes ?? []).entries())
-      if (result !== "unreachable" && !answer.nodes[node].isKept) expect(Boolean(hasToken[node])).toBe(false);
+    for (const [node, { result, isKept }] of answer.nodes.entries())
+      if (result !== "unreachable" && !isKept) expect(Boolean(hasToken[node])).toBe(false);
     const [entry] = await cluster.audit.list({ limit: 1 });
     if (answer.outcome !== "refused") expect(entry).toMatchObject({ target: key, outcome: answer.outcome });
     await world.everywhere((redis) => redis.del(key));
@@ -146,7 +150,7 @@ test("a lock stays stuck while three of five nodes are paused, but an action on 
     );
   await world.untilMessages(1);
   const issues = await readIssues();
-  const items = [{ resource, fingerprint: (await read(resource)).holder?.fingerprint }];
+  const items = [{ resource, fingerprint: (await read(resource)).holder?.fingerprint ?? "" }];
   const expire = async () =>
     (await call("POST /locks/bulk/force-expire", { body: { items, statuses: ["stuck"], reason: "It crashed." } }))
       .items;

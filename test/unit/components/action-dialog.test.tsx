@@ -115,7 +115,7 @@ describe("force-expire", () => {
         reason: "working",
         isRefused: true,
         isKept: true,
-      };
+      } as const;
       stub((request) => answerTo(request, request.body.dryRun ? {} : { outcome, nodes: [kept] }));
       show(<Dialog />);
       await userEvent.type(await screen.findByLabelText("Reason"), "crashed{Enter}");
