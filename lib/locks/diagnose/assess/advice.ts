@@ -146,12 +146,11 @@ const PAST: readonly AdviceRow[] = [
   {
     when: ({ facts }) => facts.isRevoked && !facts.verdict.noExpiry,
     advise({ facts }) {
-      const advice = wait(
-        "The lock was revoked. Wait until it expires: the old holder may consider it valid until then.",
-      );
-      if (measureTimeLeft(facts) <= CLEARS_SOON_MS) return advice;
+      const waitForExpiry = "Wait until it expires: the old holder may consider it valid until then.";
+      if (measureTimeLeft(facts) <= CLEARS_SOON_MS) return wait(`The lock was revoked. ${waitForExpiry}`);
       const check = "Only if clients cannot wait, and the old holder's work has stopped";
-      return addStep(advice, { check, action: "force-expire.", buttons: ["force_expire"] });
+      const removal = { check, action: "force-expire.", buttons: ["force_expire"] } as const;
+      return { ...investigate("The lock was revoked.", waitForExpiry, removal), action: "wait" };
     },
   },
 ];

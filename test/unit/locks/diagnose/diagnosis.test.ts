@@ -90,7 +90,7 @@ test("a leader's lock that ends while no console runs becomes critical after 15 
   expect(diagnosis.facts.join(" ")).toContain("ended while unobserved");
 });
 
-test("a deadlock keeps its age when a quorum is away for a moment", async () => {
+test("a deadlock stays, with its age, when a quorum is away for a moment", async () => {
   const { simulation, inventory } = await start({ library: "engine", nodeCount: 5 });
   const names = ["lock:a", "lock:b"];
   for (const [index, name] of names.entries()) {
@@ -104,8 +104,7 @@ test("a deadlock keeps its age when a quorum is away for a moment", async () => 
     await simulation.advanceTo(time);
     starts.push((await readIssues(simulation, inventory)).find(({ kind }) => kind === "deadlock")?.since);
   }
-  expect(starts).toContain(undefined);
-  expect([starts[0], starts.at(-1)]).toEqual([expect.any(Number), starts[0]]);
+  expect([...new Set(starts)]).toEqual([expect.any(Number)]);
 });
 
 test("a lock whose holders release late is not offered as left to expire", async () => {

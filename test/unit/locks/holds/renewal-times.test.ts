@@ -111,20 +111,19 @@ test("a lock with few renewals of its own is measured by the locks named like it
   expect(evidence[0]?.text).toBe("Not renewed for over 15s. Usual interval of jobs:*: up to 10s.");
 });
 
-test("only time that was read counts: a late reading misses no renewal, and a quorum must have been read", () => {
+test.for([
+  [2, ["stopped_renewing"]],
+  [3, []],
+] as const)("only time that a quorum was read counts: with %i silent nodes, the evidence is %j", ([silent, kinds]) => {
   const token = renew([10_000, 10_000, 10_000]);
   const renewedAt = now;
   now += 20_000;
   // What is known of the nodes is as old as the last renewal.
   expect(read(token, "jobs:1", renewedAt)).toEqual([]);
-  const evidenceWithout = (silent: number) => {
-    const old = statesAt(renewedAt, token).map((state) => ({ ...state, silent: "no answer" }));
-    const partly = [...old.slice(0, silent), ...statesAt(now, token).slice(silent)];
-    expect(store.judge("jobs:1", partly, contextAt(now), true).kind).not.toBe("removed");
-    return viewOf(store, "jobs:1", partly, contextAt(now)).evidence.map(({ kind }) => kind);
-  };
-  expect(evidenceWithout(2)).toEqual(["stopped_renewing"]);
-  expect(evidenceWithout(3)).toEqual([]);
+  const old = statesAt(renewedAt, token).map((state) => ({ ...state, silent: "no answer" }));
+  const partly = [...old.slice(0, silent), ...statesAt(now, token).slice(silent)];
+  expect(store.judge("jobs:1", partly, contextAt(now), true).kind).not.toBe("removed");
+  expect(viewOf(store, "jobs:1", partly, contextAt(now)).evidence.map(({ kind }) => kind)).toEqual(kinds);
 });
 
 test("renewals that are read late and some of them not at all are no shorter intervals", () => {
