@@ -28,7 +28,8 @@ test("an alert that another one replaces names it in every form", async () => {
 test("an alert about another lock is no successor", async () => {
   const { resolved, messages } = await replaceStuck("job:2");
   expect(resolved).toMatchObject({ cause: "stuck", successor: undefined });
-  expect(messages[0]).toContain("No action is needed");
+  expect(messages[0]).toContain("The hold ended, but it was not seen how.");
+  expect(messages.join()).not.toContain("Another alert continues");
   expect(messages.join()).not.toContain("job:2");
 });
 

@@ -80,6 +80,9 @@ describe.each([
       );
       if (time === 64) expect((await readOwn())[0]?.advice?.reason).toMatch(/Too few nodes|cannot be read/);
     }
-    if (client?.status !== "responsive") expect((await readDetail()).holder?.client).toEqual(client);
+    const after = (await readDetail()).holder?.client;
+    if (client?.status === "disconnected") expect(after).toEqual(client);
+    // The fault closes connections, which a paused process cannot open again.
+    if (client?.status === "unresponsive") expect(after?.status).toMatch(/^(unresponsive|disconnected)$/);
   });
 });
