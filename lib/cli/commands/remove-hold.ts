@@ -147,6 +147,8 @@ export async function holderOf(
   if (yes === true) throw new UsageError("--yes requires --holder ID (printed by show).");
   const lock = await session.readLock(resource);
   const found = lock.holder?.fingerprint ?? lock.nodes.find(({ reading }) => reading === "token")?.fingerprint;
+  if (found == null && lock.verdict === "possibly_held")
+    throw new UsageError(`Too few nodes responded to tell who holds ${formatName(resource)}. Treat it as held.`);
   if (found == null) throw new UsageError(`${formatName(resource)} has no holder on any node that responded.`);
   output.note(
     `${formatName(resource)} ${lock.verdict === "held" || lock.verdict === "at_risk" ? "is held by" : "has keys of"} ${found}${lock.holder?.label == null ? "" : ` (${plain(lock.holder.label)})`}.`,
