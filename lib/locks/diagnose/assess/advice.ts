@@ -136,7 +136,12 @@ const PAST: readonly AdviceRow[] = [
   },
   {
     when: ({ facts, raised }) =>
-      facts.isRevoked && !facts.verdict.noExpiry && has(raised, "queue_stalled") && !expiresSoon(facts),
+      facts.isRevoked &&
+      facts.certainty === "confirmed" &&
+      facts.areRulesLoaded &&
+      !facts.verdict.noExpiry &&
+      has(raised, "queue_stalled") &&
+      !expiresSoon(facts),
     advise: () =>
       forceExpire(
         "The lock was revoked, and blocks other clients until it expires. The old holder may consider it valid until then.",
