@@ -176,7 +176,7 @@ describeStores("the store", (newPlace) => {
     await record.close();
   });
 
-  test("loses its oldest actions when it is too large, and none of another cluster", async () => {
+  test("loses its oldest actions when it is too large, and those of another cluster only in a shared file", async () => {
     const place = await newPlace();
     const store = await Store.open(place, OWNER);
     const record = await ActionRecord.open(store, "");
@@ -188,14 +188,16 @@ describeStores("the store", (newPlace) => {
       Array.from({ length: 300 }, (_, at) => record.append({ ...entry(String(at)), at, details: details() })),
     );
     const trim = (maxBytes: number | null) => trimStore(store, NOW, { retentionMs: 7 * DAY_MS, maxBytes });
-    expect([await trim(null), await trim(2_000_000), await trim(500_000)]).toEqual([0, 0, 30]);
+    expect([await trim(null), await trim(2_000_000), await trim(500_000)]).toEqual([0, 0, store.isFile ? 31 : 30]);
     const kept = async () => (await record.list({ limit: 500 })).map(({ id }) => id);
     expect((await kept()).at(-1)).toBe("30");
     // Deleted rows no longer count, although they still take room on the disk.
     for (let times = 0; times < 20 && (await trim(500_000)) > 0; times += 1);
     expect(await trim(500_000)).toBe(0);
     expect((await kept()).length).toBeGreaterThan(50);
-    expect(await other.list({ limit: 9 })).toHaveLength(1);
+    expect(await other.list({ limit: 9 })).toMatchObject([
+      store.isFile ? { action: "audit.trimmed" } : { id: "other" },
+    ]);
     await Promise.all([record.close(), other.close()]);
   });
 });
