@@ -4,7 +4,7 @@ import { countOf, groupedBy, type HoldRecord } from "@/lib/contract";
 import type { Facts } from "./facts";
 import type { Ending, StoredAlert } from "./state";
 
-type End = NonNullable<HoldRecord["end"]> | "held" | "released_late";
+type End = NonNullable<HoldRecord["end"]> | NonNullable<HoldRecord["overwrite"]> | "held" | "released_late";
 
 const WORDS: Readonly<Record<End, readonly [one: string, many: string]>> = {
   released: ["was released", "were released"],
@@ -14,10 +14,12 @@ const WORDS: Readonly<Record<End, readonly [one: string, many: string]>> = {
   expired: ["expired without a release", "expired without a release"],
   lost: ["lost its keys", "lost their keys"],
   unknown: ["ended, but it was not seen how", "ended, but it was not seen how"],
+  rewritten: ["had its key written again", "had their keys written again"],
+  replaced: ["had its value replaced", "had their values replaced"],
   held: ["continues, but is no longer critical", "continue, but are no longer critical"],
 };
 
-const UNFINISHED: readonly End[] = ["expired", "lost", "unknown"];
+const UNFINISHED: readonly End[] = ["expired", "lost", "unknown", "replaced"];
 const MAY_STILL_WORK =
   "A holder that did not release may still be working, and another client can take its lock now. Check that its work has stopped.";
 const STILL_BLOCKS =
@@ -42,7 +44,7 @@ export function describeEnding({ locks, issueKind, scope }: StoredAlert, facts: 
 function findEnd({ resource, fingerprint }: StoredAlert["locks"][number], facts: Facts): End {
   const hold = facts.findHold?.(resource, fingerprint);
   if (hold === undefined || hold.mayBeLostBy !== null) return "unknown";
-  return hold.end === "expired" && hold.releasedAt !== null ? "released_late" : (hold.end ?? "held");
+  return hold.end === "expired" && hold.releasedAt !== null ? "released_late" : (hold.overwrite ?? hold.end ?? "held");
 }
 
 /** The text of an alert. Once it has resolved, what it said of the holder is no longer current. */

@@ -38,10 +38,7 @@ export async function findAdvisedCommand(lock: LockDetail, session: Session): Pr
   const { command, buttons = [] } = lock.advice;
   if (command !== undefined) return { label: "To find the process, run this on its host", command };
   const mayBeRunning = lock.holderState === undefined || hasSignOfRunning(lock.holderState);
-  // A trace is unlikely to find the holder of an overdue lock that was never seen to be renewed.
-  const skipsTrace =
-    lock.severity !== null && lock.renewals === 0 && lock.firstSeenAt !== null && !lock.isAgeLowerBound;
-  const button = buttons.find((each) => each !== "find_holder" || !skipsTrace);
+  const [button] = buttons;
   const row = button && COMMANDS[button];
   // The steps for a running holder begin with stopping it.
   if (row === undefined || (button === "force_expire" && lock.advice.action !== "force_expire" && mayBeRunning))

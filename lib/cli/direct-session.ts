@@ -53,7 +53,7 @@ export async function openDirectSession(
 ): Promise<DirectSession> {
   const { config } = readSettings();
   const person = personOf(config);
-  const caller = createCaller(person ?? ANONYMOUS, userName());
+  const caller = { ...createCaller(person ?? ANONYMOUS, userName()), isDirect: true } as const;
   const options = {
     isDatabaseOptional: isRead(command, given.words) || given.values.emergency === true,
     readsAll: command.readsAll === true,
@@ -112,7 +112,7 @@ export function sessionOf(
     readLock(resource) {
       const range = { from: 0, to: Date.now(), limit: TIMELINE_HOLDS_MAX };
       const holds = store.isAvailable ? readHoldsOf(store, resource, range).catch(() => []) : undefined;
-      return inventory.lookup.detail(resource, undefined, holds, context.caller.person);
+      return inventory.lookup.detail(resource, undefined, holds, context.caller.person, context.caller.person);
     },
     async readLocks(resources) {
       const locks = await inventory.lookup.readLocks(resources);

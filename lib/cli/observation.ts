@@ -7,7 +7,6 @@ import {
   EVIDENCE_KINDS,
   type Evidence,
   type HoldList,
-  type HoldRecord,
   type LockDetail,
   type LockState,
   maySeeKey,
@@ -19,7 +18,7 @@ import {
   spelledValues,
   VERDICTS,
 } from "@/lib/contract";
-import { ABSENT_MS, addAlsoHeld, describeConnection, type Inventory } from "@/lib/locks";
+import { ABSENT_MS, describeConnection, type Inventory } from "@/lib/locks";
 import { checkTracking } from "@/lib/masters";
 import type { Arguments, Output } from "./command";
 import { reportGaps } from "./gaps";
@@ -51,16 +50,6 @@ function needsHistory({ qualifier, value }: SearchWord): boolean {
   return EVIDENCE_KINDS.some((kind) => kind.startsWith(prefix) && !INSTANT_EVIDENCE.includes(kind));
 }
 
-/** Advice from one reading must not contradict an issue that took a console longer to see. @param latest the lock's latest stored hold */
-export function deferToRecordedIssue(lock: LockDetail, latest: HoldRecord | undefined): LockDetail {
-  if (latest?.end !== null || latest.fingerprint !== lock.holder?.fingerprint) return lock;
-  const { evidence = [] } = latest.conditions.find(({ until }) => until === null) ?? {};
-  const isSeen = evidence.every((kind) => lock.evidence.some((each) => each.kind === kind));
-  if (isSeen || !["none", "wait", "investigate"].includes(lock.advice.action)) return lock;
-  const reason = `When a console last recorded this lock, it had an issue that one reading cannot confirm (${evidence.join(", ")}). Ask that console with --url, or open the lock's page.`;
-  return { ...lock, advice: { action: "investigate", reason, check: null } };
-}
-
 /** Adds what a console's trace saw of the holders of possible locks. */
 export async function addTracedHolders<Lock extends LockState>(
   locks: readonly Lock[],
@@ -79,7 +68,7 @@ export async function observeLock(
 ): Promise<LockDetail> {
   let lock = await session.readLock(resource);
   if (session.direct === null) return lock;
-  const { inventory, rules, store } = session.direct.cluster;
+  const { inventory } = session.direct.cluster;
   if (isHolderWaiting(lock, inventory)) {
     await readAllKeys(session, output, signal);
     await inventory.listClients();
@@ -91,11 +80,7 @@ export async function observeLock(
     const holder = { text: describeConnection(traced.holder.connection, lock.readAt), isKnown: true };
     lock = { ...traced, unknownHolder: undefined, facts: lock.facts && { ...lock.facts, holder } };
   }
-  const { readHoldsOf } = await import("@/lib/history");
-  const range = { from: 0, to: Date.now(), limit: 1 };
-  const [latest] = store.isAvailable ? await readHoldsOf(store, resource, range).catch(() => []) : [];
-  const { person } = session.direct.caller;
-  return addAlsoHeld(deferToRecordedIssue(lock, latest), person, { namesakes: inventory.namesakes, rules });
+  return lock;
 }
 
 /** Only then can the lock be part of a chain or a deadlock, which is worth reading all locks. */

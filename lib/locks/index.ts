@@ -2,7 +2,7 @@
 
 export { sleep, waitAtMost } from "./common/timing";
 export { boundValidityMs } from "./diagnose/assess/actions";
-export { explainFairQueue, processExited, workStopped } from "./diagnose/assess/phrases";
+export { explainFairQueue, PAUSE_ATTEMPTS, processExited, workStopped } from "./diagnose/assess/phrases";
 export { IncidentLog } from "./diagnose/incidents/incident-log";
 export { concealName } from "./diagnose/waits/conclusions";
 export { type FairQueue, readFairQueues } from "./diagnose/waits/fair-queues";
@@ -16,7 +16,6 @@ export { ABSENT_MS } from "./observe/clients/directory";
 export type { KeyFate } from "./observe/mirror/continuity";
 export { contentOf } from "./observe/mirror/key-state";
 export { readTopology, type Topology } from "./observe/topology";
-export { addAlsoHeld } from "./query/detail/also-held";
 export { describeConnection } from "./query/detail/key-facts";
 export { Discovery } from "./query/discovery/discovery";
 export type { HeldFamily } from "./query/held-families";

@@ -42,7 +42,6 @@ export class Inventory {
   readonly keys: KeyHistory;
   readonly record: RecordExchange;
   readonly freshness: CatchUp;
-  readonly namesakes: NamesakeReader;
   readonly shared: SharedWork;
   readonly progress: Parts["progress"];
   readonly clients: Parts["clients"];
@@ -70,10 +69,21 @@ export class Inventory {
     this.freshness = new CatchUp(parts, this.shared);
     this.names = new KnownNames(store, mirror.patterns);
     const { names, freshness } = this;
-    this.lookup = new LockLookup({ options, mirror, clients, tracing, store, names, opened, possible, freshness });
+    const namesakes = new NamesakeReader(options);
+    this.lookup = new LockLookup({
+      options,
+      namesakes,
+      mirror,
+      clients,
+      tracing,
+      store,
+      names,
+      opened,
+      possible,
+      freshness,
+    });
     this.keys = new KeyHistory({ clock: options.clock, mirror, store, holders, traces });
     this.record = new RecordExchange(parts);
-    this.namesakes = new NamesakeReader(options);
     this.progress = parts.progress;
     this.clients = clients;
     this.tracing = tracing;

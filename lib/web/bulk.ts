@@ -151,7 +151,7 @@ export async function takeAway(
     const refusal = reportEmergencyOffer(item, details) ?? reportDoubt(item, details);
     if (refusal !== null) return refusal;
     const text = `${describeFailure(error, dryRun)}${requestId === null ? "" : ` Request ID: ${requestId}`}`;
-    return mayHaveApplied(error, dryRun) ? report(item, "unknown", text) : await reportError(item, code, text);
+    return mayHaveApplied(error, dryRun) ? report(item, "unknown", text) : await reportError(item, code, text, details);
   } finally {
     if (!dryRun) refresh([id]);
   }
@@ -189,7 +189,7 @@ async function reportOf(item: BulkItem, result: BulkAnswer["items"][number] | un
   if (result?.answer != null) return report(item, outcomeOf(result.answer), null, result.answer);
   if (result?.error == null) return report(item, "unknown", "The console returned no result.");
   const { code, message, details } = result.error;
-  const refusal = reportDoubt(item, details) ?? (await reportError(item, code, message));
+  const refusal = reportDoubt(item, details) ?? (await reportError(item, code, message, details));
   return reportEmergencyOffer(item, details) ?? { ...refusal, error: result.error };
 }
 
@@ -210,9 +210,11 @@ function reportDoubt(item: BulkItem, details: unknown): BulkReport | null {
   return { ...report(item, "changed", `${reason} Preview again to retry, or to skip this check.`), isInDoubt: true };
 }
 
-async function reportError(item: BulkItem, code: string, message: string): Promise<BulkReport> {
+async function reportError(item: BulkItem, code: string, message: string, details: unknown): Promise<BulkReport> {
   switch (code) {
     case "lock_changed":
+      if (typeof details === "object" && details !== null && "isRewritten" in details)
+        return report(item, "changed", message);
       return (await isFree(item.id))
         ? report(item, "gone", "The key no longer exists.")
         : report(

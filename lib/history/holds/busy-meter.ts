@@ -72,8 +72,12 @@ export class BusyMeter {
         });
       }
     };
-    for (const { hold } of ended) count(hold, this.#close(hold) ?? hold.startedAt, hold.seenAt, hold.isExempt ? 0 : 1);
-    for (const hold of selectBusiest(inferred))
+    // The parts of one long hold must not look like the many holds of a saturated lock.
+    for (const { hold } of ended) {
+      const holds = hold.isExempt || hold.overwrite === "rewritten" ? 0 : 1;
+      count(hold, this.#close(hold) ?? hold.startedAt, hold.seenAt, holds);
+    }
+    for (const hold of selectBusiest(inferred.filter(({ isRewrite }) => !isRewrite)))
       count(hold, hold.endedAt - (hold.heldMs ?? this.#guessMs(hold)), hold.endedAt, 1);
     for (const { hold } of stored) {
       if (hold.purpose === "shared") continue;

@@ -72,6 +72,7 @@ export function toLockState(
     noExpiry: verdict.noExpiry,
     purpose: facts.purpose,
     firstSeenAt: hold.firstSeenAt === null ? null : toEpoch(hold.firstSeenAt, context),
+    notFreeSince: hold.occupiedSince === undefined ? undefined : toEpoch(hold.occupiedSince, context),
     isAgeLowerBound: (hold.firstSeenAt !== null && !hold.isStartExact) || undefined,
     renewals: hold.renewals,
     lastRenewedAt: lastRenewedAt === null ? null : toEpoch(lastRenewedAt, context),

@@ -179,7 +179,8 @@ export class LockStore {
     const isNewPeriod = isExpiryMoved && !has(before.assessment.conditions, "uneven_expiry");
     const { facts, uneven } = this.#gatherFacts(counted, isNewPeriod ? null : before?.uneven, context);
     const { claims } = counted.known;
-    const row = new LockRow({ states, facts, assessment: this.#assess(facts), proof, claims, uneven }, context);
+    const assessment = this.#assess(facts);
+    const row = new LockRow({ states, facts, assessment, proof, claims, uneven, before }, context);
     this.holds.noteAssessment(resource, summarizeForHold(facts, row));
     this.neighbors.noteLock(row);
     this.queues.noteLock(row);
@@ -473,7 +474,7 @@ export class LockStore {
       deadlock: this.waits.findDeadlock(resource, fingerprint),
       trace: this.traces.find(resource, fingerprint, firstSeenAt),
       tracedAt: this.traces.endedAt.get(resource),
-      isData: this.conclusions.hasFoundData(resource) && states.some(({ key }) => key?.valueKind === "other"),
+      isData: this.conclusions.hasFoundData(resource) && states.some(({ key }) => key && key.valueKind !== "token"),
       isAccessed: this.accesses.isAccessed(resource, { fingerprint, firstSeenAt }),
       hasReturned: hasReturned(holds, fingerprint, states),
       isForceExpireUnfinished: isForceExpireUnfinished(forced, { verdict, nodes, now, hold }),

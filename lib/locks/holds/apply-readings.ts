@@ -11,6 +11,7 @@ import { hasToken, trackDepartures } from "./departures";
 import { decideEnd, replacesEnd } from "./ending";
 import { findEarliestEnd, findFate } from "./fates";
 import { isHeld, type Observation, type Reading, type Sight } from "./observation";
+import { judgeOverwrite } from "./overwrite";
 import { proveActivity, proveByReading, proveByRelease } from "./proven-span";
 import { advanceRenewals, resumeRenewals } from "./renewal-times";
 import { isProbablySameHold } from "./same-hold";
@@ -20,8 +21,18 @@ import { MERGE_EVENTS_MS } from "./timeline";
 import { isLowerBound, type TtlRange } from "./ttl";
 import { FRESH_MS, recallWatched } from "./watched";
 
-/** The state before the first reading of a token. @param before the lock's previous hold, as it was until this reading */
-export function begin(resource: string, seen: Reading, before: HoldState | undefined): HoldState {
+/**
+ * The state before the first reading of a token.
+ *
+ * @param before the lock's previous hold, as it was until this reading
+ * @param overwrite how this reading has ended that hold
+ */
+export function begin(
+  resource: string,
+  seen: Reading,
+  before: HoldState | undefined,
+  overwrite: HoldRecord["overwrite"] = null,
+): HoldState {
   const { at, writtenAt, remainingMs, isFound } = seen;
   const record = createHold(resource, seen.fingerprint, Math.round(writtenAt));
   record.kind = seen.isRevoked ? "marker" : "keys";
@@ -42,16 +53,11 @@ export function begin(resource: string, seen: Reading, before: HoldState | undef
   const hold = createState(record);
   hold.fullMs = remainingMs;
   hold.startedAfter = seen.writtenAfter;
-  if (before !== undefined && mayContinue(before, seen))
-    hold.valueSince = before.valueSince ?? before.record.firstSeenAt;
+  if (before === undefined || overwrite === null) return hold;
+  hold.occupiedSince = before.occupiedSince ?? before.record.firstSeenAt;
+  hold.hasChangedValue = before.hasChangedValue || before.record.fingerprint !== seen.fingerprint;
+  if (overwrite === "rewritten") hold.valueSince = before.valueSince ?? before.record.firstSeenAt;
   return hold;
-}
-
-/** Whether a reading that does not continue a hold may still be of it. Renewals in quick succession look like a release and an acquire. */
-function mayContinue(hold: HoldState, { fingerprint, fate, writtenAt }: Reading): boolean {
-  const { record } = hold;
-  const isSameKey = fingerprint === record.fingerprint && writtenAt < (record.expiresAt ?? Number.POSITIVE_INFINITY);
-  return isLasting(hold) && isSameKey && fate === "rewritten";
 }
 
 /** Whether a reading is about this hold. A value that repeats was taken again if its keys had expired or were lost before it was written. */
@@ -133,7 +139,7 @@ export function applyAbsence(
   const { record } = hold;
   const { at, states } = sight;
   const wasLasting = record.end === null;
-  if (next !== undefined && mayContinue(hold, next)) hold.valueSince ??= record.firstSeenAt;
+  const overwrite = next === undefined ? null : judgeOverwrite(hold, next);
   // A release reaches one node after another, so a verdict of that moment was never true.
   if (next === undefined && at - (record.verdicts.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < MERGE_EVENTS_MS)
     record.verdicts = record.verdicts.slice(0, -1);
@@ -144,6 +150,8 @@ export function applyAbsence(
     if (next?.isRevoked || (isKnown && !isHidden && next?.verdict !== "possibly_held"))
       end(hold, sight, upsets, next?.isRevoked);
     else hold.isObserved = false;
+    if (record.end === "released") record.overwrite = overwrite;
+    if (record.overwrite === "rewritten") hold.valueSince ??= record.firstSeenAt;
   }
   endCondition(hold, wasLasting && hold.isObserved ? record.seenAt : at);
   hold.renewalTimes = null;
@@ -157,6 +165,7 @@ export function explainEnd(hold: Draft, upsets: readonly Upset[]): void {
   const decided = decideEnd(hold, ending, upsets);
   if (replacesEnd(decided, record)) {
     Object.assign(record, decided);
+    if (record.end !== "released") record.overwrite = null;
     hold.lastedUntil = Math.min(
       decided.seenAt,
       ...ending.departures.map((key) => findEarliestEnd(key, record, upsets)),

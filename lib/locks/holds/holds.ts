@@ -192,7 +192,8 @@ export class Holds {
     if (slot === undefined || !continues(slot.hold, seen, this.#upsets)) {
       const before = (slot ?? this.table.listPast(resource).at(-1))?.hold;
       if (slot !== undefined) this.#close(slot, absence, seen.at);
-      slot = this.#findResumable(resource, seen) ?? this.#begin(resource, seen, before);
+      const overwrite = slot?.hold.record.overwrite ?? null;
+      slot = this.#findResumable(resource, seen) ?? this.#begin(resource, seen, before, overwrite);
       this.table.open(slot);
     }
     const { renewalTimes, record } = slot.hold;
@@ -226,10 +227,17 @@ export class Holds {
   }
 
   /** Adds a hold of a confirmed family that no reading has shown. It never enters an overlap or the longest normal hold. */
-  noteInferred(hold: InferredHold, now: number, byLayout?: Purpose): void {
-    const purpose = this.findPurpose(hold.resource, byLayout ?? this.familyRecords.findLayoutPurpose(hold.resource));
+  noteInferred(inferred: InferredHold, now: number, byLayout?: Purpose): void {
+    const purpose = this.findPurpose(
+      inferred.resource,
+      byLayout ?? this.familyRecords.findLayoutPurpose(inferred.resource),
+    );
     const { age } = PURPOSES[purpose];
-    if (!isCountable(purpose, hold.heldMs)) return;
+    if (!isCountable(purpose, inferred.heldMs)) return;
+    // Writes to the current hold's key can look like short holds.
+    const { valueSince = null, record } = this.findCurrentState(inferred.resource) ?? {};
+    const isRewrite = (valueSince ?? record?.firstSeenAt ?? now) < inferred.endedAt - (inferred.heldMs ?? 0);
+    const hold = isRewrite ? { ...inferred, isRewrite } : inferred;
     const pattern = this.families.assign(hold.resource, now);
     this.ledger.countInferred(hold, pattern);
     const first = purpose === "job" ? this.#findFirstRun(hold.resource, hold.endedAt - (hold.heldMs ?? 0)) : undefined;
@@ -239,10 +247,7 @@ export class Holds {
       this.table.close(slot);
       this.#noteRerun(first, slot, now);
     }
-    // Renewals of the current hold can look like short holds.
-    const { valueSince = null, record } = this.findCurrentState(hold.resource) ?? {};
-    const mayBeRenewal = (valueSince ?? record?.firstSeenAt ?? now) < hold.endedAt - (hold.heldMs ?? 0);
-    if (hold.heldMs !== null && age !== null && !mayBeRenewal)
+    if (hold.heldMs !== null && age !== null && !isRewrite)
       this.baselines.expectations.count(hold.resource, hold.heldMs, age);
     const freeMs =
       hold.endedAt - (hold.heldMs ?? 0) - (this.#inferredEnds.get(hold.resource) ?? Number.NEGATIVE_INFINITY);
@@ -489,10 +494,10 @@ export class Holds {
     this.table.close(slot);
   }
 
-  #begin(resource: string, seen: Reading, before: HoldState | undefined): Slot {
+  #begin(resource: string, seen: Reading, before: HoldState | undefined, overwrite: HoldRecord["overwrite"]): Slot {
     this.families.note(resource);
     this.baselines.noteStart(resource, seen.ttl);
-    return { hold: begin(resource, seen, before) };
+    return { hold: begin(resource, seen, before, overwrite) };
   }
 
   /** The hold from before an outage or a restart of the console, if the lock still has its token. */

@@ -112,11 +112,12 @@ export class HoldLedger {
     const waitedMs = this.#waitedMs;
     this.#changed.clear();
     this.#waitedMs = new Map();
-    const inferred = this.#inferred.splice(0).map(({ hold: { resource, endedAt, heldMs }, pattern }) => ({
+    const inferred = this.#inferred.splice(0).map(({ hold: { resource, endedAt, heldMs, isRewrite }, pattern }) => ({
       resource,
       pattern,
       endedAt: Math.round(endedAt + epochOffsetMs),
       heldMs,
+      isRewrite,
     }));
     const started = this.#started.splice(0).map(({ pattern, at }) => ({ pattern, at: at + epochOffsetMs }));
     return { started, ended, inferred, stored, waitedMs };

@@ -102,6 +102,8 @@ export interface Reading {
   readonly scope: ValueScope;
   /** What an unbroken trace showed since the reading before, or else what tracking reported. */
   readonly fate: Exclude<KeyFate, "gap" | "unwatched">;
+  /** See `TracedChange`. */
+  readonly isCounted?: boolean;
   /** See `Recognition`. */
   readonly releasesByTtl?: boolean;
   readonly sharers?: Recognition["sharers"];
@@ -200,6 +202,7 @@ export function toReading(
     namesHolder: valueKind === "token",
     scope: values.find({ valueKind, clientTag, recognition, fingerprint }, hasKnownClient),
     fate: traced?.fate ?? (isExpiryMoved ? (changes.some(isTwoWrites) ? "rewritten" : "renewed") : "unchanged"),
+    isCounted: traced?.isCounted,
     releasesByTtl: recognition?.releasesByTtl === true,
     sharers: recognition?.sharers,
     findHolder: states.some(({ key }) => key?.clientTag) ? bindHolder(context, fingerprint, states) : null,

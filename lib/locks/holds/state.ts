@@ -36,8 +36,12 @@ export interface Draft {
   tracedEnd: EndInTrace | null;
   /** Its holder shortened the TTL, and sent a release after the key had expired. */
   isReleasedAfterLastTtl: boolean;
-  /** Set if it may be a part of a longer hold, which tracking cannot tell from several with one value: when that value was first seen. */
+  /** Set if it may be a part of a longer hold whose key is rewritten: when the first part was first seen. */
   valueSince: number | null;
+  /** Set if nothing shows that the hold before it had ended: since when the key was not seen free. */
+  occupiedSince: number | null;
+  /** Its value differs from that of the hold before, which was not seen to end. */
+  hasChangedValue: boolean;
   /** When a reading first showed its quorum. */
   quorumAt: number | null;
   /** How many of its client's reports listed it after its end, and the time of the last. */
@@ -79,6 +83,8 @@ export function createState(record: HoldRecord): Draft {
     tracedEnd: null,
     isReleasedAfterLastTtl: false,
     valueSince: null,
+    occupiedSince: null,
+    hasChangedValue: false,
     quorumAt: null,
     claims: 0,
     claimedAt: null,
@@ -104,7 +110,7 @@ export function createState(record: HoldRecord): Draft {
 }
 
 export function createEstimatedState(
-  { resource, endedAt, heldMs }: InferredHold,
+  { resource, endedAt, heldMs, isRewrite }: InferredHold,
   pattern: string,
   purpose: Purpose,
 ): Draft {
@@ -114,6 +120,7 @@ export function createEstimatedState(
   record.isStartExact = heldMs !== null;
   record.isEstimated = true;
   record.end = "released";
+  record.overwrite = isRewrite ? "rewritten" : null;
   record.endedAt = Math.round(endedAt);
   record.seenAt = record.endedAt;
   return { ...createState(record), isConfirmed: true, isCounted: true };

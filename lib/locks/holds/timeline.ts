@@ -25,15 +25,21 @@ const ENDS: Partial<Record<NonNullable<HoldRecord["end"]>, Omit<Event, "at">>> =
     text: "Missing after a failover or restart: released or lost. Its holder may still be running.",
   },
 };
+const OVERWRITES: Readonly<Record<NonNullable<HoldRecord["overwrite"]>, Omit<Event, "at">>> = {
+  rewritten: { kind: "verdict", text: "Rewritten: the key was not seen free, so the hold may go on." },
+  replaced: { kind: "verdict", text: "Replaced by another value: the key was not seen free." },
+};
 const HIDDEN: Omit<Event, "at"> = { kind: "verdict", text: "No longer listed: a rule marks it as not a lock." };
 const ACTION_KINDS = { force_expire: "forced", revoke: "revoked", request_release: "verdict" } as const;
 
 /** The latest events of a lock as text. @param holds oldest first, on the same clock as `now` */
 export function describeTimeline(holds: readonly HoldRecord[], now: number): LockEvent[] {
   const tokens = new Set<string | null>();
-  const events = holds.slice(-EVENTS_MAX).flatMap((hold) => {
+  const events = holds.slice(-EVENTS_MAX).flatMap((hold, index, shown) => {
     const { fingerprint } = hold;
-    const arrival = describeArrival(hold, fingerprint !== null && tokens.has(fingerprint));
+    // The end of the hold before already tells of the write.
+    const isOverwrite = shown[index - 1]?.overwrite && hold.isHandedOver;
+    const arrival = isOverwrite ? [] : describeArrival(hold, fingerprint !== null && tokens.has(fingerprint));
     tokens.add(fingerprint);
     return [...arrival, ...describeCourse(hold, now), ...describeEnd(hold)].map((event) => ({ ...event, fingerprint }));
   });
@@ -87,7 +93,8 @@ function describeEnd(hold: HoldRecord): Event[] {
   return [...events, { at: releasedAt, kind: "verdict", text }];
 }
 
-function describeCause({ end, loss, mayBeLostBy }: HoldRecord): Omit<Event, "at"> | undefined {
+function describeCause({ end, loss, mayBeLostBy, overwrite }: HoldRecord): Omit<Event, "at"> | undefined {
+  if (overwrite !== null) return OVERWRITES[overwrite];
   if (end === "lost" && loss !== null) return { kind: "verdict", text: `Lost. ${describeLoss(loss)}` };
   if (mayBeLostBy === null) return undefined;
   return { kind: end === "released" ? "released" : "verdict", text: `Released or ${LOSS_LABELS[mayBeLostBy]}.` };

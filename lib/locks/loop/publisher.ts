@@ -69,7 +69,7 @@ export class Publisher {
     const changes = this.#changes.get(resource) ?? [];
     const first = changes.find(({ node }) => node === change.node);
     if (first === undefined) this.#changes.set(resource, [...changes, change]);
-    else if (change.write !== undefined) changes[changes.indexOf(first)] = { ...first, write: change.write };
+    else changes[changes.indexOf(first)] = { ...first, isSingleWrite: false, write: change.write ?? first.write };
   }
 
   /** The locks whose assessment has thrown since the last call. */

@@ -111,6 +111,8 @@ export class Reader {
           delayMs: delay.recentMs,
         })
       : undefined;
-    return { node, fingerprint, readAt, knownUntil, writtenAt, changedAt, stall, write };
+    const [only] = reports?.length === 1 && stall === undefined ? reports : [];
+    const isSingleWrite = only !== undefined && only.firstAt === only.lastAt && !only.isPaired;
+    return { node, fingerprint, readAt, knownUntil, writtenAt, changedAt, stall, isSingleWrite, write };
   }
 }

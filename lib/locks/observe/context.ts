@@ -15,6 +15,10 @@ export interface ViewContext {
   readonly readAt: number;
   /** Wall clock minus monotonic clock, without the jitter of reading them one after the other. */
   readonly epochOffsetMs?: number;
+  /** When the console began to read all keys; left out before that. */
+  readonly startedAt?: number | undefined;
+  /** Since when every reachable node has reported its changes; infinite if one is polled. */
+  readonly trackedSince?: number;
   readonly votingNodes: number;
   /** Masters refuse writes, so that too few are left for a quorum. */
   readonly refusesWrites?: boolean;
@@ -43,11 +47,13 @@ export interface ViewContext {
   readonly holders?: TraceView;
 }
 
-/** What an unbroken trace shows between two readings that have the same value. */
+/** What an unbroken trace shows between two readings of a held key. */
 export interface TracedChange {
   readonly fate: "kept" | "ended";
   /** Only refused clients have changed its TTL. */
   readonly isByOthers: boolean;
+  /** Only `INCR` or `DECR` has changed its value. */
+  readonly isCounted?: boolean;
 }
 
 export interface ThreadsOfLock {

@@ -48,7 +48,6 @@ import {
   readReruns,
   readStats,
 } from "@/lib/history";
-import { addAlsoHeld } from "@/lib/locks";
 import { type ActionContext, type ConsoleContext, keyFilterOf, share } from "../context";
 import { lockParamsSchema } from "../input";
 import { readExactKey } from "./exact-key";
@@ -101,11 +100,10 @@ export const readLock = endpoint("GET /locks/{id}", {
 });
 
 async function readDetail(resource: string, { cluster, caller }: ActionContext): Promise<LockDetail> {
-  const { inventory, rules, store, wallClock } = cluster;
+  const { inventory, store, wallClock } = cluster;
   const stored = readHoldsOf(store, resource, { from: 0, to: Math.round(wallClock()), limit: TIMELINE_HOLDS_MAX });
   const inTime = Promise.race([stored.catch(() => []), sleep(STORED_WAIT_MS, [], { ref: false })]);
-  const lock = await inventory.lookup.detail(resource, caller.person, inTime);
-  return addAlsoHeld(lock, caller.person, { namesakes: inventory.namesakes, rules });
+  return inventory.lookup.detail(resource, caller.person, inTime, caller.person, caller.person);
 }
 
 export const listHolds = endpoint("GET /locks/{id}/holds", {

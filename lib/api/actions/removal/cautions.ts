@@ -2,7 +2,6 @@
 
 import { describeClient, type HolderClient, type HolderConnection, type LockDetail } from "@/lib/contract";
 import { processExited, type ValueScope, workStopped } from "@/lib/locks";
-import { isDocument } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
 import type { Warning } from "./answer";
 import { NO_TTL } from "./hold-decision";
@@ -10,9 +9,6 @@ import { formatExpiry } from "./hold-id";
 import type { Target } from "./read-target";
 import type { RemovalRequest } from "./request";
 import { needsOptIn, type VerifiedTarget } from "./verify-target";
-
-const MAY_NOT_BE_LOCK =
-  "This key may not be a lock. If it is a session, credential or cache entry, this action destroys its value permanently.";
 
 const MAY_BE_COUNTER =
   "The value is a number, and only a rule calls it a lock. If it is a semaphore, latch or counter, deleting it corrupts the count.";
@@ -83,16 +79,8 @@ export function describeCautions(context: ActionContext, request: RemovalRequest
 }
 
 /** Why the key may not be a lock; null if it is one. */
-export function findDoubt({ isNumber, key, identity, detail }: Target): string | null {
-  if (isNumber) return MAY_BE_COUNTER;
-  const { rule, certainty, confirmedBy, trace } = detail;
-  const hasDocument = isDocument(key.value, identity?.recognition ?? null);
-  if (trace?.conclusions[0]?.kind === "data_key") return `A trace found data under this name. ${MAY_NOT_BE_LOCK}`;
-  if (rule?.kind === "not_locks")
-    return `The rule ${rule.pattern} marks matching keys as not locks. ${MAY_NOT_BE_LOCK}`;
-  if (hasDocument && (confirmedBy === "rule" || confirmedBy === "configuration"))
-    return `The name matches ${rule ? `the rule ${rule.pattern}` : "a configured key pattern"}, but the value looks like a document. ${MAY_NOT_BE_LOCK}`;
-  return certainty === "possible" ? MAY_NOT_BE_LOCK : null;
+export function findDoubt({ isNumber, detail }: Target): string | null {
+  return isNumber ? MAY_BE_COUNTER : (detail.dataWarning ?? null);
 }
 
 /** What the value leaves open about the hold. @param expiresAt the expiry times that are compared, if any */

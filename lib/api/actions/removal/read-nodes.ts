@@ -3,6 +3,7 @@
 import { AppError, describeRefusals, readableKey } from "@/lib/contract";
 import { type Fault, type NodeReading, quorumOf } from "@/lib/engine/core";
 import { fingerprintOfBytes } from "@/lib/engine/redis";
+import { PAUSE_ATTEMPTS } from "@/lib/locks";
 import { asSighting, type KeyReading, type Master } from "@/lib/masters";
 import type { Identity } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
@@ -50,7 +51,7 @@ export async function readNode(
 }
 
 /** The error for a token that no reading shows: `lock_changed`, or `quorum_unreachable` if too few nodes answered. */
-export function createNotHeldError(resource: string, nodes: readonly NodeRead[]): AppError {
+export function createNotHeldError(resource: string, nodes: readonly NodeRead[], isRewritten = false): AppError {
   const answered = nodes.filter(({ reading }) => reading.kind !== "unknown").length;
   const votes = nodes.map(({ master, reading: { kind, ...facts }, fault }) => {
     return { node: master.id, vote: fault ?? kind, ...facts };
@@ -69,6 +70,13 @@ export function createNotHeldError(resource: string, nodes: readonly NodeRead[])
     );
     return new AppError("quorum_unreachable", [message, ...refusals].join(" "), { details: { votes } });
   }
+  if (isRewritten) return createRewrittenError({ votes });
   const message = "No node holds this token anymore. Nothing was changed.";
   return new AppError("lock_changed", message, { details: { votes } });
+}
+
+/** The refusal for a key that has had another value since the preview, but was not seen free. */
+export function createRewrittenError(details: object = {}): AppError {
+  const message = `The key is still there, but its value has changed. Nothing was changed by the console. If the value keeps changing, check that the holder's work has stopped, ${PAUSE_ATTEMPTS}, and preview again.`;
+  return new AppError("lock_changed", message, { details: { ...details, isRewritten: true } });
 }

@@ -77,7 +77,8 @@ export async function readTarget(
   const match =
     read.find(({ reading }) => reading.kind === "token" && reading.fingerprint === fingerprint) ??
     (group === null ? undefined : read.find(({ identity }) => identity?.recognition.group === group));
-  if (match === undefined || match.key === null) throw createNotHeldError(resource, read);
+  if (match === undefined || match.key === null)
+    throw createNotHeldError(resource, read, detail.notFreeSince !== undefined);
 
   const { key, identity } = match;
   const isNumber = allowsNumber && identity?.recognition.id === NUMBER_LAYOUT_ID && detail.rule?.kind === "locks";

@@ -6,6 +6,7 @@ import { findEarlierRemovals } from "./earlier-removals";
 import { decideHold, type HoldDecision, type HoldEvidence, listExpiries, type NodeEvidence } from "./hold-decision";
 import { type CurrentValue, collectEvidence, type HoldCheck, measureAgeMs, startWatch } from "./hold-evidence";
 import { formatHoldId, parseExpiry, parseHoldId } from "./hold-id";
+import { createRewrittenError } from "./read-nodes";
 import type { RemovalRequest } from "./request";
 
 /** A request counts as a repeat for this long. After that, a scheduled job may use the same reason again. */
@@ -35,16 +36,19 @@ export interface VerifiedHold {
 /**
  * Verifies that a lock is still in the hold that the operator saw. A first dry run starts to watch the key.
  *
+ * @param isRewritten the key was written without being seen free, which changes only the words of a refusal
  * @throws AppError lock_changed, record_unavailable
  */
 export async function verifyHold(
   context: ActionContext,
   request: RemovalRequest,
   value: CurrentValue,
+  isRewritten: boolean,
 ): Promise<VerifiedHold> {
   const { fingerprint, holdId, dryRun } = request;
+  const createEndedError = (): AppError => (isRewritten ? createRewrittenError() : new AppError("lock_changed", ENDED));
   const previewed = holdId === undefined ? null : parseHoldId(holdId);
-  if (previewed !== null && previewed.fingerprint !== fingerprint) throw new AppError("lock_changed", ENDED);
+  if (previewed !== null && previewed.fingerprint !== fingerprint) throw createEndedError();
   const check: HoldCheck = {
     ...value,
     request,
@@ -58,7 +62,7 @@ export async function verifyHold(
     evidence = await collectEvidence(context, check);
   let decision = decideHold(evidence);
   if (decision.kind === "unverified" && started === null) decision = await decideWithAuditLog(context, check, evidence);
-  if (decision.kind === "ended") throw new AppError("lock_changed", ENDED);
+  if (decision.kind === "ended") throw createEndedError();
   if (decision.kind === "unclear") throw new AppError("lock_changed", UNCLEAR, { details: { doubt: "later_hold" } });
 
   const { expiresAt } = decision;

@@ -34,7 +34,7 @@ export async function verifyTarget(
   const { resource, nodes, scope, detail } = target;
   const masters = nodes.filter(({ hasTarget }) => hasTarget).map(({ master }) => master);
   const value = { scope, masters, quorum: quorumOf(nodes.length) };
-  const hold = await verifyHold(context, request, value);
+  const hold = await verifyHold(context, request, value, detail.notFreeSince !== undefined);
   // Last, and with the newest assessment too, since a slow node can delay each earlier step.
   if (request.statuses !== undefined || request.skipConnected)
     for (const lock of [detail, ...context.cluster.inventory.findListed([resource])])
@@ -45,7 +45,7 @@ export async function verifyTarget(
     async reverify(master) {
       // Without a preview, no watch could tell a renewal from a later hold.
       if (request.holdId === undefined) return null;
-      return verifyHold(context, request, { ...value, masters: [master] }).then(
+      return verifyHold(context, request, { ...value, masters: [master] }, false).then(
         (verified) => verified.expiresAt,
         (error) => (AppError.is(error) ? null : Promise.reject(error)),
       );

@@ -43,8 +43,10 @@ export interface Refusals {
  * Everything that is recorded about one token of a lock. Times are monotonic milliseconds in lib/locks and Unix time outside. Lists are replaced,
  * never changed, since most holds share the empty ones. This is a stored format: see `encodeHold`.
  */
-export interface HoldRecord extends Omit<Hold, "validUntil" | "connection"> {
+export interface HoldRecord extends Omit<Hold, "validUntil" | "connection" | "overwrite"> {
   resource: string;
+  /** See `judgeOverwrite`. */
+  overwrite: NonNullable<Hold["overwrite"]> | null;
   /** Only `hold` had a holder. `keys` never had a quorum, `marker` is what a revoke wrote, and `unseen` is only known from an action. */
   kind: "hold" | "keys" | "marker" | "unseen";
   /** Its family at that time. Empty until the hold is counted or stored. */
@@ -120,6 +122,7 @@ export function createHold(resource: string, fingerprint: string | null, at: num
     expiresAt: null,
     endedAt: null,
     end: null,
+    overwrite: null,
     lostBy: null,
     mayBeLostBy: null,
     loss: null,
@@ -262,6 +265,7 @@ export function toApiHold(hold: HoldRecord, maySeeKey: boolean): Hold {
     ...{ fingerprint, client, label, startedAt, isStartExact, endedAt, end, ttlMs, renewals },
     ...{ releasedAt, holderLostAt, waits, conditions, actions, lostBy, mayBeLostBy, provenFrom, provenUntil },
     validUntil: Number.isFinite(validUntil) ? validUntil : null,
+    ...(hold.overwrite !== null && { overwrite: hold.overwrite }),
     ...(hold.purpose !== "mutex" && { purpose: hold.purpose }),
     ...(ttlMs !== findExactTtl(hold) && { isTtlLowerBound: true }),
     ...(connection && { connection }),
@@ -282,6 +286,8 @@ export interface InferredHold {
   readonly endedAt: number;
   /** Null if the messages could not be timed. */
   readonly heldMs: number | null;
+  /** A recorded hold lasted meanwhile, so the messages may be those of writes to its key. */
+  readonly isRewrite?: boolean | undefined;
 }
 
 /** What has happened to confirmed locks since the last call, with Unix times. */

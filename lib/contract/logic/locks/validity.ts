@@ -22,12 +22,14 @@ export function formatValidityNote({ before, remainingMs, after }: ValidityNote)
   return before + (remainingMs === null ? UNLIMITED : formatDuration(remainingMs)) + after;
 }
 
-type Ending = Pick<Hold, "end" | "lostBy"> & Partial<Pick<Hold, "mayBeLostBy">>;
+type Ending = Pick<Hold, "end" | "lostBy"> &
+  Partial<Pick<Hold, "mayBeLostBy">> & { readonly overwrite?: Hold["overwrite"] | null };
 
 /** For example "expired", "lost in a flush" or "released or evicted". */
 export function describeHoldEnd(hold: Ending & Pick<Hold, "conclusions" | "isEstimated">): string {
   const { end, lostBy, mayBeLostBy, conclusions } = hold;
   if (end === null) return "still held";
+  if (hold.overwrite) return hold.overwrite;
   if (hold.isEstimated) return "released (estimated)";
   if (lostBy) return LOSS_LABELS[lostBy];
   if (conclusions?.some(({ kind }) => kind === "unchecked_delete")) return `probably ${LOSS_LABELS.deletion}`;

@@ -91,6 +91,7 @@ export function explainSuccession(
   const measureGap = ([first, second]: Pair): number => Math.max(0, second.startedAt - (first.endedAt ?? 0));
   const [pair] = listPairs(holds)
     .filter(([{ end, mayBeLostBy, purpose }]) => end === "released" && mayBeLostBy === null && purpose !== "leader")
+    .filter(([{ overwrite }]) => overwrite !== "rewritten")
     .sort((a, b) => measureGap(a) - measureGap(b));
   if (pair === undefined) return undefined;
   const [first, second] = pair;
@@ -112,7 +113,10 @@ export function explainSuccession(
             "Record that the work is done, and check that under the lock. For a scheduled task, you can instead keep the lock until its time slot is over.",
         };
   const removal = `The first hold's key was removed ${second.isStartExact ? `${formatDuration(measureGap(pair))} ` : ""}before the second began.`;
-  const summary = `${removal} If its holder released it, the runs did not overlap. But it may have been deleted by someone else, which looks the same; a trace shows who deletes it.`;
+  const replacement = "The key got another value without being seen free: one long hold, or two in a row.";
+  const summary = first.overwrite
+    ? replacement
+    : `${removal} If its holder released it, the runs did not overlap. But it may have been deleted by someone else, which looks the same; a trace shows who deletes it.`;
   return { ...answer, certainty: "successive", summary, cause };
 }
 

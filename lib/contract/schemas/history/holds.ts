@@ -56,6 +56,13 @@ export const holdSchema = z
         "How the hold ended; null for the current hold. `released` includes deletions that look like a release. " +
           "`lost`: the keys vanished without the holder's doing.",
       ),
+    overwrite: z
+      .enum(["rewritten", "replaced"])
+      .optional()
+      .describe(
+        "With the end `released`: the key was written without being seen free, so it may not have been released. " +
+          "`rewritten`: only a time, a count or its TTL changed. `replaced`: it got any other value.",
+      ),
     lostBy: lossCauseSchema
       .nullable()
       .describe("What removed the keys of a `lost` hold; null for other holds, and after a jump of a server's clock."),

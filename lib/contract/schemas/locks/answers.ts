@@ -202,6 +202,12 @@ export const lockSchema = z
     firstSeenAt: epochMs
       .nullable()
       .describe("When the console first saw the current token (Unix time in ms); null if unknown or there is none."),
+    notFreeSince: epochMs
+      .optional()
+      .describe(
+        "Since when the key was not seen free although it was written (Unix time in ms). " +
+          "That is one long hold, or many in a row. Absent for an ordinary hold.",
+      ),
     isAgeLowerBound: z
       .literal(true)
       .optional()
@@ -319,6 +325,7 @@ export const lockDetailSchema = lockSchema
       .describe(
         "Its value, its name, a trace or a rule suggests that the key is not a lock. The advice then removes nothing.",
       ),
+    dataWarning: z.string().optional().describe("Why the key may not be a lock, for those who are about to remove it."),
     diagnosis: diagnosisSchema.describe("What is known about the lock, for display."),
     advice: adviceSchema.describe("What an operator should do."),
     rulesUnavailable: z

@@ -2,10 +2,9 @@
 
 import { type Advice, capitalize, expectsRenewal, PURPOSES, RESTART_WAITERS } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { suggestsData } from "@/lib/masters/layouts";
 import { measureHolderValidityMs } from "../../holds/validity";
 import { findRefusal } from "./actions";
-import { findRow } from "./assess";
+import { findRow, listEvidenceKinds } from "./assess";
 import { CLEARS_SOON_MS } from "./conditions/stuck";
 import type { DataSign } from "./data-signs";
 import { ESCALATION } from "./escalation";
@@ -13,6 +12,7 @@ import { type Assessment, type ConditionKind, has, isHeld, isSilent, type LockFa
 import { findHolderState } from "./holder-state";
 import { listHolderSteps } from "./holder-steps";
 import { offerRules } from "./offer-rules";
+import { adviseOnEndedHolds, countExpiries, hasEndedHolds, listApplicationSteps } from "./past-advice";
 import {
   addStep,
   EXPIRES_SOON_MS,
@@ -74,6 +74,14 @@ const FIRST: readonly AdviceRow[] = [
     when: ({ facts }) => isUndecided(facts),
     advise: ({ facts }) => wait(`Too few nodes are available to tell who holds the lock. ${adviseOnRestoring(facts)}`),
   },
+  {
+    // One reading must not contradict an issue that took a console longer to see.
+    when: (situation) => situation.issue?.severity !== "critical" && hasUnseenEvidence(situation),
+    advise: ({ facts }) =>
+      investigate(
+        `When a console last recorded this lock, it had an issue that one reading cannot confirm (${facts.recordedEvidence?.join(", ")}). Ask that console with --url, or open the lock's page.`,
+      ),
+  },
 ];
 
 /** Earlier holds, and locks that nobody holds. */
@@ -93,14 +101,20 @@ const PAST: readonly AdviceRow[] = [
   },
   { when: ({ series, facts }) => series !== undefined && !facts.isRevoked, advise: adviseOnWorst },
   {
-    when: ({ facts, worst }) =>
-      facts.keepsExpiring === true &&
+    when: ({ facts, worst, issue }) =>
+      (facts.keepsExpiring === true || (issue === null && facts.hold.renewals === 0 && countExpiries(facts) > 1)) &&
       !facts.isRevoked &&
       (worst === undefined || facts.hold.renewals === 0) &&
       !facts.verdict.noExpiry,
     advise(situation) {
+      const { facts } = situation;
       const { summary, steps = [] } = adviseOn("expiring")(situation);
-      return investigate(`It keeps expiring and being taken again. ${summary}`, CHECK_NAME, ...steps);
+      return investigate(
+        `It keeps expiring and being taken again. ${summary}`,
+        ...(facts.certainty === "confirmed" ? [] : [CHECK_NAME]),
+        ...steps,
+        ...(isHeld(facts) ? ["Go on only if work is blocked.", ...listHolderSteps(facts)] : []),
+      );
     },
   },
   {
@@ -120,13 +134,18 @@ const PAST: readonly AdviceRow[] = [
       ),
   },
   {
-    when: ({ facts, isFree }) => isFree && hasExpiredUnreleased(facts),
+    when: ({ facts, isFree }) => isFree && countExpiries(facts) > 0,
     advise: () =>
       investigate(
         "No key with this name. The previous hold expired without a release, so its holder may still be working, unless the key is meant to expire.",
         "Check in your application's logs whether that work has ended: another client can take the lock now.",
       ),
   },
+  {
+    when: ({ facts, isFree }) => isFree && listApplicationSteps(facts).length > 0,
+    advise: ({ facts }) => investigate("", ...listApplicationSteps(facts)),
+  },
+  { when: ({ facts, isFree }) => isFree && hasEndedHolds(facts), advise: ({ facts }) => adviseOnEndedHolds(facts) },
   {
     when: ({ isFree }) => isFree,
     advise: () =>
@@ -166,6 +185,14 @@ const WITHOUT_CONDITION: readonly AdviceRow[] = [
     when: ({ facts }) => facts.isInOutage,
     advise: () =>
       wait("Too few nodes accept writes for the holder to renew or release the lock. Restore the nodes first."),
+  },
+  {
+    when: ({ facts }) => listApplicationSteps(facts).length > 0 && !isSilent(facts),
+    advise({ facts }) {
+      const isNormal =
+        facts.purpose === "expire" || (facts.certainty === "confirmed" && describeNormalUse(facts) !== null);
+      return listApplicationSteps(facts).reduce(addStep, isNormal ? investigate("") : adviseWithSteps(facts, true));
+    },
   },
   { when: ({ facts }) => facts.purpose === "expire", advise: () => none(PURPOSES.expire.meaning) },
   {
@@ -266,10 +293,9 @@ function addDoubt(advice: SafeAdvice, { facts, worst }: Situation): SafeAdvice {
   return { ...advice, reason: `${doubt} ${advice.reason}`, summary };
 }
 
-function hasExpiredUnreleased({ previousHold: hold, purpose, resource, rule, holds }: LockFacts): boolean {
-  if (hold?.end !== "expired" || hold.releasedAt !== null || rule?.kind === "not_locks") return false;
-  const isData = suggestsData(resource, undefined) && !holds.some(({ isConfirmed }) => isConfirmed);
-  return !isData && purpose !== "expire" && hold.purpose !== "expire";
+function hasUnseenEvidence({ facts, assessment }: Situation): boolean {
+  const { recordedEvidence = [], verdict } = facts;
+  return recordedEvidence.some((kind) => !listEvidenceKinds(assessment, verdict.votes).includes(kind));
 }
 
 function isUnverified({ holder, nodes }: LockFacts): boolean {

@@ -1,4 +1,4 @@
-import { isHelperKey, suggestsData } from "@/lib/masters/layouts";
+import { confirmKey, isHelperKey, NO_FORM, suggestsData } from "@/lib/masters/layouts";
 import { HIDDEN_TYPE } from "../../observe/mirror/key-state";
 import type { LockFacts } from "./facts";
 
@@ -24,4 +24,18 @@ export function findDataSign({
   const isUnknownCollection = key.type !== "string" && key.recognition === null;
   if (key.valueShape === "json" || key.valueShape === "long" || isUnknownCollection) return "value";
   return suggestsData(resource, layout?.id) ? "name" : null;
+}
+
+const MAY_BE_DATA =
+  "This key may not be a lock. If it is a session, credential or cache entry, this action destroys its value permanently.";
+
+/** The warning before a removal of a key that may be data; undefined for a lock. */
+export function warnOfData(facts: LockFacts): string | undefined {
+  const { resource, key, rule, isData, certainty, confirmedBy } = facts;
+  if (isData) return `A trace found data under this name. ${MAY_BE_DATA}`;
+  if (rule?.kind === "not_locks") return `The rule ${rule.pattern} marks matching keys as not locks. ${MAY_BE_DATA}`;
+  const isDocument = key?.valueKind === "other" && key.valueForm === NO_FORM && confirmKey(resource, key) !== "layout";
+  if (isDocument && (confirmedBy === "rule" || confirmedBy === "configuration"))
+    return `The name matches ${rule ? `the rule ${rule.pattern}` : "a configured key pattern"}, but the value looks like a document. ${MAY_BE_DATA}`;
+  return certainty === "possible" && key !== null ? MAY_BE_DATA : undefined;
 }

@@ -153,7 +153,10 @@ function describeLongHold(facts: LockFacts): Statement {
 function describeAge(facts: LockFacts): string {
   const statedMs = measureStatedAgeMs(facts);
   if (statedMs !== null) return `Held for about ${formatAge(statedMs)}, according to its value`;
-  return `Held for ${atLeast(formatAge(measureValueAgeMs(facts)), !facts.hold.isStartExact)}`;
+  const age = formatAge(measureValueAgeMs(facts));
+  return facts.hold.maybeRetakenAt === undefined
+    ? `Held for ${atLeast(age, !facts.hold.isStartExact)}`
+    : `Not seen free for ${age}`;
 }
 
 /** An age or a wait alone does not tell a holder that has gone from one that hangs. */

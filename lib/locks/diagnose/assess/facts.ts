@@ -101,10 +101,16 @@ export interface LockFacts {
   readonly fairQueue?: FairQueue | undefined;
   /** A force-expire failed to wake its waiters, and none has acquired since. Also only for the detail. */
   readonly hasSleepers?: boolean;
-  /** The latest hold that has ended, with Unix times. This and the next two are also only for the detail. */
-  readonly previousHold?: HoldRecord | undefined;
+  /** The stored holds and those in memory, oldest first, with Unix times. This and the next five are also only for the detail. */
+  readonly recentHolds?: readonly HoldRecord[];
   /** The review of possible locks has this sign for it. */
   readonly keepsExpiring?: boolean;
+  /** A trace has concluded that the application uses the lock wrongly, and no later one says otherwise. */
+  readonly hasTracedMistake?: boolean;
+  /** A lock with this name is held in another database, or with another prefix. */
+  readonly isAlsoHeld?: boolean;
+  /** For a command: the evidence of the issue that a console has recorded for the current hold. */
+  readonly recordedEvidence?: readonly Evidence["kind"][] | undefined;
   /** It is not listed, and only read at intervals since someone opened it. */
   readonly isSampled?: boolean;
   /** When its last trace ended, also if that saw nothing. */
@@ -209,7 +215,7 @@ export function measureTimeLeft({ verdict, refusals }: Pick<LockFacts, "verdict"
   return (refusals?.extendsTtl ? null : verdict.freeFromMs) ?? Number.POSITIVE_INFINITY;
 }
 
-/** For how long the key has had its value. That is longer than `heldMs` where it may have been released and taken again. */
+/** The age of the hold through its rewrites. That is longer than `heldMs` where it may have been released and taken again. */
 export function measureValueAgeMs({ heldMs, hold, now }: LockFacts): number | null {
   return heldMs === null || hold.maybeRetakenAt === undefined ? heldMs : now - (hold.firstSeenAt ?? now);
 }

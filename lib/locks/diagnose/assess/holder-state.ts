@@ -1,6 +1,7 @@
 // Says what a holder is doing, from observations alone. Times are monotonic milliseconds.
 
 import type { HolderState } from "@/lib/contract";
+import { findDataSign } from "./data-signs";
 import { isHeld, type LockFacts } from "./facts";
 import { UNPROVEN_MS } from "./limits";
 
@@ -37,7 +38,19 @@ function findRenewalState(facts: LockFacts): HolderState["renewal"] {
   if (hold.renewals === 0 || hold.ttlJump !== undefined || verdict.noExpiry) return "unknown";
   if (hold.renewals === 1) return "once";
   if (refusals?.extendsTtl || hold.maybeRetakenAt !== undefined) return "ttl_reset";
-  return hold.rhythm !== null && now >= hold.rhythm.lateAt ? "late" : "renewing";
+  if (hold.rhythm !== null && now >= hold.rhythm.lateAt) return "late";
+  return isRenewedByHolder(facts) ? "renewing" : "ttl_reset";
+}
+
+/**
+ * Whether a new TTL is the holder's renewal. A new hold with the same value resets the TTL too, and so does hand-written
+ * code that sends EXPIRE after a refusal.
+ */
+export function isRenewedByHolder(facts: LockFacts): boolean {
+  const { holder, connection, hold, key, purpose, refusals } = facts;
+  if (refusals?.extendsTtl || hold.maybeRetakenAt !== undefined || findDataSign(facts) !== null) return false;
+  if (holder !== null || connection !== undefined) return true;
+  return key?.valueKind === "token" || key?.type !== "string" || purpose === "leader";
 }
 
 /** Whether a regular renewal is later than its library and purpose explain; or in how many milliseconds it will be. */

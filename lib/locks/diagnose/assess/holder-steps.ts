@@ -9,7 +9,8 @@ import {
   summarizeHolder,
   TRACE_MS_MAX,
 } from "@/lib/contract";
-import { listActions } from "./actions";
+import { isRandomTokenLayout } from "@/lib/masters/layouts";
+import { findRefusal, listActions } from "./actions";
 import { type LockFacts, wasTraced } from "./facts";
 import { findHolderState } from "./holder-state";
 import { describeRemoval, nameHolder, nameHost, processExited, type Step } from "./phrases";
@@ -20,6 +21,7 @@ const JAVA_LAYOUT = /^(redisson|shedlock|spring)/;
 const JAVA_CLIENT = /lettuce|jedis|redisson/i;
 /** The holder may be a whole server, and a child that outlives it goes on without the lock. */
 const STOP = "stop the whole process with its children, which interrupts all its other work.";
+const LOOK_AT_VALUE = "look at the key's value, which may name it (Show value on its page, or show --value).";
 const NOT_FOUND = "Finding nothing does not prove that it has exited";
 
 /** jstack omits virtual threads. */
@@ -30,8 +32,11 @@ export function listHolderSteps(facts: LockFacts): (string | Step)[] {
   const { holder, connection, purpose, hold } = facts;
   const { firstStep: look, ifItHangs } = PURPOSES[purpose];
   const firstStep: string | Step | null = look && ifItHangs ? { look, check: "If it hangs", action: ifItHangs } : look;
-  // Removing a shared lock would also take it from its healthy holders.
-  if (firstStep !== null && purpose === "shared") return [firstStep];
+  // Removing a shared lock would also take it from its healthy holders. Only a bare count never drops a dead one.
+  if (firstStep !== null && purpose === "shared")
+    return facts.layout?.sharers === undefined && findRefusal(facts) === undefined
+      ? [firstStep, describeRemoval(facts, "Only if that work has stopped")]
+      : [firstStep];
   // The process that took a unique lock has only queued the job.
   if (firstStep !== null && (purpose === "unique" || (holder === null && connection === undefined)))
     return [firstStep, describeRemoval(facts, "Only if its work is gone")];
@@ -91,14 +96,17 @@ export function describeSearch(facts: LockFacts): string | Step {
   if (traced !== undefined)
     return describeSearchByPort(facts, facts.showsAddresses ? hostOf(traced) : nameHost(facts), traced);
   const inLogs = "search your application's logs for the lock or its job.";
+  const find = mayNameHolder(facts) ? `Find the process: ${LOOK_AT_VALUE} Otherwise` : "Find the process:";
   // Only the process that ran a trace knows its addresses.
   if (trace?.clients === null)
     return `Find the process by its address, if the last trace showed a holder. Otherwise ${inLogs}`;
-  if (wasTraced(facts) || !mayRenewSoon(facts)) return `Find the process: ${inLogs}`;
-  return {
-    text: `Find the process: trace the lock to see who renews it (admin role), or ${inLogs}`,
-    buttons: ["find_holder"],
-  };
+  if (wasTraced(facts) || !mayRenewSoon(facts)) return `${find} ${inLogs}`;
+  return { text: `${find} trace the lock to see who renews it (admin role), or ${inLogs}`, buttons: ["find_holder"] };
+}
+
+/** A bare token names nobody, and a layout's label already has what its value says. */
+function mayNameHolder({ key, layout }: LockFacts): boolean {
+  return key !== null && !key.clientTag && !layout?.holderLabel && !isRandomTokenLayout(layout?.id ?? "");
 }
 
 function describeSearchByPort({ showsAddresses }: LockFacts, host: string, address: string): string | Step {
@@ -125,5 +133,5 @@ export function describeThreadDump({ layout, connection, showsAddresses }: LockF
   if (!JAVA_LAYOUT.test(layout?.id ?? "") && !(showsAddresses && JAVA_CLIENT.test(connection?.library ?? "")))
     return "";
   const thread = layout?.id.startsWith("redisson-") && layout.holderProcess ? ` (${layout.holderLabel})` : "";
-  return `Look at its thread${thread} a few times with ${THREAD_DUMP}. Judge its progress by its logs: a working thread can keep one stack, and asynchronous code has no thread.`;
+  return `Look at its thread${thread} a few times with ${THREAD_DUMP}. Judge its progress by its logs: a working thread can keep one stack. If the thread is missing, it has ended without unlock(), or the code is asynchronous: only code that calls lockAsync() or a reactive API can still be working.`;
 }

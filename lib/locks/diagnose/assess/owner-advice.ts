@@ -7,7 +7,7 @@ import { investigate, type SafeAdvice } from "./phrases";
 
 const THREADS_NAMED_MAX = 4;
 
-export const ONE_OR_MANY = "This is one long hold, or many by the same owner.";
+export const ONE_OR_MANY = "This is one long hold, or many in a row.";
 
 export function nameDeadlocked({ clients, threads }: Deadlock): string {
   if (threads.length === 0) return `${clients} clients`;
@@ -59,7 +59,8 @@ export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
       "Unless each attempt is meant to extend it, acquire with one command, SET with NX and PX, in place of SETNX and EXPIRE.",
     );
   if (facts.hold.maybeRetakenAt === undefined) return null;
-  if (wasTraced(facts) || facts.connection !== undefined) return investigate(ONE_OR_MANY, ...listHolderSteps(facts));
+  if (wasTraced(facts) || facts.connection !== undefined || facts.hold.hasChangedValue)
+    return investigate(ONE_OR_MANY, ...listHolderSteps(facts));
   return investigate(
     `${ONE_OR_MANY} Only a trace tells a renewal from a release and a new acquire.`,
     { text: "Trace the lock (admin role), or turn on Identify holders.", buttons: ["trace"] },

@@ -90,6 +90,9 @@ export function describeRemoval(
   const { howToClear, tip } = layout?.usage ?? {};
   if (refusal !== undefined && howToClear === undefined)
     return { text: `The console does not remove this key. ${refusal}`, buttons: [] };
+  // A force-expire compares the value, and an equal count may be that of another reader.
+  if (refusal === undefined && (facts.hold.hasChangedValue || facts.purpose === "shared"))
+    return { check, action: `${PAUSE_ATTEMPTS}, and then preview and force-expire.`, buttons: ["force_expire"] };
   const ways = [
     refusal === undefined ? "force-expire" : [],
     howToClear ?? (verdict.noExpiry || refusals?.extendsTtl ? [] : "wait for the TTL"),
@@ -100,6 +103,9 @@ export function describeRemoval(
     buttons: refusal === undefined ? ["force_expire"] : [],
   };
 }
+
+/** How to keep a value from changing between the preview and the action. */
+export const PAUSE_ATTEMPTS = "stop new attempts on this lock, let running ones finish";
 
 export const CHECK_UNIT =
   "The TTL is over a year. Check its unit, and whether the client passes a timestamp instead of a duration.";

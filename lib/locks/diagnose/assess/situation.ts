@@ -7,6 +7,7 @@ import type { SafeAdvice } from "./phrases";
 
 export interface Situation extends Pick<Assessment, "conditions" | "issue"> {
   readonly facts: LockFacts;
+  readonly assessment: Assessment;
   readonly dataSign: DataSign | null;
   readonly isFree: boolean;
   /** The conditions that have a severity and no explanation. */
@@ -22,7 +23,8 @@ export interface AdviceRow {
   advise(situation: Situation): SafeAdvice;
 }
 
-export function toSituation(facts: LockFacts, { conditions, issue }: Assessment): Situation {
+export function toSituation(facts: LockFacts, assessment: Assessment): Situation {
+  const { conditions, issue } = assessment;
   const active = conditions.filter(({ explainedBy }) => explainedBy === null);
   const raised = active.filter(({ severity }) => severity !== null);
   const own = raised.filter(({ kind }) => kind !== "force_expire_unfinished");
@@ -32,6 +34,7 @@ export function toSituation(facts: LockFacts, { conditions, issue }: Assessment)
   const mayBeOrphan = !facts.hold.isStartExact || facts.certainty === "possible";
   return {
     facts,
+    assessment,
     conditions,
     issue,
     dataSign: findDataSign(facts),

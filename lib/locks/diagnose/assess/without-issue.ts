@@ -5,6 +5,8 @@ import { isSilent, type LockFacts, measureValueAgeMs } from "./facts";
 import { findHolderState, hasRhythm } from "./holder-state";
 import { listHolderSteps } from "./holder-steps";
 import { findBaseline, hasBaseline } from "./limits";
+import { ONE_OR_MANY } from "./owner-advice";
+import { listExpirySteps } from "./past-advice";
 import { investigate, type SafeAdvice } from "./phrases";
 import { describeAgeDoubt } from "./stated-age";
 
@@ -13,6 +15,7 @@ const FAR_BEYOND_FACTOR = 3;
 const FAR_BEYOND_MS_MIN = 30_000;
 
 const ONLY_IF_BLOCKED = "Act only if work is blocked.";
+const NOT_SEEN_FREE = `The key was written again without being seen free. ${ONE_OR_MANY}`;
 const LOCK_OR_DATA = "This may be a lock, or data such as an idempotency key.";
 export const CHECK_NAME = "Check that your application uses this name as a lock.";
 
@@ -41,6 +44,7 @@ export function describeNormalUse(facts: LockFacts): string | null {
   if (describeConcern(facts) !== null || isSilent(facts)) return null;
   if (purpose === "leader")
     return findHolderState(facts)?.renewal === "renewing" ? `It is renewed on time. ${PURPOSES.leader.meaning}` : null;
+  if (hold.occupiedSince !== undefined) return null;
   const ageMs = holder?.heldMs ?? (hold.isStartExact ? measureValueAgeMs(facts) : null);
   const limitMs = hold.expected?.holdMs ?? findBaseline(hold)?.longestMs;
   if (ageMs === null || limitMs === undefined || ageMs > limitMs) return null;
@@ -51,15 +55,23 @@ export function describeNormalUse(facts: LockFacts): string | null {
 export function adviseWithSteps(facts: LockFacts, hasCondition: boolean): SafeAdvice {
   const concern = describeConcern(facts);
   const isConfirmed = facts.certainty === "confirmed";
-  const reasons = isConfirmed ? [concern ?? describeDoubt(facts)] : [LOCK_OR_DATA, concern ?? []].flat();
+  const reasons = isConfirmed
+    ? [concern ?? describeDoubt(facts)]
+    : [LOCK_OR_DATA, concern ?? (facts.hold.occupiedSince === undefined ? [] : NOT_SEEN_FREE)].flat();
   const first = isConfirmed ? [] : [CHECK_NAME];
-  const advice = investigate([...reasons, ONLY_IF_BLOCKED].join(" "), ...first, ...listHolderSteps(facts));
+  const advice = investigate(
+    [...reasons, ONLY_IF_BLOCKED].join(" "),
+    ...first,
+    ...listExpirySteps(facts),
+    ...listHolderSteps(facts),
+  );
   return concern !== null || hasCondition ? advice : { ...advice, action: "none" };
 }
 
 function describeDoubt(facts: LockFacts): string {
   const { purpose, hold, holder } = facts;
   const { meaning, age } = PURPOSES[purpose];
+  if (hold.occupiedSince !== undefined) return purpose === "mutex" ? NOT_SEEN_FREE : `${meaning} ${NOT_SEEN_FREE}`;
   if (purpose === "leader") return `${meaning} Too few renewals were seen to tell whether they are on time.`;
   if (age === null && !hasBaseline(hold))
     return `${meaning} A holder that hangs is found only by a rule with a hold time.`;

@@ -10,7 +10,7 @@ const DISCOVER_EVERY_MS = 5000;
 const BATCH_SIZE = 20;
 
 /** Waiters that were seen at every check of one hold. Times are monotonic milliseconds. */
-interface Queue extends Pick<LockRow, "fingerprint" | "firstSeenAt"> {
+interface Queue extends Pick<LockRow, "firstSeenAt"> {
   readonly waiters: number;
   readonly since: number;
   readonly checkedAt: number;
@@ -71,7 +71,7 @@ export class QueueWatch {
     return this.#queues.keys();
   }
 
-  measure(resource: string, hold: Pick<LockRow, "fingerprint" | "firstSeenAt">): Waiting | null {
+  measure(resource: string, hold: Pick<LockRow, "firstSeenAt">): Waiting | null {
     const queue = this.#queues.get(resource);
     if (queue === undefined || !isSameHold(queue, hold)) return null;
     return { count: queue.waiters, longestMs: Math.round(queue.checkedAt - queue.since) };
@@ -80,8 +80,7 @@ export class QueueWatch {
   #choose(reader: QueueReader, now: number): LockRow[] {
     for (const [resource, queue] of this.#queues) {
       const row = this.#rows.all.get(resource);
-      const isUnread = row?.verdict === "possibly_held" && row.firstSeenAt === queue.firstSeenAt;
-      if (row === undefined || !(isUnread || isSameHold(queue, row))) this.#queues.delete(resource);
+      if (row === undefined || !isSameHold(queue, row)) this.#queues.delete(resource);
     }
     for (const resource of this.#resumed)
       if (this.#findWaitingSince(resource, now) >= now) this.#resumed.delete(resource);
@@ -103,17 +102,18 @@ export class QueueWatch {
   }
 
   async #check(row: LockRow, reader: QueueReader, now: number): Promise<void> {
-    const { resource, fingerprint, firstSeenAt } = row;
+    const { resource, firstSeenAt } = row;
     const waiters = await reader.countWaiters(row);
     const before = this.#queues.get(resource);
     // No response neither ends a stall nor makes it longer.
     if (waiters === null) return;
     const since = before?.since ?? this.#findWaitingSince(resource, now);
     if (waiters === 0) this.#queues.delete(resource);
-    else this.#queues.set(resource, { fingerprint, firstSeenAt, waiters, since, checkedAt: now });
+    else this.#queues.set(resource, { firstSeenAt, waiters, since, checkedAt: now });
   }
 }
 
-function isSameHold(queue: Queue, lock: Pick<LockRow, "fingerprint" | "firstSeenAt">): boolean {
-  return queue.fingerprint === lock.fingerprint && queue.firstSeenAt === lock.firstSeenAt;
+/** A key that is rewritten keeps this time, but not its fingerprint. */
+function isSameHold(queue: Queue, lock: Pick<LockRow, "firstSeenAt">): boolean {
+  return queue.firstSeenAt === lock.firstSeenAt;
 }

@@ -113,7 +113,7 @@ export class WaitGraph {
     if (clients === undefined) return null;
     const holder = clients.findHolder(fingerprint, row.states);
     const before = this.#holds.get(resource);
-    const isSameHold = before?.fingerprint === fingerprint && before.firstSeenAt === firstSeenAt;
+    const isSameHold = before?.firstSeenAt === firstSeenAt;
     const waits = isSameHold ? before.waits : new Map<string, Wait>();
     const heldMs = holder?.heldMs ?? now - (firstSeenAt ?? now);
     const calls = new Map<string, number>();

@@ -26,8 +26,12 @@ export interface ResourceFacts {
   readonly expected?: { readonly holdMs: number; readonly pattern: string } | undefined;
   /** When the present token, or the oldest holder of a shared lock, was seen first. */
   readonly firstSeenAt: number | null;
-  /** Set if the lock may have been released and taken again with the same value since `firstSeenAt`: when that was last possible. */
+  /** Set if the key was rewritten since `firstSeenAt`, and so may have been released and taken again: when that was last possible. */
   readonly maybeRetakenAt?: number | undefined;
+  /** Set if the key was rewritten or replaced: since when it was not seen free. */
+  readonly occupiedSince?: number | undefined;
+  /** Its value has changed since then, so a removal that compares the value may be refused. */
+  readonly hasChangedValue?: boolean;
   readonly renewals: number;
   /** When the present token was last seen renewed on a quorum; null if it never was. */
   readonly lastRenewedAt: number | null;
@@ -89,6 +93,8 @@ export class Baselines {
     return {
       firstSeenAt,
       maybeRetakenAt: valueSince === null ? undefined : record?.firstSeenAt,
+      occupiedSince: hold?.occupiedSince ?? undefined,
+      hasChangedValue: hold?.hasChangedValue,
       renewals,
       lastRenewedAt,
       rhythm: record === undefined ? null : findRhythm(record),

@@ -4,6 +4,7 @@ import type { TracedChange } from "../../observe/context";
 import type { KeyState, NodeKeyState } from "../../observe/mirror/key-state";
 import type { FollowedKey } from "../../observe/traces/trace-views";
 import type { Slot } from "../hold-table";
+import { hasOtherRandomId } from "../overwrite";
 import { isLasting } from "../state";
 import { findTracedHold } from "./attribution";
 import type { HoldersSetup, HoldsByKey } from "./setup";
@@ -65,14 +66,17 @@ export class Matches {
   }
 
   /**
-   * What unbroken traces show about a current hold whose value a new reading has found again.
+   * What unbroken traces show about a current hold, up to a new reading.
    *
    * @returns null if they do not tell; "behind" if they will in a moment
    */
   compare(resource: string, states: readonly NodeKeyState[]): TracedChange | "behind" | null {
     const { holds, traces } = this.#setup;
     const slot = traces.isRunning ? holds.table.current.get(resource) : undefined;
-    if (slot?.traced === undefined) return null;
+    if (slot === undefined) return null;
+    const hasValue = states.some(({ key }) => key?.fingerprint === slot.hold.record.fingerprint);
+    if (!hasValue) return this.#compareNewValue(slot, states);
+    if (slot.traced === undefined) return null;
     const { record, quorum, keys } = slot.hold;
     if (!isLasting(slot.hold) || record.client !== null || record.purpose === "shared") return null;
     const counts = { keys: 0, kept: 0, ended: 0, behind: 0, keptAlive: 0 };
@@ -95,6 +99,23 @@ export class Matches {
     slot.awaitsTraceSince = undefined;
     if (isKept) return { fate: "kept", isByOthers: counts.keptAlive === counts.kept };
     return counts.ended > 0 && counts.ended === counts.keys ? { fate: "ended", isByOthers: false } : null;
+  }
+
+  /** Whether the key was deleted before it got its new value. Another random ID needs no trace. */
+  #compareNewValue(slot: Slot, states: readonly NodeKeyState[]): TracedChange | "behind" | null {
+    const { record, keys } = slot.hold;
+    const findings = states.flatMap(({ node, key, silent }) => {
+      const before = keys.find((each) => each.node === node)?.key;
+      if (silent !== null || !key || !before || hasOtherRandomId(before, key)) return [];
+      const followed = this.#setup.traces.findKey(node, record.resource);
+      const trace = followed?.keys ?? this.#setup.traces.all.find((each) => each.node === node)?.keys;
+      if (!trace?.showsScripts) return [null];
+      return [trace.readUntil < key.sentAt ? "behind" : (followed?.key.explainNewValue(before.sentAt) ?? null)];
+    });
+    if (findings.includes("behind") && this.#mayWait(slot)) return "behind";
+    if (findings.includes("deleted")) return { fate: "ended", isByOthers: false };
+    if (findings.length === 0 || findings.some((each) => each === null || each === "behind")) return null;
+    return { fate: "kept", isByOthers: false, isCounted: findings.every((each) => each === "counted") };
   }
 
   #mayWait(slot: Slot): boolean {

@@ -1,10 +1,11 @@
 // Samples the clients and threads that a trace saw being refused. Times are monotonic milliseconds.
 
-import { type HoldRecord, hostOf } from "@/lib/contract";
+import { hostOf } from "@/lib/contract";
 import { parseToken } from "@/lib/engine/redis";
 import type { ThreadsOfLock } from "../../observe/context";
 import type { TracedKeyView } from "../../observe/traces/traced-key";
 import type { Observation } from "../observation";
+import type { HoldState } from "../state";
 import { listTraced } from "./matches";
 import type { HoldersSetup, HoldsByKey } from "./setup";
 
@@ -60,7 +61,7 @@ export class TracedWaiters {
     const { holds, reassess } = this.#setup;
     for (const resource of this.#refusing) {
       const slot = holds.table.current.get(resource);
-      const refusals = slot && this.#takeRefusals(slot.hold.record, now);
+      const refusals = slot && this.#takeRefusals(slot.hold, now);
       if (!refusals?.waiting) this.#refusing.delete(resource);
       if (!slot || !refusals) continue;
       holds.noteTraced(slot, refusals, now);
@@ -76,7 +77,10 @@ export class TracedWaiters {
   }
 
   /** Null if there is nothing new. A client tries every master, so only the one with the most refusals counts. */
-  #takeRefusals(hold: HoldRecord, now: number): Extract<Observation, { kind: "refusals" }> | null {
+  #takeRefusals(
+    { record: hold, valueSince }: HoldState,
+    now: number,
+  ): Extract<Observation, { kind: "refusals" }> | null {
     const { isClient, isTraceContinuous } = this.#setup;
     const keys = this.#listKeys(hold.resource);
     const traced = keys.flatMap(({ id }) => this.#byKey.get(id) ?? []);
@@ -88,7 +92,7 @@ export class TracedWaiters {
       .sort((a, b) => b.length - a.length);
     const count = Math.max(0, ...traced.map((key) => key.takeRefusals()));
     if (count + waits.length === 0 && !hold.refusals?.waiting) return null;
-    const since = Math.max(hold.startedAt, Math.min(now, ...waits.map((each) => each.since)));
+    const since = Math.max(valueSince ?? hold.startedAt, Math.min(now, ...waits.map((each) => each.since)));
     return {
       kind: "refusals",
       count,

@@ -293,7 +293,9 @@ function fieldsOf(key: KeyState): KeyState {
     isFound,
     clientTag,
     valueKind: key.valueKind,
+    valueForm: key.valueForm,
     valueShape: key.valueShape,
+    valueParts: key.valueParts,
     holderName: key.holderName,
   };
 }

@@ -68,6 +68,8 @@ export interface KeyChange {
   readonly knownUntil: number;
   /** Set if the change may have happened during this stall of the console. */
   readonly stall?: Stall;
+  /** Tracking reported exactly one write since the earlier key was read. */
+  readonly isSingleWrite?: boolean;
   /** The latest write that was read. */
   readonly write?: KeyWrite;
 }

@@ -3,7 +3,6 @@ import type { MonotonicMs, NodeId } from "@/lib/engine/core";
 import { fingerprintOfBytes, parseToken } from "@/lib/engine/redis";
 import { asSighting, type KeyReading } from "@/lib/masters";
 import {
-  type Bytes,
   classifyValue,
   findValueForm,
   type Identity,
@@ -13,6 +12,8 @@ import {
   type ValueKind,
 } from "@/lib/masters/layouts";
 import { readHolderName } from "./holder-name";
+import { markOf } from "./mark";
+import { findValueParts, type ValueParts } from "./value-parts";
 import { findValueShape, type ValueShape } from "./value-shape";
 
 /** A jump of the remaining time counts as one from this size on, milliseconds: below it is rounding and network. */
@@ -22,7 +23,15 @@ export const JUMP_MS = 50;
 export interface KeyState
   extends Pick<
       KeyContent,
-      "type" | "fingerprint" | "recognition" | "clientTag" | "valueKind" | "valueForm" | "valueShape" | "holderName"
+      | "type"
+      | "fingerprint"
+      | "recognition"
+      | "clientTag"
+      | "valueKind"
+      | "valueForm"
+      | "valueShape"
+      | "valueParts"
+      | "holderName"
     >,
     Pick<ReplyTimes, "sentAt" | "receivedAt" | "isFound"> {
   /** The node's own fingerprint, where `unifyFingerprints` replaced it. */
@@ -130,6 +139,10 @@ export class StoredKey implements KeyState {
     return this.content.valueShape;
   }
 
+  get valueParts(): ValueParts | undefined {
+    return this.content.valueParts;
+  }
+
   get holderName(): string | null | undefined {
     return this.content.holderName;
   }
@@ -225,6 +238,8 @@ export interface KeyContent {
   /** See `findValueForm`. */
   readonly valueForm?: number | undefined;
   readonly valueShape?: ValueShape | undefined;
+  /** Left out for a bare token, which has no other parts. */
+  readonly valueParts?: ValueParts | undefined;
   /** See `readHolderName`. Null: the value may have one, but the key was not known to be a lock when it was read. */
   readonly holderName?: string | null | undefined;
   /** Of a short string: a hash of its value and of whether it expires; null for other keys. */
@@ -257,7 +272,10 @@ export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyConte
   const valueForm = findValueForm(value);
   const valueShape = findValueShape(reading);
   const clientTag = value === null ? null : parseToken(value);
-  const content = { type, fingerprint, recognition, clientTag, valueKind, valueForm, valueShape, mark, isForbidden };
+  const plain = { type, fingerprint, recognition, clientTag, valueKind, valueForm, valueShape, mark, isForbidden };
+  const isBareToken = clientTag || isRandomTokenLayout(recognition?.id ?? "");
+  const valueParts = value === null || isBareToken ? undefined : findValueParts(value, at ?? Date.now());
+  const content = valueParts === undefined ? plain : { ...plain, valueParts };
   // A layout knows what its values say, so ordinary tokens cost neither a field nor a test.
   const isUnparsed =
     value !== null && owner === value && !clientTag && (recognition === null || mayHideName(recognition));
@@ -322,25 +340,4 @@ function sharedRecognition(recognition: Recognition): Recognition {
   if (last !== undefined && RECOGNITION_FIELDS.every((name) => last[name] === recognition[name])) return last;
   lastRecognitions.set(recognition.id, recognition);
   return recognition;
-}
-
-const [FIRST_SEED = 0, SECOND_SEED = 0] = crypto.getRandomValues(new Uint32Array(2));
-
-/**
- * A number of 53 bits that tells values apart within this process: a digest of each key on each node would cost a reading of everything more
- * than the rest of it. Two values are taken for one less often than by their fingerprints, which have 32 bits; and since the seeds never
- * leave the process, nobody outside can aim at that, or learn anything from a mark.
- */
-function markOf(value: Bytes, hasExpiry: boolean): number {
-  let first = FIRST_SEED ^ value.length;
-  let second = SECOND_SEED ^ (hasExpiry ? 1 : 0);
-  // Byte by byte: of larger words two could be changed so that the changes cancel each other whatever the seeds are.
-  for (let at = 0; at < value.length; at += 1) {
-    const byte = value.charCodeAt(at);
-    first = Math.imul(first ^ byte, 0x9e3779b1);
-    first ^= first >>> 15;
-    second = Math.imul(second ^ byte, 0x85ebca6b);
-    second ^= second >>> 13;
-  }
-  return (first & 0x1fffff) * 0x1_0000_0000 + (second >>> 0);
 }

@@ -38,6 +38,7 @@ export type TracedKeyView = Readonly<
     | "completeFrom"
     | "refusedAt"
     | "findFate"
+    | "explainNewValue"
     | "findFirstRelease"
     | "listRetrying"
     | "listThreadWaits"
@@ -80,6 +81,11 @@ export class TracedKey {
   #refusedNearExpiry: readonly KeyUse[] = [];
   #isKnownAbsent = false;
   #deletedAt = Number.NEGATIVE_INFINITY;
+  /** When a command last deleted it, did something unknown to it, counted in it, or set its value. */
+  #removedAt = Number.NEGATIVE_INFINITY;
+  #unknownAt = Number.NEGATIVE_INFINITY;
+  #countedAt = Number.NEGATIVE_INFINITY;
+  #setAt = Number.NEGATIVE_INFINITY;
 
   constructor({ offsetMs, completeFrom, connections }: TracedKeySetup) {
     this.completeFrom = completeFrom;
@@ -132,6 +138,17 @@ export class TracedKey {
     return agrees(until) || this.#expiries.some(agrees) ? "kept" : null;
   }
 
+  /**
+   * How the key got another value since some time: after a deletion, only by `INCR` or `DECR`, or by other writes to the
+   * existing key. Null if the commands do not tell.
+   */
+  explainNewValue(since: number): "deleted" | "counted" | "written" | null {
+    if (this.#removedAt > since) return "deleted";
+    if (Math.max(this.completeFrom, this.#unknownAt) > since) return null;
+    if (this.#setAt > since) return "written";
+    return this.#countedAt > since ? "counted" : null;
+  }
+
   /** Continues from a state that no command explains. @param expiresAt null without a key */
   reset(expiresAt: number | null, at: number): KeyEvent[] {
     const first = expiresAt === null ? null : { values: [], expiresAt: expiresAt + this.#offsetMs };
@@ -167,6 +184,12 @@ export class TracedKey {
     const isNew = latest !== before;
     const deletes = hasEffect(use, "delete");
     if (deletes && steps.some(({ kind }) => kind === "deleted")) this.#deletedAt = at;
+    for (const { kind, only } of use.effects) {
+      if (kind === "delete" && (only === undefined || this.#deletedAt === at)) this.#removedAt = at;
+      else if (kind === "unknown") this.#unknownAt = at;
+      else if (kind === "count") this.#countedAt = at;
+      else if (kind === "write" || kind === "update" || kind === "change") this.#setAt = at;
+    }
 
     if (before !== undefined) this.#reportValues(before, events);
     if (!isOwn) reportIntent(use, steps, events);

@@ -1,21 +1,18 @@
-import { type LockDetail, maySeeKey, maySeeLock, type Person, readableKey } from "@/lib/contract";
+import { type LockState, maySeeKey, maySeeLock, type Person, readableKey } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
 import { confirmKey, hasLockWord, isNamedLikeData, looksLikeLock } from "@/lib/masters/layouts";
-import { investigate } from "../../diagnose/assess/phrases";
 import type { LockRules } from "../../recognize/rules";
 import type { Namesake, NamesakeReader } from "../key-search/namesake-reader";
 
 const PLACES_MAX = 5;
-const ADVICE = investigate(
-  "A lock with this name is also held elsewhere. If both protect the same resource, make all clients use one database and one key prefix.",
-);
 
-/** Adds the hint that other clients may lock the same resource under another key. */
-export async function addAlsoHeld(
-  lock: LockDetail,
+/** The hint that other clients may lock the same resource under another key; undefined if none is seen to. */
+export async function describeAlsoHeld(
+  lock: LockState,
   person: Pick<Person, "role" | "patterns" | "clusters">,
-  { namesakes, rules }: { readonly namesakes: NamesakeReader; readonly rules: LockRules },
-): Promise<LockDetail> {
-  if (!mayBeHeldLock(lock)) return lock;
+  { namesakes, rules }: { readonly namesakes: NamesakeReader; readonly rules: LockRules | undefined },
+): Promise<string | undefined> {
+  if (rules?.match(lock.resource)?.kind === "not_locks" || !mayBeHeldLock(lock)) return undefined;
   const responding = lock.nodes.flatMap(({ node, reading }) => (reading === "unknown" ? [] : node));
   const found = (await namesakes.read(lock.resource, responding)).filter((other) => {
     const { resource, database, content } = other;
@@ -28,20 +25,21 @@ export async function addAlsoHeld(
       ? maySeeLock(person, { resource, certainty })
       : person.clusters === null && maySeeKey(person, resource);
   });
-  if (found.length === 0) return lock;
-  const advice = lock.advice.action === "none" ? ADVICE : lock.advice;
-  return { ...lock, alsoHeld: describePlaces(found, lock), advice, advisedAction: lock.advisedAction && advice.action };
+  return found.length === 0 ? undefined : describePlaces(found, lock);
 }
 
-function mayBeHeldLock({ resource, holder, rule, certainty, resemblance, noExpiry, layout }: LockDetail): boolean {
-  if (holder === null || rule?.kind === "not_locks") return false;
+function mayBeHeldLock({ resource, holder, certainty, resemblance, noExpiry, layout }: LockState): boolean {
+  if (holder === null) return false;
   if (certainty === "confirmed" || resemblance === "lock_word") return true;
   return resemblance === "token" && !noExpiry && !isNamedLikeData(resource, layout?.id);
 }
 
 /** Stricter than the list of locks, since the name without its prefix is usually the data that the lock protects. */
-function classify({ resource, content, hasExpiry }: Namesake, rules: LockRules): "confirmed" | "possible" | "data" {
-  const marked = rules.match(resource)?.kind;
+function classify(
+  { resource, content, hasExpiry }: Namesake,
+  rules: LockRules | undefined,
+): "confirmed" | "possible" | "data" {
+  const marked = rules?.match(resource)?.kind;
   if (marked !== undefined) return marked === "locks" ? "confirmed" : "data";
   if (!looksLikeLock(resource, content)) return "data";
   if (confirmKey(resource, content) !== null) return "confirmed";
@@ -49,7 +47,7 @@ function classify({ resource, content, hasExpiry }: Namesake, rules: LockRules):
   return isToken || hasLockWord(resource) ? "possible" : "data";
 }
 
-function describePlaces(found: readonly Namesake[], lock: LockDetail): string {
+function describePlaces(found: readonly Namesake[], lock: LockState): string {
   const nodesByPlace = new Map<string, string[]>();
   for (const { resource, database, node } of found) {
     const name = resource === lock.resource ? "" : ` as ${readableKey(resource)}`;
@@ -57,7 +55,7 @@ function describePlaces(found: readonly Namesake[], lock: LockDetail): string {
     nodesByPlace.set(place, [...(nodesByPlace.get(place) ?? []), node]);
   }
   const places = [...nodesByPlace].map(([place, nodes]) =>
-    nodes.length < lock.quorum ? `${place} (seen only on ${nodes.join(", ")})` : place,
+    nodes.length < quorumOf(lock.nodes.length) ? `${place} (seen only on ${nodes.join(", ")})` : place,
   );
   if (places.splice(PLACES_MAX).length > 0) places.push("elsewhere");
   const doubt = found.some(({ database }) => database !== null)

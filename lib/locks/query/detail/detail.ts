@@ -3,7 +3,7 @@ import { quorumOf } from "@/lib/engine/core";
 import { boundValidityMs } from "../../diagnose/assess/actions";
 import { advise } from "../../diagnose/assess/advice";
 import { assess } from "../../diagnose/assess/assess";
-import { findDataSign } from "../../diagnose/assess/data-signs";
+import { findDataSign, warnOfData } from "../../diagnose/assess/data-signs";
 import { diagnose } from "../../diagnose/assess/diagnose";
 import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
 import { findBaseline, hasBaseline } from "../../diagnose/assess/limits";
@@ -55,6 +55,7 @@ export async function detailOf(
         ? { headline: null, facts: [] }
         : diagnose(facts, assessment, Math.max(queued, facts.waiting?.count ?? 0)),
     looksLikeData: looksLikeData || undefined,
+    dataWarning: warnOfData(facts),
     rule: facts.rule,
     rulesUnavailable: facts.areRulesLoaded ? undefined : true,
     holding: facts.holder?.holding ?? null,

@@ -17,7 +17,7 @@ import {
 import { isRandomTokenLayout } from "@/lib/masters/layouts";
 import { findDataSign } from "../../diagnose/assess/data-signs";
 import { isHeld, type LockFacts, measureValueAgeMs, wasTraced } from "../../diagnose/assess/facts";
-import { hasRhythm } from "../../diagnose/assess/holder-state";
+import { hasRhythm, isRenewedByHolder } from "../../diagnose/assess/holder-state";
 import { findBaseline } from "../../diagnose/assess/limits";
 import { measureStatedAgeMs } from "../../diagnose/assess/stated-age";
 
@@ -96,8 +96,11 @@ function describeAge(facts: LockFacts): KeyFact {
   const age = formatTime(measureValueAgeMs(facts) ?? now - hold.firstSeenAt);
   if (facts.hasReturned) return known(`At least ${age}: its token was taken away, and written again`);
   if (isSampled) return known(`Present at every reading for ${age}; its start was not observed`);
-  if (hold.maybeRetakenAt !== undefined)
-    return known(`The same value for ${atLeast(age)}${normal}: one long hold, or many by the same owner`);
+  if (hold.occupiedSince !== undefined) {
+    const written = formatTime(now - (hold.maybeRetakenAt ?? hold.firstSeenAt));
+    const occupied = formatTime(now - hold.occupiedSince);
+    return known(`Written ${written} ago, and not seen free for ${occupied}${normal}: one long hold, or many in a row`);
+  }
   return known(hold.isStartExact ? age + normal : `At least ${age}${normal}: its start was not observed`);
 }
 
@@ -117,6 +120,8 @@ function describeRenewals(facts: LockFacts): KeyFact {
     return unknown("one reading cannot tell. Ask again, and see whether the TTL has risen");
   const lastAt = hold.rhythm?.lastAt ?? hold.lastRenewedAt ?? hold.maybeRetakenAt;
   if (lastAt === undefined) {
+    if (hold.occupiedSince !== undefined)
+      return known(`Its value was replaced ${formatTime(now - hold.firstSeenAt)} ago`);
     if (hold.renewals > 0) return known("TTL reset at an unknown time");
     const doubt = findDataSign(facts) === null ? "; healthy holders may renew rarely or never" : "";
     return known(`Not in the ${formatTime(now - unreadMs - hold.firstSeenAt)} observed${doubt}`);
@@ -126,15 +131,6 @@ function describeRenewals(facts: LockFacts): KeyFact {
   const { everyMs, lateAt } = hold.rhythm;
   const every = formatDuration(everyMs < 2000 ? Math.round(everyMs / 100) * 100 : Math.round(everyMs / 1000) * 1000);
   return known(`${last}, ${now - unreadMs >= lateAt ? "until then" : "about"} every ${every}`);
-}
-
-/** A new hold with the same value resets the TTL too, and so does hand-written code that sends EXPIRE after a refusal. */
-function isRenewedByHolder(facts: LockFacts): boolean {
-  const { holder, connection, hold, layout, key, purpose } = facts;
-  if (hold.maybeRetakenAt !== undefined || findDataSign(facts) !== null) return false;
-  if (holder !== null || connection !== undefined) return true;
-  const namesOwner = key?.valueKind === "token" || key?.type !== "string" || purpose === "leader";
-  return namesOwner && layout !== null && layout.confidence !== "possible";
 }
 
 function describeHolder(facts: LockFacts, { holder, trace, sharers = [], looksLikeData }: Visible): KeyFact {
@@ -195,10 +191,12 @@ function describeWaiting({ waiting, key }: LockFacts, { waiters, refusals, looks
   );
 }
 
-function describePreviousHold({ previousHold: hold, readAt, isSampled }: LockFacts): KeyFact {
+function describePreviousHold({ recentHolds, readAt, isSampled }: LockFacts): KeyFact {
+  const hold = recentHolds?.findLast(({ kind, end }) => kind === "hold" && end !== null);
   if (hold === undefined) return unknown("none was observed");
   const endedAt = hold.endedAt ?? hold.seenAt;
   const ago = `${formatTime(readAt - endedAt)} ago`;
+  if (hold.overwrite !== null) return unknown(`the key was ${hold.overwrite} ${ago}, without being seen free`);
   if (hold.isEstimated) return known(`Inferred from changes of the key; it ended about ${ago}`);
   if (hold.end === "unknown") return unknown(`one was last seen ${ago}, but not how it ended`);
   if (isSampled) return known(`${hold.end === "expired" ? "Expired" : "Deleted or overwritten"} ${ago}`);

@@ -6,10 +6,12 @@ import {
   type LockState,
   maySeeKey,
   mergeHolds,
+  type Person,
   type Reader,
   selectConnection,
   TRACE_MS_MAX,
   toApiConnection,
+  toConclusion,
 } from "@/lib/contract";
 import { findNeighbor } from "@/lib/masters/layouts";
 import { waitAtMost } from "../../common/timing";
@@ -26,14 +28,17 @@ import { epochOffsetOf, type ViewContext } from "../../observe/context";
 import { type NodeKeyState, withoutContent } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
 import type { Sources } from "../../observe/sources";
+import type { LockRules } from "../../recognize/rules";
 import type { Freshness } from "../freshness";
+import type { NamesakeReader } from "../key-search/namesake-reader";
 import type { KnownNames } from "../known-names";
 import type { PossibleLocks } from "../review/review";
+import { describeAlsoHeld } from "./also-held";
 import { type DetailSources, detailOf } from "./detail";
 import { describeForcedLeftovers } from "./hints";
 import { describeKeyFacts, HIDDEN_FACTS } from "./key-facts";
 import type { Followed, OpenedKeys } from "./opened-keys";
-import { addTracedWaiters, adviseAfterTrace, describeTrace, needsLongestTrace, suggestTraceMs } from "./trace";
+import { addTracedWaiters, describeTrace, needsLongestTrace, suggestTraceMs } from "./trace";
 import { describeUnknownHolder } from "./unknown-holder";
 import { addWaitingClients } from "./waiters";
 
@@ -41,7 +46,9 @@ const READ_KEYS_MAX = 500;
 const NO_HOLDS: Promise<readonly HoldRecord[]> = Promise.resolve([]);
 
 interface LookupSetup {
-  readonly options: DetailSources & Pick<Sources, "clock" | "isShared" | "waitsForStatus">;
+  readonly options: DetailSources &
+    Pick<Sources, "clock" | "isShared" | "waitsForStatus"> & { readonly rules?: LockRules | undefined };
+  readonly namesakes: NamesakeReader;
   readonly mirror: Mirror;
   readonly clients: ClientRegistry;
   readonly tracing: { describe(node: string): Identification | undefined; checkConnections(): Promise<void> };
@@ -67,12 +74,14 @@ export class LockLookup {
    *
    * @param stored its holds in the database, for the timeline
    * @param shownTo see `nameHolder`; a command conceals no key, since its user has the nodes' passwords
+   * @param asker who wants the lock explained, which is worth looking for its name in other databases
    */
   async detail(
     resource: string,
     reader?: Reader,
     stored: Promise<readonly HoldRecord[]> = NO_HOLDS,
     shownTo: Reader | undefined = reader,
+    asker?: Pick<Person, "role" | "patterns" | "clusters">,
   ): Promise<LockDetail> {
     const { options, store, clients, tracing, freshness } = this.#setup;
     freshness.noteRequest();
@@ -99,7 +108,13 @@ export class LockLookup {
     const lock = toLockState(assessed, context);
     if (reader !== undefined && !this.#mayOpen(reader, lock, states)) return this.#conceal(resource, states);
     const holds = mergeHolds(earlier, store.listHolds(resource, context));
-    return this.#describe(assessed, lock, holds, context, { reader, shownTo });
+    const { namesakes } = this.#setup;
+    const alsoHeld = asker && (await describeAlsoHeld(lock, asker, { namesakes, rules: options.rules }));
+    const recordedEvidence = options.waitsForStatus
+      ? findOpenEvidence(earlier.toSorted((a, b) => a.startedAt - b.startedAt).at(-1), lock)
+      : undefined;
+    const facts = { ...assessed.facts, isAlsoHeld: alsoHeld !== undefined, recordedEvidence };
+    return this.#describe({ ...assessed, facts }, lock, holds, context, { reader, shownTo, alsoHeld });
   }
 
   async #describe(
@@ -107,7 +122,7 @@ export class LockLookup {
     lock: LockState,
     holds: readonly HoldRecord[],
     context: ViewContext,
-    { reader, shownTo }: Record<"reader" | "shownTo", Reader | undefined>,
+    { reader, shownTo, alsoHeld }: Record<"reader" | "shownTo", Reader | undefined> & Pick<LockDetail, "alsoHeld">,
   ): Promise<LockDetail> {
     const { options, store, clients, tracing } = this.#setup;
     const { states } = assessed;
@@ -118,7 +133,11 @@ export class LockLookup {
     const outcomes = listActionOutcomes(assessed.facts.holds, context.now);
     const hasSleepers = outcomes.some(({ stillBlocked }) => stillBlocked.includes("waiters_not_woken"));
     const showsAddresses = shownTo !== undefined && maySeeKey(shownTo, resource);
-    const facts = { ...this.#addPast(assessed, holds, context, reader), hasSleepers, showsAddresses };
+    const hasTracedMistake = store.conclusions
+      .listLatest(resource, context.readAt)
+      .map(toConclusion)
+      .some(({ isOutdated }) => !isOutdated);
+    const facts = { ...this.#addPast(assessed, holds, context, reader), hasSleepers, hasTracedMistake, showsAddresses };
     const wasForced = (token: string): boolean => findForceExpire(listForced(facts.holds), token) !== undefined;
     const detail = await detailOf({ ...assessed, facts }, holds, context, options);
     const maySeeAddresses = reader === undefined || maySeeKey(reader, resource);
@@ -139,7 +158,7 @@ export class LockLookup {
         identifications.some((node) => node?.state === "on"),
       ),
       trace: lastTrace,
-      advice: adviseAfterTrace(detail.advice, lastTrace),
+      alsoHeld,
       traceMs: needsLongestTrace(facts) ? TRACE_MS_MAX : suggestTraceMs(holds.at(-1)),
     };
     return { ...described, facts: describeKeyFacts(facts, described) };
@@ -153,7 +172,7 @@ export class LockLookup {
     const { resource, verdict, hold } = facts;
     return {
       ...facts,
-      previousHold: [...holds, ...(followed?.holds ?? [])].findLast(({ kind, end }) => kind === "hold" && end !== null),
+      recentHolds: [...holds, ...(followed?.holds ?? [])],
       keepsExpiring: facts.rule === null && possible.keepsExpiring(resource, context.now),
       trace: store.traces.find(resource, verdict.fingerprint, hold.firstSeenAt),
     };
@@ -268,6 +287,12 @@ export class LockLookup {
     const store = new LockStore({ isShared: options.isShared, listsEverything: false, maxTtlMs: null });
     const context = { ...freshness.context(), clients: undefined };
     const detail = await detailOf(store.inspect(resource, context, states.map(withoutContent)), [], context, options);
-    return { ...detail, advisedAction: undefined, facts: HIDDEN_FACTS };
+    return { ...detail, advisedAction: undefined, dataWarning: undefined, facts: HIDDEN_FACTS };
   }
+}
+
+/** The evidence of the issue that a stored hold still has, if that is the lock's current hold. */
+function findOpenEvidence(stored: HoldRecord | undefined, { holder }: LockState): LockFacts["recordedEvidence"] {
+  const isCurrent = stored?.end === null && stored.fingerprint === holder?.fingerprint;
+  return isCurrent ? stored.conditions.find(({ until }) => until === null)?.evidence : undefined;
 }

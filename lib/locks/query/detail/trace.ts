@@ -1,7 +1,6 @@
 import { type HoldRecord, type LockDetail, TRACE_MS_DEFAULT, TRACE_MS_MAX, toConclusion } from "@/lib/contract";
 import type { LockFacts } from "../../diagnose/assess/facts";
 import { mayRenewSoon } from "../../diagnose/assess/holder-steps";
-import { addStep, investigate } from "../../diagnose/assess/phrases";
 import type { Conclusions } from "../../diagnose/waits/conclusions";
 import { toEpoch, type ViewContext } from "../../observe/context";
 
@@ -48,13 +47,6 @@ export function describeTrace(
     steps: hasSteps ? own.steps : [],
     conclusions: conclusions.map(toConclusion),
   };
-}
-
-/** A lock that is fine at this moment gets no all-clear while its code has a known mistake. */
-export function adviseAfterTrace(advice: LockDetail["advice"], trace: LockDetail["trace"]): LockDetail["advice"] {
-  if (advice.action !== "none" || !trace?.conclusions.some(({ isOutdated }) => !isOutdated)) return advice;
-  const change = "Change the application as the trace concludes, then trace again to check the fix.";
-  return advice.steps === undefined ? investigate(change) : addStep({ ...advice, action: "investigate" }, change);
 }
 
 /** What a library or a client says of the present comes before a trace. */

@@ -7,6 +7,7 @@ import { findHolderState } from "../holder-state";
 import { listHolderSteps } from "../holder-steps";
 import { findBaseline, findHoldLimitMs, findStuckLimitMs, hasBaseline } from "../limits";
 import { adviseOnTraffic, ONE_OR_MANY } from "../owner-advice";
+import { listExpirySteps } from "../past-advice";
 import { investigate, restate, type SafeAdvice } from "../phrases";
 import { detectStatedAge, measureStatedAgeMs } from "../stated-age";
 import type { ConditionRow } from "./row";
@@ -126,7 +127,7 @@ function describeRenewalDoubt(facts: LockFacts): string {
 
 export function adviseOnHolder(facts: LockFacts): SafeAdvice {
   const byTraffic = PURPOSES[facts.purpose].firstStep === null ? adviseOnTraffic(facts) : null;
-  return byTraffic ?? investigate(describeRenewalDoubt(facts), ...listHolderSteps(facts));
+  return byTraffic ?? investigate(describeRenewalDoubt(facts), ...listExpirySteps(facts), ...listHolderSteps(facts));
 }
 
 function adviseOnSlowHolder(facts: LockFacts): SafeAdvice {
