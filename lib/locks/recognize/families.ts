@@ -1,10 +1,10 @@
 import {
   familyOf,
-  hasClass,
   hasKind,
   listJointTemplates,
   listTemplates,
   maskIds,
+  namesJob,
   OTHER_PATTERNS,
   PATTERNS_MAX,
   shortenClass,
@@ -76,11 +76,11 @@ export class Families {
   #countSegments(family: string, isLearned: boolean): string | undefined {
     for (const template of listTemplates(family)) {
       let members = this.#candidates.get(template) ?? [];
-      const masksClass = hasClass(family) && !hasClass(template);
-      const member = masksClass ? shortenClass(family) : family;
+      const masksJob = namesJob(family) && !namesJob(template);
+      const member = masksJob ? shortenClass(family) : family;
       if (members.includes(member)) continue;
       const limit =
-        members.length >= VALUES_MAX && (masksClass || masksKind(template, isLearned)) ? KINDS_MAX : VALUES_MAX;
+        members.length >= VALUES_MAX && (masksJob || masksKind(template, isLearned)) ? KINDS_MAX : VALUES_MAX;
       // Members that have merged since count once.
       if (members.length >= limit)
         members = [...new Set(members.map((each) => this.find(each)))].filter((each) => each !== family);

@@ -116,7 +116,7 @@ test("the palette finds force-expire by its common names from another page", asy
 });
 
 test("long status details fit a phone, and long library names a laptop", async ({ page }) => {
-  const token = "9e107d9d372bb6826bd81d3542a419d6";
+  const token = "nhB9nTcrtoJr2B01QqQZ1g==";
   await Promise.all(
     addresses
       .slice(0, 3)
@@ -127,7 +127,7 @@ test("long status details fit a phone, and long library names a laptop", async (
   await openPage(page, `${running.url}/locks`);
   expect(await isCut(row.getByText(/uneven TTLs, TTL above maximum/))).toBe(false);
   await page.setViewportSize({ width: 1280, height: 720 });
-  expect(await isCut(row.getByText("like node-redlock"))).toBe(false);
+  expect(await isCut(row.getByText("like redsync (Go)"))).toBe(false);
 });
 
 test("rows hold still: new locks wait, and a row never acts on a successor", async ({ page }) => {

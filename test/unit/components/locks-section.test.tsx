@@ -203,11 +203,7 @@ describe("the list of locks", () => {
   });
 
   it("hides a column that is unknown in every row, and guesses the library once per family", async () => {
-    const layout = {
-      id: "redlock-hex",
-      label: "node-redlock, redis-py or compatible",
-      confidence: "probable",
-    } as const;
+    const layout = { id: "redsync", label: "redsync (Go)", confidence: "probable" } as const;
     const locks = ["a:1", "a:2", "b:1"].map((id) => ({
       ...held,
       id,
@@ -217,7 +213,7 @@ describe("the list of locks", () => {
       layout: { ...held.layout, ...layout } as typeof held.layout,
     }));
     open(list(lockList(locks)));
-    expect(await screen.findAllByText("like node-redlock")).toHaveLength(2);
+    expect(await screen.findAllByText("like redsync (Go)")).toHaveLength(2);
     expect(screen.queryByRole("columnheader", { name: "Waiting" })).toBeNull();
     expect(screen.getByRole("columnheader", { name: "Nodes a, b, c, d, e" })).toBeTruthy();
   });

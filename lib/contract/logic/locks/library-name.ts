@@ -5,9 +5,9 @@ type Library = Pick<NonNullable<LockState["layout"]>, "id" | "label" | "confiden
 /** The package whose engine the API's labels call "this engine". */
 export const OWN_LIBRARY = { id: "redlock4j", name: "redlock-console" } as const;
 
-/** By layout ID, where the label does not fit a column. Null if it names no library. */
+/** By layout ID, where the label does not fit a column. Null if it names no library, or several share the format. */
 const NAMES: ReadonlyMap<string, string | null> = new Map([
-  [OWN_LIBRARY.id, OWN_LIBRARY.name],
+  [OWN_LIBRARY.id, null],
   ["distributed-lock-net-readers", "DistributedLock readers"],
   ["distributed-lock-net-semaphore", "DistributedLock (.NET)"],
   ["distributed-lock-net-writer-waiting", "DistributedLock waiter"],
@@ -15,7 +15,8 @@ const NAMES: ReadonlyMap<string, string | null> = new Map([
   ["laravel-schedule-run", "Laravel onOneServer"],
   ["redis-semaphore-semaphore", "redis-semaphore"],
   ["redisson-permits", "Redisson permits"],
-  ["redlock-hex", "node-redlock"],
+  ["redlock-hex", null],
+  ["redlock-key", null],
   ["redlock-universal-lean", "redlock-universal"],
   ["redlock-universal-metadata", "redlock-universal"],
   ["redlock-unknown", null],

@@ -16,6 +16,8 @@ const CLASS = /(?<![\w\\])([A-Z][a-z][A-Za-z]*\\(?:[A-Z][A-Za-z]*\d?\\)*[A-Z][^:
 const CLASS_NAME = /^(?:[A-Za-z\\]|\d{1,2}(?=[A-Z][a-z]|\\))+/;
 /** These may begin with a letter, so only their length tells where the class ends. */
 const FINAL_HASH = /(?:[a-f\d]{8}(?:-[a-f\d]{4}){3}-[a-f\d]{12}|[a-f\d]{64}|[a-f\d]{40}|[a-f\d]{32})$/;
+/** Laravel writes the xxh128 of a job's display name in place of its class. It looks like an ID, but names the job. */
+const JOB_HASH = /(?<=laravel_unique_job:|laravel-queue-overlap:)([a-f\d]{32})(?=:)/;
 /** Segments that can vary together, by their distance from the first: `OWNER:NAME`, `OWNER:repo:NAME` and `OWNER:NAME:BRANCH`. */
 const JOINT_OFFSETS: readonly (readonly number[])[] = [
   [0, 1],
@@ -29,13 +31,21 @@ const LENGTH_MAX = 200;
 export function maskIds(name: string): string {
   let masked = shorten(name, 4 * LENGTH_MAX);
   if (/[%/]/.test(masked)) masked = masked.replace(URL, "*");
-  masked = hasClass(masked)
+  masked = hasJobHash(masked)
     ? masked
-        .split(CLASS)
-        .map((part, index) => (index % 2 === 0 ? maskWords(part) : maskAfterClass(part)))
+        .split(JOB_HASH)
+        .map((part, index) => (index % 2 === 0 ? maskClassesAndWords(part) : part))
         .join("")
-    : maskWords(masked);
+    : maskClassesAndWords(masked);
   return shorten(joinMasks(masked), LENGTH_MAX) || "*";
+}
+
+function maskClassesAndWords(text: string): string {
+  if (!hasClass(text)) return maskWords(text);
+  return text
+    .split(CLASS)
+    .map((part, index) => (index % 2 === 0 ? maskWords(part) : maskAfterClass(part)))
+    .join("");
 }
 
 function maskWords(text: string): string {
@@ -119,7 +129,16 @@ export function hasKind(template: string): boolean {
   return isKind(parts[parts.indexOf("*") - 2]);
 }
 
-export function hasClass(name: string): boolean {
+/** Whether a name says which job it is of, by a class or a hash. */
+export function namesJob(name: string): boolean {
+  return hasClass(name) || hasJobHash(name);
+}
+
+function hasJobHash(name: string): boolean {
+  return name.includes("laravel") && JOB_HASH.test(name);
+}
+
+function hasClass(name: string): boolean {
   return name.includes("\\") && CLASS.test(name);
 }
 

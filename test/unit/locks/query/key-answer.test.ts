@@ -63,6 +63,14 @@ test("a leader that died before the console started gets no all-clear", async ()
   expect(formatSteps(advice)).toMatch(/does not prove.*Find the process.*Once it has exited.*force-expire/);
 });
 
+test.each([TOKEN, `${TOKEN}0123abcd`])(
+  "the token %s names no library, since several have its format",
+  async (token) => {
+    const { ask } = await play((_, server) => server.set("lock:export", token, 60_000));
+    expect((await ask("lock:export", 1)).facts?.value.text).toBe("A token");
+  },
+);
+
 test("an unconfirmed orphan gets the steps up to its removal from the first second", async () => {
   const { ask } = await play((_, server) => server.set("tasks.sync", TOKEN, NO_TTL), 60);
   const lock = await ask("tasks.sync", 61);

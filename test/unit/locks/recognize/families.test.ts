@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import {
   type AgeLimits,
@@ -23,6 +24,7 @@ test.each([
   ["sess:Xk_aQ-rTzLm_WvB-pYhN", "sess:*"],
   ["job:SendDailyReportEmails", "job:SendDailyReportEmails"],
   ["lock:settle", "lock:settle"],
+  ["laravel-queue-overlap:9e107d9d372bb6826bd81d3542a419d6", "laravel-queue-overlap:*"],
   ["signup:ann@example.com", "signup:*"],
   ["user:o'neil+news%40example.co.uk:lock", "user:*:lock"],
   ["fetch:https://user:secret@example.com/feed", "fetch:*"],
@@ -97,6 +99,17 @@ test.each([
   const stems = classes.map((name) => `laravel_database_laravel_cache:${kind}:App\\Jobs\\${name}${separator}`);
   const all = Array.from({ length: 30 }, (_, index) => stems.map((stem) => stem + createId(index))).flat();
   expect(learn(all)).toEqual(stems.map((stem) => `${stem}*`).sort());
+});
+
+test.each([
+  ["laravel_unique_job", String, "*"],
+  ["laravel_unique_job", word, "*"],
+  ["laravel_unique_job", () => "", ""],
+  ["laravel-queue-overlap", (index: number) => hash("md5", `id ${index}`), "*"],
+])("%s locks are grouped by the hash of their job's name (%#)", (kind, createId, mask) => {
+  const stems = names("Job%", 40).map((job) => `laravel_database_laravel_cache:${kind}:${hash("md5", job)}:`);
+  const all = Array.from({ length: 30 }, (_, index) => stems.map((stem) => stem + createId(index))).flat();
+  expect(learn(all)).toEqual(stems.map((stem) => stem + mask).sort());
 });
 
 test("slugs and single names leave room in the statistics for a later family", () => {
