@@ -7,7 +7,7 @@ import { belowProxy, useClusterState, withCluster } from "@/lib/web";
 import { OutageBanner } from "../layout/banners";
 import { clusterStatus } from "../nodes/cluster-status";
 import { QuorumPips, QuorumWords } from "../nodes/quorum-pips";
-import { assessAllClear } from "../overview/all-clear";
+import { assessAllClear, describeOlderLocks } from "../overview/all-clear";
 import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
 import { Badge } from "../ui/badge";
 import { Button } from "../ui/button";
@@ -105,9 +105,11 @@ function State({ cluster, causes }: { readonly cluster: Cluster; readonly causes
 }
 
 /** The most urgent issues, and why others may be missing. */
-function Attention({ cluster, causes: { causes, total, possible } }: Parameters<typeof State>[0]) {
+function Attention({ cluster, causes: list }: Parameters<typeof State>[0]) {
+  const { causes, total, possible } = list;
+  const older = total === 0 ? describeOlderLocks(list) : null;
   const { databaseOutage } = cluster;
-  if (total === 0 && assessAllClear(cluster, possible > 0).isClear) {
+  if (total === 0 && assessAllClear(cluster, possible > 0, older).isClear) {
     return (
       <p className="flex items-center gap-1.5 text-ok">
         <CircleCheck aria-hidden className="size-4" />
@@ -133,6 +135,7 @@ function Attention({ cluster, causes: { causes, total, possible } }: Parameters<
       })}
       {total > CAUSES_MAX && <li className="text-mute">and {total - CAUSES_MAX} more</li>}
       {databaseOutage?.rulesLoaded === false && <Caveat>Rules not loaded: issues may be missing or wrong</Caveat>}
+      {older !== null && <Caveat>{older}</Caveat>}
       {possible > 0 && <Caveat>{countOf(possible, "possible lock")} to review</Caveat>}
       {mayLackLocks(cluster, ["unreachable_minority"]) && <Caveat>Scan incomplete: locks may be missing</Caveat>}
     </ul>

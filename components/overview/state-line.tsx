@@ -19,7 +19,7 @@ import { nodeLook } from "../nodes/node-looks";
 import { NodePip } from "../nodes/quorum-pips";
 import { Link } from "../ui/link";
 import { PanelLink } from "../ui/panel";
-import { assessAllClear, mayHideLocks } from "./all-clear";
+import { assessAllClear, describeOlderLocks, mayHideLocks, OLDER_LOCKS_PATH } from "./all-clear";
 import { scaleRate } from "./family-row";
 import { TracePauseNote } from "./trace-pause-note";
 
@@ -36,7 +36,8 @@ const TONE_COLORS: Readonly<Record<string, string>> = { ok: "text-mute", risk: "
 
 /** Health, how busy the application is, the nodes and Acquire. */
 export function StateLine({ cluster, list, total, candidates, children }: Props): ReactNode {
-  const { isClear, title } = assessAllClear(cluster, candidates !== null);
+  const older = list.total === 0 ? describeOlderLocks(list) : null;
+  const { isClear, title } = assessAllClear(cluster, candidates !== null, older);
   const Icon = isClear ? Check : CircleQuestionMark;
   const [worst] = list.causes;
   const waiting = list.causes.reduce((sum, cause) => sum + (cause.waiting?.count ?? 0), 0);
@@ -63,12 +64,25 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
         className={`flex items-center gap-1.5 font-semibold text-[18px] ${worst ? SEVERITY_COLORS[worst.severity].text : isClear ? "text-ok" : ""}`}
       >
         {worst === undefined && <Icon aria-hidden className="size-5" />}
-        {worst === undefined ? title : countOf(list.total, "issue")}
+        {title === older ? (
+          <Link href={OLDER_LOCKS_PATH} className="underline underline-offset-4">
+            {title}
+          </Link>
+        ) : worst === undefined ? (
+          title
+        ) : (
+          countOf(list.total, "issue")
+        )}
       </h2>
       <p className="min-w-0 grow basis-44 text-[13px] text-mute tabular-nums leading-[18px] max-sm:min-h-9 max-sm:content-center">
         {candidates !== null && (
           <>
             <PanelLink href={REVIEW_PATH}>{candidates}</PanelLink> ·{" "}
+          </>
+        )}
+        {older !== null && title !== older && (
+          <>
+            <PanelLink href={OLDER_LOCKS_PATH}>{older}</PanelLink> ·{" "}
           </>
         )}
         {figures.filter(Boolean).join(" · ")}

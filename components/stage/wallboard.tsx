@@ -6,7 +6,7 @@ import { REVIEW_PATH } from "../locks/possible-locks";
 import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
-import { assessAllClear } from "../overview/all-clear";
+import { assessAllClear, describeOlderLocks, OLDER_LOCKS_PATH } from "../overview/all-clear";
 import { describeCandidates } from "../overview/candidates";
 import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
 import { Link, useGoTo } from "../ui/link";
@@ -31,6 +31,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
   const { causes, total, possible } = isStale ? { causes: [], total: 0, possible: 0 } : state.data;
   const review = useReview().data;
   const candidates = isStale ? null : describeCandidates(review, possible);
+  const older = isStale || total > 0 ? null : describeOlderLocks(state.data);
   const { locking, title, meaning } = clusterStatus(cluster);
   const names = shortenNodeIds(cluster.nodes.map(({ id }) => id));
   const summarize = (): { readonly look: string; readonly text: string } => {
@@ -38,8 +39,9 @@ export function Wallboard({ cluster, staleBecause }: Props) {
     if (locking !== "works") return { look: locking, text: HEADLINES[locking] };
     if (isStale) return { look: "unknown", text: HEADLINES.unknown };
     if (total > 0) return { look: "works", text: countOf(total, "issue") };
-    const { isClear, title: text } = assessAllClear(cluster, candidates !== null);
-    return { look: isClear ? "works" : "unknown", text };
+    const { isClear, title: text } = assessAllClear(cluster, candidates !== null, older);
+    // The headline has room for a few words, so the sentence is below it.
+    return { look: isClear ? "works" : "unknown", text: text === older ? "Check older locks" : text };
   };
   const { look, text } = summarize();
   // Nobody scrolls a wallboard, so notices take the place of issues.
@@ -80,6 +82,13 @@ export function Wallboard({ cluster, staleBecause }: Props) {
               {candidates}
             </Link>
             : not checked for issues
+          </li>
+        )}
+        {older !== null && (
+          <li>
+            <Link href={OLDER_LOCKS_PATH} className="underline">
+              {older}
+            </Link>
           </li>
         )}
         {staleBecause === null && cluster.databaseOutage && <li>Database unavailable. Locks and nodes are live.</li>}

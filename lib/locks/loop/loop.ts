@@ -22,7 +22,8 @@ export class Loop {
   }
 
   async #start(): Promise<void> {
-    const { mirror, reader, poller, phase, failures } = this.#parts;
+    const { options, view, mirror, reader, poller, phase, failures } = this.#parts;
+    view.startedAt = options.clock.now();
     for (const watch of mirror.watches)
       this.#unsubscribes.push(
         watch.column.master.onChange(() => failures.attempt("servers", () => reader.noteStatus(watch))),

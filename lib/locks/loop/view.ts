@@ -10,6 +10,8 @@ const AFTER_GAP_MS = 10_000;
 
 /** The present time and the states of the nodes, on which every assessment depends. */
 export class View {
+  /** See `ViewContext`. */
+  startedAt: number | undefined;
   readonly #parts: Parts;
   #epochOffsetMs = Number.NEGATIVE_INFINITY;
 
@@ -25,6 +27,8 @@ export class View {
     return {
       ...contextOf(masters, { now, readAt: Math.round(wallClock()) }),
       epochOffsetMs: this.epochOffsetMs,
+      startedAt: this.startedAt,
+      trackedSince: Math.max(...mirror.watches.flatMap((watch) => (watch.column.isSilent ? [] : watch.trackedSince))),
       ownerOf,
       readUntil: (node, resource) => Math.min(now, watches.get(node)?.readUntil(resource) ?? Number.NEGATIVE_INFINITY),
       stall: this.stall,

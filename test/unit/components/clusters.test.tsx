@@ -8,8 +8,8 @@ import { causeList, causeOf, clusterNode, clusterOf } from "../../support/fakes/
 
 afterEach(clearBrowser);
 
-function open(cluster: Cluster, causes: readonly Cause[] = []): void {
-  stubApi({ "GET /cluster": () => [cluster], "GET /causes": () => [causeList(causes)] });
+function open(cluster: Cluster, causes: readonly Cause[] = [], olderThanConsole = 0): void {
+  stubApi({ "GET /cluster": () => [cluster], "GET /causes": () => [causeList(causes, { olderThanConsole })] });
   show(
     <ClustersProvider all={[{ id: "eu", label: "Europe", environment: null }]}>
       <ClustersSection />
@@ -23,6 +23,12 @@ it.each([
 ])("during a database outage with rulesLoaded %s, a cluster shows %s", async (rulesLoaded, text) => {
   open(clusterOf({ databaseOutage: { message: "connection refused", rulesLoaded } }));
   expect((await screen.findByText(/No issues|Rules not loaded/)).textContent).toContain(text);
+});
+
+it("gives no all-clear while locks are older than the console", async () => {
+  open(clusterOf(), [], 2);
+  expect(await screen.findByText("2 locks are older than this console")).toBeTruthy();
+  expect(screen.queryByText("No issues")).toBeNull();
 });
 
 it("does not claim that an outage affects no locks", async () => {

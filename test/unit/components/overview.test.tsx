@@ -7,6 +7,7 @@ import { OverviewSection } from "@/components/overview/overview-section";
 import {
   type Advice,
   type Cause,
+  type CauseList,
   type Cluster,
   codedIdOf,
   type FamilySummary,
@@ -55,10 +56,12 @@ async function open(
     cluster = clusterOf(),
     families = { now: [familyOf("order:*", { held: 2, perSecond: 0.2 })] },
     events = [],
+    list = {},
     advice = lockDetail().advice,
   }: {
     advice?: Advice;
     events?: HistoryEvent[];
+    list?: Partial<CauseList>;
     url?: string;
     families?: { now: FamilySummary[] };
     cluster?: Cluster;
@@ -72,7 +75,7 @@ async function open(
     },
     "GET /locks/first": () => [lockDetail(held("first"), { advice })],
     "GET /locks/second": () => [lockDetail(held("second"))],
-    "GET /causes": () => [causeList(causes.now)],
+    "GET /causes": () => [causeList(causes.now, list)],
     "GET /incidents": () => [{ since: incidentOf().at, incidents: [] }],
     "GET /audit": () => [{ entries: [], nextCursor: null }],
     "GET /history": ({ query }) => [
@@ -361,6 +364,15 @@ describe("the Overview", () => {
     const calm = screen.getByRole("region", { name: "State" });
     expect((await screen.findByText(/^No outages/)).textContent + calm.textContent).not.toMatch(/overlap|holders/i);
     await expect.poll(() => calm.textContent).toContain("No issues2 held · 12 acquires a minute");
+  });
+
+  it.each([0, 2])("links to the locks that are older than the console, beside %i possible ones", async (possible) => {
+    await open({ now: [] }, { list: { olderThanConsole: 3, possible } });
+    const link = await screen.findByRole("link", { name: "3 locks are older than this console" });
+    expect(link.getAttribute("href")).toBe("/locks?q=is:older_than_console");
+    const state = screen.getByRole("region", { name: "State" });
+    expect(state.textContent).not.toContain("No issues");
+    expect(state.querySelector("h2")?.className).not.toContain("text-ok");
   });
 
   it("says what could not be read and what to change, once for nodes with the same problem", async () => {

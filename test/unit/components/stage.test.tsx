@@ -40,6 +40,13 @@ it("a wallboard gives no all-clear while possible locks are unreviewed", async (
   expect(await screen.findByRole("heading", { name: "Review needed" })).toBeTruthy();
 });
 
+it("a wallboard gives no all-clear while a lock is older than the console", async () => {
+  stubApi({ "GET /causes": () => [causeList([], { olderThanConsole: 1 })] });
+  show(<Wallboard cluster={clusterOf()} staleBecause={null} />);
+  expect(await screen.findByRole("link", { name: "1 lock is older than this console" })).toBeTruthy();
+  expect(screen.getByRole("heading", { level: 1 }).textContent).toBe("Check older locks");
+});
+
 it("a wallboard names the three most urgent causes, and says how many more there are", async () => {
   const causes = ["one", "two", "three", "four", "five"].map((names) => causeOf({ id: names, names }));
   stubApi({ "GET /causes": () => [causeList(causes)] });

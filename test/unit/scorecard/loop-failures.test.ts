@@ -50,7 +50,7 @@ test.for<[string, owner: unknown, method: string]>([
   await simulation.advanceTo(15);
   const cluster = readCluster(simulation, inventory);
   expect(unreadTitle(cluster)).toMatch(/out of date/);
-  expect(assessAllClear(cluster, false).isClear).toBe(false);
+  expect(assessAllClear(cluster, false, null).isClear).toBe(false);
   expect(published).toMatch(/^Internal error/);
   // An action reads the lock's detail before it, and refreshes the lock after it.
   expect((await readPages(simulation, inventory, [LOCK])).details[0]).toMatchObject({ verdict: "held" });
@@ -61,6 +61,6 @@ test.for<[string, owner: unknown, method: string]>([
   await simulation.advanceTo(27);
   expect(logged).toHaveLength(1);
   expect(published).toBeUndefined();
-  expect(assessAllClear(readCluster(simulation, inventory), false).isClear).toBe(true);
+  expect(assessAllClear(readCluster(simulation, inventory), false, null).isClear).toBe(true);
   expect((await readPages(simulation, inventory, [])).locks).toMatchObject([{ resource: "lock:mail", status: "held" }]);
 });

@@ -32,6 +32,7 @@ export interface Searched<At> {
   readonly layout: Pick<NonNullable<LockState["layout"]>, "id" | "label"> | null;
   readonly noExpiry: boolean;
   readonly revoked: boolean;
+  readonly isOlderThanConsole?: boolean;
   readonly evidence: readonly Pick<Evidence, "kind">[];
   /** Not everybody may search by this either. */
   hasKeyOf?(holder: HolderMarks): boolean;
@@ -68,7 +69,7 @@ export const SEVERITY = [
  * holder's name), `node:c` (that node has the key), `client:redisson` (the library), `process:billing` (part of a client's name, or its
  * ID or PID), `host:web-1`, `ttl<5s` and `ttl>5s` (longest remaining time), `age>1h` and
  * `age<1h` (since first seen), `no-expiry`, `revoked`, `evidence:uneven` (beginning of a kind), `is:problem`, `is:stuck` (or any status), `is:confirmed`,
- * `is:possible`; everything else, also in quotes, is part of the resource's name. An unknown qualifier is part of a name as well, since names often contain colons.
+ * `is:possible`, `is:older_than_console`; everything else, also in quotes, is part of the resource's name. An unknown qualifier is part of a name as well, since names often contain colons.
  * A word with `*` or `?` also fits the names that it matches as a glob, and a filter also fits the lock with exactly that name.
  * An exclusion has every possible reading, since an action deletes what it misses: text, glob, filter, and a list with commas.
  *
@@ -117,7 +118,7 @@ function listExcluded(exclude: string): readonly SearchWord[] {
   return [...splitExclusions(exclude).flatMap(searchWords), ...unsplit].filter(({ text }) => text !== "");
 }
 
-const STATES_WITH_KEY: readonly SearchedState[] = ["confirmed", "possible", "stuck", "held"];
+const STATES_WITH_KEY: readonly SearchedState[] = ["confirmed", "possible", "stuck", "held", "older_than_console"];
 
 /** Whether a list also has the locks that have an issue and no key. */
 export function includesFree({ q, include }: Search & { readonly include?: "free" | undefined }): boolean {
@@ -192,6 +193,7 @@ function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test 
 
 function stateTest(state: SearchedState): Test {
   if (state === "problem") return (lock) => lock.severity !== null;
+  if (state === "older_than_console") return (lock) => lock.isOlderThanConsole === true;
   if (state === "confirmed" || state === "possible") return (lock) => lock.certainty === state;
   // A row such as "no TTL (split)" shows two statuses.
   return (lock) => lock.status === state || (lock.verdict === state && getSecondaryVerdict(lock) !== null);

@@ -2,7 +2,7 @@
 
 import { LOCK_STATUS_LABELS, LOCK_STATUSES, type LockStatusKind } from "../locks/lock-status";
 
-export type SearchedState = LockStatusKind | "problem" | "confirmed";
+export type SearchedState = LockStatusKind | "problem" | "confirmed" | "older_than_console";
 
 function normalize(value: string): string {
   return value.toLowerCase().replaceAll(/[\s-]/g, "_");
@@ -11,6 +11,7 @@ function normalize(value: string): string {
 const STATES = new Map<string, SearchedState>([
   ["problem", "problem"],
   ["confirmed", "confirmed"],
+  ["older_than_console", "older_than_console"],
   ...LOCK_STATUSES.map((status) => [status, status] as const),
   ...LOCK_STATUSES.map((status) => [normalize(LOCK_STATUS_LABELS[status]), status] as const),
 ]);
@@ -19,9 +20,15 @@ const STATES = new Map<string, SearchedState>([
 const LABELS = LOCK_STATUSES.filter((status) => status !== "possible").map((status) => LOCK_STATUS_LABELS[status]);
 
 /** One spelling of each value, for messages. */
-export const STATE_VALUES: readonly string[] = ["problem", "confirmed", "possible", ...LABELS.map(normalize)];
+export const STATE_VALUES: readonly string[] = [
+  "problem",
+  "confirmed",
+  "possible",
+  ...LABELS.map(normalize),
+  "older_than_console",
+];
 
-/** @param value a status by its label or its name in the API, `problem` or `confirmed` */
+/** @param value a status by its label or its name in the API, `problem`, `confirmed` or `older_than_console` */
 export function parseState(value: string): SearchedState | undefined {
   return STATES.get(normalize(value));
 }

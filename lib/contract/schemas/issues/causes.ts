@@ -237,6 +237,15 @@ export const causeListSchema = z
     causes: z.array(causeSchema).describe("Issues, most urgent first."),
     total: z.number().int().nonnegative().describe("Number of issues, listed or not."),
     ...certaintyCountFields,
+    olderThanConsole: z
+      .number()
+      .int()
+      .nonnegative()
+      .optional()
+      .describe(
+        "Number of confirmed locks that have been held since before this console started, except those of leaders " +
+          "and those that are left to expire. That is no issue. The search `is:older_than_console` lists them.",
+      ),
     gaps: gapsSchema,
     followed: z
       .array(followedSchema)

@@ -65,7 +65,10 @@ export class Causes {
         );
         const followed = summarizeActions(outcomes, now, (at) => toEpoch(at, context));
         const { confirmed, possible } = store.rows.counters();
-        return { readAt, causes, total: issues.length, confirmed, possible, followed };
+        // These are confirmed locks, which every role may see.
+        const older = store.rows.groups.list().filter(({ first }) => first.isOlderThanConsole);
+        const olderThanConsole = older.reduce((sum, { size }) => sum + size, 0);
+        return { readAt, causes, total: issues.length, confirmed, possible, olderThanConsole, followed };
       },
       /** One cause, with as many of its locks as one action takes; null when it is over. */
       find: (id: string): Cause | null =>

@@ -25,6 +25,10 @@ export class RowGroup {
     return this.blocks[0]?.rows[0] as LockRow;
   }
 
+  get size(): number {
+    return this.blocks.reduce((sum, { rows }) => sum + rows.length, 0);
+  }
+
   get rows(): readonly LockRow[] {
     this.#rows ??= joinRows(this.blocks);
     return this.#rows;

@@ -12,6 +12,7 @@ import {
   type Waiting,
 } from "@/lib/contract";
 import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
+import { isHeld } from "../../holds/observation";
 import { listFormerHolders } from "../../holds/validity";
 import type { Claim } from "../../holds/verdict/claims";
 import type { Period } from "../../holds/verdict/compare";
@@ -26,6 +27,7 @@ import { findHolderState } from "../assess/holder-state";
 import { hashLimits } from "../assess/limits";
 import { findLostVotes, type LostVotes } from "../issues/lost-votes";
 import { countWaiting } from "../lock-state";
+import { predatesConsole } from "./predates-console";
 
 /** The time of a list, monotonic milliseconds. */
 export type Moment = Pick<ViewContext, "now">;
@@ -39,6 +41,8 @@ const EVIDENCE = Object.fromEntries(EVIDENCE_KINDS.map((kind) => [kind, { kind }
 interface RowSource extends Pick<LockRow, "states" | "assessment" | "claims" | "uneven"> {
   readonly proof: Proof;
   readonly facts: LockFacts;
+  /** The row that this one replaces. */
+  readonly before?: LockRow | undefined;
 }
 
 /**
@@ -92,13 +96,14 @@ export class LockRow implements Searched<Moment>, Proof {
   readonly #heardEndAt: number;
   readonly #activity: number;
   readonly #isRenewing: boolean;
+  readonly #predatesConsole: boolean;
   readonly #formerHolders: number;
   readonly #membership: number;
   /** Whose the token is, as far as this process knows itself. */
   readonly #owner: string | null;
   #evidence: readonly Pick<Evidence, "kind">[] | null = null;
 
-  constructor({ states, assessment, claims, uneven, proof, facts }: RowSource, context: ViewContext) {
+  constructor({ states, assessment, claims, uneven, proof, facts, before }: RowSource, context: ViewContext) {
     const { verdict, hold } = facts;
     this.resource = facts.resource;
     this.family = hold.family;
@@ -118,6 +123,9 @@ export class LockRow implements Searched<Moment>, Proof {
     this.noExpiry = verdict.noExpiry;
     this.freeFromMs = verdict.freeFromMs;
     this.firstSeenAt = hold.firstSeenAt;
+    // A rewritten key keeps its `firstSeenAt`, but not the record that shows how it was found.
+    const isSameHold = before !== undefined && before.firstSeenAt === hold.firstSeenAt;
+    this.#predatesConsole = isSameHold ? before.#predatesConsole : predatesConsole(facts, context);
     this.renewals = hold.renewals;
     this.waiting = facts.waiting;
     this.shownWaiters = countWaiting(facts, context)?.count ?? null;
@@ -144,6 +152,12 @@ export class LockRow implements Searched<Moment>, Proof {
   /** A free lock that is only shown because of its issue. */
   get isKeyless(): boolean {
     return this.verdict === "free" && this.states.every(({ key }) => key === null);
+  }
+
+  /** A confirmed lock that has been held since before the console's start, although its purpose does not explain that. */
+  get isOlderThanConsole(): boolean {
+    if (!this.#predatesConsole || this.confirmedBy === null || this.revoked) return false;
+    return isHeld(this.verdict) && this.purpose !== "leader" && this.purpose !== "expire";
   }
 
   /** Its token may name a client of the engine. */

@@ -175,6 +175,11 @@ export class NodeWatch {
     return this.isFollowing && !this.#poller.areAllPending;
   }
 
+  /** Since when every change has been reported, monotonic milliseconds; infinite unless it is now. */
+  get trackedSince(): number {
+    return this.isTracked ? this.#follower.trackedSince : Number.POSITIVE_INFINITY;
+  }
+
   #enter(state: WatchState): void {
     if (!this.#isStopped) this.#state = state;
   }
