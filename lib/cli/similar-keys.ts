@@ -11,12 +11,12 @@ const SHOWN_KEYS_MAX = 10;
 const OTHER_KEYS = "Other keys contain this name. The lock that you mean may be one of them:";
 
 export const EXACT_OPTION = {
-  exact: { type: "boolean", help: "do not scan for similar key names if the key does not exist" },
+  exact: { type: "boolean", help: "do not look for other keys or locks if this key does not exist" },
 } as const;
 
 /** In display order. */
 const KEY_LABELS = ["confirmed lock", "possible lock", "not read", ""] as const;
-type LabeledKey = FoundKey & { readonly label: (typeof KEY_LABELS)[number] };
+export type LabeledKey = FoundKey & { readonly label: (typeof KEY_LABELS)[number] };
 
 /** Reads the keys in the console's database, and sorts locks first. */
 export async function labelFoundKeys(keys: readonly FoundKey[], session: Session): Promise<LabeledKey[]> {
@@ -47,18 +47,25 @@ export function formatFoundKeys(keys: readonly LabeledKey[]): readonly string[] 
   return [...table([["KEY", "LOCATION", "NODES", ""], ...rows]), ...Array.from(steps, plain)];
 }
 
-export interface SimilarKeys {
+interface SimilarKeys {
   readonly keys: readonly FoundKey[];
   readonly complete: boolean;
   readonly gaps: readonly (KeySearchGap | { readonly kind: "not_searched"; readonly message: string })[];
 }
 
-/** The keys that an absent name may stand for. `lines` is empty if a complete search found nothing. */
+export interface KeySearch {
+  readonly similarKeys?: SimilarKeys;
+  readonly labeled?: readonly LabeledKey[];
+  /** Empty if a complete search found nothing. */
+  readonly lines: readonly string[];
+}
+
+/** The keys that an absent name may stand for. */
 export async function findSimilarKeys(
   resource: string,
   { values, signal }: Pick<Arguments, "values" | "signal">,
   session: Session,
-): Promise<{ readonly similarKeys?: SimilarKeys; readonly lines: readonly string[] }> {
+): Promise<KeySearch> {
   if (values.exact === true) return { lines: [] };
   if (session.direct === null) return findListedLocks(resource, session);
   try {
@@ -71,7 +78,7 @@ export async function findSimilarKeys(
       if (kind !== "result_limit") lines.push(`Search for similar keys incomplete: ${plain(message)}`);
     if (keys.length > SHOWN_KEYS_MAX || result.nextCursor !== null)
       lines.push(`For more, run: ${formatFind(resource, session)}`);
-    return { similarKeys: { keys, complete: result.complete, gaps: result.gaps }, lines };
+    return { similarKeys: { keys, complete: result.complete, gaps: result.gaps }, labeled, lines };
   } catch (error) {
     if (!AppError.is(error)) throw error;
     return {
@@ -82,7 +89,7 @@ export async function findSimilarKeys(
 }
 
 /** A running console answers from its list, without a scan. */
-async function findListedLocks(text: string, session: Session): ReturnType<typeof findSimilarKeys> {
+async function findListedLocks(text: string, session: Session): Promise<KeySearch> {
   const { locks } = await session.call("GET /locks", { query: { q: quoteName(text), limit: SHOWN_KEYS_MAX } });
   const { nodes: all } = await session.readCluster();
   const keys = locks
@@ -125,7 +132,7 @@ export function offerTrace(session: Session): string {
   return `To see which keys clients are refused right now, run: ${session.formatCommand(["trace"])}`;
 }
 
-function formatFind(text: string, session: Session): string {
+export function formatFind(text: string, session: Session): string {
   const word = readableKey(text) === text ? text.replace(/^-+/, "") : "TEXT";
   return session.formatCommand(["find", word || "TEXT"]);
 }

@@ -1,7 +1,8 @@
 import { countOf, groupedBy, type HoldList, type LockDetail } from "@/lib/contract";
+import { type AbsentName, isUnknownName, printSearch, searchElsewhere } from "../absent-name";
 import { findAdvisedCommand } from "../advised-command";
 import { describeClients, describeConnections, describeHolderProcess } from "../client-text";
-import type { Command } from "../command";
+import type { Arguments, Command } from "../command";
 import {
   describeAdvice,
   describeDiagnosis,
@@ -11,18 +12,21 @@ import {
   describeStatus,
   type Scope,
 } from "../lock-text";
-import { readRecordedSaturation } from "../observation";
-import { printPast, printRuleOffer, readPast } from "../ran-twice";
+import { describeHolderMatches, describeMatch, findMatches, type Matches } from "../meant-lock";
+import { observeLock, readRecordedSaturation } from "../observation";
+import { type Past, printPast, printRuleOffer, readPast } from "../ran-twice";
 import { formatName } from "../resource";
+import type { Session } from "../session";
 import { EXACT_OPTION } from "../similar-keys";
 import { plain, time } from "../text";
 import { rangeOptions, readRange } from "../time-range";
-import { exitOf, noteLimits, printSimilarKeys, readLock } from "./show";
+import { exitOf, noteLimits, readLock } from "./show";
 
 export const why: Command = {
   isRead: true,
   takes: "NAME",
-  summary: "Say what is wrong with a lock and what to do, or why a job ran twice. A job's ID finds its holds.",
+  summary:
+    "Say what is wrong with a lock and what to do, or why a job ran twice. A part of its name or a job's ID finds it.",
   options: {
     verbose: { type: "boolean", help: "also print the waiters, each node's answer and the recorded holds" },
     ...EXACT_OPTION,
@@ -32,30 +36,91 @@ export const why: Command = {
     const { values, output } = given;
     const range = readRange(values);
     const lock = await readLock(session, given);
-    const past = await readPast(lock.resource, range, lock.verdict === "free" && values.exact !== true, session);
-    const own = past.locks.find(({ resource }) => resource === lock.resource);
-    const overlaps = own?.overlaps ?? [];
-    const mayBeSaturated = !lock.stuck && lock.advice.action !== "investigate";
-    const saturation = mayBeSaturated ? (own?.saturation ?? (await readRecordedSaturation(lock, session))) : undefined;
-    const { scope: searched, similarKeys } = await printSimilarKeys(lock, given, session);
-    // Recorded holds show that the name is a lock's full name.
-    const isRightName = Boolean(own?.holds.length) && !similarKeys?.keys.length && session.defaultCluster === null;
-    const scope = isRightName ? null : searched;
-    const next = values.json === true ? null : await findAdvisedCommand(lock, session);
-    const isRedisCluster = lock.n === 1 && (await session.readCluster()).nodes[0]?.shards !== undefined;
-    const isVerbose = values.verbose === true;
-    const hasIssue = lock.diagnosis.headline !== null;
-    // Other names are found only for a job's ID, which asks about the past as a range does.
-    const asksAboutPast = isVerbose || own === undefined || "from" in values || "to" in values;
-    const print = (lines: readonly string[]): void => lines.map(plain).forEach(output.print);
+    const { resource } = lock;
+    const maySearch = values.exact !== true;
+    const past = await readPast(resource, range, lock.verdict === "free" && maySearch, session);
+    const isUnknown = isUnknownName(lock) && !findOwnHolds(lock, past)?.holds.length;
+    const elsewhere = await searchElsewhere(lock, isUnknown, given, session);
+    // A key may have this name in another database, or remain after its holders.
+    const hasKey =
+      lock.nodes.some(({ type }) => type !== null) ||
+      elsewhere.similarKeys?.keys.some((key) => key.resource === resource);
+    const { matches, complete } =
+      isUnknown && maySearch && !hasKey ? await findMatches(resource, elsewhere, past, session) : NO_MATCHES;
+    const typed = await explain(
+      lock,
+      past,
+      { ...elsewhere, isUnknown, hasMatches: matches.length > 0 },
+      given,
+      session,
+    );
+    const fields = { ...typed.fields, similarKeys: elsewhere.similarKeys };
 
-    noteLimits(lock, output, session);
-    output.answer({ ...selectFields(lock), overlaps, recorded: past, saturation, similarKeys }, () => {
+    const [match, ...others] = matches;
+    if (match === undefined || others.length > 0) {
+      printSearch([...elsewhere.lines, ...describeHolderMatches(matches).map(plain)], given);
+      noteLimits(lock, output, session);
+      output.answer(fields, typed.print);
+      return exitOf(lock);
+    }
+
+    const meant = await observeLock(match.resource, session, given);
+    const answer = await explain(meant, await readPast(match.resource, range, false, session), MEANT, given, session);
+    printSearch([plain(describeMatch(resource, match, complete, session))], given);
+    noteLimits(meant, output, session);
+    output.answer({ ...fields, explained: { ...match, complete, ...answer.fields } }, answer.print);
+    return exitOf(lock);
+  },
+};
+
+/** How a lock's name relates to what was typed. */
+interface Naming extends Pick<AbsentName, "scope" | "similarKeys"> {
+  /** See `isUnknownName`. */
+  readonly isUnknown: boolean;
+  /** Other locks contain the name, or have it as their holder. */
+  readonly hasMatches: boolean;
+  /** It was found by a part of its name, or by its holder. */
+  readonly isMatch?: boolean;
+}
+
+const CHECK_MATCHES = "Advice: No key has this exact name. Run why with the full name of a lock above.";
+const NO_MATCHES: Matches = { matches: [], complete: false };
+const MEANT: Naming = { scope: null, isUnknown: false, hasMatches: false, isMatch: true };
+
+function findOwnHolds(lock: LockDetail, { locks }: Past): Past["locks"][number] | undefined {
+  return locks.find(({ resource }) => resource === lock.resource);
+}
+
+/** The answer about one lock, for scripts and for people. */
+async function explain(
+  lock: LockDetail,
+  past: Past,
+  { scope, similarKeys, isUnknown, hasMatches, isMatch = false }: Naming,
+  { values, output }: Arguments,
+  session: Session,
+): Promise<{ readonly fields: object; print(): void }> {
+  const own = findOwnHolds(lock, past);
+  const overlaps = own?.overlaps ?? [];
+  const mayBeSaturated = !lock.stuck && lock.advice.action !== "investigate";
+  const saturation = mayBeSaturated ? (own?.saturation ?? (await readRecordedSaturation(lock, session))) : undefined;
+  const next = values.json === true ? null : await findAdvisedCommand(lock, session);
+  const isRedisCluster = lock.n === 1 && (await session.readCluster()).nodes[0]?.shards !== undefined;
+  const isVerbose = values.verbose === true;
+  const hasIssue = lock.diagnosis.headline !== null;
+  const isFree = lock.verdict === "free";
+  const mayMeanOther = hasMatches || Boolean(similarKeys?.keys.length);
+  // The ID of a job that has ended asks about the past, as a range does.
+  const asksAboutPast = isVerbose || own === undefined || (isMatch && isFree) || "from" in values || "to" in values;
+  const print = (lines: readonly string[]): void => lines.map(plain).forEach(output.print);
+  return {
+    fields: { ...selectFields(lock), overlaps, recorded: past, saturation },
+    print() {
       print(describeDiagnosis(lock));
-      if (lock.status !== "free" || isRightName) print([`${formatName(lock.resource)}: ${describeStatus(lock)}`]);
+      if (lock.status !== "free" || !isUnknown) print([`${formatName(lock.resource)}: ${describeStatus(lock)}`]);
       if (isVerbose || (lock.verdict !== "held" && !lock.looksLikeData))
         print(describeAvailability(lock, scope, isRedisCluster));
-      print(describeFacts(lock));
+      // Below a list of matches, "Held: No" would seem to be about them.
+      if (!mayMeanOther) print(describeFacts(lock));
       if (isVerbose || (!hasIssue && (lock.verdict !== "held" || lock.rule))) print(describeState(lock));
       print(isVerbose ? [...describeClients(lock), ...describeConnections(lock)] : describeHolderProcess(lock));
       print([...describeSaturation(saturation), ...describeFindings(lock)]);
@@ -63,19 +128,14 @@ export const why: Command = {
         printPast(past, lock.resource, output);
         print([""]);
       } else if (overlaps.length > 0) print(["A job under this lock may have run twice: --verbose explains why."]);
-      else if (lock.verdict === "free" && own.holds.length > 0) print(["For its recorded holds, add --verbose."]);
-      print(describeAdvice(lock, scope));
-      if (
-        !lock.looksLikeData &&
-        !similarKeys?.keys.length &&
-        (isVerbose || lock.advice.steps === undefined || lock.confirmedBy !== null)
-      )
-        printRuleOffer(lock, past, session, output);
+      else if (isFree && own.holds.length > 0) print(["For its recorded holds, add --verbose."]);
+      print(hasMatches && lock.advice.action === "none" ? [CHECK_MATCHES] : describeAdvice(lock, scope));
+      const mayOfferRule = isVerbose || lock.advice.steps === undefined || lock.confirmedBy !== null;
+      if (!lock.looksLikeData && !mayMeanOther && mayOfferRule) printRuleOffer(lock, past, session, output);
       if (next !== null) print([`${next.label}:`, `  ${next.command}`]);
-    });
-    return exitOf(lock);
-  },
-};
+    },
+  };
+}
 
 const JSON_FIELDS = [
   "verdict",
