@@ -57,6 +57,7 @@ function Form({ saved, taken }: FormProps): ReactNode {
     keyPatterns,
     readOnly,
     identifyHolders,
+    showValues: saved === undefined || saved.showValues === true,
     tlsCa,
     tlsCert,
   });

@@ -74,6 +74,16 @@ export function ConnectionFields({ form, saved, nameError, onChange }: Props): R
         isChosen={form.identifyHolders ?? isOnByDefault}
         onChange={(identifyHolders) => onChange({ identifyHolders })}
       />
+      <Choice
+        label="Show values"
+        hint={`Every admin of this console can read the value of any key that matches the key patterns, including sessions and secrets. The audit log records who asked.${
+          saved?.hasPassword || saved?.tlsCert
+            ? " To turn it on or extend it to other keys, enter the password or client key again."
+            : ""
+        }`}
+        isChosen={form.showValues === true}
+        onChange={(showValues) => onChange({ showValues })}
+      />
       <details>
         <summary className="cursor-pointer font-semibold">Password and TLS</summary>
         <div className="mt-3 grid gap-3 sm:grid-cols-2">

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { ALL_KEYS, getLockPath, type HistoryEvent, resourceIdOf } from "@/lib/contract";
+import { ALL_KEYS, getLockPath, HASHED_NAME_PREFIX, type HistoryEvent, resourceIdOf } from "@/lib/contract";
 import { useAction } from "@/lib/web";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
@@ -20,7 +20,8 @@ export function ActionDetails({ event: { id, action, target, actor } }: Props) {
   const request = listAuditFields(intent?.details);
   const requested = new Set(request.map((field) => JSON.stringify(field)));
   const result = listAuditFields(entry?.phase === "outcome" ? entry.details : null);
-  const isLock = action.startsWith("lock.") && !(action === "lock.traced" && target === ALL_KEYS);
+  const isHashed = action === "lock.value_read" && target.startsWith(HASHED_NAME_PREFIX);
+  const isLock = action.startsWith("lock.") && !isHashed && !(action === "lock.traced" && target === ALL_KEYS);
   return (
     <>
       <div className="grid gap-3 md:grid-cols-2">

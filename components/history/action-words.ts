@@ -15,6 +15,7 @@ const ACTIONS: Readonly<Record<string, ActionWords>> = {
   "lock.revoked": { label: "Revoke", success: ["revoked", "Revoked"] },
   "lock.release_requested": { label: "Request release", success: ["released", "Released on request"] },
   "lock.traced": { label: "Trace", success: ["traced", "Traced"] },
+  "lock.value_read": { label: "Show value", success: ["read", "Value shown"] },
   "connection.tested": { label: "Test connection", success: ["tested", "Connection tested"] },
   "connection.saved": { label: "Save connection", success: ["saved", "Connection saved"] },
   "connection.removed": { label: "Remove connection", success: ["removed", "Connection removed"] },

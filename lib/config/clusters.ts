@@ -24,7 +24,8 @@ export function readCluster(env: Variables, context: ReadContext) {
   });
   const nodes = withCommonFiles(values, errors);
   // On existing masters the guard would begin with a minute without any lock, so their operator must choose it.
-  const effective = { ...values, nodes, guard: values.guard ?? (nodes === null ? "full" : "off") };
+  const guard = values.guard ?? (nodes === null ? "full" : "off");
+  const effective = { ...values, nodes, guard, showValues: values.showValues ?? nodes === null };
   // The files are now options of the URLs.
   const { passwordFile: _password, tlsCa: _ca, tlsCert: _cert, tlsKey: _key, ...settings } = effective;
   const { clockErrorMs, maxTtlMs } = settings;

@@ -50,11 +50,38 @@ export function readConnectionForm(form: ConnectionBody, before?: SavedConnectio
     before?.identifyHolders === false ||
     (before?.id === form.id && urls.every((url) => before.nodes.map(identify).includes(identify(url))));
   const identifyHolders = form.identifyHolders ?? (keepsChoice ? before?.identifyHolders : undefined);
-  return { id: form.id, nodes, keyPatterns, readOnly: form.readOnly, identifyHolders, tls };
+  const next = { id: form.id, nodes, keyPatterns, readOnly: form.readOnly, identifyHolders, tls };
+  const keepsValues = before?.showValues === true && !readsMore(next, before);
+  if (form.showValues === true && !keepsValues) {
+    // Otherwise any admin could read secrets with credentials that were saved only to monitor locks.
+    const usesSavedPassword = urls.some(
+      (url) => readLogin(url).password === "" && readLogin(findSaved(url) ?? url).password !== "",
+    );
+    if (form.password === undefined && usesSavedPassword) refuse("password", describeReentry("password"));
+    if (form.tlsKey === undefined && key !== "") refuse("tlsKey", describeReentry("client key"));
+  }
+  return (form.showValues ?? keepsValues) ? { ...next, showValues: true } : next;
+}
+
+/** Whether a connection may reach a key that it did not reach before. */
+function readsMore(next: SavedConnection, before: SavedConnection): boolean {
+  const listAccess = ({ nodes }: SavedConnection): string[] =>
+    nodes.map((url) => JSON.stringify([identify(url), listDatabases([url]), readLogin(url).username]));
+  // Without patterns of its own, a connection has those of the console, which may be narrower than any.
+  const listPatterns = ({ keyPatterns }: SavedConnection): readonly (string | null)[] => keyPatterns ?? [null];
+  return (
+    next.id !== before.id ||
+    listAccess(next).some((access) => !listAccess(before).includes(access)) ||
+    listPatterns(next).some((pattern) => !listPatterns(before).includes(pattern))
+  );
+}
+
+function describeReentry(secret: string): string {
+  return `To show values, or to show those of other keys, enter the ${secret} again. Or turn off Show values.`;
 }
 
 export function describeConnection(connection: SavedConnection): Connection {
-  const { id, nodes, keyPatterns, readOnly, identifyHolders, tls } = connection;
+  const { id, nodes, keyPatterns, readOnly, identifyHolders, showValues, tls } = connection;
   const hideWith = (placeholder: string): string[] =>
     nodes.map((url) => {
       const { username, password, sentinelPassword } = readLogin(url);
@@ -70,6 +97,7 @@ export function describeConnection(connection: SavedConnection): Connection {
     REDLOCK_KEY_PATTERNS: patterns,
     REDLOCK_READ_ONLY: readOnly ? "1" : "",
     REDLOCK_IDENTIFY_HOLDERS: identifyHolders ? "1" : "",
+    REDLOCK_SHOW_VALUES: showValues ? "1" : "",
     REDLOCK_TLS_CA: tls.cacert && "/path/to/ca.pem",
     REDLOCK_TLS_CERT: tls.cert && "/path/to/cert.pem",
     REDLOCK_TLS_KEY: tls.key && "/path/to/key.pem",
@@ -80,6 +108,7 @@ export function describeConnection(connection: SavedConnection): Connection {
     keyPatterns: patterns,
     readOnly,
     identifyHolders,
+    ...(showValues && { showValues }),
     hasPassword: nodes.some((url) => readLogin(url).password !== ""),
     tlsCa: tls.cacert,
     tlsCert: tls.cert,

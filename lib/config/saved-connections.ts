@@ -19,6 +19,8 @@ const savedSchema = z.object({
   readOnly: z.boolean(),
   /** Overrides REDLOCK_IDENTIFY_HOLDERS. */
   identifyHolders: z.boolean().optional(),
+  /** Absent means off, whatever REDLOCK_SHOW_VALUES says. */
+  showValues: z.boolean().optional(),
   /** PEM texts; empty where there is none. */
   tls: z.object({ cacert: z.string(), cert: z.string(), key: z.string() }),
 });

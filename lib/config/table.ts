@@ -74,6 +74,10 @@ export const CLUSTER_SETTINGS = {
   identifyHolders: setting("REDLOCK_IDENTIFY_HOLDERS", schema.boolean, false, {
     help: "find the connection of each holder with a continuous MONITOR",
   }),
+  showValues: optional("REDLOCK_SHOW_VALUES", schema.boolean, {
+    help: "let admins read the values of keys; a saved connection has its own option",
+    defaultText: "0; 1 on the embedded cluster",
+  }),
   environment: optional("REDLOCK_ENVIRONMENT", schema.environmentName, {
     value: "NAME",
     help: "name in the header; `production` requires extra confirmation in dialogs",

@@ -71,6 +71,7 @@ export * from "./schemas/locks/certainty";
 export * from "./schemas/locks/inputs";
 export { KEY_FACT_LABELS, type KeyFact, type KeyFacts } from "./schemas/locks/key-facts";
 export * from "./schemas/locks/key-search";
+export * from "./schemas/locks/key-value";
 export * from "./schemas/locks/notes";
 export * from "./schemas/recognition/discovery";
 export * from "./schemas/recognition/families";

@@ -22,6 +22,7 @@ export {
 export { MasterNode } from "./master-node";
 export { type ProbeFailure, probeServer, type ServerFacts, type ServerProbe } from "./probe-server";
 export { asSighting } from "./reading/reader";
+export type { StoredValue, ValueWord } from "./reading/value-reader";
 export { EXPIRY_TOLERANCE_MS } from "./scripts";
 export { type Call, copy as copyText, unescapeBytes } from "./trace/calls";
 export type { ClientList, ListedClient } from "./trace/client-list";

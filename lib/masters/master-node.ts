@@ -49,12 +49,15 @@ import { KeyLosses } from "./reading/key-losses";
 import { NoTouch } from "./reading/no-touch";
 import { KeyReader, readKeyspace, readSwaps } from "./reading/reader";
 import { Tracking } from "./reading/tracking";
+import { readValue, type ValueAnswer } from "./reading/value-reader";
 import { type Audience, readWaiters } from "./reading/waiter-reader";
 import { recipeInput } from "./scripts";
 import { checkMonitorBuffer } from "./trace/monitor-buffer";
 import { type TraceAnswer, type TraceRequest, trace } from "./trace/trace";
 import { type ServerAccess, type TracedServer, toTracedServer } from "./trace/traced-server";
 
+/** Reading a value takes several round trips, and may transfer megabytes. */
+const VALUE_LIMIT_MS = 3000;
 const ACROSS_SLOTS = "the keys of this lock are in different hash slots, so they cannot be compared atomically";
 
 /** One Redis or Valkey master, or one whole Redis Cluster, with everything that a console reads and changes on it. */
@@ -375,6 +378,14 @@ export class MasterNode extends VotingNode implements Master {
     const { send, isUsable } = this.#route(this.reads);
     const values = isUsable ? await withinLimit(this.#fields.read(send, key, fields), this.limits.readMs) : null;
     return Array.isArray(values) ? values : null;
+  }
+
+  async readValue(resource: string): Promise<ValueAnswer> {
+    const limitMs = Math.max(this.limits.readMs, VALUE_LIMIT_MS);
+    if (this.#cluster !== null) return withinLimit(this.#cluster.readValue(resource), limitMs);
+    if (!this.reads.isUsable) return { kind: "unreachable", reason: this.reads.reason };
+    this.#noTouch.request();
+    return withinLimit(readValue(this.reads.send, resource), limitMs);
   }
 
   waiters(source: Audience): Promise<WaiterAnswer> {

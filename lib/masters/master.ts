@@ -3,6 +3,7 @@ import type { BootstrapAnswer, DrainAnswer, MasterStatus, TimeLimits } from "@/l
 import type { ClientAccess } from "./client-access";
 import type { KeyScanner } from "./key-scanner";
 import type { Bytes, ReleaseRecipe, WaiterSource } from "./layouts";
+import type { ValueAnswer } from "./reading/value-reader";
 import type { TraceAnswer, TraceRequest } from "./trace/trace";
 import type { TracedServer } from "./trace/traced-server";
 
@@ -216,6 +217,8 @@ export interface Master extends LockNode {
   readExpiry?(resource: string): Promise<number | null>;
   /** The values of some fields of a hash; null if it cannot be read. */
   readFields?(key: Bytes, fields: readonly string[]): Promise<readonly (Buffer | null)[] | null>;
+  /** The start of a key's value, for display. */
+  readValue?(resource: string): Promise<ValueAnswer>;
   /** Reads who waits for a lock, where its client stores that. */
   waiters(source: WaiterSource): Promise<WaiterAnswer>;
   /**

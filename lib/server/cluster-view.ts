@@ -59,6 +59,7 @@ export function clusterOf(
     canLose: voting - quorum,
     embedded: embedded !== null,
     readOnly: config.readOnly,
+    ...(config.showValues && { showsValues: true }),
     environment: config.environment,
     nodeTimeoutMs: Math.max(...masters.map(({ limits }) => limits.voteMs)),
     guard: { mode: guard.mode, quarantineMs: guard.quarantineMs },

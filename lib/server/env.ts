@@ -59,6 +59,7 @@ export function configureConnection(config: Config, connection: SavedConnection,
     keyPatterns: keyPatterns ?? config.keyPatterns,
     readOnly: readOnly || config.readOnly,
     identifyHolders: connection.identifyHolders ?? config.identifyHolders,
+    showValues: connection.showValues === true,
     guard: config.isGuardChosen ? config.guard : "off",
   };
 }

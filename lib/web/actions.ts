@@ -50,6 +50,11 @@ export function requestRelease(id: string, body: Sent<"POST /locks/{id}/request-
   return change("POST /locks/{id}/request-release", { params: { id }, body, extraTimeoutMs: body.waitMs }, id);
 }
 
+/** Reads the value of a key. It changes nothing, but is recorded in the audit log. */
+export function readKeyValue(id: string) {
+  return call("POST /locks/{id}/value", { params: { id } });
+}
+
 /** Causes a fault on an embedded node. */
 export function setFault(node: string, fault: FaultBody["fault"]) {
   return change("POST /cluster/nodes/{node}/faults", { params: { node: encodeURIComponent(node) }, body: { fault } });

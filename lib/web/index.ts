@@ -13,6 +13,7 @@ export {
   change,
   extendLock,
   healFault,
+  readKeyValue,
   readLock,
   releaseLock,
   requestRelease,

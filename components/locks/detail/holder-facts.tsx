@@ -43,7 +43,11 @@ export function OldHolderWarning({ lock }: Props): ReactNode {
 }
 
 /** The six facts of a key, and what its holder reports. */
-export function LockHolder({ lock, besideHolder }: Props & { readonly besideHolder?: ReactNode }): ReactNode {
+export function LockHolder({
+  lock,
+  besideValue,
+  besideHolder,
+}: Props & { readonly besideValue?: ReactNode; readonly besideHolder?: ReactNode }): ReactNode {
   const { holding, identityNote, readAt, takenAt, verdict, revoked, ownedByConsole, sharers = [] } = lock;
   // Some locks are JSON, so the API names a holder for data too.
   const holder = lock.looksLikeData ? null : lock.holder;
@@ -74,6 +78,12 @@ export function LockHolder({ lock, besideHolder }: Props & { readonly besideHold
       <Facts
         facts={{
           ...facts,
+          Value: (
+            <div className="flex flex-wrap items-baseline gap-x-3 gap-y-1">
+              {facts.Value}
+              {besideValue}
+            </div>
+          ),
           Holder: !lock.looksLikeData && (
             <div className="flex flex-wrap items-baseline gap-x-3 gap-y-1">
               {owned ? "This console" : (hasHolder && identity) || facts.Holder}

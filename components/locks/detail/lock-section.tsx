@@ -17,6 +17,7 @@ import { LastTrace } from "../trace/lock-trace";
 import { BlockingTree } from "./blocking-tree";
 import { LockHolder } from "./holder-facts";
 import { isBusyLock, keepHeight } from "./keep-height";
+import { ShowValue } from "./key-value";
 import { LockActions } from "./lock-actions";
 import { LockCertainty } from "./lock-certainty";
 import { getCycle, LockDiagnosis } from "./lock-diagnosis";
@@ -104,7 +105,11 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
         className="grid min-w-0 grid-cols-1 @4xl:grid-cols-[minmax(0,4fr)_minmax(0,3fr)] rounded-xl border border-line bg-panel"
       >
         <section aria-label="Facts" className="grid grid-cols-1 content-start gap-1.5 p-3 sm:px-5">
-          <LockHolder lock={lock} besideHolder={<UnknownHolder lock={lock} />} />
+          <LockHolder
+            lock={lock}
+            besideValue={<ShowValue lock={lock} />}
+            besideHolder={<UnknownHolder lock={lock} />}
+          />
         </section>
         <div className="grid grid-cols-1 content-start gap-2 border-line @max-4xl:border-t @4xl:border-l p-3 sm:px-5">
           {lock.looksLikeData ? <h2 className="text-mute">TTL</h2> : <LockValidity lock={lock} />}

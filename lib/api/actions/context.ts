@@ -28,6 +28,8 @@ export interface Caller {
   readonly actor: string;
   /** Set only by `force-expire --emergency`: audit entries go through the data folder, and are marked. */
   readonly isEmergency?: true;
+  /** Set for a command that connects to the nodes itself, and so has their credentials. */
+  readonly isDirect?: true;
 }
 
 /** One request to an endpoint with `isOfConsole`. */
@@ -85,6 +87,8 @@ export interface ConnectionServices {
   /** Why this person cannot manage connections; null if they can. */
   findRefusal(person: Person): string | null;
   list(): Connection[];
+  /** Whether this is a saved connection that now has values turned off, perhaps by another console. */
+  hidesValues(clusterId: string): boolean;
   /** How this person can monitor another database of a cluster's servers. */
   offerDatabase(clusterId: string, database: number, person: Person): DatabaseOffer;
   draft(form: ConnectionBody): ConnectionDraft;
@@ -94,6 +98,8 @@ export interface ConnectionServices {
 /** A valid form. Its passwords stay inside. */
 export interface ConnectionDraft {
   readonly connection: Connection;
+  /** Its only change is to turn off showing values, which must also work while the servers are down. */
+  readonly onlyHidesValues: boolean;
   test(): Promise<ConnectionTest>;
   /** The resources whose locks saving would release. */
   listReleases(): string[];
@@ -102,7 +108,12 @@ export interface ConnectionDraft {
 
 /** What endpoints use of a cluster. */
 export interface ClusterServices {
-  readonly config: { readonly id: string; readonly readOnly: boolean; readonly identifyHolders?: boolean };
+  readonly config: {
+    readonly id: string;
+    readonly readOnly: boolean;
+    readonly identifyHolders?: boolean;
+    readonly showValues?: boolean;
+  };
   readonly masters: readonly Master[];
   readonly engine: RedlockEngine;
   readonly layouts: Layouts;

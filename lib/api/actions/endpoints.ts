@@ -22,6 +22,7 @@ import { extend } from "./own-locks/extend";
 import { release } from "./own-locks/release";
 import { listFamilies } from "./queries/families";
 import { findKeys } from "./queries/find-keys";
+import { readKeyValue } from "./queries/key-value";
 import {
   discover,
   listActions,
@@ -55,6 +56,7 @@ export const ENDPOINT_GROUPS = {
       listLocks,
       acquireLock: acquire,
       readLock,
+      readKeyValue,
       extendLock: extend,
       releaseLock: release,
       bulkForceExpire,

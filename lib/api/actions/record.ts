@@ -12,6 +12,7 @@ export type ActionName =
   | "lock.revoked"
   | "lock.release_requested"
   | "lock.traced"
+  | "lock.value_read"
   | "node.faulted"
   | "node.healed"
   | "node.drained"

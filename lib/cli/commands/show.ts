@@ -1,4 +1,13 @@
-import { CONFIRMATION_TEXTS, codedIdOf, describeLibrary, formatLockStatus, type LockDetail } from "@/lib/contract";
+import {
+  AppError,
+  CONFIRMATION_TEXTS,
+  codedIdOf,
+  describeLibrary,
+  formatLockStatus,
+  type KeyValue,
+  type LockDetail,
+} from "@/lib/contract";
+import { isUnknownName, printSearch, searchElsewhere } from "../absent-name";
 import { describeClients, describeConnections } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import {
@@ -12,24 +21,40 @@ import {
 import { observeLock, READING_LIMITS } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
-import { EXACT_OPTION, findSimilarKeys, offerTrace, type SimilarKeys } from "../similar-keys";
+import { EXACT_OPTION, offerTrace } from "../similar-keys";
 import { plain, printTable, time } from "../text";
+import { describeValue } from "../value-text";
 import { holderText, nodesText } from "./list";
 
 export const show: Command = {
   isRead: true,
   takes: "NAME",
   summary: "Show the per-node state of a lock.",
-  options: EXACT_OPTION,
+  options: { ...EXACT_OPTION, value: { type: "boolean", help: "also print the key's value; needs an admin" } },
   async run({ words, values, output, signal }, session) {
     // Only `why` prints the blocking tree.
     const lock = { ...(await readLock(session, { words, output, signal })), blocking: undefined };
-    const { scope, similarKeys } = await printSimilarKeys(lock, { values, output, signal }, session);
-    output.answer({ ...lock, similarKeys }, () => printLock(lock, scope, output));
+    const value = values.value === true ? await readValue(lock, session) : undefined;
+    const { scope, similarKeys, lines } = await searchElsewhere(lock, isUnknownName(lock), { values, signal }, session);
+    printSearch(lines, { values, output });
+    output.answer({ ...lock, similarKeys, value }, () => {
+      printLock(lock, scope, output);
+      if (value !== undefined) for (const line of describeValue(value)) output.print(plain(line));
+    });
     noteLimits(lock, output, session);
-    return exitOf(lock);
+    const isValueUnread = value?.values.length === 0 && value.unread.length > 0 && lock.verdict !== "free";
+    return isValueUnread ? EXIT.unknown : exitOf(lock);
   },
 };
+
+async function readValue({ id }: LockDetail, session: Session): Promise<KeyValue> {
+  try {
+    return await session.call("POST /locks/{id}/value", { params: { id } });
+  } catch (error) {
+    if (!AppError.is(error) || error.code !== "not_found") throw error;
+    throw new UsageError("This console is too old to show values. Upgrade it, or connect directly with --nodes.");
+  }
+}
 
 export async function readLock(
   session: Session,
@@ -43,28 +68,6 @@ export async function readLock(
     );
   }
   return lock;
-}
-
-export async function printSimilarKeys(
-  lock: LockDetail,
-  given: Pick<Arguments, "values" | "output" | "signal">,
-  session: Session,
-): Promise<{ readonly scope: Scope | null; readonly similarKeys?: SimilarKeys }> {
-  // Clients that wait for the name, or rely on it, show that it is the right one.
-  if (lock.verdict !== "free" || lock.waiters.count || lock.formerHolder) return { scope: null };
-  const write = given.values.json === true ? given.output.note : given.output.print;
-  const { lines, similarKeys } = await findSimilarKeys(lock.resource, given, session);
-  for (const line of lines) write(line);
-  const { defaultCluster } = session;
-  if (lines.length === 0 && defaultCluster === null) return { scope: null, similarKeys };
-  const { nodes } = await session.readCluster();
-  const databases = [...new Set(nodes.map(({ database }) => `database ${database}`))].join(" and ");
-  const place = defaultCluster === null ? databases : `${databases} of ${defaultCluster}`;
-  const advice = [`No key has this exact name in ${place}.`];
-  if (similarKeys?.keys.length) advice.push("Check the keys listed above.");
-  if (similarKeys?.complete === false) advice.push("The lock may have a prefix or be in another database.");
-  if (defaultCluster !== null) advice.push("Other clusters were not read: select one with --cluster.");
-  return { scope: { place, advice: advice.join(" ") }, similarKeys };
 }
 
 export function noteLimits({ verdict }: LockDetail, output: Output, session: Session): void {

@@ -19,6 +19,7 @@ const CHANGE_TIMEOUT_MS = 30_000;
 const BULK_ITEM_MS = 200;
 const SILENT_MS_MAX = 3 * STREAM_PING_MS;
 const COOKIES_MAX = 20;
+const READS_BY_POST = ["POST /holds/search", "POST /locks/{id}/value"];
 const MAY_HAVE_CHANGED = "The change may have been made, and was not repeated. Check the result before you try again.";
 
 const envelopeSchema = z.union([
@@ -63,7 +64,7 @@ export class ConsoleClient {
   /** @param name method and path, as `GET /locks/{id}` @returns the answer's `data` @throws AppError, ConsoleError */
   async request(name: string, sent: Sent = {}): Promise<unknown> {
     const { waitMs = 0, durationMs = 0, items = [], dryRun = false } = (sent.body ?? {}) as BodyFacts;
-    const isChange = !name.startsWith("GET ") && name !== "POST /holds/search" && !dryRun;
+    const isChange = !name.startsWith("GET ") && !READS_BY_POST.includes(name) && !dryRun;
     const workMs = waitMs + durationMs + BULK_ITEM_MS * items.length;
     const deadline = startDeadline((isChange ? CHANGE_TIMEOUT_MS : READ_TIMEOUT_MS) + workMs);
     let isRefused = false;

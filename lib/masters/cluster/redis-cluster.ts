@@ -13,6 +13,7 @@ import {
 import type { Bytes } from "@/lib/masters/layouts";
 import { createFailedScanner, type KeyScanner, ServerKeyScanner } from "../key-scanner";
 import type { WaiterAnswer } from "../master";
+import { readValue, type ValueAnswer } from "../reading/value-reader";
 import { type Audience, readWaiters } from "../reading/waiter-reader";
 import type { ClusterIds } from "./cluster-ids";
 import type { Member } from "./member";
@@ -86,6 +87,15 @@ export class RedisCluster {
     const owner = this.members.findOwner(hashSlot(key));
     const reply = owner && (await withinLimit(owner.reads.send("PTTL", key), this.#setup.limits.readMs));
     return reply?.kind === "error" ? (this.members.findTarget(reply.reason) ?? owner) : owner;
+  }
+
+  async readValue(resource: string): Promise<ValueAnswer> {
+    await this.members.ready;
+    const owner = this.members.findOwner(hashSlot(keyArgument(resource)));
+    if (owner === undefined) return { kind: "unreachable", reason: "no primary is known for the key's hash slot" };
+    if (owner.outage !== null) return { kind: "unreachable", reason: `shard ${owner.address}: ${owner.outage}` };
+    owner.noTouch.request();
+    return readValue(this.#router.followRedirections(owner.reads.send), resource);
   }
 
   async readWaiters(source: Audience): Promise<WaiterAnswer> {

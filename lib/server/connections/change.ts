@@ -4,6 +4,7 @@ import type { ClusterConfig } from "../env";
 
 type Settings = Pick<ClusterConfig, "nodes" | "keyPatterns" | "readOnly"> & {
   readonly identifyHolders?: boolean | undefined;
+  readonly showValues?: boolean | undefined;
 };
 
 interface Change {
@@ -25,7 +26,7 @@ export function assessChange(old: Settings, next: Settings | null): Change {
   const [before, after] = [listDatabases(old.nodes ?? []), listDatabases(next.nodes ?? [])];
   const isMoved = !before.some((database) => after.includes(database));
   return {
-    isUnchanged: (["nodes", "keyPatterns", "readOnly", "identifyHolders"] as const).every((name) =>
+    isUnchanged: (["nodes", "keyPatterns", "readOnly", "identifyHolders", "showValues"] as const).every((name) =>
       isDeepStrictEqual(old[name], next[name]),
     ),
     keepsLocks: !next.readOnly && isDeepStrictEqual(before, after),

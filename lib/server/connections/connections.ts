@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { ConnectionDraft, ConnectionServices } from "@/lib/api/actions";
 import {
   CONNECTIONS_FILE,
@@ -29,7 +30,7 @@ import {
 import { writeDurably } from "@/lib/history";
 import { probeServer } from "@/lib/masters";
 import type { ClusterRuntime } from "../cluster";
-import { type ClusterConfig, type Config, configureConnection } from "../env";
+import { type ClusterConfig, type Config, configureConnection, ONLY_CLUSTER } from "../env";
 import { storePlaceOf } from "../record";
 import { assessChange } from "./change";
 import { judgeProbes } from "./findings";
@@ -75,6 +76,11 @@ export class Connections implements ConnectionServices {
     return this.#read().map((each) => ({ ...describeConnection(each), keptAlive: this.#listReleases(each.id, null) }));
   }
 
+  hidesValues(clusterId: string): boolean {
+    const isSaved = this.#config.nodes === null && this.#config.clusters === null && clusterId !== ONLY_CLUSTER;
+    return isSaved && !this.#read().some(({ id, showValues }) => id === clusterId && showValues === true);
+  }
+
   offerDatabase(clusterId: string, database: number, person: Person): DatabaseOffer {
     const cluster = this.#clusters.find(({ config }) => config.id === clusterId);
     const move = (urls: readonly string[]): string[] => urls.map((url) => withDatabase(url, database));
@@ -115,6 +121,11 @@ export class Connections implements ConnectionServices {
     if (taken) throw refusedField("body", "nodes", null, `port ${taken.port} belongs to one of the embedded nodes`);
     return {
       connection: describeConnection(next),
+      onlyHidesValues:
+        saved?.id === next.id &&
+        saved.showValues === true &&
+        assessChange({ ...saved, showValues: undefined }, next).isUnchanged &&
+        isDeepStrictEqual(saved.tls, next.tls),
       test: () => this.#test(next),
       listReleases: () => this.#listReleases(next.id, next),
       save: () => this.#change(next.id, next),

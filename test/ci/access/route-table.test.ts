@@ -63,10 +63,14 @@ const OF_CONSOLE = ["GET /me", "GET /clusters"];
 /** connections.test.ts has their other limits. */
 const OF_CONNECTIONS = ["POST /connections", "GET /connections", "DELETE /connections/{connection}"];
 
+/** key-values.test.ts has its rules. */
+const OF_VALUES = "POST /locks/{id}/value";
+
 const { paths } = openApi() as { readonly paths: Readonly<Record<string, object>> };
 const ROUTES = Object.entries(paths)
   .filter(([path]) => path.startsWith("/api/v1") && !path.includes("/connections"))
-  .flatMap(([path, methods]) => Object.keys(methods).map((method) => `${method.toUpperCase()} ${path.slice(7)}`));
+  .flatMap(([path, methods]) => Object.keys(methods).map((method) => `${method.toUpperCase()} ${path.slice(7)}`))
+  .filter((route) => route !== OF_VALUES);
 const isRead = (route: string) => route.startsWith("GET ") || route === "POST /holds/search";
 const READS = ROUTES.filter((route) => isRead(route) && !OF_SESSION.includes(route));
 

@@ -26,6 +26,7 @@ it("names the locks that a change or removal releases", { timeout: 20_000 }, asy
   act(() => openConnectionDialog("own"));
   await userEvent.click(await screen.findByText("Test"));
   await screen.findByText("Release and save");
+  expect(screen.getByLabelText(/^Show values/)).toHaveProperty("checked", false);
   expect(screen.getByText(/Saving releases/).textContent).toContain("deploy");
   await userEvent.click(screen.getByText("Remove…"));
   expect((await screen.findByText(/Removing releases/)).textContent).toContain("deploy");
@@ -44,7 +45,7 @@ it("offers to connect without a quorum", { timeout: 20_000 }, async () => {
   await screen.findByText("No quorum.");
   await userEvent.click(await screen.findByText("Connect anyway"));
   expect(requests.filter(({ method }) => method === "POST")).toMatchObject([
-    { body: { allowUnreachable: false } },
+    { body: { allowUnreachable: false, showValues: true } },
     { body: { allowUnreachable: true, dryRun: false } },
   ]);
 });

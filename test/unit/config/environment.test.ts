@@ -21,6 +21,7 @@ describe("the environment", () => {
       publicUrl: "http://127.0.0.1:3000",
       nodeTimeoutMs: 50,
       identifyHolders: false,
+      showValues: true,
       idleCheckMs: 10_000,
       maxTtlMs: 60_000,
       clockErrorMs: 0,

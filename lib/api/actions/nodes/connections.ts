@@ -50,14 +50,15 @@ export const saveConnection = endpoint("POST /connections", {
   }),
   async run({ body }, given: ConsoleContext) {
     const context = permit(given);
-    const { connection, test, listReleases, save } = context.console.connections.draft(body);
-    const { id, nodes, keyPatterns, readOnly, identifyHolders } = connection;
+    const { connection, onlyHidesValues, test, listReleases, save } = context.console.connections.draft(body);
+    const { id, nodes, keyPatterns, readOnly, identifyHolders, showValues } = connection;
     // Viewers read the audit log, and must not learn the Redis user.
     const details = {
       addresses: nodes.replace(/(?<=\/\/).*@|\?[^#\n]*/g, "").split("\n"),
       keyPatterns,
       readOnly,
       ...(identifyHolders !== undefined && { identifyHolders }),
+      ...(showValues && { showValues }),
     };
     const outcome = body.dryRun ? "tested" : "saved";
     return limitChanges(context.console, () =>
@@ -65,7 +66,8 @@ export const saveConnection = endpoint("POST /connections", {
         const tested = await test();
         const releases = listReleases();
         const result = { ...tested, ...(releases.length > 0 && { releases }) };
-        if (result.outcome === "failed" || (result.outcome !== "passed" && !body.allowUnreachable)) {
+        const hasFailed = result.outcome === "failed" || (result.outcome !== "passed" && !body.allowUnreachable);
+        if (hasFailed && (body.dryRun || !onlyHidesValues)) {
           const errors = result.findings.flatMap(({ level, text }) => (level === "error" ? text : []));
           throw new AppError("connection_failed", errors.join(" "), { details: result });
         }

@@ -210,6 +210,7 @@ export const clusterSchema = z
       .describe("Number of voting nodes that can fail without losing the quorum; if negative, how many are missing."),
     embedded: z.boolean().describe("The console runs these nodes itself."),
     readOnly: z.boolean(),
+    showsValues: z.literal(true).optional().describe("Present if admins may read the values of keys."),
     databaseOutage: z
       .strictObject({
         message: z.string(),

@@ -82,6 +82,13 @@ export const connectionBodySchema = z
         "Identifies holders with MONITOR. If omitted, the saved choice stays, but is not turned on " +
           "for other servers. Without a choice, REDLOCK_IDENTIFY_HOLDERS applies.",
       ),
+    showValues: z
+      .boolean()
+      .optional()
+      .describe(
+        "Lets admins read the values of keys. Turning it on, or extending it to other databases or key patterns, " +
+          "needs the password and client key again. If omitted, it stays on only for the same keys.",
+      ),
     allowUnreachable: z
       .boolean()
       .default(false)
@@ -109,6 +116,7 @@ export const connectionSchema = z
       .boolean()
       .optional()
       .describe("Whether holders are identified with MONITOR; absent if REDLOCK_IDENTIFY_HOLDERS decides."),
+    showValues: z.literal(true).optional().describe("Present if admins may read the values of keys."),
     hasPassword: z.boolean().describe("At least one node has a password."),
     tlsCa: z.string().describe("CA certificate as PEM text; empty if none."),
     tlsCert: z.string().describe("Client certificate as PEM text; empty if none."),

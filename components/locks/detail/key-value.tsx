@@ -1,0 +1,116 @@
+import { type ReactNode, useState } from "react";
+import { type KeyValue, type LockDetail, listValueGaps } from "@/lib/contract";
+import { readKeyValue, useCluster, useForbiddenReason, useMe } from "@/lib/web";
+import { Button } from "../../ui/button";
+import { ClockTime } from "../../ui/clock-time";
+import { CopyButton } from "../../ui/copy-button";
+import { Problem } from "../../ui/states";
+import { useAct } from "../../ui/use-act";
+import { isBusyLock } from "./keep-height";
+import { redisCliCommand } from "./redis-cli";
+
+type Props = { readonly lock: LockDetail };
+
+/** Reads the key's value on request, or else offers the command that does. */
+export function ShowValue({ lock }: Props): ReactNode {
+  const cluster = useCluster().data;
+  const me = useMe();
+  const isPermitted = useForbiddenReason("admin", lock.resource) === null;
+  if (cluster === undefined || me === undefined) return null;
+  if (isPermitted && cluster.showsValues) return <ValueButton lock={lock} />;
+  const reading = findKey(lock);
+  const node = cluster.nodes.find(({ id }) => id === reading?.node);
+  if (reading === undefined || node === undefined) return null;
+  return (
+    <Command
+      text={redisCliCommand(node, lock.resource, reading.type)}
+      hint={
+        isPermitted
+          ? "To see values here, select Show values in the connection, or set REDLOCK_SHOW_VALUES=1."
+          : "Only an admin with permission for this key can see its value here."
+      }
+    />
+  );
+}
+
+/** Prefers a node that has the holder's value. */
+function findKey({ nodes, holder }: LockDetail): LockDetail["nodes"][number] | undefined {
+  const present = nodes.filter(({ reading }) => reading === "token" || reading === "foreign");
+  return present.find(({ fingerprint }) => fingerprint === holder?.fingerprint) ?? present[0];
+}
+
+function ValueButton({ lock }: Props): ReactNode {
+  // Not in the shared cache of answers, so that the value is gone when it is hidden.
+  const [reading, setReading] = useState<KeyValue | null>(null);
+  const { isBusy, problem, act } = useAct();
+  if (reading === null && findKey(lock) === undefined && !isBusyLock(lock)) return null;
+  return (
+    <>
+      <Button
+        size="small"
+        disabledReason={isBusy ? "in progress" : null}
+        onClick={() => (reading ? setReading(null) : act(async () => setReading(await readKeyValue(lock.id))))}
+      >
+        {reading ? "Hide value" : "Show value"}
+      </Button>
+      <div aria-live="polite" className="min-w-0 basis-full empty:hidden">
+        <Problem text={problem} />
+        {reading && <Values reading={reading} />}
+      </div>
+    </>
+  );
+}
+
+function Values({ reading }: { readonly reading: KeyValue }): ReactNode {
+  return (
+    <section aria-label="Stored value" className="grid grid-cols-1 gap-2 text-[13px]">
+      {reading.values.map(({ nodes, type, lines, notes }) => (
+        <div key={nodes.join()}>
+          <p className="text-mute">
+            On {nodes.join(", ")} ({type}), read at <ClockTime at={reading.readAt} />
+          </p>
+          <div className="whitespace-pre-wrap rounded-lg bg-track px-3 py-2 font-mono empty:hidden">
+            {lines.map(({ field, text, comment }, index) => (
+              // biome-ignore lint/suspicious/noArrayIndexKey: lines can be equal, and never move
+              <div key={index}>
+                {field !== null && <b className="font-semibold">{field}: </b>}
+                {text}
+                {comment !== null && <i className="font-sans text-mute"> {comment}</i>}
+              </div>
+            ))}
+          </div>
+          <Notes of={notes} />
+        </div>
+      ))}
+      <Notes of={listValueGaps(reading)} />
+    </section>
+  );
+}
+
+function Notes({ of }: { readonly of: readonly string[] }): ReactNode {
+  return of.map((note) => (
+    <p key={note} className="text-mute">
+      {note}
+    </p>
+  ));
+}
+
+function Command({ text, hint }: { readonly text: string; readonly hint: string }): ReactNode {
+  const [isOpen, setIsOpen] = useState(false);
+  return (
+    <>
+      <Button size="small" onClick={() => setIsOpen(!isOpen)}>
+        {isOpen ? "Hide command" : "Read with redis-cli"}
+      </Button>
+      {isOpen && (
+        <div className="min-w-0 basis-full text-[13px]">
+          <div className="flex items-start gap-2 rounded-lg bg-track px-3 py-2">
+            <code className="min-w-0 flex-1">{text}</code>
+            <CopyButton text={text} what="command that reads the value" />
+          </div>
+          <p className="text-mute">{hint}</p>
+        </div>
+      )}
+    </>
+  );
+}

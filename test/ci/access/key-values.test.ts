@@ -1,0 +1,237 @@
+// Who may read a key's value, and where it must never appear.
+
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { ENDPOINTS } from "@/lib/api/actions";
+import { readConnectionForm } from "@/lib/config";
+import { connectionBodySchema, STREAM_TOPICS } from "@/lib/contract";
+import { getCluster, metrics } from "@/lib/server";
+import { callApi } from "../../support/console/api";
+import { startConsoleForTest } from "../../support/console/api-console";
+import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
+import { readEvents } from "../../support/console/event-reader";
+import { readDatabaseFile } from "../../support/console/read-database-file";
+import { recordIn } from "../../support/console/record";
+import { settled } from "../../support/console/settled";
+import { Authority } from "../../support/servers/certificates";
+import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
+
+const PLANTED = "qzxplantedqzx";
+const SESSION = "sess_qzxnameqzx";
+const KEYS = ["lock:report", SESSION, "lock:readers", "lock:permits", "lock:queue"];
+const sha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
+const GRANTS = [
+  { name: "viewer", role: "viewer" },
+  { name: "operator", role: "operator" },
+  { name: "admin", role: "admin" },
+  { name: "admin of locks", role: "admin", patterns: ["lock:*"] },
+  { name: "admin elsewhere", role: "admin", clusters: ["elsewhere"] },
+];
+const tokenOf = (name: string): string => sha256(name);
+const as = (name: string) => ({ authorization: `Bearer ${tokenOf(name)}` });
+const REDLOCK_TOKENS = JSON.stringify(GRANTS.map((grant) => ({ ...grant, sha256: sha256(tokenOf(grant.name)) })));
+
+let cli: CommandLine;
+let server: TestServer;
+beforeAll(async () => {
+  cli = await makeCommandLine();
+  server = cli.servers[0] as TestServer;
+  await server.client
+    .multi()
+    .set("lock:report", PLANTED, "EX", 3600)
+    .hset(SESSION, "pid", PLANTED, "lock", 1)
+    .sadd("lock:readers", PLANTED)
+    .zadd("lock:permits", 1, PLANTED)
+    .rpush("lock:queue", PLANTED)
+    .exec();
+}, 300_000);
+afterAll(() => cli.remove());
+
+const start = (settings: Record<string, string | undefined> = {}) =>
+  startConsoleForTest((env) => {
+    const all = { REDLOCK_NODES: server.url, REDLOCK_SHOW_VALUES: "1", REDLOCK_TOKENS, ...settings };
+    for (const [name, value] of Object.entries(all)) if (value !== undefined) env[name] = value;
+  });
+
+async function ask(name: string, key: string, query = "") {
+  const response = await callApi(`locks/${key}/value${query}`, { method: "POST", headers: as(name) });
+  return { status: response.status, text: await response.text(), cache: response.headers.get("cache-control") };
+}
+const SHOWN = { status: 200, text: expect.stringContaining(PLANTED), cache: "no-store" };
+const refused = (text: string) => ({ status: 403, text: expect.stringContaining(text) });
+
+test("a planted value appears in no log, database, stream or answer but the one that asked for it", async () => {
+  const logged = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => logged.mockRestore());
+  const dataDir = await start({ REDLOCK_LOG_LEVEL: "debug", REDLOCK_IDENTIFY_HOLDERS: "1" });
+  await settled();
+  const headers = as("admin");
+  let reading: Promise<unknown[]> | undefined;
+  const events = await readEvents(
+    `events?limit=50&watch=${KEYS}&with=${STREAM_TOPICS}`,
+    ({ name, data }) => {
+      if (name === "snapshot")
+        reading ??= Promise.all(KEYS.map((key) => ask("admin", key))).finally(() =>
+          server.client.set("lock:last", sha256("last").slice(0, 32), "EX", 3600),
+        );
+      return name !== "snapshot" && JSON.stringify(data).includes("lock:last");
+    },
+    headers,
+  );
+  expect(await reading).toEqual(KEYS.map(() => SHOWN));
+  await settled();
+
+  const places: Record<string, string> = {
+    stream: JSON.stringify(events),
+    metrics: await (await metrics(new Request("http://localhost/metrics", { headers }))).text(),
+  };
+  const queries: Record<string, string> = {
+    "/keys": "?contains=lock",
+    "/rules/preview": "?pattern=*&kind=locks",
+    "/history/moment": `?at=${Date.now()}`,
+  };
+  for (const { path } of ENDPOINTS.filter(({ method }) => method === "GET"))
+    for (const url of new Set(KEYS.map((key) => path.replace(/\{\w+\}/, key) + (queries[path] ?? ""))))
+      places[url] = await (await callApi(url.slice(1), { headers })).text();
+  for (const file of readdirSync(dataDir, { recursive: true, withFileTypes: true }).filter((each) => each.isFile()))
+    places[file.name] = readDatabaseFile(join(file.parentPath, file.name));
+  places.log = logged.mock.calls.join();
+
+  expect(places["/audit"]).toContain("lock.value_read");
+  expect(Object.keys(places)).toContain("console.db");
+  expect(Object.keys(places).filter((place) => places[place]?.includes(PLANTED))).toEqual([]);
+});
+
+test("the audit log names who asked, and hashes a name that viewers may not see", async () => {
+  const dataDir = await start();
+  await settled();
+  for (const key of ["lock:report", SESSION]) await ask("admin", key);
+  expect((await recordIn(dataDir)).filter(({ phase }) => phase === "outcome")).toMatchObject(
+    [`sha256:${sha256(SESSION)}`, "lock:report"].map((target) => ({ target, actor: "admin (admin, token)" })),
+  );
+  for (const path of ["audit", "history"])
+    expect(await (await callApi(path, { headers: as("viewer") })).text()).not.toContain(SESSION);
+});
+
+test("only an admin may ask, within their patterns, also on a read-only console", async () => {
+  await start({ REDLOCK_READ_ONLY: "1" });
+  for (const name of ["viewer", "operator"])
+    expect(await ask(name, "lock:report")).toMatchObject(refused("admin role"));
+  expect(await ask("nobody", "lock:report")).toMatchObject({ status: 401 });
+  expect(await ask("admin elsewhere", "lock:report")).toMatchObject(refused("cluster main"));
+  const headers = { ...as("admin"), origin: "https://evil.example" };
+  expect((await callApi("locks/lock:report/value", { method: "POST", headers })).status).toBe(403);
+  expect(await ask("admin of locks", SESSION)).toMatchObject(refused("limited to lock:*"));
+  expect(await ask("admin of locks", "lock:report")).toEqual(SHOWN);
+  expect(await ask("admin", SESSION)).toEqual(SHOWN);
+});
+
+test("the cluster's patterns limit every admin", async () => {
+  await start({ REDLOCK_KEY_PATTERNS: "lock:*" });
+  expect(await ask("admin", SESSION)).toMatchObject(refused("key patterns"));
+  expect(await ask("admin", "lock:report")).toEqual(SHOWN);
+});
+
+test("without the audit log, a console refuses", async () => {
+  await start();
+  vi.spyOn((await getCluster()).audit, "append").mockRejectedValue(new Error("The disk is full."));
+  expect(await ask("admin", "lock:report")).toMatchObject({ status: 503, text: expect.not.stringContaining(PLANTED) });
+});
+
+test("the embedded nodes show values, but not the engine's tokens", async () => {
+  await start({ REDLOCK_NODES: undefined, REDLOCK_SHOW_VALUES: undefined });
+  const body = { resources: ["own"], ttlMs: 60_000, waitMs: 20_000 };
+  const { lock } = (await (await callApi("locks", { method: "POST", body, headers: as("admin") })).json()).data;
+  const { text } = await ask("admin", "own");
+  expect(text).toContain(`<token ${lock.fingerprint}>`);
+  expect(text).not.toContain(lock.token);
+});
+
+test("a saved connection needs its password to show values, and nothing to stop", async () => {
+  const { servers, stop } = await startRedisServers(1);
+  onTestFinished(stop);
+  const own = servers[0] as TestServer;
+  await own.client.set("lock:report", PLANTED);
+  await own.client.call("ACL", "SETUSER", "app", "on", ">secret", "~*", "&*", "+@all");
+  const dataDir = await start({ REDLOCK_NODES: undefined });
+  const save = async (fields: object) => {
+    const body = { id: "own", nodes: `redis://app@127.0.0.1:${own.port}`, ...fields };
+    return (await callApi("connections", { method: "POST", body, headers: as("admin") })).status;
+  };
+  const askOwn = () => ask("admin", "lock:report", "?cluster=own");
+
+  expect(await save({ password: "secret" })).toBe(200);
+  expect(await save({ showValues: true })).toBe(400);
+  expect(await save({ showValues: true, password: "a guess" })).toBe(422);
+  expect(await askOwn()).toMatchObject(refused("is off"));
+  expect(await save({ showValues: true, password: "secret" })).toBe(200);
+  expect(await askOwn()).toEqual(SHOWN);
+  expect(await save({ showValues: true, id: "copy", credentialsFrom: "own" })).toBe(400);
+
+  // As another console with the same data folder would turn it off.
+  const file = join(dataDir, "connections.json");
+  const saved = readFileSync(file, "utf8");
+  writeFileSync(file, saved.replace(/("showValues":\s*)true/, "$1false"));
+  expect(await askOwn()).toMatchObject(refused("is off"));
+  writeFileSync(file, saved);
+
+  await own.kill();
+  expect(await save({ showValues: false })).toBe(200);
+  expect(await askOwn()).toMatchObject(refused("is off"));
+});
+
+test("a saved client key does not turn it on either", () => {
+  const ca = new Authority();
+  onTestFinished(() => ca.remove());
+  const { cert, key } = ca.issue("client");
+  const [tlsCert, tlsKey] = [cert, key].map((path) => readFileSync(path, "utf8"));
+  const toForm = (fields: object) => connectionBodySchema.parse({ id: "own", nodes: "rediss://a", ...fields });
+  const saved = readConnectionForm(toForm({ tlsCert, tlsKey }));
+  expect(() => readConnectionForm(toForm({ showValues: true, password: "any" }), saved)).toThrow("client key again");
+  expect(readConnectionForm(toForm({ showValues: true, tlsKey }), saved).showValues).toBe(true);
+});
+
+test("a direct command shows a value while the database is damaged", async () => {
+  const REDLOCK_DATA_DIR = join(cli.folder, "damaged");
+  mkdirSync(REDLOCK_DATA_DIR);
+  writeFileSync(join(REDLOCK_DATA_DIR, "console.db"), "not a database".repeat(100));
+  const finished = await cli.run(["show", "lock:report", "--value"], { REDLOCK_NODES: server.url, REDLOCK_DATA_DIR });
+  expect(finished).toMatchObject({ code: 0, out: expect.stringContaining(PLANTED) });
+});
+
+test("show --value needs no setting when it connects directly, and is recorded", async () => {
+  const env = { REDLOCK_NODES: `${server.url}#a` };
+  await server.client.hset("lock:escaped", "pid", "web-1\x1b[2J");
+  expect((await cli.run(["show", "lock:report"], env)).out).not.toContain(PLANTED);
+  expect(await cli.run(["show", "lock:escaped", "--value"], env)).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("Value on a (hash):\n  pid: web-1\\x1b[2J\n"),
+  });
+  expect((await recordIn(cli.dataDir))[0]).toMatchObject({ action: "lock.value_read", outcome: "read" });
+  const operator = { ...env, REDLOCK_TOKENS, REDLOCK_TOKEN: tokenOf("operator") };
+  expect(await cli.run(["show", "lock:report", "--value"], operator)).toMatchObject({ code: 2, out: "" });
+});
+
+test("show --value through a console prints the value, or exits with 2 and says how to allow it", async () => {
+  const http = createServer(async ({ url = "", method, headers: { authorization = "" } }, reply) => {
+    const response = await callApi(url.replace("/api/v1/", ""), { method, headers: { authorization } });
+    reply.writeHead(response.status, { "content-type": "application/json" }).end(await response.text());
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => void http.close());
+  await once(http, "listening");
+  const url = `http://127.0.0.1:${(http.address() as AddressInfo).port}`;
+  const run = () =>
+    cli.run(["show", "lock:report", "--value", "--json", "--url", url], {
+      REDLOCK_NODES: undefined,
+      REDLOCK_TOKEN: tokenOf("admin"),
+    });
+  await start({ REDLOCK_SHOW_VALUES: undefined });
+  expect(await run()).toEqual({ code: 2, out: "", err: expect.stringContaining("REDLOCK_SHOW_VALUES=1") });
+  await start();
+  expect(JSON.parse((await run()).out).value.values).toMatchObject([{ lines: [{ text: PLANTED }] }]);
+});
