@@ -244,6 +244,7 @@ function followExpiry(hold: Draft, seen: Reading): void {
   if (isRenewal) {
     record.renewals += 1;
     doubtClosedConnection(hold, seen.writtenAt);
+    if (seen.isPolled && seen.fate === "renewed" && seen.scope === "constant") hold.resetAt = seen.writtenAt;
   }
   if (isRenewal || (remainingMs === null && hold.fullMs !== null)) recordRenewal(record, ttl, at);
   if (hasQuorum || record.kind !== "hold") {

@@ -13,6 +13,7 @@ export function copyState(hold: HoldState): Draft {
     isReleasedAfterLastTtl: hold.isReleasedAfterLastTtl,
     valueSince: hold.valueSince,
     occupiedSince: hold.occupiedSince,
+    resetAt: hold.resetAt,
     hasChangedValue: hold.hasChangedValue,
     quorumAt: hold.quorumAt,
     claims: hold.claims,

@@ -102,6 +102,8 @@ export interface Reading {
   readonly scope: ValueScope;
   /** What an unbroken trace showed since the reading before, or else what tracking reported. */
   readonly fate: Exclude<KeyFate, "gap" | "unwatched">;
+  /** A node does not report its writes, so they cannot be counted. */
+  readonly isPolled?: boolean;
   /** See `TracedChange`. */
   readonly isCounted?: boolean;
   /** See `Recognition`. */
@@ -202,6 +204,7 @@ export function toReading(
     namesHolder: valueKind === "token",
     scope: values.find({ valueKind, clientTag, recognition, fingerprint }, hasKnownClient),
     fate: traced?.fate ?? (isExpiryMoved ? (changes.some(isTwoWrites) ? "rewritten" : "renewed") : "unchanged"),
+    isPolled: context.trackedSince === Number.POSITIVE_INFINITY,
     isCounted: traced?.isCounted,
     releasesByTtl: recognition?.releasesByTtl === true,
     sharers: recognition?.sharers,

@@ -40,6 +40,8 @@ export interface Draft {
   valueSince: number | null;
   /** Set if nothing shows that the hold before it had ended: since when the key was not seen free. */
   occupiedSince: number | null;
+  /** When polling last found a new TTL on a constant value, which a release and an acquire also explain. */
+  resetAt: number | null;
   /** Its value differs from that of the hold before, which was not seen to end. */
   hasChangedValue: boolean;
   /** When a reading first showed its quorum. */
@@ -84,6 +86,7 @@ export function createState(record: HoldRecord): Draft {
     isReleasedAfterLastTtl: false,
     valueSince: null,
     occupiedSince: null,
+    resetAt: null,
     hasChangedValue: false,
     quorumAt: null,
     claims: 0,

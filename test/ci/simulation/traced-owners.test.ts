@@ -153,7 +153,7 @@ test("without a trace, renewals in bursts teach no baseline, and hide neither th
   expect([issuesAt(40), issuesAt(89)]).toEqual([["warning stuck"], ["warning stuck"]]);
   expect(pages).toMatchObject([{ hasBaseline: false, advice: { buttons: expect.arrayContaining(["trace"]) } }]);
   expect((pages[0]?.firstSeenAt ?? 0) - startedAt).toBeLessThan(4000);
-  expect(pages[0]?.diagnosis.facts.join(" ")).toContain("one long hold, or many by the same owner");
+  expect(pages[0]?.diagnosis.facts.join(" ")).toContain("one long hold, or many in a row");
 });
 
 test.for([

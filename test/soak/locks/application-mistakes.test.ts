@@ -1,7 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { holdListSchema, type LockDetail, lockDetailSchema, resourceIdOf, statsSchema } from "@/lib/contract";
-import { addAlsoHeld } from "@/lib/locks";
 import { getCluster } from "@/lib/server";
 import { callApi } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
@@ -77,11 +76,10 @@ test("a name held in two databases gets a cached hint, for those who may search 
   expect(await server.client.info("commandstats")).not.toContain("cmdstat_select");
   expect(await why("lock:both")).toContain("Hint: Also held in database 1");
 
-  const { inventory, rules } = await getCluster();
-  const lock = await inventory.lookup.detail("lock:both");
+  const { lookup } = (await getCluster()).inventory;
   for (const limit of [{ clusters: ["a"] }, { patterns: ["x"] }, { role: "viewer" as const }]) {
     const person = { role: "admin" as const, patterns: null, clusters: null, ...limit };
-    expect(await addAlsoHeld(lock, person, { namesakes: inventory.namesakes, rules })).toBe(lock);
+    expect((await lookup.detail("lock:both", undefined, undefined, undefined, person)).alsoHeld).toBeUndefined();
   }
   await server.client.acl("SETUSER", "default", "-select");
   onTestFinished(async () => void (await server.client.acl("SETUSER", "default", "+select")));

@@ -28,6 +28,8 @@ export function applyWrite(master: SimulatedMaster, [, command, key, ...words]: 
   const set = (ifFree: boolean): void =>
     ifFree && exists ? master.touch(key) : master.set(key, first, Math.min(option("PX"), 1000 * option("EX")));
 
+  const count = (by: number): void =>
+    master.set(key, `${Number(master.getString(key)) + by}`, exists ? master.remainingMs(key) : NO_TTL);
   const rank = (member: string, score: number): void =>
     store(new Map([...new Map(elements).set(member, score)].sort(([, a], [, b]) => a - b)));
   // The master only prints a field's value, so the `mode` of a read-write lock can stay a word.
@@ -39,6 +41,8 @@ export function applyWrite(master: SimulatedMaster, [, command, key, ...words]: 
     msetnx: () => set(true),
     setex: () => master.set(key, second, 1000 * Number(first)),
     psetex: () => master.set(key, second, Number(first)),
+    incr: () => count(1),
+    decr: () => count(-1),
     del: () => master.delete(key),
     unlink: () => master.delete(key),
     expire: () => expire(1000 * Number(first)),

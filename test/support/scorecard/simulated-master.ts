@@ -49,6 +49,7 @@ interface Feed {
 interface MasterSetup {
   readonly clock: VirtualClock;
   readonly hasRunId: boolean;
+  readonly refusesTracking?: boolean;
   /** The server is the only shard of a Redis Cluster. */
   readonly isCluster?: boolean;
   readonly process?: ConsoleProcess;
@@ -410,13 +411,14 @@ export class SimulatedMaster implements Master {
   #arm(feed: Feed): void {
     queueMicrotask(() => {
       if (!this.#feeds.has(feed)) return;
-      if (this.receive()) feed.listener.armed();
+      if (this.#setup.refusesTracking) feed.listener.lost("unknown command", true);
+      else if (this.receive()) feed.listener.armed();
       else feed.listener.lost(DOWN.reason, false);
     });
   }
 
   #notify(key: string): void {
-    if (!this.isUp) return;
+    if (!this.isUp || this.#setup.refusesTracking) return;
     for (const { prefixes, listener } of this.#feeds) if (hasPrefix(key, prefixes)) listener.changed([key]);
   }
 }

@@ -20,6 +20,8 @@ export interface Settings {
   readonly rules?: Readonly<Record<string, number | "leader" | "expire">>;
   /** False for servers such as Dragonfly and Kvrocks. */
   readonly hasRunId?: boolean;
+  /** The console has to poll. */
+  readonly refusesTracking?: boolean;
   /** The console does not ask holders to verify their locks. */
   readonly isReadOnly?: boolean;
   readonly identifiesHolders?: boolean;
@@ -69,6 +71,7 @@ export class Simulation {
       clock: this.clock,
       process: this.#process,
       isCluster: setup.isCluster === true,
+      refusesTracking: setup.refusesTracking === true,
       hasRunId: setup.hasRunId ?? true,
       clockOffsetMs: () => -this.#wallClockStepMs,
       onDelete: (key: string, removal: Removal) => {

@@ -8,7 +8,7 @@ import type { Simulation } from "./simulation";
 const toleranceMs = (ms: number): number => (ms < 3_600_000 ? 2000 : 62_000);
 const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-function readFirstTimeMs(text: string): number {
+export function readFirstTimeMs(text: string): number {
   const [time = ""] = text.match(/(?:[\d.]+(?:ms|[smhd])\b ?)+/) ?? [];
   const parts = [...time.matchAll(/([\d.]+)(\w+)/g)];
   return parts.reduce((sum, [, count, unit]) => sum + Number(count) * (UNITS_MS[unit ?? ""] ?? 0), 0);
@@ -30,13 +30,15 @@ export function findFalseFacts(detail: Detail, simulation: Simulation): string[]
       (text === "No key") !== hasKey && !holds.some(({ token }) => token.length > 8 && text.includes(token)),
     held(text) {
       if (current === undefined) return true;
-      if (text.startsWith("The same value")) return isAtMost(text, now - (same[0]?.startedAt ?? now));
+      if (text.startsWith("Written"))
+        return isAtMost(text.slice(text.indexOf("not seen free")), now - (holds[0]?.startedAt ?? now));
       return (text.startsWith("At least") ? isAtMost : isNear)(text, now - current.startedAt);
     },
     renewed(text) {
       if (current === undefined || text === "No TTL") return current === undefined || detail.noExpiry;
       const sinceMs = now - (current.renewedAt ?? current.startedAt);
       if (text.startsWith("Not in")) return isAtMost(text, sinceMs);
+      if (text.startsWith("Its value was replaced")) return isNear(text, now - current.startedAt);
       return (current.renewedAt !== undefined || text.startsWith("TTL reset")) && isNear(text, sinceMs);
     },
     holder: (text) => current === undefined || !text.includes("PID") || text.includes(`PID ${current.pid} `),

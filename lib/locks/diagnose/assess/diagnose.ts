@@ -7,7 +7,6 @@ import {
   describeReconnect,
   escapeInvisible,
   formatDuration,
-  PURPOSES,
   readableKey,
   summarizeHolder,
 } from "@/lib/contract";
@@ -23,6 +22,7 @@ import {
 import { findHolderState } from "./holder-state";
 import { findBaseline } from "./limits";
 import { describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "./owner-advice";
+import { describeImpact } from "./phrases";
 import { measureStatedAgeMs } from "./stated-age";
 
 /** Servers report their uptime in whole seconds, at different moments. */
@@ -123,8 +123,8 @@ function describeCondition(condition: Condition, facts: LockFacts, { conditions 
 }
 
 function describeLongHold(facts: LockFacts): Statement {
-  const { hold, layout, purpose } = facts;
-  const { impact } = PURPOSES[purpose];
+  const { hold, layout } = facts;
+  const impact = describeImpact(facts);
   const age = describeAge(facts);
   if (hold.expected !== undefined)
     return [

@@ -8,6 +8,7 @@ import {
   escapeInvisible,
   formatDuration,
   hostOf,
+  PURPOSES,
   readableKey,
 } from "@/lib/contract";
 import { findForceExpire, listForced } from "../../holds/forced-tokens";
@@ -102,6 +103,11 @@ export function describeRemoval(
     action: `${ways.flat().join(" or ")}.${tip === undefined ? "" : ` ${tip}`}`,
     buttons: refusal === undefined ? ["force_expire"] : [],
   };
+}
+
+/** What a long hold means for the application; null if that is unknown, or there may have been many holds. */
+export function describeImpact({ purpose, hold }: LockFacts): string | null {
+  return hold.maybeRetakenAt === undefined ? PURPOSES[purpose].impact : null;
 }
 
 /** How to keep a value from changing between the preview and the action. */

@@ -28,6 +28,8 @@ export interface ResourceFacts {
   readonly firstSeenAt: number | null;
   /** Set if the key was rewritten since `firstSeenAt`, and so may have been released and taken again: when that was last possible. */
   readonly maybeRetakenAt?: number | undefined;
+  /** The reason for `maybeRetakenAt` is only that its node is polled, where no renewal can be told from a new hold. */
+  readonly isResetUntracked?: boolean;
   /** Set if the key was rewritten or replaced: since when it was not seen free. */
   readonly occupiedSince?: number | undefined;
   /** Its value has changed since then, so a removal that compares the value may be refused. */
@@ -90,10 +92,13 @@ export class Baselines {
     const ttlFamily =
       this.#ttls.find(resource) || age?.byFamily !== "critical" ? resource : this.#families.mask(resource);
     const isTtlUsual = fullMs === null && !layout?.usage?.setsNoTtl && this.#ttls.isTtlUsual(ttlFamily);
+    // A leader is expected to renew for as long as it runs.
+    const resetAt = purpose === "leader" ? null : (hold?.resetAt ?? null);
     return {
       firstSeenAt,
-      maybeRetakenAt: valueSince === null ? undefined : record?.firstSeenAt,
-      occupiedSince: hold?.occupiedSince ?? undefined,
+      maybeRetakenAt: resetAt ?? (valueSince === null ? undefined : record?.firstSeenAt),
+      isResetUntracked: resetAt !== null && valueSince === null,
+      occupiedSince: hold?.occupiedSince ?? (resetAt === null ? undefined : record?.firstSeenAt),
       hasChangedValue: hold?.hasChangedValue,
       renewals,
       lastRenewedAt,

@@ -249,7 +249,7 @@ test.each<[string, FactChanges, RegExp, string | undefined]>([
     /thread 45\) .*`jcmd PID Thread.dump_to_file.*asynchronous.*stop the whole process/,
     SS,
   ],
-  ["is unknown", { connection: undefined }, /^\(1\) Find the process: trace .* logs/, undefined],
+  ["is unknown", { connection: undefined }, /^\(1\) Find the process: look at .* value.* trace .* logs/, undefined],
   [
     "uses the redlock-console library",
     { connection: undefined, holder: holderWith("responsive") },
@@ -323,4 +323,17 @@ test.each<[string, string, FactChanges, string]>([
 ])("the evidence %s gives its numbers", (kind, text, changes, sentence) => {
   const facts = factsOf(expand(text), changes);
   expect(describeEvidence(facts, assess(facts))).toMatchObject([{ kind, text: sentence }]);
+});
+
+test("one reading gives no all-clear for a hold with an issue that a console has recorded", () => {
+  const facts = { ...factsOf(expand(HELD)), recordedEvidence: ["queue_stalled"] as const };
+  expect(advise(facts, assess(facts))).toMatchObject({
+    action: "investigate",
+    reason: expect.stringContaining("queue_stalled"),
+  });
+});
+
+test("a lock that is also held elsewhere gets that hint and the steps for its holder", () => {
+  const facts = { ...factsOf(expand(HELD)), isAlsoHeld: true };
+  expect(advise(facts, assess(facts)).reason).toMatch(/Find the process.*also held elsewhere/s);
 });

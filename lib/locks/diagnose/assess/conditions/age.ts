@@ -8,7 +8,7 @@ import { listHolderSteps } from "../holder-steps";
 import { findBaseline, findHoldLimitMs, findStuckLimitMs, hasBaseline } from "../limits";
 import { adviseOnTraffic, ONE_OR_MANY } from "../owner-advice";
 import { listExpirySteps } from "../past-advice";
-import { investigate, restate, type SafeAdvice } from "../phrases";
+import { describeImpact, investigate, restate, type SafeAdvice } from "../phrases";
 import { detectStatedAge, measureStatedAgeMs } from "../stated-age";
 import type { ConditionRow } from "./row";
 import { detectHeldFor, isOverdueStuck, measureCertainWaitMs, rateStuck, wasOverdueStuck } from "./stuck";
@@ -31,7 +31,7 @@ export const HELD_LONG: ConditionRow = {
   issue: "stuck",
   evidence(facts) {
     const { text, numbers } = describeOverdue(facts);
-    const { impact } = PURPOSES[facts.purpose];
+    const impact = describeImpact(facts);
     return {
       kind: "held_long",
       text: [impact ?? [], text, facts.hold.maybeRetakenAt === undefined ? [] : ONE_OR_MANY].flat().join(" "),
@@ -64,7 +64,7 @@ export const RENEWED_LONG: ConditionRow = {
     facts.holder === null &&
     facts.hold.renewals >= ENDLESS_RENEWALS &&
     !hasBaseline(facts.hold) &&
-    detectHeldFor(facts, ENDLESS_MS),
+    detectAge(facts, ENDLESS_MS),
   explainedBy: ["outage"],
   rating: { status: "suspect", severity: "warning" },
   issue: "stuck",
@@ -78,11 +78,18 @@ export const RENEWED_LONG: ConditionRow = {
   advice: (facts) => restate("The lock has been renewed for minutes.", adviseOnHolder(facts)),
 };
 
-/** A value that may have been in several holds is compared only with a rule, and that gives at most a warning. */
 function detectOverdue(facts: LockFacts): boolean | number {
-  const { expected } = facts.hold;
-  if (expected === undefined) return detectHeldFor(facts, findOverdueMs(facts));
-  return detectHeldFor({ unreadMs: facts.unreadMs, heldMs: measureValueAgeMs(facts) }, expected.holdMs);
+  return detectAge(facts, facts.hold.expected?.holdMs ?? findOverdueMs(facts));
+}
+
+/**
+ * A value that may have been in several holds gives at most a warning. It is compared only with a rule, unless its node
+ * is polled, where every renewal leaves that doubt.
+ */
+function detectAge(facts: LockFacts, limitMs: number | null): boolean | number {
+  const { expected, isResetUntracked } = facts.hold;
+  const heldMs = expected !== undefined || isResetUntracked ? measureValueAgeMs(facts) : facts.heldMs;
+  return detectHeldFor({ unreadMs: facts.unreadMs, heldMs }, limitMs);
 }
 
 function describeOverdue({ hold, layout }: LockFacts): Omit<Evidence, "kind"> {
