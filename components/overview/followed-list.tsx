@@ -51,7 +51,7 @@ function RevokedLock({ resource }: { readonly resource: string }) {
   return state.kind === "ready" ? <OldHolderWarning lock={state.data} /> : <p>{OLD_HOLDERS}</p>;
 }
 
-/** "Acquired by another client after 4.0 s" */
+/** "Acquired by another client within 4.0 s" */
 export function followedWords({ locks, taken, firstAfterMs, returned }: Followed): string {
   if (returned !== undefined)
     return `The same value is back${locks > 1 ? ` in ${returned.toLocaleString("en-US")} of them` : ""}. A new job may use that value too, a restart may have restored it, or the old holder is still running: check its log`;
@@ -59,6 +59,6 @@ export function followedWords({ locks, taken, firstAfterMs, returned }: Followed
   const many = `${taken.toLocaleString("en-US")} of ${locks.toLocaleString("en-US")} acquired by other clients`;
   if (firstAfterMs === null) return locks === 1 ? "Acquired by another client" : many;
   const after = formatDuration(firstAfterMs);
-  if (locks === 1) return `Acquired by another client after ${after}`;
-  return `${many}, the first after ${after}`;
+  if (locks === 1) return `Acquired by another client within ${after}`;
+  return `${many}, the first within ${after}`;
 }

@@ -175,7 +175,7 @@ export function toReading(
   const ends = keys.map(earliestEnd).sort((a, b) => b - a);
   const endAt = ends[quorumOf(states.length) - 1] ?? ends[0] ?? now;
   const readAt = keys.length === 0 ? now : Math.max(...keys.map(({ receivedAt }) => receivedAt));
-  const { valueKind, clientTag } = keys[0] ?? {};
+  const { type, valueKind, clientTag } = keys[0] ?? {};
   const hasKnownClient = Boolean(clientTag && context.clients?.findById(clientTag.clientId));
   const remainingMs = longestRemaining(states, now);
   const writes = listWrites(sight, fingerprint);
@@ -202,7 +202,7 @@ export function toReading(
       states.every(({ key }) => key?.isFound !== false || (fingerprint !== null && key.fingerprint !== fingerprint)),
     isRevoked: recognition?.id === REVOKED_LAYOUT_ID,
     namesHolder: valueKind === "token",
-    scope: values.find({ valueKind, clientTag, recognition, fingerprint }, hasKnownClient),
+    scope: values.find({ type, valueKind, clientTag, recognition, fingerprint }, hasKnownClient),
     fate: traced?.fate ?? (isExpiryMoved ? (changes.some(isTwoWrites) ? "rewritten" : "renewed") : "unchanged"),
     isPolled: context.trackedSince === Number.POSITIVE_INFINITY,
     isCounted: traced?.isCounted,

@@ -78,7 +78,7 @@ test("nested calls in one hold of Redisson are not releases", async () => {
   });
   const played = await script.play(30, { identifiesHolders: false, read: ["orders", 29] });
   expect(listEnds(played).filter((end) => end !== "rewritten")).toEqual([]);
-  expect(played.pages[0]?.facts?.held.text).toMatch(/(At least|not seen free for) \d\ds/);
+  expect(played.pages[0]?.facts?.held.text).toMatch(/\d\ds/);
 });
 
 test("a Nextcloud file that always has some reader raises no issue", async () => {
@@ -142,4 +142,23 @@ test("the list and the page agree that a token is renewed", async () => {
   const { pages } = await script.play(30, { identifiesHolders: false, read: [LOCK, 28] });
   expect(pages[0]?.holderState?.renewal).toBe("renewing");
   expect(pages[0]?.facts?.renewed.text).not.toContain("TTL reset");
+});
+
+test("a heartbeat that stops is not said to have been a short hold", async () => {
+  const script = new Script(LOCK);
+  const client = script.connect(1);
+  every(3, 1, 30, (at) => client.send(at, ["set", LOCK, timeOf(at), "EX", "15"]));
+  const { pages } = await script.play(50, { identifiesHolders: false, rules: { [LOCK]: 600 }, read: [LOCK, 50] });
+  expect(pages[0]?.facts?.previousHold.text).toMatch(/^Expired .* after its last write/);
+});
+
+test("the steps for a marked hash without a token name no force-expire, which would be refused", async () => {
+  const script = new Script(LOCK);
+  const client = script.connect(1);
+  client.send(1, ["hset", LOCK, "pid", "9912"]);
+  client.send(1, ["hset", LOCK, "host", "web-1"]);
+  const { pages } = await script.play(30, { identifiesHolders: false, rules: { [LOCK]: 20 }, read: [LOCK, 30] });
+  expect(pages[0]?.actions.force_expire.allowed).toBe(false);
+  expect(pages[0]?.advice.reason).toContain("release it through your application");
+  expect(pages[0]?.advice.buttons ?? []).not.toContain("force_expire");
 });

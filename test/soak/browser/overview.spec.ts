@@ -81,7 +81,7 @@ test("afterwards the Overview says whether another client has taken it", async (
   const followed = page.getByRole("status", { name: "Follow-up" });
   await expect(followed).toContainText("No new holder observed");
   await onNodes("SET", "order:137", "ab".repeat(20), "PX", "1800000");
-  await expect(followed).toContainText(/Acquired by another client after \d/);
+  await expect(followed).toContainText(/Acquired by another client within \d/);
   await expect(page.getByRole("region", { name: "State" })).toContainText("No issues300 held");
   await page.getByRole("button", { name: "Dismiss" }).click();
   await expect(families().getByRole("img").first()).toBeInViewport();

@@ -525,9 +525,9 @@ it("warns of the old holder after a revoked lock has left the list of issues", a
 
 it.each<[string, Partial<Followed>]>([
   ["No new holder observed", {}],
-  ["Acquired by another client after 4s", { taken: 1, firstAfterMs: 4000 }],
+  ["Acquired by another client within 4s", { taken: 1, firstAfterMs: 4000 }],
   ["No new holder observed", { locks: 40 }],
-  ["30 of 40 acquired by other clients, the first after 1s", { locks: 40, taken: 30, firstAfterMs: 1000 }],
+  ["30 of 40 acquired by other clients, the first within 1s", { locks: 40, taken: 30, firstAfterMs: 1000 }],
 ])("what followed reads: %s", (words, more) => {
   const action = { id: "1", at: 0, action: "lock.force_expired", actor: "ann", reason: null } as const;
   expect(followedWords({ ...action, locks: 1, resource: "a", taken: 0, firstAfterMs: null, ...more })).toBe(words);

@@ -2,6 +2,8 @@ import type { LockActions } from "@/lib/contract";
 import type { LockFacts } from "./facts";
 
 const ALLOWED = { allowed: true, reason: null } as const;
+const NO_TOKEN =
+  "It has no token that a removal could compare. Once its work has stopped, release it through your application.";
 
 /** What can be done to the lock, whoever asks. */
 export function listActions(facts: LockFacts): LockActions {
@@ -15,8 +17,10 @@ export function listActions(facts: LockFacts): LockActions {
 }
 
 /** Why the console does not remove this key. A plain number has no layout, and is refused until a rule calls it a lock. */
-export function findRefusal({ layout, key, rule }: LockFacts): string | undefined {
-  return layout?.refusal ?? (rule?.kind === "locks" ? undefined : key?.recognition?.refusal);
+export function findRefusal({ layout, key, rule, nodes }: LockFacts): string | undefined {
+  const refusal = layout?.refusal ?? (rule?.kind === "locks" ? undefined : key?.recognition?.refusal);
+  const isForeign = key?.fingerprint === null && !nodes().some(({ reading }) => reading === "token");
+  return refusal ?? (isForeign ? NO_TOKEN : undefined);
 }
 
 function allowUnless(reason: string | null): LockActions["revoke"] {

@@ -21,7 +21,8 @@ const JAVA_LAYOUT = /^(redisson|shedlock|spring)/;
 const JAVA_CLIENT = /lettuce|jedis|redisson/i;
 /** The holder may be a whole server, and a child that outlives it goes on without the lock. */
 const STOP = "stop the whole process with its children, which interrupts all its other work.";
-const LOOK_AT_VALUE = "look at the key's value, which may name it (Show value on its page, or show --value).";
+const LOOK_AT_VALUE =
+  "look at the key's value, which may name it (under Value on the lock's page, or with show --value).";
 const NOT_FOUND = "Finding nothing does not prove that it has exited";
 
 /** jstack omits virtual threads. */

@@ -93,7 +93,11 @@ export function describeRemoval(
     return { text: `The console does not remove this key. ${refusal}`, buttons: [] };
   // A force-expire compares the value, and an equal count may be that of another reader.
   if (refusal === undefined && (facts.hold.hasChangedValue || facts.purpose === "shared"))
-    return { check, action: `${PAUSE_ATTEMPTS}, and then preview and force-expire.`, buttons: ["force_expire"] };
+    return {
+      check,
+      action: `${PAUSE_ATTEMPTS}, and then preview and force-expire. Allow attempts again afterward.`,
+      buttons: ["force_expire"],
+    };
   const ways = [
     refusal === undefined ? "force-expire" : [],
     howToClear ?? (verdict.noExpiry || refusals?.extendsTtl ? [] : "wait for the TTL"),

@@ -99,7 +99,9 @@ function describeAge(facts: LockFacts): KeyFact {
   if (hold.occupiedSince !== undefined) {
     const written = formatTime(now - (hold.maybeRetakenAt ?? hold.firstSeenAt));
     const occupied = formatTime(now - hold.occupiedSince);
-    return known(`Written ${written} ago, and not seen free for ${occupied}${normal}: one long hold, or many in a row`);
+    // The baseline may consist of the times between these writes.
+    const limit = hold.expected === undefined ? "" : normal;
+    return known(`Written ${written} ago, and not seen free for ${occupied}${limit}: one long hold, or many in a row`);
   }
   return known(hold.isStartExact ? age + normal : `At least ${age}${normal}: its start was not observed`);
 }
@@ -192,7 +194,8 @@ function describeWaiting({ waiting, key }: LockFacts, { waiters, refusals, looks
 }
 
 function describePreviousHold({ recentHolds, readAt, isSampled }: LockFacts): KeyFact {
-  const hold = recentHolds?.findLast(({ kind, end }) => kind === "hold" && end !== null);
+  const ended = recentHolds?.filter(({ kind, end }) => kind === "hold" && end !== null) ?? [];
+  const hold = ended.at(-1);
   if (hold === undefined) return unknown("none was observed");
   const endedAt = hold.endedAt ?? hold.seenAt;
   const ago = `${formatTime(readAt - endedAt)} ago`;
@@ -204,7 +207,8 @@ function describePreviousHold({ recentHolds, readAt, isSampled }: LockFacts): Ke
     formatDuration(Math.max(1, endedAt - hold.startedAt)),
     !hold.isStartExact || hold.isTtlLowerBound === true,
   );
-  const end = `${capitalize(describeHoldEnd(hold))} after ${length}, ${ago}`;
+  const when = ended.at(-2)?.overwrite ? `${length} after its last write` : `after ${length}`;
+  const end = `${capitalize(describeHoldEnd(hold))} ${when}, ${ago}`;
   // Only a client of this engine reports a key that went without its release.
   if (hold.end === "released" && hold.client === null && hold.mayBeLostBy === null)
     return known(`${end}, or deleted by another client`);

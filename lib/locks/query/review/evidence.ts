@@ -80,7 +80,8 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
   add("renewed_long", "Renewed for minutes without a release", withSign("renewed_long"));
   add("expiring", "Keeps expiring and being taken again", withSign("expiring"));
   if (intervalsMs.length > 0) add("renewed", `Renewed every ${formatRange(intervalsMs)}`);
-  add("released", "Released and taken again", retaken);
+  const isReleased = retaken.some(({ holds }) => holds.some(({ end, overwrite }) => end === "released" && !overwrite));
+  add("released", isReleased ? "Released and taken again" : "Written again without being seen free", retaken);
   if (candidates.some(({ isToken }) => isToken)) add("token", library ? `Token like ${library}` : "Random token");
   add(
     "lock_word",
