@@ -27,7 +27,7 @@ const ENDS: Partial<Record<NonNullable<HoldRecord["end"]>, Omit<Event, "at">>> =
 };
 const OVERWRITES: Readonly<Record<NonNullable<HoldRecord["overwrite"]>, Omit<Event, "at">>> = {
   rewritten: { kind: "verdict", text: "Rewritten: the key was not seen free, so the hold may go on." },
-  replaced: { kind: "verdict", text: "Replaced by another value: the key was not seen free." },
+  replaced: { kind: "handed_over", text: "Replaced by another value: the key was not seen free." },
 };
 const HIDDEN: Omit<Event, "at"> = { kind: "verdict", text: "No longer listed: a rule marks it as not a lock." };
 const ACTION_KINDS = { force_expire: "forced", revoke: "revoked", request_release: "verdict" } as const;
