@@ -65,6 +65,9 @@ test.each(["1", "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b"])(
     await cli.run(["rules", "add", "lock:constant", "--expected-hold", "100ms", "--yes"]);
     await set("lock:constant", value);
     const why = async () => (await cli.run(["why", "lock:constant"])).out;
+    // A young hold may still be renewed, so the advice begins with a trace.
+    await expect.poll(why).toContain("expected at most 100ms");
+    expect(await cli.run(["trace", "lock:constant", "--duration", "1s", "--yes"])).toMatchObject({ code: 0 });
     await expect.poll(why).toContain("force-expire lock:constant");
     expect((await cli.run(["why", "lock:constant"], as("wall"))).out).toContain("does not identify the hold");
     const command = readLastCommand(await why());

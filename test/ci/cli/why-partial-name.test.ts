@@ -57,32 +57,35 @@ describe.each(["directly", "through a console"] as const)("%s", (route) => {
     expect(JSON.parse(await why("export", "--json")).explained).toBeUndefined();
   });
 
-  test.runIf(route === "directly")("a match is not called the only one beside a key that was not read", async () => {
-    await set("lock:payroll");
-    const { client } = cli.servers[0] as TestServer;
-    await client.multi().select(1).set("app:payroll", randomUUID(), "EX", 600).select(0).exec();
-    expect(await why("payroll")).toMatch(/^No key .* lock:payroll, which contains it. The search was incomplete/);
-  });
+  if (route === "directly")
+    test("a match is not called the only one beside a key that was not read", async () => {
+      await set("lock:payroll");
+      const { client } = cli.servers[0] as TestServer;
+      await client.multi().select(1).set("app:payroll", randomUUID(), "EX", 600).select(0).exec();
+      expect(await why("payroll")).toMatch(/^No key .* lock:payroll, which contains it. The search was incomplete/);
+    });
 
-  test.runIf(route !== "directly")("a viewer cannot find a lock by the name in its value", async () => {
-    await cli.run(["rules", "add", "lock:report", "--yes"]);
-    await set("lock:report", "web-01:4312");
-    await expect.poll(() => why("web-01:4312")).toContain("This explains lock:report");
-    const { out, err } = await cli.run(["why", "web-01:4312"], { REDLOCK_TOKEN: apiTokenOf("wall") });
-    expect(out + err).not.toContain("lock:report");
-  });
+  if (route !== "directly")
+    test("a viewer cannot find a lock by the name in its value", async () => {
+      await cli.run(["rules", "add", "lock:report", "--yes"]);
+      await set("lock:report", "web-01:4312");
+      await expect.poll(() => why("web-01:4312")).toContain("This explains lock:report");
+      const { out, err } = await cli.run(["why", "web-01:4312"], { REDLOCK_TOKEN: apiTokenOf("wall") });
+      expect(out + err).not.toContain("lock:report");
+    });
 
-  test.runIf(route !== "directly")("a free name with an earlier hold gets the console's own advice", async () => {
-    await set("lock:reminders:all");
-    await set("lock:reminders");
-    await expect.poll(async () => (await cli.run(["list"])).out).toMatch(/^lock:reminders /m);
-    await onAll((client) => client.del("lock:reminders"));
-    await expect.poll(() => why("lock:reminders")).toMatch(/^Previous hold: +Released/m);
-    const { advice } = JSON.parse(await why("lock:reminders", "--json"));
-    for (const command of ["why", "show"]) {
-      const { out } = await cli.run([command, "lock:reminders"]);
-      expect(out).toContain(advice.reason);
-      expect(out).not.toMatch(/prefix|another database|reminders:all/);
-    }
-  });
+  if (route !== "directly")
+    test("a free name with an earlier hold gets the console's own advice", async () => {
+      await set("lock:reminders:all");
+      await set("lock:reminders");
+      await expect.poll(async () => (await cli.run(["list"])).out).toMatch(/^lock:reminders /m);
+      await onAll((client) => client.del("lock:reminders"));
+      await expect.poll(() => why("lock:reminders")).toMatch(/^Previous hold: +Released/m);
+      const { advice } = JSON.parse(await why("lock:reminders", "--json"));
+      for (const command of ["why", "show"]) {
+        const { out } = await cli.run([command, "lock:reminders"]);
+        expect(out).toContain(advice.reason);
+        expect(out).not.toMatch(/prefix|another database|reminders:all/);
+      }
+    });
 });
