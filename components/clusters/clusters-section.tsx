@@ -6,7 +6,7 @@ import { type CauseList, type Cluster, countOf, mayLackLocks } from "@/lib/contr
 import { belowProxy, useClusterState, withCluster } from "@/lib/web";
 import { OutageBanner } from "../layout/banners";
 import { clusterStatus } from "../nodes/cluster-status";
-import { QuorumPips, QuorumWords } from "../nodes/quorum-pips";
+import { QuorumMeter, QuorumWords } from "../nodes/quorum-meter";
 import { assessAllClear, describeOlderLocks } from "../overview/all-clear";
 import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
 import { Badge } from "../ui/badge";
@@ -97,7 +97,7 @@ function Card({ name: { id, label, environment, isDemo } }: { readonly name: Clu
 function State({ cluster, causes }: { readonly cluster: Cluster; readonly causes: CauseList }) {
   return (
     <>
-      <QuorumPips cluster={cluster} />
+      <QuorumMeter cluster={cluster} />
       <QuorumWords cluster={cluster} />
       <Attention cluster={cluster} causes={causes} />
     </>

@@ -75,12 +75,22 @@ export function NodeCard({ node, cluster, onHide }: Props) {
   );
 }
 
-export function Fault({ fault, node }: { readonly fault: string; readonly node?: string }): ReactNode {
+export function Fault({
+  fault,
+  nodes,
+}: {
+  readonly fault: string;
+  readonly nodes?: readonly ClusterNode[];
+}): ReactNode {
   return (
     <li className="flex gap-2 rounded-lg bg-risk-soft px-3 py-1.5 text-[13.5px]">
       <TriangleAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-risk" />
       <span className="wrap-anywhere">
-        {node && <b>Node {node}: </b>}
+        {nodes && (
+          <b>
+            {nodes.length === 1 ? "Node" : "Nodes"} {nodes.map(({ id }) => id).join(", ")}:{" "}
+          </b>
+        )}
         <TextWithDurations>{fault}</TextWithDurations>
       </span>
     </li>

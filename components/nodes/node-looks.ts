@@ -8,16 +8,18 @@ export interface NodeLook {
 }
 
 const DOWN: NodeLook = { word: "down", tone: "bad", isVoting: false };
+const PAUSED: NodeLook = { ...DOWN, word: "paused" };
 
 /** Whether a node does not answer, for whatever reason. */
 export function isNodeDown(node: ClusterNode): boolean {
-  return nodeLook(node) === DOWN;
+  return [DOWN, PAUSED].includes(nodeLook(node));
 }
 
 /** State of a node in one word. The process comes first, then the connection, then why it may not vote. */
 export function nodeLook(node: ClusterNode): NodeLook {
   const { process, state, condition } = node;
   if (process?.state === "starting") return { word: "starting", tone: "unk", isVoting: false };
+  if (process?.state === "paused") return PAUSED;
   const hasFault = process !== null && (process.state !== "running" || process.link === "partitioned");
   if (hasFault || state === "down") return DOWN;
   if (state === "loading") return { word: "loading", tone: "unk", isVoting: false };

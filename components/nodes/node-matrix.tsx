@@ -1,38 +1,17 @@
-import { type CSSProperties, memo, type ReactNode, useState } from "react";
-import {
-  type Cluster,
-  type ClusterNode,
-  countOf,
-  type ListFilter,
-  type LockState,
-  mayLackLocks,
-  type Reading,
-} from "@/lib/contract";
-import { type Timed, useLocks, useSearchText } from "@/lib/web";
-import { ScanStatus } from "../locks/list/list-controls";
-import { RowActions } from "../locks/list/row-actions";
-import { useFrozenOrder } from "../locks/list/rows";
-import { HeldFor, ResourceLink } from "../locks/lock-cells";
-import { LockStatus } from "../locks/lock-status";
-import { getPipFill, LockPips, Pip, tokensOf } from "../locks/pips";
-import { useRowTimes } from "../locks/row-times";
+import { type ReactNode, useLayoutEffect, useMemo, useRef, useState } from "react";
+import { type Cluster, type ClusterNode, countOf, type ListFilter, listQuery, mayLackLocks } from "@/lib/contract";
+import { type Timed, useCalmPage, useLocks, useSearchText } from "@/lib/web";
+import { useDrawnRows } from "../locks/list/drawn-rows";
+import { ScanStatus, SearchBox } from "../locks/list/list-controls";
+import type { ListRows } from "../locks/list/rows";
+import { useListRows } from "../locks/list/use-list-rows";
+import { useListWindow } from "../locks/list/use-list-window";
 import { WithheldSearch } from "../locks/withheld-search";
-import { PanelLink, PanelWaiting } from "../ui/panel";
-import { TimeLeft } from "../ui/time-left";
+import { PanelWaiting } from "../ui/panel";
+import { type MatrixLayout, useMatrixLayout } from "./matrix-layout";
+import { MatrixRow, type NodeColumn } from "./matrix-row";
 import { NodeHeader } from "./node-header";
-import { isNodeDown } from "./node-looks";
-import { useKeptPlaces } from "./use-kept-places";
-
-/** As many as fit on a laptop's screen. */
-const ROWS_MAX = 9;
-/** More nodes wrap on a narrow screen. */
-const NARROW_COLUMNS_MAX = 5;
-
-// On a narrow screen a row becomes three lines: the lock, its keys below their nodes, and the result.
-const ROW = "border-line max-lg:flex max-lg:flex-wrap max-lg:items-center max-lg:px-2 max-lg:py-1.5";
-const NAME_CELL = "text-left font-normal max-lg:basis-full max-lg:px-1 lg:pr-2 lg:pl-4";
-const NODE_CELL = "px-0.5 text-center max-lg:min-w-0 max-lg:basis-[calc(100%/var(--columns))]";
-const HEAD = "px-2 pb-2 text-left align-bottom font-semibold text-[13px] text-mute max-lg:sr-only";
+import { isNodeDown, nodeLook } from "./node-looks";
 
 type Props = {
   readonly cluster: Timed<Cluster>;
@@ -40,34 +19,49 @@ type Props = {
   /** The node whose details are open. */
   readonly opened: string | null;
   readonly onOpen: (id: string | null) => void;
+  /** Shown between the nodes and the locks, so that it is near the nodes and does not move their buttons. */
+  readonly children: ReactNode;
 };
 
 /** Which node has which lock's key, and what that adds up to. Locks with issues come first, then the oldest. */
-export function NodeMatrix({ cluster, nodes, opened, onOpen }: Props): ReactNode {
+export function NodeMatrix({ cluster, nodes, opened, onOpen, children }: Props): ReactNode {
   const [q, setQ] = useState("");
   const search = useSearchText(q, setQ);
-  const [isAiming, setIsAiming] = useState(false);
   const filter: ListFilter = { q, preset: "all", sort: "attention" };
-  const state = useLocks(filter, { offset: 0, limit: 2 * ROWS_MAX });
-  const page = state.data;
-  const { rows, gone } = useFrozenOrder(useKeptPlaces(page?.rows ?? NO_ROWS, ROWS_MAX), isAiming, q);
-  const shown = rows.slice(0, ROWS_MAX);
+  const { shown, onRange } = useListWindow(listQuery(filter));
+  const state = useLocks(filter, shown);
+  const page = useCalmPage(state.data);
+  const { rows, container, refreshButton, tooltip } = useListRows({ page, filter, hasSelection: false, onRange });
+  const layout = useMatrixLayout(nodes.length);
+  const headerPx = useHeaderHeight();
   const isComplete = page !== undefined && !mayLackLocks(page.scan);
   return (
-    <section aria-label="Locks by node" className="min-w-0 rounded-xl border border-line bg-panel">
-      <div className="relative overflow-x-auto">
+    <section aria-label="Locks by node" className="grid min-w-0 grid-cols-1 gap-2">
+      <div className="flex flex-wrap items-center gap-x-4 gap-y-1.5 text-[13px] text-mute">
+        <div className="flex basis-72 max-sm:grow">
+          <SearchBox value={search.text} onChange={search.onChange} />
+        </div>
+        <p className="min-w-20 max-lg:grow">{page !== undefined && countOf(page.total, "lock")}</p>
+        <div className="min-w-0 leading-4 max-lg:order-last max-lg:basis-full max-lg:empty:hidden lg:flex-1">
+          {page !== undefined && !isComplete && <ScanStatus scan={page.scan} />}
+        </div>
+        {refreshButton}
+        <WithheldSearch search={search} />
+      </div>
+      <div {...container} aria-busy={state.isPending} className="rounded-xl border border-line bg-panel">
         <table
-          className="w-full table-fixed max-lg:block lg:min-w-[calc(39rem+var(--nodes)*4.25rem)]"
-          style={{ "--nodes": nodes.length, "--columns": Math.min(nodes.length, NARROW_COLUMNS_MAX) } as CSSProperties}
+          aria-label="The TTL of each lock's key on each node"
+          aria-rowcount={rows.total + 2}
+          className={layout.table}
+          style={layout.variables}
         >
-          <caption className="sr-only">The TTL of each lock's key on each node</caption>
-          <thead className="max-lg:block">
-            <tr className={`${ROW} max-lg:items-start!`}>
-              <th scope="col" className={`${HEAD} pl-4 lg:w-[25%]`}>
+          <thead style={{ top: headerPx }} className={`z-10 block rounded-t-xl bg-panel ${layout.head}`}>
+            <tr aria-rowindex={1} className={`flex ${layout.headRow}`}>
+              <ColumnHead className={layout.name} layout={layout}>
                 Lock
-              </th>
+              </ColumnHead>
               {nodes.map((node) => (
-                <th key={node.id} scope="col" className={`${NODE_CELL} py-2 align-top font-normal`}>
+                <th key={node.id} scope="col" className={`${layout.node} py-2 font-normal`}>
                   <NodeHeader
                     node={node}
                     cluster={cluster}
@@ -76,115 +70,90 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen }: Props): ReactNode
                   />
                 </th>
               ))}
-              <th scope="col" className={`${HEAD} lg:w-[calc(4rem+var(--nodes)*0.9rem)]`}>
+              <ColumnHead className={layout.votes} layout={layout}>
                 Votes
-              </th>
-              <th scope="col" className={`${HEAD} lg:w-24`}>
+              </ColumnHead>
+              <ColumnHead className={layout.validity} layout={layout}>
                 Validity
-              </th>
-              <th scope="col" className={`${HEAD} lg:w-54`}>
+              </ColumnHead>
+              <ColumnHead className={layout.actions} layout={layout}>
                 <span className="sr-only">Actions</span>
-              </th>
+              </ColumnHead>
             </tr>
           </thead>
-          <tbody className="max-lg:block">
-            {shown.map((lock) => (
-              <LockRow key={lock.id} lock={lock} nodes={nodes} isGone={gone.has(lock.id)} onAim={setIsAiming} />
-            ))}
+          <tbody className="block">
+            <tr aria-rowindex={2} className="block">
+              <td colSpan={nodes.length + 4} className="grid grid-cols-1 gap-2 p-0 *:mx-3 *:last:mb-3">
+                {children}
+              </td>
+            </tr>
           </tbody>
+          <LockRows rows={rows} nodes={nodes} layout={layout} />
         </table>
+        <div className="border-line border-t px-4 py-2.5 empty:hidden">
+          {state.kind !== "ready" && <PanelWaiting state={state} what="locks" />}
+          {page !== undefined && rows.total === 0 && <p className="text-mute">{describeEmpty(q, isComplete)}</p>}
+        </div>
       </div>
-      <div className="flex flex-wrap items-center gap-x-4 gap-y-1.5 border-line border-t px-4 py-2.5 empty:hidden">
-        {state.kind !== "ready" && <PanelWaiting state={state} what="locks" />}
-        {page?.total === 0 && shown.length === 0 && <p className="text-mute">{describeEmpty(q, isComplete)}</p>}
-        {page !== undefined && (page.total > ROWS_MAX || search.text !== "") && (
-          <>
-            <input
-              type="search"
-              aria-label="Filter locks"
-              placeholder="Filter locks"
-              value={search.text}
-              spellCheck={false}
-              onChange={({ target }) => search.onChange(target.value)}
-              className="min-h-7 w-56 max-w-full rounded-lg border border-edge bg-panel px-2.5 text-[13px]"
-            />
-            <p className="text-[13px] text-mute">
-              Showing {Math.min(page.total, ROWS_MAX)} of {countOf(page.total, "lock")}
-            </p>
-            <PanelLink href={q === "" ? "/locks" : `/locks?q=${encodeURIComponent(q)}`}>All locks</PanelLink>
-            <WithheldSearch search={search} />
-          </>
-        )}
-        {page !== undefined && !isComplete && <ScanStatus scan={page.scan} />}
-      </div>
+      {tooltip}
     </section>
   );
 }
-
-const NO_ROWS: readonly Timed<LockState>[] = [];
 
 function describeEmpty(q: string, isComplete: boolean): string {
   if (q !== "") return "No matching locks";
   return isComplete ? "No locks. Acquire one to see its key on each node." : "No locks found so far";
 }
 
-type RowProps = {
-  readonly lock: Timed<LockState>;
-  readonly nodes: readonly ClusterNode[];
-  readonly isGone: boolean;
-  /** Rows do not move while the mouse is on their buttons. */
-  readonly onAim: (isAiming: boolean) => void;
-};
+/** The height of the page's header in pixels, which depends on the width of the screen. */
+function useHeaderHeight(): number {
+  const [height, setHeight] = useState(0);
+  useLayoutEffect(() => {
+    const header = document.querySelector("header");
+    if (header === null) return;
+    const observer = new ResizeObserver(() => setHeight(header.offsetHeight));
+    observer.observe(header);
+    return () => observer.disconnect();
+  }, []);
+  return height;
+}
 
-const LockRow = memo(function LockRow({ lock, nodes, isGone, onAim }: RowProps): ReactNode {
-  const times = useRowTimes(lock);
-  const stacking = nodes.length > NARROW_COLUMNS_MAX ? "max-2xl:flex-col" : "max-sm:flex-col lg:max-xl:flex-col";
-  const tokens = tokensOf(lock.nodes, lock.holder?.fingerprint ?? null);
+type HeadProps = { readonly className: string; readonly layout: MatrixLayout; readonly children: ReactNode };
+
+function ColumnHead({ className, layout, children }: HeadProps): ReactNode {
+  const look = `${className} self-end pb-2 text-left font-semibold text-[13px] text-mute`;
   return (
-    <tr data-row data-id={lock.id} className={`${ROW} border-t lg:h-11`}>
-      <th scope="row" className={NAME_CELL}>
-        <div className="flex items-center gap-3 max-lg:min-h-8">
-          <ResourceLink mayWrap lock={lock} />
-          {/* A long status wraps before the name gives way. */}
-          <span className="flex flex-1 justify-end leading-4 [&_button]:whitespace-normal [&_button]:text-left">
-            {isGone ? <span className="text-mute">no longer listed</span> : <LockStatus lock={lock} />}
-          </span>
-        </div>
-      </th>
-      {nodes.map((column) => {
-        const { id } = column;
-        const reading = isGone ? undefined : lock.nodes.find(({ node }) => node === id);
-        return (
-          <td key={id} title={reading?.reason ?? undefined} className={`${NODE_CELL} text-[13px] max-lg:py-1`}>
-            {reading !== undefined && (
-              <span className={`inline-flex items-center gap-x-1.5 ${stacking}`}>
-                <Pip reading={reading} fill={getPipFill(lock)} rank={tokens.indexOf(reading.fingerprint ?? "")} />
-                <KeyText reading={reading} isDown={isNodeDown(column)} takenAt={lock.takenAt} />
-              </span>
-            )}
-          </td>
-        );
-      })}
-      <td className="whitespace-nowrap px-1 *:flex-nowrap max-lg:grow lg:px-2">
-        {!isGone && <LockPips lock={lock} />}
-      </td>
-      <td className="px-1 max-lg:grow lg:px-2">{!isGone && <HeldFor lock={lock} times={times} />}</td>
-      <td
-        className="max-lg:ml-auto lg:pr-3"
-        onPointerEnter={({ pointerType }) => onAim(pointerType === "mouse")}
-        onPointerLeave={() => onAim(false)}
-      >
-        {!isGone && <RowActions lock={lock} />}
-      </td>
-    </tr>
+    <th scope="col" className={layout.isStacked ? "sr-only" : look}>
+      {children}
+    </th>
   );
-});
+}
 
-const KEYLESS = { free: "no key", unknown: "not read", foreign: "other data" } as const;
+type RowsProps = { readonly rows: ListRows; readonly nodes: readonly ClusterNode[]; readonly layout: MatrixLayout };
 
-type KeyProps = { readonly reading: Reading; readonly isDown: boolean; readonly takenAt: number | null };
+function LockRows({ rows, nodes, layout }: RowsProps): ReactNode {
+  const body = useRef<HTMLTableSectionElement>(null);
+  const columns = useNodeColumns(nodes);
+  return (
+    <tbody ref={body} style={{ height: rows.total * layout.rowPx }} className="relative block">
+      {useDrawnRows(rows, body, layout.rowPx).map(({ index, key, lock }) => (
+        <MatrixRow
+          key={key}
+          index={index}
+          lock={lock}
+          gone={lock && rows.gone.get(lock.id)}
+          columns={columns}
+          layout={layout}
+        />
+      ))}
+    </tbody>
+  );
+}
 
-function KeyText({ reading, isDown, takenAt }: KeyProps): ReactNode {
-  if (reading.reading === "token") return <TimeLeft remainingMs={reading.remainingMs} takenAt={takenAt} />;
-  return <span className="whitespace-nowrap text-mute">{isDown ? "down" : KEYLESS[reading.reading]}</span>;
+/** Changes only with a node's state and not with its latency, so that the rows are not rendered again for each probe. */
+function useNodeColumns(nodes: readonly ClusterNode[]): readonly NodeColumn[] {
+  const text = JSON.stringify(
+    nodes.map((node) => ({ id: node.id, outage: isNodeDown(node) ? nodeLook(node).word : null })),
+  );
+  return useMemo(() => JSON.parse(text), [text]);
 }

@@ -11,8 +11,9 @@ import { Loaded } from "../ui/states";
 import { GuardNote } from "./guard-note";
 import { HiddenNodesNotice, useHiddenNodes } from "./hidden-nodes";
 import { Fault, NodeCard } from "./node-card";
+import { groupByFault } from "./node-faults";
 import { NodeMatrix } from "./node-matrix";
-import { QuorumPips, QuorumWords } from "./quorum-pips";
+import { QuorumMeter, QuorumWords } from "./quorum-meter";
 
 export function NodesSection() {
   const state = useCluster();
@@ -24,7 +25,7 @@ export function NodesSection() {
           <div
             className={`flex min-w-0 grow basis-80 items-center gap-x-4 max-md:order-last ${state.staleBecause === null ? "" : "stale-look"}`}
           >
-            <QuorumPips cluster={state.data} />
+            <QuorumMeter cluster={state.data} />
             <QuorumWords cluster={state.data} />
           </div>
         )}
@@ -53,17 +54,31 @@ function Nodes({ cluster }: { readonly cluster: Timed<Cluster> }) {
   useEffect(() => {
     if (opened !== null) details.current?.scrollIntoView({ block: "nearest" });
   }, [opened]);
+  const isGuardOff = cluster.guard.mode === "off";
+  const notes = (
+    <>
+      {detailed.length > 0 && (
+        <div ref={details} className="grid scroll-mt-36 scroll-mb-4 gap-4">
+          {detailed.map((node) => (
+            <NodeCard key={node.id} node={node} cluster={cluster} onHide={() => hide(node.id)} />
+          ))}
+        </div>
+      )}
+      <NodeFaults nodes={shown.filter((node) => !detailed.includes(node))} />
+      {!isGuardOff && <GuardNote cluster={cluster} />}
+    </>
+  );
   return (
     <>
       <HiddenNodesNotice hidden={hidden} n={cluster.n} onShow={showAll} />
-      {hasMatrix && <NodeMatrix cluster={cluster} nodes={shown} opened={opened} onOpen={open} />}
-      <div ref={details} className="grid scroll-mb-4 gap-4 empty:hidden">
-        {detailed.map((node) => (
-          <NodeCard key={node.id} node={node} cluster={cluster} onHide={() => hide(node.id)} />
-        ))}
-      </div>
-      <NodeFaults nodes={shown.filter((node) => !detailed.includes(node))} />
-      <GuardNote cluster={cluster} />
+      {hasMatrix ? (
+        <NodeMatrix cluster={cluster} nodes={shown} opened={opened} onOpen={open}>
+          {notes}
+        </NodeMatrix>
+      ) : (
+        notes
+      )}
+      {isGuardOff && <GuardNote cluster={cluster} />}
     </>
   );
 }
@@ -86,16 +101,17 @@ function useOpenedNode(nodes: readonly ClusterNode[]): readonly [string | null, 
 
 /** An embedded node that an operator has stopped, paused or cut off needs no explanation. */
 function NodeFaults({ nodes }: { readonly nodes: readonly ClusterNode[] }): ReactNode {
-  const faults = nodes
-    .filter(
-      ({ process }) =>
-        process === null || process.state === "dead" || (process.state === "running" && process.link === "open"),
-    )
-    .flatMap(({ id, faults }) => faults.map((fault) => <Fault key={`${id} ${fault}`} node={id} fault={fault} />));
+  const unexplained = nodes.filter(
+    ({ process }) =>
+      process === null || process.state === "dead" || (process.state === "running" && process.link === "open"),
+  );
+  const faults = groupByFault(unexplained, (node) => node.faults);
   if (faults.length === 0) return null;
   return (
     <ul aria-label="Faults" className="grid gap-1.5">
-      {faults}
+      {faults.map(([fault, affected]) => (
+        <Fault key={fault} nodes={affected} fault={fault} />
+      ))}
     </ul>
   );
 }

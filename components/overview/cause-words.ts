@@ -84,7 +84,8 @@ export function nameSubject(cause: Cause): string {
   if (trouble !== null) {
     return (troubles ?? [{ trouble, nodes }])
       .map((part, index) => {
-        const [one, many] = TROUBLES[part.trouble];
+        const [one, many] =
+          part.trouble === "down" && cause.isPaused ? ["is paused", "are paused"] : TROUBLES[part.trouble];
         if (part.nodes.length > 1) return `${part.nodes.length} nodes ${many}`;
         return `${index === 0 ? "Node" : "node"} ${part.nodes[0]} ${one}`;
       })

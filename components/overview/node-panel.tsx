@@ -1,8 +1,10 @@
 import type { ReactNode } from "react";
-import { type Cause, type Cluster, isServerEvent } from "@/lib/contract";
+import { type Cause, type Cluster, type ClusterNode, isServerEvent } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { LockLink } from "../clients/client-identity";
-import { QuorumWords } from "../nodes/quorum-pips";
+import { groupByFault } from "../nodes/node-faults";
+import { nodeLook } from "../nodes/node-looks";
+import { QuorumWords } from "../nodes/quorum-meter";
 import { TimeAgo } from "../ui/clock-time";
 import { PanelLink } from "../ui/panel";
 import { TextWithDurations, TimeLeft, TimeSince } from "../ui/time-left";
@@ -63,29 +65,42 @@ export function NodePanel({ cause, cluster, issues }: Props): ReactNode {
         )}
       </Row>
       <Row title="Faults">
-        <ul className="grid gap-x-6 gap-y-2 text-[13px] xl:grid-cols-2">
-          {nodes.map(({ id, address, state, faults, lastAnswerMsAgo, quarantinedForMs }) => (
-            <li key={id}>
-              <b className="font-semibold">{id}</b>{" "}
-              {address !== id && <code className="text-[12.5px] text-mute">{address}</code>}
+        <ul className="grid gap-2 text-[13px]">
+          {groupByFault(nodes, ({ faults }) => [faults[0] ?? NO_FAULT]).map(([fault, affected]) => (
+            <li key={fault}>
               <p>
-                <TextWithDurations>{faults[0] ?? "This console cannot acquire locks on it."}</TextWithDurations>
+                <TextWithDurations>{fault}</TextWithDurations>
               </p>
-              {state === "down" && lastAnswerMsAgo !== null && (
-                <p>
-                  Last response <TimeSince ageMs={lastAnswerMsAgo} takenAt={cluster.takenAt} /> ago
-                </p>
-              )}
-              {quarantinedForMs > 0 && (
-                <p>
-                  Quarantine ends in <TimeLeft remainingMs={quarantinedForMs} takenAt={cluster.takenAt} />
-                </p>
-              )}
+              {affected.map((node) => (
+                <NodeLine key={node.id} node={node} takenAt={cluster.takenAt} />
+              ))}
             </li>
           ))}
         </ul>
       </Row>
     </article>
+  );
+}
+
+const NO_FAULT = "This console cannot acquire locks there.";
+
+function NodeLine({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt: number | null }): ReactNode {
+  const { id, address, state, lastAnswerMsAgo, quarantinedForMs } = node;
+  return (
+    <p>
+      <b className="font-semibold">{id}</b>{" "}
+      {address !== id && <code className="text-[12.5px] text-mute">{address}</code>} {nodeLook(node).word}
+      {state === "down" && lastAnswerMsAgo !== null && (
+        <>
+          , last response <TimeSince ageMs={lastAnswerMsAgo} takenAt={takenAt} /> ago
+        </>
+      )}
+      {quarantinedForMs > 0 && (
+        <>
+          . Quarantine ends in <TimeLeft remainingMs={quarantinedForMs} takenAt={takenAt} />
+        </>
+      )}
+    </p>
   );
 }
 

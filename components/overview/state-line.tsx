@@ -16,7 +16,7 @@ import { SEVERITY_COLORS } from "../locks/verdicts";
 import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
-import { NodePip } from "../nodes/quorum-pips";
+import { NodePip } from "../nodes/quorum-meter";
 import { Link } from "../ui/link";
 import { PanelLink } from "../ui/panel";
 import { assessAllClear, describeOlderLocks, mayHideLocks, OLDER_LOCKS_PATH } from "./all-clear";

@@ -3,11 +3,12 @@ import { Dialog as RadixDialog } from "radix-ui";
 import { type ComponentProps, type ReactNode, useLayoutEffect, useRef } from "react";
 import { Button } from "./button";
 import { closeOverlay } from "./overlay";
+import { rememberFocus } from "./return-focus";
 
 type Props = {
   readonly title: ReactNode;
   readonly description: ReactNode;
-  /** Called by Escape, a click outside and the close buttons. Null: only what is in the dialog ends it. */
+  /** Called by Escape, the close buttons, and a click beside a dialog without input. Null: only what is in the dialog ends it. */
   readonly onClose?: (() => void) | null;
   readonly isWide?: boolean;
   readonly children: ReactNode;
@@ -18,7 +19,8 @@ export function Dialog({ title, description, isWide = false, onClose = closeOver
   return (
     <DialogCard
       onClose={onClose}
-      className={`dialog-card top-1/2 max-h-[calc(100dvh-2rem)] w-[calc(100vw-1.5rem)] -translate-y-1/2 overflow-y-auto overscroll-contain ${isWide ? "max-w-[960px]" : "max-w-[640px]"}`}
+      keepsInput
+      className={`dialog-card scroll-py-24 top-1/2 max-h-[calc(100dvh-2rem)] w-[calc(100vw-1.5rem)] -translate-y-1/2 overflow-y-auto overscroll-contain ${isWide ? "max-w-[960px]" : "max-w-[640px]"}`}
     >
       <div className="sticky top-0 z-10 flex items-start justify-between gap-3 border-line border-b bg-raised py-3 pr-3 pl-5">
         <div className="min-w-0">
@@ -70,6 +72,8 @@ export function BareDialog({ title, description, onClosed, children }: BareProps
 type CardProps = Pick<Props, "onClose" | "children"> & {
   readonly className: string;
   readonly onClosed?: () => void;
+  /** While it has a field, a click beside it does not close it. */
+  readonly keepsInput?: boolean;
 };
 
 /** Unlike `autoFocus`, this does not scroll past the text above the field. */
@@ -80,20 +84,21 @@ function focusMarkedField(event: Event): void {
   field.focus({ preventScroll: true });
 }
 
-/** A toast may offer to undo what was just done in the dialog. */
-function stayOpenForToast(event: Event): void {
-  if (event.target instanceof Element && event.target.closest("[data-sonner-toaster]")) event.preventDefault();
-}
-
-function DialogCard({ onClose, onClosed, className, children }: CardProps) {
+function DialogCard({ onClose, onClosed, keepsInput = false, className, children }: CardProps) {
+  const card = useRef<HTMLDivElement>(null);
   // Radix returns the focus only to its own trigger, which is not used here.
-  const opener = useRef<Element | null>(null);
+  const returnFocus = useRef<(() => void) | null>(null);
   useLayoutEffect(() => {
-    opener.current = document.activeElement;
+    returnFocus.current = rememberFocus();
   }, []);
+  const onInteractOutside = (event: Event): void => {
+    // A toast may offer to undo what was just done in the dialog.
+    const isOnToast = event.target instanceof Element && event.target.closest("[data-sonner-toaster]");
+    if (isOnToast || (keepsInput && card.current?.querySelector("input, textarea"))) event.preventDefault();
+  };
   const onCloseAutoFocus = (event: Event) => {
     event.preventDefault();
-    if (opener.current instanceof HTMLElement) opener.current.focus();
+    returnFocus.current?.();
     onClosed?.();
   };
   return (
@@ -103,7 +108,8 @@ function DialogCard({ onClose, onClosed, className, children }: CardProps) {
         <RadixDialog.Content
           onOpenAutoFocus={focusMarkedField}
           onCloseAutoFocus={onCloseAutoFocus}
-          onInteractOutside={stayOpenForToast}
+          ref={card}
+          onInteractOutside={onInteractOutside}
           className={`fixed left-1/2 z-50 -translate-x-1/2 rounded-xl border border-line bg-raised shadow-float ${className}`}
         >
           {children}
@@ -113,10 +119,10 @@ function DialogCard({ onClose, onClosed, className, children }: CardProps) {
   );
 }
 
-/** The buttons at the end of a dialog. They stay visible while the content scrolls. */
+/** The buttons at the end of a dialog. They stay visible while the content scrolls, except on a phone, where they would cover fields. */
 export function DialogActions({ children }: { readonly children: ReactNode }) {
   return (
-    <div className="-mx-5 sticky bottom-0 mt-4 flex flex-wrap justify-end gap-2 border-line border-t bg-raised px-5 py-3 *:data-disabled-reason:order-first">
+    <div className="-mx-5 sm:sticky bottom-0 mt-4 flex flex-wrap justify-end gap-2 border-line border-t bg-raised px-5 py-3 *:data-disabled-reason:order-first">
       {children}
     </div>
   );

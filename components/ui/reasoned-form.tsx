@@ -11,7 +11,23 @@ const REASON_LENGTH_MIN = 3;
 const REASON_LENGTH_MAX = 440;
 const TICKET_LENGTH_MAX = 58;
 
+/** The state of the fields Reason and Ticket. */
+export interface ReasonFields {
+  readonly text: string;
+  readonly ticket: string;
+  readonly setText: (text: string) => void;
+  readonly setTicket: (ticket: string) => void;
+}
+
+export function useReasonFields(): ReasonFields {
+  const [text, setText] = useState("");
+  const [ticket, setTicket] = useState("");
+  return { text, ticket, setText, setTicket };
+}
+
 type Props = {
+  /** From a dialog that shows the form again after a refusal, so that the reason is kept. */
+  readonly fields?: ReasonFields;
   /** What happens with the reason. */
   readonly hint?: string;
   /** Text the user has to type, and its name in messages; null if a reason is enough. */
@@ -35,8 +51,8 @@ type Props = {
 export function ReasonedForm(props: Props) {
   const { confirmation = null, blocked, problem = null, action, onAct, children } = props;
   const { commands, templates = [], hint = "Recorded in the audit log.", retreat = "Cancel" } = props;
-  const [text, setText] = useState("");
-  const [ticket, setTicket] = useState("");
+  const ownFields = useReasonFields();
+  const { text, ticket, setText, setTicket } = props.fields ?? ownFields;
   const reason = [text.trim(), ticket.trim()].filter((part) => part !== "").join(", ");
   const [typed, setTyped] = useState("");
   const isTyped = confirmation === null || typed === confirmation.expected || typed.trim() === confirmation.expected;

@@ -1,22 +1,28 @@
-import { useSyncExternalStore } from "react";
+import { useCallback, useSyncExternalStore } from "react";
 
 /** A screen too narrow for a table: rows become cards. */
-export const useIsNarrow = mediaHook("(max-width: 767px)");
+export function useIsNarrow(): boolean {
+  return useMedia("(max-width: 767px)");
+}
 
 /** The reader wants nothing to move on its own. */
-export const useReducedMotion = mediaHook("(prefers-reduced-motion: reduce)");
+export function useReducedMotion(): boolean {
+  return useMedia("(prefers-reduced-motion: reduce)");
+}
 
-/** @returns a hook that is true while the query matches; false on the server, which does not know */
-function mediaHook(query: string): () => boolean {
-  const subscribe = (listener: () => void) => {
-    const list = window.matchMedia(query);
-    list.addEventListener("change", listener);
-    return () => list.removeEventListener("change", listener);
-  };
-  return () =>
-    useSyncExternalStore(
-      subscribe,
-      () => window.matchMedia(query).matches,
-      () => false,
-    );
+/** True while the query matches; false on the server, which does not know. */
+export function useMedia(query: string): boolean {
+  const subscribe = useCallback(
+    (listener: () => void) => {
+      const list = window.matchMedia(query);
+      list.addEventListener("change", listener);
+      return () => list.removeEventListener("change", listener);
+    },
+    [query],
+  );
+  return useSyncExternalStore(
+    subscribe,
+    () => window.matchMedia(query).matches,
+    () => false,
+  );
 }

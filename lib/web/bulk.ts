@@ -71,6 +71,8 @@ export interface BulkReport {
   readonly emergency?: EmergencyOffer;
   /** The console refused because it could not tell whether a holder is working. */
   readonly isInDoubt?: true;
+  /** The dry run is being repeated, so a renewal would be noticed. */
+  readonly isLive?: boolean;
 }
 
 /** Locks in one request of a dry run. Small, so that it shows progress. Each request of the action itself is as large as possible, and one entry in the record. */
@@ -151,7 +153,8 @@ export async function takeAway(
     const refusal = reportEmergencyOffer(item, details) ?? reportDoubt(item, details);
     if (refusal !== null) return refusal;
     const text = `${describeFailure(error, dryRun)}${requestId === null ? "" : ` Request ID: ${requestId}`}`;
-    return mayHaveApplied(error, dryRun) ? report(item, "unknown", text) : await reportError(item, code, text, details);
+    if (mayHaveApplied(error, dryRun)) return report(item, "unknown", text);
+    return { ...(await reportError(item, code, text, details)), error: { code, message: error.message } };
   } finally {
     if (!dryRun) refresh([id]);
   }

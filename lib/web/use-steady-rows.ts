@@ -20,7 +20,7 @@ interface Shown extends Pick<SteadyRows, "total" | "waiting" | "shift"> {
 
 /** The rows of a list that holds still. @param readViewer is called for each update */
 export function useSteadyRows(
-  page: LockPage,
+  page: LockPage | undefined,
   filter: ListFilter,
   readViewer: () => Omit<Viewer, "now" | "own">,
 ): Shown {
@@ -30,6 +30,9 @@ export function useSteadyRows(
   const last = useRef<{ readonly refreshes: number; readonly steady: SteadyRows } | null>(null);
   // biome-ignore lint/correctness/useExhaustiveDependencies: the rows also change with time, and not with a render for another reason
   return useMemo(() => {
+    const refresh = (): void => setRefreshes((count) => count + 1);
+    if (page === undefined)
+      return { total: 0, waiting: 0, shift: 0, offset: 0, rows: [], gone: new Map(), keys: new Map(), refresh };
     const now = performance.now();
     const before = last.current?.refreshes === refreshes ? last.current.steady : null;
     // The user expects the keys that they have just classified to leave, and to return after Undo.
@@ -51,7 +54,7 @@ export function useSteadyRows(
       rows: rows.map(({ lock }) => lock),
       gone: new Map(rows.flatMap(({ lock, gone }) => (gone === null ? [] : [[lock.id, gone] as const]))),
       keys: new Map(rows.map(({ lock, swaps }) => [lock.id, swaps === 0 ? lock.id : `${lock.id} ${swaps}`])),
-      refresh: () => setRefreshes((count) => count + 1),
+      refresh,
     };
   }, [page, refreshes, second, held]);
 }

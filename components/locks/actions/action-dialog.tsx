@@ -5,12 +5,13 @@ import { Button } from "../../ui/button";
 import { Dialog } from "../../ui/dialog";
 import { Options, SelectField } from "../../ui/field";
 import { closeOverlay } from "../../ui/overlay";
+import { useReasonFields } from "../../ui/reasoned-form";
 import { ResourceName } from "../../ui/resource-name";
 import { Problem } from "../../ui/states";
 import { useAct } from "../../ui/use-act";
 import { ActionForm } from "./action-form";
 import { ActionResult } from "./action-result";
-import { ACTIONS, isApplied, isOverridable, OUTCOME_LOOKS } from "./outcomes";
+import { ACTIONS, isOverridable, OUTCOME_LOOKS } from "./outcomes";
 import { Progress } from "./progress";
 import { type ActionItem, toActionItems } from "./targets";
 import { useActionRun } from "./use-action-run";
@@ -35,14 +36,26 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
     setDoubted(reports.length === 1 && report && isOverridable(report) ? report.item : null);
     onDone?.(reports.filter(({ outcome }) => !OUTCOME_LOOKS[outcome].isWorthRetry).map(({ item }) => item.id));
   });
+  const fields = useReasonFields();
   const { problem, act } = useAct();
   const only = items.length === 1 ? items[0] : undefined;
-  const isConfirmable = step.kind === "preview" && step.preview.some(isApplied);
+  const isConfirmable = step.kind === "preview" && step.hadTargets;
   const results = step.kind === "done" ? step.reports : step.kind === "preview" && !isConfirmable ? step.preview : null;
-  const reviewHolder = async (id: string): Promise<void> => {
-    const current = toActionItems(await readLock(id));
-    setItems(current.length > 0 ? current : [...items]);
+  const previewCurrentHolder = async (item: ActionItem): Promise<void> => {
+    const current = item.tokens ? toActionItems(await readLock(item.id)) : [];
+    if (step.kind === "preview") setDoubted(step.preview[0]?.isInDoubt ? item : null);
+    setItems(current.length > 0 ? current : [item]);
   };
+  const latest = (step.kind === "preview" ? step.preview : results)?.[0];
+  const isInDoubt = step.kind === "preview" ? latest?.isInDoubt : doubted !== null;
+  const newPreview = only !== undefined && (isInDoubt || latest?.outcome === "changed") && (
+    <>
+      <Problem text={problem} />
+      <Button onClick={() => act(() => previewCurrentHolder(only))}>
+        {!isInDoubt && only.tokens ? "Preview current holder" : "Preview again"}
+      </Button>
+    </>
+  );
   const retryable = items.filter(({ id }) =>
     results?.some(({ item, outcome }) => item.id === id && OUTCOME_LOOKS[outcome].isWorthRetry),
   );
@@ -76,18 +89,15 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
             verb={verb}
             preview={step.preview}
             offersOverride={doubted !== null && doubted.fingerprint === only?.fingerprint}
+            fields={fields}
+            newPreview={newPreview}
             onConfirm={confirm}
           />
         )}
         {step.kind === "running" && <Progress label={ACTIONS[verb].running} done={0} {...step} />}
         {results !== null && (
           <ActionResult reports={results} preview={step.kind === "done" ? step.preview : null}>
-            <Problem text={problem} />
-            {only !== undefined && results[0]?.outcome === "changed" && (
-              <Button onClick={() => (only.tokens ? act(() => reviewHolder(only.id)) : setItems([only]))}>
-                {doubted === null && only.tokens ? "Preview current holder" : "Preview again"}
-              </Button>
-            )}
+            {latest?.outcome === "changed" && newPreview}
             {retryable.length > 0 && <Button onClick={() => setItems(retryable)}>Preview again</Button>}
           </ActionResult>
         )}

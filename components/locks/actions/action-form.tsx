@@ -2,19 +2,23 @@ import { type ReactNode, useState } from "react";
 import { tallyConnections } from "@/lib/contract";
 import { type BulkReport, type TakeAwayVerb, useCluster } from "@/lib/web";
 import { type Command, lockWord } from "../../ui/command-line";
-import { ReasonedForm } from "../../ui/reasoned-form";
+import { ReasonedForm, type ReasonFields } from "../../ui/reasoned-form";
 import { DatabaseNotice } from "../database-notice";
 import { useBlockedReason } from "../use-blocked-reason";
 import { ActionWarning, ConnectionLine, findSharedCautions, listCautions, RemainingValidity } from "./cautions";
 import { LocksTable } from "./locks-table";
 import { NodesTable } from "./nodes-table";
 import { ACTIONS, confirmationFor, isApplied, OUTCOME_LOOKS } from "./outcomes";
+import { PreviewNotice } from "./preview-notice";
 
 type Props = {
   readonly verb: TakeAwayVerb;
   readonly preview: readonly BulkReport[];
   /** An earlier attempt was refused by a check that could not tell. */
   readonly offersOverride: boolean;
+  readonly fields: ReasonFields;
+  /** The button that previews the current holder, if the previewed hold may have ended. */
+  readonly newPreview: ReactNode;
   readonly onConfirm: (reason: string, ignoresExpiry: boolean) => void;
 };
 
@@ -22,11 +26,14 @@ type Props = {
 const BULK_BODY = "-m-1 flex flex-col gap-3 overflow-y-auto p-1 sm:max-h-[max(14rem,100dvh-23.5rem)]";
 
 /** The result of the dry run, and the form that confirms the action. */
-export function ActionForm({ verb, preview, offersOverride, onConfirm }: Props): ReactNode {
+export function ActionForm({ verb, preview, offersOverride, fields, newPreview, onConfirm }: Props): ReactNode {
   const [ignoresExpiry, setIgnoresExpiry] = useState(false);
   const only = preview.length === 1 ? preview[0] : undefined;
   const targets = preview.filter(isApplied);
-  const blocked = useBlockedReason(only?.item.resource);
+  const isInDoubt = only?.isInDoubt === true;
+  const outdated =
+    targets.length === 0 ? "no previewed hold is left" : isInDoubt && !ignoresExpiry ? "it may be a new hold" : null;
+  const blocked = useBlockedReason(only?.item.resource) ?? outdated;
   const cluster = useCluster().data;
   const isDatabaseDown = Boolean(cluster?.databaseOutage);
   const expected = confirmationFor(targets.length, cluster?.environment ?? null);
@@ -50,6 +57,7 @@ export function ActionForm({ verb, preview, offersOverride, onConfirm }: Props):
           ? null
           : { expected: only?.item.resource ?? expected, what: only ? "the resource name" : expected }
       }
+      fields={fields}
       blocked={blocked}
       action={{ label: only ? label : `${label} ${targets.length.toLocaleString("en-US")}`, look }}
       templates={reasons}
@@ -61,9 +69,10 @@ export function ActionForm({ verb, preview, offersOverride, onConfirm }: Props):
           ? "Only force-expire has an emergency command."
           : "Submit to get an emergency command to run on the console's host. If the database is back by then, the action is applied."}
       </DatabaseNotice>
+      {only && (isInDoubt || !isApplied(only)) && <PreviewNotice report={only}>{newPreview}</PreviewNotice>}
       {only && <ActionWarning verb={verb} reports={targets} />}
-      {only?.answer && <ConnectionLine answer={only.answer} />}
-      {offersOverride && (
+      {only?.answer && isApplied(only) && <ConnectionLine answer={only.answer} />}
+      {offersOverride && targets.length > 0 && (
         <label className="flex items-center gap-2">
           <input type="checkbox" checked={ignoresExpiry} onChange={(event) => setIgnoresExpiry(event.target.checked)} />
           Skip the check for a new or active holder. This may {verb === "revoke" ? "revoke" : "delete"} a working
@@ -72,8 +81,9 @@ export function ActionForm({ verb, preview, offersOverride, onConfirm }: Props):
       )}
       <div className={only ? "contents" : BULK_BODY}>
         {!only && <ActionWarning verb={verb} reports={targets} />}
-        <RemainingValidity reports={targets} />
-        {only ? <NodesTable report={only} /> : <BulkPreview verb={verb} preview={preview} />}
+        {!isInDoubt && <RemainingValidity reports={targets} />}
+        {only === undefined && <BulkPreview verb={verb} preview={preview} />}
+        {only && isApplied(only) && !isInDoubt && <NodesTable report={only} />}
       </div>
     </ReasonedForm>
   );

@@ -12,7 +12,7 @@ import {
 } from "@/lib/web";
 import { TextWithDurations, TimeLeft, Timer } from "../../ui/time-left";
 import { ConnectionAddress } from "../holder-connection";
-import { ACTIONS, getCountdownStart } from "./outcomes";
+import { ACTIONS, AWAITING_PREVIEW, getCountdownStart } from "./outcomes";
 
 type Answer = NonNullable<BulkReport["answer"]>;
 
@@ -26,7 +26,7 @@ export function ConnectionLine({ answer: { connection } }: { readonly answer: An
   const zone = useZone();
   if (connection === undefined) return null;
   return (
-    <p className="wrap-anywhere text-[13.5px]">
+    <span className="wrap-anywhere text-[13px]">
       {connection.status === "closed" ? (
         summarizeConnection(connection, (at) => formatMoment(at, zone, null))
       ) : (
@@ -34,7 +34,7 @@ export function ConnectionLine({ answer: { connection } }: { readonly answer: An
           Connection: <ConnectionAddress connection={connection} />
         </>
       )}
-    </p>
+    </span>
   );
 }
 
@@ -97,6 +97,7 @@ export function RemainingValidity({ reports }: Pick<Props, "reports">): ReactNod
               before="for up to "
               remainingMs={oldHolderMayActForMs}
               takenAt={takenAt}
+              over={answer.dryRun ? AWAITING_PREVIEW : undefined}
               never="with no known end"
             />
           </b>
@@ -114,7 +115,8 @@ function Availability({ answer, takenAt }: { readonly answer: Answer; readonly t
     if (freeFromMs === null) return warnings?.some(({ kind }) => kind === "no_ttl") ? "never" : "unknown";
     const leftMs = freeFromMs - ageOf({ takenAt }, now);
     if (leftMs > 0) return `in ${formatCountdown(leftMs)}`;
-    return dryRun ? "immediately" : "now";
+    if (!dryRun) return "now";
+    return freeFromMs > 0 ? AWAITING_PREVIEW : "immediately";
   });
   return (
     <>

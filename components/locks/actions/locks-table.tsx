@@ -1,6 +1,7 @@
+import { readableKey } from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
 import { Paged } from "../../ui/paged";
-import { ResourceName } from "../../ui/resource-name";
+import { ShortName } from "../../ui/short-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
 import { ConnectionLine, listCautions } from "./cautions";
 import { detailOf, isApplied, OUTCOME_LOOKS } from "./outcomes";
@@ -20,14 +21,15 @@ export function LocksTable({ reports, isPreview = false, stated = [] }: Props) {
       aria-label={caption}
       // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region without controls is reached by the keyboard only so.
       tabIndex={0}
-      className="max-h-64 min-h-24 sm:max-h-[clamp(10rem,100dvh-31rem,28rem)] overflow-y-auto rounded-lg border border-line"
+      className="max-h-80 min-h-12 overflow-y-auto rounded-lg border border-line text-[13px] leading-[18px] sm:max-h-[clamp(18rem,100dvh-31rem,28rem)] [&_:is(td,th)]:py-0.5"
     >
       <Paged items={reports} what="locks">
         {(page) => (
-          <Table caption={caption}>
+          <Table isFixed caption={caption}>
             <thead className="sticky top-0 bg-raised">
               <tr>
-                <ColumnHead className="w-1/3">Lock</ColumnHead>
+                <ColumnHead className="w-2/5 sm:w-1/3">Lock</ColumnHead>
+                <ColumnHead className="w-22 max-sm:hidden">Holder ID</ColumnHead>
                 <ColumnHead>{isPreview ? "Preview" : "Result"}</ColumnHead>
               </tr>
             </thead>
@@ -49,17 +51,15 @@ function Row({ report, isPreview, stated }: { readonly report: BulkReport } & Re
   const detail = detailOf(report);
   return (
     <tr className="border-line border-b align-top last:border-b-0">
-      <th scope="row" className="px-2.5 py-2 text-left align-top font-normal">
-        <code title={item.resource} className="wrap-anywhere line-clamp-6">
-          <ResourceName name={item.resource} />
-        </code>
-        <code className="text-[12.5px] text-mute">{item.fingerprint}</code>
+      <th scope="row" aria-label={readableKey(item.resource)} className="px-2.5 text-left align-top font-normal">
+        <ShortName name={item.resource} />
       </th>
+      <Cell className="align-top font-mono text-[12.5px] text-mute max-sm:hidden">{item.fingerprint}</Cell>
       <Cell isWrapping className="align-top">
         <span className={`font-semibold ${isPreview && isApplied(report) ? "text-ink" : look.color}`}>
           {isPreview ? look.will : look.did}
         </span>
-        {detail !== "" && <span className="block text-[13px] text-mute">{detail}</span>}
+        {detail !== "" && <span className="text-mute"> · {detail}</span>}{" "}
         {isPreview && answer !== null && <ConnectionLine answer={answer} />}
         {isPreview &&
           answer !== null &&

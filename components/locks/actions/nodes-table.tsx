@@ -4,7 +4,7 @@ import type { BulkReport } from "@/lib/web";
 import { WrappingName } from "../../ui/resource-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
 import { TimeLeft } from "../../ui/time-left";
-import { getCountdownStart } from "./outcomes";
+import { AWAITING_PREVIEW, getCountdownStart } from "./outcomes";
 
 const COLORS = {
   deleted: "text-ink",
@@ -50,6 +50,7 @@ export function NodesTable({ report }: { readonly report: BulkReport }): ReactNo
                   <TimeLeft
                     remainingMs={remainingMs}
                     takenAt={takenAt}
+                    over={answer.dryRun ? AWAITING_PREVIEW : undefined}
                     never={result === "deleted" || result === "revoked" ? "no TTL" : "unknown"}
                   />
                 )}

@@ -76,10 +76,13 @@ export function isApplied({ outcome }: BulkReport): boolean {
   return outcome === "expired" || outcome === "revoked" || outcome === "partial";
 }
 
-/** A preview does not count down: the holder may renew meanwhile, so reaching zero would be a false all-clear. */
-export function getCountdownStart({ answer, takenAt }: BulkReport): number | null {
-  return answer?.dryRun ? null : takenAt;
+/** A preview counts down only while it is repeated: the holder may renew, so reaching zero would be a false all-clear. */
+export function getCountdownStart({ answer, takenAt, isLive }: BulkReport): number | null {
+  return answer?.dryRun && !isLive ? null : takenAt;
 }
+
+/** Shown in a preview in place of a time that has run out, until the next dry run tells whether it was renewed. */
+export const AWAITING_PREVIEW = "…";
 
 type NodeResult = NonNullable<BulkReport["answer"]>["nodes"][number]["result"];
 

@@ -2,13 +2,15 @@ import { useEffect, useState } from "react";
 import { DRY_RUN, type LockStatusKind } from "@/lib/contract";
 import { type BulkItem, type BulkReport, bulkTakeAway, type TakeAwayVerb, takeAway } from "@/lib/web";
 import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
-import { isApplied, OUTCOME_LOOKS } from "./outcomes";
+import { isApplied } from "./outcomes";
+import { getRefreshDelayMs, listTargets, markLive, refreshPreview } from "./refresh-preview";
 
 type Reports = readonly BulkReport[];
 
 type Step =
   | { readonly kind: "loading"; readonly done: number }
-  | { readonly kind: "preview"; readonly preview: Reports }
+  /** `hadTargets`: the first dry run found a lock to change, which may have ended since. */
+  | { readonly kind: "preview"; readonly preview: Reports; readonly hadTargets: boolean }
   | { readonly kind: "running"; readonly total: number; readonly stop: AbortController }
   | { readonly kind: "done"; readonly preview: Reports; readonly reports: Reports };
 
@@ -17,27 +19,8 @@ interface ActionRun {
   readonly confirm: (reason: string, ignoresExpiry: boolean) => Promise<void>;
 }
 
-/** A bulk preview is repeated after this time, plus a share for each lock so that a large one does not load the nodes. */
-const REFRESH_MS = 2000;
-const REFRESH_PER_LOCK_MS = 20;
-
 const sendEach: typeof bulkTakeAway = (verb, items, options) =>
   Promise.all(items.map((item) => takeAway(verb, item, options)));
-
-const listTargets = (preview: Reports): BulkItem[] =>
-  preview.filter(isApplied).map(({ item, answer }) => ({ ...item, expiry: answer?.expiry, holdId: answer?.holdId }));
-
-/** Locks can only drop out: each keeps the hold of its first preview, so that a later holder never becomes a target. */
-async function refreshPreview(verb: TakeAwayVerb, preview: Reports, signal: AbortSignal): Promise<Reports> {
-  const targets = listTargets(preview);
-  const reports = new Map((await bulkTakeAway(verb, targets, DRY_RUN, { signal })).map((each) => [each.item.id, each]));
-  return preview.map((old) => {
-    const report = reports.get(old.item.id);
-    // A failed request says nothing about the lock.
-    if (report === undefined || (!isApplied(report) && OUTCOME_LOOKS[report.outcome].isWorthRetry)) return old;
-    return { ...report, item: old.item, answer: report.answer && { ...report.answer, expiry: old.answer?.expiry } };
-  });
-}
 
 /** Previews an action, then applies it to the holders that the preview found. A new `items` array starts over. */
 export function useActionRun(
@@ -56,23 +39,29 @@ export function useActionRun(
       if (!request.signal.aborted) setStep({ kind: "loading", done });
     };
     void send(verb, items, DRY_RUN, { signal: request.signal, onProgress }).then((preview) => {
-      if (!request.signal.aborted) setStep({ kind: "preview", preview });
+      if (!request.signal.aborted)
+        setStep({ kind: "preview", preview: markLive(preview), hadTargets: preview.some(isApplied) });
     });
     return () => request.abort();
   }, [send, verb, items]);
   useEffect(() => {
-    if (step.kind !== "preview" || step.preview.length < 2 || !step.preview.some(isApplied)) return;
+    if (step.kind !== "preview" || !step.hadTargets) return;
+    const delayMs = getRefreshDelayMs(step.preview);
+    if (delayMs === null) return;
     const request = new AbortController();
+    const { signal } = request;
     const refresh = async (): Promise<void> => {
-      const preview = await refreshPreview(verb, step.preview, request.signal);
-      setStep((current) => (current === step && !request.signal.aborted ? { kind: "preview", preview } : current));
+      const preview = await refreshPreview(step.preview, (targets, options) =>
+        send(verb, targets, options, { signal }),
+      );
+      setStep((current) => (current === step && !signal.aborted ? { ...step, preview } : current));
     };
-    const timer = setTimeout(refresh, REFRESH_MS + REFRESH_PER_LOCK_MS * step.preview.length);
+    const timer = setTimeout(refresh, delayMs);
     return () => {
       clearTimeout(timer);
       request.abort();
     };
-  }, [verb, step]);
+  }, [send, verb, step]);
   useWarningBeforeLeaving(step.kind === "running");
 
   const confirm: ActionRun["confirm"] = async (reason, ignoresExpiry) => {

@@ -1,8 +1,9 @@
 import { type RefObject, useEffect, useLayoutEffect, useState } from "react";
 import { flushSync } from "react-dom";
-import type { Screen } from "@/lib/web";
+import type { LockState } from "@/lib/contract";
+import type { Screen, Timed } from "@/lib/web";
 import { useDocumentEvent } from "../../ui/use-document-event";
-import { type RowProps, type RowsProps, rowAt } from "./rows";
+import type { ListRows } from "./rows";
 import { useRowKeys } from "./use-row-keys";
 
 // Which rows of a long list to render. The list scrolls with the page.
@@ -15,24 +16,25 @@ const BLOCK = 10;
 const FIRST_SCREEN_PX = 1000;
 
 /**
- * The rows to render; `row` is undefined until the server has sent it. Also moves the focus from row to row, and reports the rows on screen.
+ * The rows to render; `lock` is undefined until the server has sent it. Also moves the focus from row to row, and reports the rows on screen.
  *
  * @param body the element that begins with the first row
  * @param rowPx height of each row, so that the position of a row is known without rendering the ones before it
  */
 export function useDrawnRows(
-  props: RowsProps,
+  props: ListRows,
   body: RefObject<HTMLElement | null>,
   rowPx: number,
-): readonly { readonly index: number; readonly key: string; readonly row: RowProps | undefined }[] {
-  const { total, pinned, onRange } = props;
+): readonly { readonly index: number; readonly key: string; readonly lock: Timed<LockState> | undefined }[] {
+  const { rows, offset, keys, total, pinned, onRange } = props;
   const top = useTopOf(body);
   const screen = useScreen(top, rowPx);
   const { first, last } = clamped(screen, total);
   const scrollTo = (index: number) => {
     const y = top + index * rowPx;
-    // The page's header covers the top, and the selection bar may cover a row at the bottom.
-    const above = y - (document.querySelector("header")?.offsetHeight ?? 0);
+    // The page's header and a table's head may cover the top, and the selection bar a row at the bottom.
+    const heads = [document.querySelector("header"), body.current?.closest("table")?.tHead];
+    const above = heads.reduce((rest, head) => rest - (head?.offsetHeight ?? 0), y);
     const below = y + 2 * rowPx - window.innerHeight;
     if (window.scrollY > above) window.scrollTo({ top: above });
     else if (window.scrollY < below) window.scrollTo({ top: below });
@@ -45,8 +47,8 @@ export function useDrawnRows(
   useRowKeys(body, { count: total, first, last, scrollTo, focused: pinned?.index ?? null });
   useEffect(() => onRange({ first, last: first + screen.last - screen.first }));
   return drawnRows(first, last, total, pinned?.index ?? null).map((index) => {
-    const row = rowAt(props, index);
-    return { index, key: row === undefined ? `unknown ${index}` : (props.keys.get(row.lock.id) ?? row.lock.id), row };
+    const lock = rows[index - offset] ?? (index === pinned?.index ? pinned.lock : undefined);
+    return { index, key: lock === undefined ? `unknown ${index}` : (keys.get(lock.id) ?? lock.id), lock };
   });
 }
 

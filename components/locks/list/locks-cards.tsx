@@ -5,7 +5,7 @@ import { LockPips } from "../pips";
 import { useRowTimes } from "../row-times";
 import { useDrawnRows } from "./drawn-rows";
 import { RowActions } from "./row-actions";
-import { GONE_WORDS, type RowProps, type RowsProps } from "./rows";
+import { GONE_WORDS, type RowProps, type RowsProps, toRowProps } from "./rows";
 import { SelectRow } from "./select-box";
 
 const CARD_PX = 116;
@@ -17,18 +17,18 @@ export function LocksCards(props: RowsProps) {
   const body = useRef<HTMLUListElement>(null);
   return (
     <ul ref={body} style={{ height: props.total * CARD_PX }} className="relative">
-      {useDrawnRows(props, body, CARD_PX).map(({ index, key, row }) => (
+      {useDrawnRows(props, body, CARD_PX).map(({ index, key, lock }) => (
         <li
           key={key}
           data-row
-          data-id={row?.lock.id}
+          data-id={lock?.id}
           data-index={index}
           aria-setsize={props.total}
           aria-posinset={index + 1}
           style={{ top: index * CARD_PX, height: CARD_PX }}
-          className={`absolute inset-x-0 flex flex-col justify-between border-line not-first:border-t px-2 py-1.5 text-[13px] leading-4 contain-strict ${row === undefined || row.gone ? "text-mute" : ""}`}
+          className={`absolute inset-x-0 flex flex-col justify-between border-line not-first:border-t px-2 py-1.5 text-[13px] leading-4 contain-strict ${lock === undefined || props.gone.has(lock.id) ? "text-mute" : ""}`}
         >
-          {row === undefined ? "…" : <LockCard {...row} />}
+          {lock === undefined ? "…" : <LockCard {...toRowProps(props, index, lock)} />}
         </li>
       ))}
     </ul>

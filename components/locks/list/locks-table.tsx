@@ -7,7 +7,7 @@ import { LockPips, measurePips, PipNames } from "../pips";
 import { useRowTimes } from "../row-times";
 import { useDrawnRows } from "./drawn-rows";
 import { RowActions } from "./row-actions";
-import { GONE_WORDS, type RowProps, type RowsProps } from "./rows";
+import { GONE_WORDS, type RowProps, type RowsProps, toRowProps } from "./rows";
 import { SelectAllBox, SelectRow } from "./select-box";
 import type { SelectAll } from "./selection";
 
@@ -52,13 +52,13 @@ export function LocksTable({ sort, onSort, ...props }: RowsProps & Omit<HeadProp
     >
       <Head {...layout} nodes={nodes} all={props.all} sort={sort} onSort={onSort} />
       <tbody ref={body} style={{ height: props.total * ROW_PX }} className="relative block">
-        {drawn.map(({ index, key, row }) =>
-          row === undefined ? (
+        {drawn.map(({ index, key, lock }) =>
+          lock === undefined ? (
             <tr key={key} data-row {...placeRow(index)} className={ROW}>
               <td className="px-2.5 text-mute">…</td>
             </tr>
           ) : (
-            <LockRow key={key} {...row} {...layout} />
+            <LockRow key={key} {...toRowProps(props, index, lock)} {...layout} />
           ),
         )}
       </tbody>

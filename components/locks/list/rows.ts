@@ -1,24 +1,27 @@
-import { type FocusEvent, useMemo, useRef, useState } from "react";
+import { type FocusEvent, useRef, useState } from "react";
 import type { LockState } from "@/lib/contract";
-import { type Gone, isApplyingOwnRule, type Screen, type Timed } from "@/lib/web";
-import { isPossibleLock } from "../verdicts";
+import type { Gone, Screen, Timed } from "@/lib/web";
 import type { SelectAll, Selection } from "./selection";
 
-export interface RowsProps {
+/** A long list of which only a part is loaded. */
+export interface ListRows {
   /** The loaded rows, from `offset` on. */
   readonly rows: readonly Timed<LockState>[];
   readonly offset: number;
   readonly gone: ReadonlyMap<string, Gone>;
   /** React keys by id. */
   readonly keys: ReadonlyMap<string, string>;
-  /** Ids of the rows that name their library. */
-  readonly withLibrary: ReadonlySet<string>;
   /** Number of rows in the whole list. */
   readonly total: number;
   readonly pinned: PinnedRow | null;
+  readonly onRange: (screen: Screen) => void;
+}
+
+export interface RowsProps extends ListRows {
+  /** Ids of the rows that name their library. */
+  readonly withLibrary: ReadonlySet<string>;
   readonly selection: Selection;
   readonly all: SelectAll;
-  readonly onRange: (screen: Screen) => void;
 }
 
 export interface RowProps {
@@ -37,13 +40,12 @@ export const GONE_WORDS: Readonly<Record<Gone, string>> = {
   unloaded: "not updated",
 };
 
-/** The row at an index; undefined until it is loaded. */
-export function rowAt(
-  { rows, offset, gone, withLibrary, pinned, selection }: RowsProps,
+/** The properties of a row on the Locks page. */
+export function toRowProps(
+  { gone, withLibrary, selection }: RowsProps,
   index: number,
-): RowProps | undefined {
-  const lock = rows[index - offset] ?? (index === pinned?.index ? pinned.lock : undefined);
-  if (lock === undefined) return undefined;
+  lock: Timed<LockState>,
+): RowProps {
   const { id } = lock;
   const { items, toggle } = selection;
   return {
@@ -61,43 +63,6 @@ export function listWithLibrary(rows: readonly LockState[]): ReadonlySet<string>
   const keyOf = ({ id, family, layout }: LockState) =>
     layout?.confidence === "certain" ? id : `${family ?? id} ${layout?.id}`;
   return new Set(new Map(rows.toReversed().map((lock) => [keyOf(lock), lock.id])).values());
-}
-
-/**
- * Keeps the order of rows while `isFrozen`, so that a click does not hit another row than intended. The content of the rows is still
- * updated.
- *
- * @param reason when it changes (filter, sort), the new order is shown in any case
- * @returns `waiting`: number of new rows that are not shown yet
- */
-export function useFrozenOrder(
-  locks: readonly Timed<LockState>[],
-  isFrozen: boolean,
-  reason: string,
-): { readonly rows: RowsProps["rows"]; readonly gone: ReadonlySet<string>; readonly waiting: number } {
-  const kept = useRef<{ readonly reason: string; readonly rows: RowsProps["rows"] } | null>(null);
-  return useMemo(() => {
-    const before = kept.current;
-    const present = new Map(locks.map((lock) => [lock.id, lock]));
-    // The user expects the keys that they have just classified to leave, and to return after Undo.
-    const isClassified = isApplyingOwnRule() && listPossibleIds(before?.rows ?? []) !== listPossibleIds(locks);
-    if (!isFrozen || isClassified || before === null || before.rows.length === 0 || before.reason !== reason) {
-      kept.current = { reason, rows: locks };
-      return { rows: locks, gone: new Set<string>(), waiting: 0 };
-    }
-    const rows = before.rows.map((lock) => present.get(lock.id) ?? lock);
-    const gone = new Set(rows.flatMap(({ id }) => (present.has(id) ? [] : [id])));
-    kept.current = { reason, rows };
-    return { rows, gone, waiting: locks.length - (rows.length - gone.size) };
-  }, [locks, isFrozen, reason]);
-}
-
-function listPossibleIds(locks: readonly LockState[]): string {
-  return locks
-    .filter(isPossibleLock)
-    .map(({ id }) => id)
-    .sort()
-    .join();
 }
 
 export interface PinnedRow {

@@ -139,8 +139,8 @@ try {
   await tab.setViewportSize({ width: 1280, height: 720 });
   await photograph(tab, "nodes-light", "/nodes", async (page) => {
     await page.getByText("3 of 5 nodes voting").waitFor();
-    await page.getByLabel("Filter locks").fill("-invoices");
-    await page.getByLabel("Filter locks").blur();
+    await page.getByLabel("Search locks").fill("-invoices");
+    await page.getByLabel("Search locks").blur();
     await page.getByRole("link", { name: "invoices:2041" }).waitFor({ state: "hidden" });
     await wait(1500); // let the rows arrive
   });

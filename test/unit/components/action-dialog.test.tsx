@@ -1,9 +1,10 @@
-import { screen, waitFor, within } from "@testing-library/react";
+import { act, screen, waitFor, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { ActionDialog } from "@/components/locks/actions/action-dialog";
 import { toActionItems } from "@/components/locks/actions/targets";
 import { LockActions } from "@/components/locks/detail/lock-actions";
+import { openOverlay } from "@/components/ui/overlay";
 import type { ForceExpireAnswer } from "@/lib/api/actions";
 import { type Answer, clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, lockDetail, lockView, NODE_IDS, scanOf } from "../../support/fakes/view-fixtures";
@@ -49,6 +50,41 @@ describe("force-expire", () => {
     expect(within(table).getByText("connection refused")).toBeTruthy();
     expect(screen.getByText(/old holder may consider the lock valid/i).textContent).toMatch(/15\.\ds/);
     expect(seen.filter(({ method }) => method === "POST").map(({ body }) => body.dryRun)).toEqual([true]);
+  });
+
+  it("keeps the reason after a refusal, and stays open after a click beside it", async () => {
+    stub((request) => (request.body.dryRun ? answerTo(request) : [{ code: "lock_changed", message: "changed" }, 409]));
+    show(<main />);
+    act(() => openOverlay(<Dialog />));
+    await userEvent.type(await screen.findByLabelText("Reason"), "worker crashed");
+    await userEvent.click(document.querySelector(".dialog-veil") as Element);
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
+    await userEvent.click(await screen.findByRole("button", { name: "Preview current holder" }));
+    expect((await screen.findByLabelText<HTMLInputElement>("Reason")).value).toBe("worker crashed");
+  });
+
+  it("stops a preview that may be of a new hold, and offers the override only after another preview", {
+    timeout: 60_000,
+  }, async () => {
+    const unclear = { code: "lock_changed", message: "unclear", requestId: "r-1", details: { doubt: "later_hold" } };
+    const seen = stub((request) =>
+      request.body.holdId === undefined || request.body.expiry === "any"
+        ? answerTo(request, { expiry: "17", holdId: "seen" })
+        : [unclear, 409],
+    );
+    const awaitDoubt = () => screen.findByText("This may be a new hold", undefined, { timeout: 20_000 });
+    show(<Dialog />);
+    await awaitDoubt();
+    await userEvent.type(screen.getByLabelText("Reason"), "crashed{Enter}");
+    expect(screen.queryByRole("checkbox")).toBeNull();
+    await userEvent.click(screen.getByRole("button", { name: "Preview again" }));
+    const override = await screen.findByLabelText(/may delete a working holder's lock/);
+    await awaitDoubt();
+    await userEvent.click(override);
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
+    await screen.findByRole("table", { name: "Result per node" });
+    const sent = seen.filter(({ body }) => body.dryRun === false).map(({ body }) => `${body.expiry} ${body.holdId}`);
+    expect(sent).toEqual(["any seen"]);
   });
 
   it("gives the reason of a node that refuses, and does not call it unreachable", async () => {

@@ -22,7 +22,14 @@ function answerTo({ body }: SeenRequest, endings: Readonly<Record<string, Ending
     const ending = endings[resource] ?? "expired";
     if (ending !== "expired") return { resource, answer: null, error: { code: ending, message: `because ${ending}` } };
     const nodes = NODE_IDS.map((node) => ({ node, result: "deleted", remainingMs: 20_000, reason: null }));
-    const answer = { outcome: "expired", dryRun: body.dryRun, oldHolderMayActForMs: 20_000, freeFromMs: 0, nodes };
+    const answer = {
+      outcome: "expired",
+      dryRun: body.dryRun,
+      oldHolderMayActForMs: 20_000,
+      freeFromMs: 0,
+      nodes,
+      holdId: `hold of ${resource}`,
+    };
     return { resource, answer, error: null };
   });
   return [{ items }];
@@ -146,7 +153,7 @@ describe("force-expiring a selection", () => {
     const posts = open();
     const dialog = await choose("orders:1", "orders:2");
     await dialog.findByText("2 will be force-expired");
-    expect(dialog.getAllByText("delete on 5 nodes")).toHaveLength(2);
+    expect(dialog.getAllByText(/delete on 5 nodes/)).toHaveLength(2);
     expect(dialog.getByText(/Old holders may consider their locks valid/).textContent).toMatch(
       /up to (20\.0|1\d\.\d)s/,
     );
@@ -161,7 +168,11 @@ describe("force-expiring a selection", () => {
     await dialog.findByText("2 force-expired");
     expect(listActions()).toEqual([
       {
-        items: ["orders:1", "orders:2"].map((resource) => ({ resource, fingerprint: "8f3a91c2" })),
+        items: ["orders:1", "orders:2"].map((resource) => ({
+          resource,
+          fingerprint: "8f3a91c2",
+          holdId: `hold of ${resource}`,
+        })),
         reason: "worker crashed",
         dryRun: false,
       },
@@ -207,7 +218,9 @@ describe("force-expiring a selection", () => {
     await userEvent.type(dialog.getByLabelText("Reason"), "worker crashed");
     await userEvent.click(dialog.getByRole("button", { name: "Force-expire 1" }));
     await dialog.findByText("1 force-expired · 1 changed · 1 refused");
-    expect(posts().at(-1)?.body.items).toEqual([{ resource: "orders:1", fingerprint: "8f3a91c2" }]);
+    expect(posts().at(-1)?.body.items).toEqual([
+      { resource: "orders:1", fingerprint: "8f3a91c2", holdId: "hold of orders:1" },
+    ]);
   });
 
   it("asks for the cluster's name in production", async () => {

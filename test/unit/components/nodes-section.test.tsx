@@ -40,14 +40,19 @@ async function open(cluster: Cluster, answer: object = {}, locks: LockState[] = 
 }
 
 describe("the nodes", () => {
-  it("show a fault without a click, and a meter that fills from the left", async () => {
+  it("show a shared fault once and without a click, and a meter that is a bar", async () => {
     const down = { state: "down", voting: false, process: null, faults: ["connection refused"] } as const;
-    const nodes = NODE_IDS.map((id) => clusterNode(id, id === "a" ? { ...down, faults: [...down.faults] } : {}));
-    stubApi({ "GET /cluster": () => [clusterOf({ nodes, voting: 4 })], "GET /locks": () => [lockList([])] });
+    const nodes = NODE_IDS.map((id) => clusterNode(id, id <= "b" ? { ...down, faults: [...down.faults] } : {}));
+    stubApi({ "GET /cluster": () => [clusterOf({ nodes, voting: 3 })], "GET /locks": () => [lockList([])] });
     show(<NodesSection />);
-    expect((await screen.findByRole("list", { name: "Faults" })).textContent).toBe("Node a: connection refused");
-    const marks = screen.getByRole("img", { name: /^a down/ }).querySelectorAll("[title]");
-    expect([...marks].map((mark) => mark.getAttribute("title")?.[0]).join("")).toBe("bcdea");
+    expect((await screen.findByRole("list", { name: "Faults" })).textContent).toBe("Nodes a, b: connection refused");
+    const meter = screen.getByRole("img", { name: "3 of 5 nodes, 3 needed for a quorum" });
+    expect(meter.querySelector("span")?.style.width).toBe("60%");
+  });
+
+  it("call a node paused, if the console has paused it", async () => {
+    await open(withNode({ state: "down", process: { state: "paused", pid: 1, link: "open" } }));
+    expect(screen.getByRole("button", { name: /^Node e/ }).textContent).toBe("Node e paused");
   });
 
   it.each([

@@ -184,6 +184,10 @@ export const causeSchema = z
       .literal(true)
       .optional()
       .describe("The outage is not certain, because the missing nodes may be replicas."),
+    isPaused: z
+      .literal(true)
+      .optional()
+      .describe("The nodes that are down are embedded ones, which an operator has paused."),
     shardOutage: z.string().optional().describe("The headline for a Redis Cluster with unread shards."),
     forceExpireUnfinished: z
       .literal(true)

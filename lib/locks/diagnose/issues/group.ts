@@ -224,6 +224,7 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     trouble,
     troubles: group.troubles,
     unconfirmed: group.unconfirmed,
+    isPaused: group.isPaused,
     shardOutage: group.shardOutage,
     forceExpireUnfinished: group.forceExpireUnfinished,
     search:

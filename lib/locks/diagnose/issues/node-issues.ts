@@ -11,7 +11,10 @@ import {
 type Trouble = NonNullable<Cause["trouble"]>;
 
 export interface NodeIssue
-  extends Pick<Cause, "kind" | "severity" | "nodes" | "trouble" | "troubles" | "unconfirmed" | "shardOutage"> {
+  extends Pick<
+    Cause,
+    "kind" | "severity" | "nodes" | "trouble" | "troubles" | "unconfirmed" | "isPaused" | "shardOutage"
+  > {
   readonly key: string;
 }
 
@@ -40,6 +43,7 @@ export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
       nodes: members.filter((node) => troubleOf(node) === trouble).map(({ id }) => id),
     })).filter(({ nodes }) => nodes.length > 0);
     const isOutage = members.some(blocksQuorum);
+    const down = members.filter((node) => troubleOf(node) === "down");
     return {
       key,
       severity: isOutage || (canLose === 0 && members.some(({ voting }) => !voting)) ? "critical" : "warning",
@@ -48,6 +52,7 @@ export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
       trouble: troubles[0]?.trouble ?? null,
       troubles: troubles.length > 1 ? troubles : undefined,
       unconfirmed: isOutage && describeUnknownRoles(cluster) !== undefined ? true : undefined,
+      isPaused: (down.length > 0 && down.every(({ process }) => process?.state === "paused")) || undefined,
       shardOutage: members.length === 1 ? describeShardOutage(members[0]) : undefined,
     };
   });

@@ -1,25 +1,26 @@
 import clsx from "clsx";
-import { Fragment, type ReactNode } from "react";
+import type { ReactNode } from "react";
 import { assessAvailability, type Cluster } from "@/lib/contract";
 import { clusterStatus } from "./cluster-status";
 import { type NodeLook, nodeLook } from "./node-looks";
 
-/** A meter that fills from the left with the voting nodes. The line follows as many as a quorum needs. */
-export function QuorumPips({ cluster }: { readonly cluster: Cluster }) {
+const BAR_COLORS = { ok: "bg-ok", risk: "bg-risk", bad: "bg-bad" } as const;
+
+/** A bar that fills with the share of voting nodes, and a line at the quorum. It has no squares, which stand for single nodes. */
+export function QuorumMeter({ cluster }: { readonly cluster: Cluster }): ReactNode {
+  const { nodes, n, quorum } = cluster;
   if (assessAvailability(cluster).n === 1) return null;
-  const looks = cluster.nodes.map((node) => ({ id: node.id, look: nodeLook(node) }));
-  const spoken = looks.map(({ id, look }) => `${id} ${look.word}`).join("; ");
-  looks.sort((a, b) => Number(isFilled(b.look)) - Number(isFilled(a.look)));
+  const filled = Math.min(n, nodes.filter((node) => isFilled(nodeLook(node))).length);
+  const label = `${filled} of ${n} nodes, ${quorum} needed for a quorum`;
   return (
-    <span role="img" aria-label={spoken} className="inline-flex shrink-0 items-center gap-1.5">
-      {looks.map(({ id, look }, index) => (
-        <Fragment key={id}>
-          <NodePip look={look} title={`${id}: ${look.word}`} className="size-4" />
-          {index + 1 === cluster.quorum && index + 1 < cluster.n && (
-            <span aria-hidden className="h-6 w-[2px] rounded-full bg-mute" />
-          )}
-        </Fragment>
-      ))}
+    <span
+      role="img"
+      aria-label={label}
+      title={label}
+      className="relative flex h-3 w-28 shrink-0 rounded-sm border border-edge bg-panel"
+    >
+      <span style={{ width: `${(100 * filled) / n}%` }} className={BAR_COLORS[clusterStatus(cluster).tone]} />
+      <span style={{ left: `${(100 * quorum) / n}%` }} className="-inset-y-1.5 -ml-px absolute w-0.5 bg-ink" />
     </span>
   );
 }
@@ -30,15 +31,14 @@ function isFilled({ tone, isVoting }: NodeLook): boolean {
 
 const PIP_COLORS: Partial<Record<NodeLook["tone"], string>> = { ok: "text-ok", risk: "text-risk", bad: "text-bad" };
 
-type PipProps = { readonly look: NodeLook; readonly title?: string; readonly className: string };
+type PipProps = { readonly look: NodeLook; readonly className: string };
 
 /** Filled for a healthy or voting node and hatched otherwise, so that colour is not the only cue. */
-export function NodePip({ look, title, className }: PipProps): ReactNode {
+export function NodePip({ look, className }: PipProps): ReactNode {
   const fill = isFilled(look) ? "bg-current" : "hatch border-dashed";
   return (
     <span
       aria-hidden
-      title={title}
       className={clsx(
         "shrink-0 rounded-[30%] border-[1.5px] border-current",
         PIP_COLORS[look.tone] ?? "text-unk",
