@@ -29,8 +29,8 @@ const SINGLE_LINE = {
   head: STICKY,
   headRow: "",
   row: "",
-  name: "w-[27%] shrink-0 pr-2 pl-4",
-  node: "min-w-0 flex-1 px-0.5 text-center",
+  name: "w-[22%] xl:w-[27%] shrink-0 pr-2 pl-4",
+  node: "min-w-0 flex-1 px-0.5 text-center xl:in-data-row:text-left",
   votes: "w-[calc(3.25rem+var(--pips))] shrink-0 pl-2",
   validity: "w-24 shrink-0 px-2",
   actions: "w-52 shrink-0 pr-3",
@@ -42,7 +42,8 @@ const STACKED = {
   row: "flex-wrap content-evenly px-2",
   name: "basis-full px-1",
   node: "min-w-0 basis-[calc(100%/var(--columns))] px-0.5 text-center",
-  votes: "flex-1 px-1",
+  // The line above it has the same squares.
+  votes: "flex-1 px-1 [&_[role=img]]:hidden",
   validity: "w-22 px-1",
   actions: "ml-auto",
 };

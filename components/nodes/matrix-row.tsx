@@ -102,7 +102,7 @@ type KeyProps = Pick<NodeColumn, "outage"> & { readonly reading: Reading; readon
 /** It has a fixed width, so that the squares of a column line up and do not move as the time runs. */
 function KeyText({ reading, outage, takenAt }: KeyProps): ReactNode {
   return (
-    <span className="w-15 whitespace-nowrap">
+    <span className="min-w-13 whitespace-nowrap">
       {reading.reading === "token" ? (
         <TimeLeft remainingMs={reading.remainingMs} takenAt={takenAt} />
       ) : (

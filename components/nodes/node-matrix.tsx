@@ -38,7 +38,7 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen, children }: Props):
   return (
     <section aria-label="Locks by node" className="grid min-w-0 grid-cols-1 gap-2">
       <div className="flex flex-wrap items-center gap-x-4 gap-y-1.5 text-[13px] text-mute">
-        <div className="flex basis-72 max-sm:grow">
+        <div className="flex basis-80 max-sm:grow">
           <SearchBox value={search.text} onChange={search.onChange} />
         </div>
         <p className="min-w-20 max-lg:grow">{page !== undefined && countOf(page.total, "lock")}</p>
@@ -55,7 +55,7 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen, children }: Props):
           className={layout.table}
           style={layout.variables}
         >
-          <thead style={{ top: headerPx }} className={`z-10 block rounded-t-xl bg-panel ${layout.head}`}>
+          <thead style={{ top: headerPx }} className={`z-10 block rounded-t-xl bg-panel shadow-[0_1px_var(--line)] ${layout.head}`}>
             <tr aria-rowindex={1} className={`flex ${layout.headRow}`}>
               <ColumnHead className={layout.name} layout={layout}>
                 Lock
@@ -83,7 +83,7 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen, children }: Props):
           </thead>
           <tbody className="block">
             <tr aria-rowindex={2} className="block">
-              <td colSpan={nodes.length + 4} className="grid grid-cols-1 gap-2 p-0 *:mx-3 *:last:mb-3">
+              <td colSpan={nodes.length + 4} className="grid grid-cols-1 gap-2 p-0 *:mx-3 *:first:mt-3 *:last:mb-3">
                 {children}
               </td>
             </tr>
