@@ -14,8 +14,9 @@ import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { sql } from "kysely";
 import { expect, test } from "vitest";
+import { readState } from "@/lib/alerts/state";
 import { createHold, type DoubleHolder, type HoldRecord, maskIds, type PatternStats, type Rule } from "@/lib/contract";
-import { createBackup, Notes, restoreBackup, Sessions, Store, StoredRules, type StorePlace } from "@/lib/database";
+import { createBackup, Notes, readValue, restoreBackup, Sessions, Store, StoredRules, type StorePlace } from "@/lib/database";
 import { withConnection } from "@/lib/database/database";
 import { readDeletions } from "@/lib/database/deletions";
 import { readSchemaVersion } from "@/lib/database/migrator";
@@ -194,6 +195,22 @@ describeStores("stored data", (newPlace) => {
         expect(gaps).toContainEqual(
           expect.objectContaining({ deleted: true, reason: expect.stringContaining("REDLOCK_STORE_MAX_MB") }),
         );
+      });
+  });
+
+  test("a database of version 0.8.0 and its backup open whole, with overwrites and the endings of alerts", async () => {
+    const [place, backup, target] = [await newPlace(), filePlace(), await newPlace()];
+    loadSample(place, "9d6d5b83");
+    const { at, ...released } = JSON.parse(readSample("read.json", "9d6d5b83").toString())[place.kind];
+    await createBackup(place, backup.path);
+    await restoreBackup(backup.path, target);
+    for (const each of [place, target])
+      await withStore(each, async (store, audit) => {
+        const holds = await readHoldsOf(store, "heartbeat", { from: 0, to: at, limit: 99 });
+        const alerts = readState(await readValue(store.database, "alerts main"));
+        expect({ holds, alerts, entries: await audit.list({ limit: 99 }) }).toMatchObject(released);
+        expect(holds.map(({ overwrite }) => overwrite).sort()).toEqual(["replaced", "rewritten"]);
+        expect(alerts.messages).toMatchObject([{ ending: { text: "The hold had its value replaced." } }]);
       });
   });
 
