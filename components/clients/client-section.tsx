@@ -3,7 +3,7 @@
 import { SearchX } from "lucide-react";
 import { useParams } from "next/navigation";
 import type { ClientDetail } from "@/lib/contract";
-import { PURPOSES } from "@/lib/contract";
+import { isImpliedIntent, PURPOSES } from "@/lib/contract";
 import { type Timed, useClient } from "@/lib/web";
 import { ActionDialog } from "../locks/actions/action-dialog";
 import { ACTIONS } from "../locks/actions/outcomes";
@@ -128,7 +128,9 @@ function HeldLocks({ client }: Props) {
                 <LockLink lock={lock} />
                 <WatchedLockStatus id={lock.id} />
                 {lock.label !== null && <bdi className="wrap-anywhere">{lock.label}</bdi>}
-                {lock.intent !== null && <Badge isSmall>{PURPOSES[lock.intent].label}</Badge>}
+                {lock.intent !== null && !isImpliedIntent(lock.intent, client) && (
+                  <Badge isSmall>{PURPOSES[lock.intent].label}</Badge>
+                )}
                 {lock.releaseRequestedAt !== null && (
                   <Badge tone="risk" isSmall>
                     release requested

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import type { ClientSummary } from "@/lib/contract";
+import { type ClientSummary, isImpliedIntent } from "@/lib/contract";
 import { Button } from "../ui/button";
 import { Cell } from "../ui/table";
 import { ClientIdentity, ProcessLink } from "./client-identity";
@@ -57,7 +57,7 @@ function ProcessStatus({ client }: { readonly client: ClientSummary }) {
       <span title={client.statusReason ?? undefined} className="flex">
         <StatusBadge status={client.status} holds={unreleased} />
       </span>{" "}
-      {client.holds > 0 && unreleased === 0 ? (
+      {client.holds > 0 && unreleased === 0 && !isImpliedIntent("expire", client) ? (
         <span className="text-[13px] text-mute">left to expire on purpose</span>
       ) : (
         client.status !== "responsive" && (

@@ -65,6 +65,8 @@ function Form({ saved, taken }: FormProps): ReactNode {
   const { isBusy, problem, act } = useAct();
   const result = useRef<HTMLDivElement>(null);
   useEffect(() => {
+    // The password field takes the focus instead.
+    if (test?.loginRefused) return;
     if (test ?? problem) result.current?.scrollIntoView({ block: test?.certificates ? "start" : "center" });
   }, [test, problem]);
   const nameError = taken.includes(form.id)
@@ -98,6 +100,7 @@ function Form({ saved, taken }: FormProps): ReactNode {
         <ConnectionFields
           form={form}
           saved={saved}
+          isLoginRefused={test?.loginRefused === true}
           nameError={nameError && `${capitalize(nameError)}.`}
           onChange={(change) => {
             // A pin would override a fingerprint in the address, and outlast the CA that is meant to replace it.

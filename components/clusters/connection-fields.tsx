@@ -1,4 +1,4 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useEffect, useRef } from "react";
 import type { Connection } from "@/lib/contract";
 import { type ConnectionForm, useConnections } from "@/lib/web";
 import { Choice } from "../ui/choice";
@@ -10,6 +10,7 @@ type Props = {
   /** The connection that is being edited. */
   readonly saved: Connection | undefined;
   readonly nameError: string | null;
+  readonly isLoginRefused: boolean;
   readonly onChange: (change: Partial<ConnectionForm>) => void;
 };
 
@@ -17,8 +18,16 @@ type Props = {
 const VERBATIM = { spellCheck: false, autoCapitalize: "none", autoComplete: "off" } as const;
 const KEPT = "Saved. Enter it again if you change an address, a pin or the CA.";
 
-export function ConnectionFields({ form, saved, nameError, onChange }: Props): ReactNode {
+export function ConnectionFields({ form, saved, nameError, isLoginRefused, onChange }: Props): ReactNode {
   const isOnByDefault = useConnections().data?.identifiesHoldersByDefault === true;
+  const identifiesHolders = form.identifyHolders ?? isOnByDefault;
+  const password = useRef<HTMLInputElement>(null);
+  useEffect(() => {
+    if (!isLoginRefused) return;
+    password.current?.closest("details")?.setAttribute("open", "");
+    password.current?.focus({ preventScroll: true });
+    password.current?.scrollIntoView({ block: "center" });
+  }, [isLoginRefused]);
   const area = (name: "nodes" | "tlsCa" | "tlsCert" | "tlsKey", label: string, placeholder: string, hint?: string) => (
     <Field label={label} hint={hint}>
       {(control) => (
@@ -70,8 +79,8 @@ export function ConnectionFields({ form, saved, nameError, onChange }: Props): R
       />
       <Choice
         label="Identify holders"
-        hint={IDENTIFY_NOTICE}
-        isChosen={form.identifyHolders ?? isOnByDefault}
+        hint={identifiesHolders ? IDENTIFY_NOTICE : "Shows which connection holds each lock, and who waits."}
+        isChosen={identifiesHolders}
         onChange={(identifyHolders) => onChange({ identifyHolders })}
       />
       <Choice
@@ -94,7 +103,9 @@ export function ConnectionFields({ form, saved, nameError, onChange }: Props): R
             onChange={(username) => onChange({ username })}
           />
           <TextField
+            ref={password}
             label="Password"
+            error={isLoginRefused ? "Wrong or missing username or password." : null}
             type="password"
             autoComplete="new-password"
             hint={saved?.hasPassword ? KEPT : "For addresses that have none."}

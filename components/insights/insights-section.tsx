@@ -100,6 +100,9 @@ function Figures({ stats, isOne }: { readonly stats: Stats; readonly isOne: bool
           />
         </div>
       )}
+      {patterns.some(({ partial }) => partial) && (
+        <p className="text-[13px] text-mute">≥ marks a partial figure: some short holds could not be counted.</p>
+      )}
     </>
   );
 }

@@ -10,7 +10,7 @@ import { useRange } from "../history/use-range";
 import { ClockTime } from "../ui/clock-time";
 import { Duration } from "../ui/time-left";
 import { useIsNarrow } from "../ui/use-media";
-import { buildChart, formatValue, METRICS, type MetricName, type Series, sum } from "./metrics";
+import { buildChart, type Column, formatValue, METRICS, type MetricName, type Series, sum } from "./metrics";
 
 /** Lightness, chroma and hue. Green, amber and red are reserved for states. */
 const COLORS = ["0.55 0.17 265", "0.76 0.11 215", "0.62 0.16 335", "0.78 0.1 295", "0.52 0.08 215"];
@@ -19,6 +19,16 @@ const COLORS = ["0.55 0.17 265", "0.76 0.11 215", "0.62 0.16 335", "0.78 0.1 295
 function getColor({ pattern }: Series, all: readonly Series[]): string {
   if (pattern === null) return "var(--edge)";
   return `oklch(${COLORS[all.filter((other) => other.pattern !== null && other.pattern < pattern).length]})`;
+}
+
+/** Why a step has no value. Only waiters can be unknown for a step that was observed. */
+const GAPS = {
+  unobserved: { label: "not observed", look: "hatch" },
+  unknown: { label: "waiters unknown", look: "bg-line" },
+} as const;
+
+function findGap({ values, isObserved }: Column): (typeof GAPS)[keyof typeof GAPS] | null {
+  return values === null ? GAPS[isObserved ? "unknown" : "unobserved"] : null;
 }
 
 /** One stacked column per step. The legend has the values of the whole range, or of the chosen step. */
@@ -33,6 +43,7 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
   const ticks = height.ticks(3).filter((tick) => metric !== "expired" || Number.isInteger(tick));
   const chosen = columns.find((column) => at !== null && column.at <= at && at < column.at + stepMs);
   const unknown = patterns.filter((pattern) => METRICS[metric].amount(pattern) === null).length;
+  const gaps = columns.map(findGap);
   const isUnknown = unknown > 0 && unknown === patterns.length;
   return (
     <div className="grid gap-x-6 gap-y-2 lg:grid-cols-[minmax(0,1fr)_17rem]">
@@ -55,11 +66,16 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
             ))}
             {/* One bar for adjacent steps, or the hatching would start again in each. */}
             {spansOf(
-              columns.filter(({ values }, index) => values !== null || columns[index - 1]?.values !== null),
+              columns.filter((_, index) => gaps[index] === null || gaps[index] !== gaps[index - 1]),
               to,
-            ).map(({ from, until, values }) =>
+            ).map(({ from, until, at, values, isObserved }) =>
               values === null ? (
-                <Bar key={from} scale={scale} span={{ from, until }} className="hatch inset-y-0 opacity-60" />
+                <Bar
+                  key={from}
+                  scale={scale}
+                  span={{ from, until }}
+                  className={`inset-y-0 opacity-60 ${findGap({ at, values, isObserved })?.look}`}
+                />
               ) : (
                 <span
                   key={from}
@@ -113,12 +129,14 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
               </li>
             );
           })}
-          {columns.some(({ values }) => values === null) && (
-            <li className="flex items-center gap-1.5 text-mute">
-              <i aria-hidden className="hatch size-2.5" />
-              not observed
-            </li>
-          )}
+          {Object.values(GAPS)
+            .filter((gap) => gaps.includes(gap))
+            .map(({ label, look }) => (
+              <li key={label} className="flex items-center gap-1.5 text-mute">
+                <i aria-hidden className={`size-2.5 ${look}`} />
+                {label}
+              </li>
+            ))}
         </ul>
         {unknown > 0 && !isUnknown && <p className="text-mute">Unknown for {countOf(unknown, "family")}</p>}
       </section>

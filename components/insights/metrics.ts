@@ -47,6 +47,7 @@ export interface Column {
   readonly at: number;
   /** One for each series; null if the step was not observed, or its value is unknown. */
   readonly values: readonly number[] | null;
+  readonly isObserved: boolean;
 }
 
 const SERIES_MAX = 5;
@@ -71,7 +72,8 @@ export function buildChart(stats: Stats, name: MetricName): { series: Series[]; 
   const columns: Column[] = [];
   for (let at = Math.min(...observed.keys()); at < stats.to && stats.stepMs > 0; at += stats.stepMs) {
     const ms = isKnown.get(at) === false ? undefined : observed.get(at);
-    columns.push({ at, values: ms === undefined ? null : sums.map((byStep) => value(byStep.get(at) ?? 0, ms)) });
+    const values = ms === undefined ? null : sums.map((byStep) => value(byStep.get(at) ?? 0, ms));
+    columns.push({ at, values, isObserved: observed.has(at) });
   }
   const totalMs = Math.max(1, sum([...observed.values()]));
   const series = groups.map((group, index) => {

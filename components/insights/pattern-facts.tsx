@@ -37,13 +37,7 @@ export function getPatternFacts(stats: PatternStats) {
   // Not unknown: without an ended hold, there is nothing to measure.
   const ofHolds = (figure: ReactNode): ReactNode => (holds === 0 ? NO_HOLDS : figure);
   return {
-    Holds: partial ? (
-      <>
-        {count} <span className="text-mute">partial</span>
-      </>
-    ) : (
-      `${estimated ? "~" : ""}${count}`
-    ),
+    Holds: `${partial ? "≥" : estimated ? "~" : ""}${count}`,
     p50: ofHolds(formatHoldTime(holdMs.p50, stats)),
     p99: ofHolds(formatHoldTime(holdMs.p99, stats)),
     // Tracking messages do not show a TTL, and a late reading shows only a bound.

@@ -8,6 +8,7 @@ import { Toaster } from "sonner";
 import { LiveProvider } from "@/lib/web";
 import { type ClusterName, ClustersProvider, useIsOfCluster } from "../clusters/clusters-context";
 import { CliProgram } from "../ui/command-line";
+import { useOverlay } from "../ui/overlay";
 
 const ABOVE_TRAY = { bottom: "calc(var(--tray-height, 0px) + 16px)" };
 
@@ -30,15 +31,23 @@ export function Providers({ nonce, clusters, mayConnect, cliProgram, children }:
           </CliProgram>
         </ClustersProvider>
       </NuqsAdapter>
-      <Toaster
-        // A modal dialog turns off pointer events for the rest of the page, but toasts are shown above it.
-        style={{ fontFamily: "inherit", pointerEvents: "auto" }}
-        position="bottom-right"
-        offset={ABOVE_TRAY}
-        mobileOffset={ABOVE_TRAY}
-        toastOptions={{ className: "border-line! bg-raised! text-ink!" }}
-      />
+      <Toasts />
     </ThemeProvider>
+  );
+}
+
+/** At the top while a dialog is open, where they cover none of its buttons. */
+function Toasts(): ReactNode {
+  const hasDialog = useOverlay() !== null;
+  return (
+    <Toaster
+      // A modal dialog turns off pointer events for the rest of the page, but toasts are shown above it.
+      style={{ fontFamily: "inherit", pointerEvents: "auto" }}
+      position={hasDialog ? "top-center" : "bottom-right"}
+      offset={ABOVE_TRAY}
+      mobileOffset={ABOVE_TRAY}
+      toastOptions={{ className: "border-line! bg-raised! text-ink!" }}
+    />
   );
 }
 

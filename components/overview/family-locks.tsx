@@ -24,13 +24,24 @@ type Props = {
   readonly ownId: string | null;
 };
 
-/** The first locks of an expanded family. */
+/** The first locks of an expanded family, under headers of their own. */
 export function FamilyLocks({ family, list, rows, isFrozen, ownId }: Props): ReactNode {
   const { family: name, held, locks } = family;
   const current = (locks ?? []).filter(({ id }) => id !== ownId).map((lock) => timedWithin(list, lock));
   const places = useLockPlaces(current, ownId === null ? Math.max(1, rows) : rows, isFrozen);
   return (
     <>
+      <tr className={`${ROW} h-7 bg-bg/60 text-left text-[12.5px] text-mute *:font-medium max-lg:sr-only`}>
+        <th scope="col" className="pl-7">
+          Lock
+        </th>
+        <th scope="col" colSpan={3} className="col-span-3 flex justify-between">
+          <span>Holder</span> <span>Actions</span>
+        </th>
+        <th scope="col" className="flex gap-2">
+          <span className="w-22">Age</span> Votes and validity
+        </th>
+      </tr>
       {ownId !== null && <WatchedLockRow id={ownId} />}
       {places.map((lock, place) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: a row is a place, which one lock after another takes

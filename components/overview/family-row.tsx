@@ -10,7 +10,8 @@ import {
   readableKey,
   resourceIdOf,
 } from "@/lib/contract";
-import { type Timed, timedWithin, useServerTime } from "@/lib/web";
+import { type HeldLock, type Timed, timedWithin, useServerTime } from "@/lib/web";
+import { ReleaseButton } from "../locks/acquire/release-button";
 import { PipNames } from "../locks/pips";
 import { getLockLook } from "../locks/verdicts";
 import { Badge } from "../ui/badge";
@@ -35,25 +36,16 @@ type Props = {
   readonly family: FamilySummary;
   readonly list: Timed<FamilyList>;
   readonly missesLocks: boolean;
+  /** The family's only lock, if this tab holds it. The row then has its name. */
+  readonly lone: HeldLock | undefined;
   readonly isExpanded: boolean;
   readonly onToggle: () => void;
 };
 
-export function FamilyRow({ family, list, missesLocks, isExpanded, onToggle }: Props): ReactNode {
-  const {
-    id,
-    family: name,
-    held,
-    worst,
-    severity,
-    library,
-    purpose,
-    typicalMs,
-    oldest,
-    estimated,
-    lastHeldAt,
-  } = family;
-  const isOneName = !hasManyNames(name);
+export function FamilyRow({ family, list, missesLocks, lone, isExpanded, onToggle }: Props): ReactNode {
+  const { held, worst, severity, library, purpose, typicalMs, oldest, estimated, lastHeldAt } = family;
+  const name = lone?.resources[0] ?? family.family;
+  const isOneName = lone !== undefined || !hasManyNames(name);
   const word = held > 0 ? null : missesLocks ? "unknown" : isOneName ? "free" : null;
   return (
     <tr className={`${ROW} relative h-21 content-center hover:bg-hover md:h-16 lg:h-10`}>
@@ -66,7 +58,7 @@ export function FamilyRow({ family, list, missesLocks, isExpanded, onToggle }: P
         <span className="flex min-w-0 font-semibold text-[13.5px]">
           {isOneName ? (
             <Link
-              href={getLockPath(id)}
+              href={getLockPath((lone ?? family).id)}
               prefetch={false}
               className="flex min-h-6 min-w-0 items-center before:absolute before:inset-0 hover:underline"
             >
@@ -77,6 +69,9 @@ export function FamilyRow({ family, list, missesLocks, isExpanded, onToggle }: P
           )}
         </span>
         <span className="min-w-0 flex-1 truncate text-[13px] text-mute">{describeLibrary(library)}</span>
+        {lone && (
+          <ReleaseButton held={lone} size="small" className="relative" aria-label={`Release ${readableKey(name)}`} />
+        )}
       </th>
       <td className="flex items-center gap-2 tabular-nums">
         <span className={held === 0 ? "text-mute" : "whitespace-nowrap"}>
@@ -185,7 +180,11 @@ function Activity({ family: { perSecond, averagedOverMs, minutes, partial } }: P
   if (scaleRate(top) === null && rate === null) return perSecond && !partial ? "< 1/min" : NO_FIGURE;
   return (
     <>
-      <span aria-hidden className="flex h-5 w-16 max-sm:hidden shrink-0 items-end gap-px border-line border-b xl:w-24">
+      <span
+        aria-hidden
+        title="Holds that ended in each minute"
+        className="relative flex h-5 w-16 max-sm:hidden shrink-0 items-end gap-px border-line border-b xl:w-24"
+      >
         {minutes.map((each, minute) => (
           <span
             // biome-ignore lint/suspicious/noArrayIndexKey: a bar stands for its place among the minutes

@@ -7,7 +7,15 @@ import {
   type FamilySummary,
   readableKey,
 } from "@/lib/contract";
-import { type Timed, useBusyFirst, useFamilies, useIdleFamilies, useOwnLock, useStableOrder } from "@/lib/web";
+import {
+  type Timed,
+  useBusyFirst,
+  useFamilies,
+  useHeldLocks,
+  useIdleFamilies,
+  useOwnLock,
+  useStableOrder,
+} from "@/lib/web";
 import { inputLook } from "../ui/field";
 import { Loaded } from "../ui/states";
 import { mayHideLocks } from "./all-clear";
@@ -16,7 +24,7 @@ import { ExpandButton, FamilyRow, HoldHead, hasManyNames, ROW } from "./family-r
 
 /** The server takes no more. */
 const EXPANDED_MAX = 50;
-const COLUMNS = ["Family (* stands for an ID)", "Held now", "Acquires, last 15 minutes", "Typical hold"] as const;
+const COLUMNS = ["Family (* stands for an ID)", "Held now", "Holds, last 15 minutes", "Typical hold"] as const;
 
 /** One row for each family of confirmed locks. A family with many names expands to its first locks. */
 export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNode {
@@ -30,15 +38,24 @@ export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNo
   const { ordered, isFrozen, listeners } = useStableOrder(families);
   const expand = (id: string, rows: number | null): void =>
     setExpansion(({ [id]: _, ...others }) => (rows === null ? others : { ...others, [id]: rows }));
-  const own = useOwnLock((id) => setExpansion((before) => ({ [id]: 0, ...before })));
+  // The family of this tab's lock expands only once it has other locks. Until then, its row is that lock's.
+  const [loneFamily, setLoneFamily] = useState<string | null>(null);
+  const own = useOwnLock(setLoneFamily);
+  if (own?.family === loneFamily && families.some(({ id, held }) => id === loneFamily && held > 1)) {
+    setExpansion({ [own.family]: 0, ...expansion });
+    setLoneFamily(null);
+  }
+  const ownLock = useHeldLocks().findLast(({ id }) => id === own?.id);
   const idle = useIdleFamilies(state.data, isFrozen);
   const folded = ordered.filter(({ id }) => search === "" && idle.includes(id));
   const renderFamily = (family: FamilySummary, list: Timed<FamilyList>): ReactNode => {
     const rows = hasManyNames(family.family) ? expansion[family.id] : undefined;
     const onToggle = (): void => expand(family.id, rows === undefined ? countRows(family) : null);
+    const isLone = family.id === loneFamily && family.held === 1 && rows === undefined && hasManyNames(family.family);
+    const lone = isLone && family.oldest?.resource === ownLock?.resources[0] ? ownLock : undefined;
     return (
       <tbody key={family.id} className="block border-line border-t max-lg:first-of-type:border-0">
-        <FamilyRow {...{ family, list, missesLocks }} isExpanded={rows !== undefined} onToggle={onToggle} />
+        <FamilyRow {...{ family, list, missesLocks, lone }} isExpanded={rows !== undefined} onToggle={onToggle} />
         {rows !== undefined && (
           <FamilyLocks {...{ family, list, rows, isFrozen }} ownId={own?.family === family.id ? own.id : null} />
         )}

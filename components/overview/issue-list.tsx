@@ -78,7 +78,9 @@ function Entry({ cause, isSelected, onOpen }: EntryProps): ReactNode {
         <span className="col-span-full flex items-baseline gap-2 whitespace-nowrap">
           <span className={clsx("truncate", trouble === null && "font-mono")}>{nameSubject(cause)}</span>{" "}
           {describeImpact(cause) !== null && (
-            <span className="text-mute">{cause.waiting?.count.toLocaleString("en-US")} waiting</span>
+            <span className="text-mute">
+              {cause.waiting?.count.toLocaleString("en-US")} waiting{cause.locks > 1 && " in total"}
+            </span>
           )}
         </span>
         {note !== undefined && (

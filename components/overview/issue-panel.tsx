@@ -4,6 +4,7 @@ import {
   type CauseList,
   type Cluster,
   capitalize,
+  countOf,
   describeRenewing,
   getLockPath,
   type LockDetail,
@@ -207,6 +208,7 @@ function Figures({ cause, lock, takenAt }: FiguresProps): ReactNode {
   const isSameHold = cause.items.some(
     ({ id, fingerprint }) => id === lock?.id && fingerprint === lock.holder?.fingerprint,
   );
+  const impact = describeImpact(cause);
   const host = isSameHold ? getHost(lock?.holder?.connection) : null;
   return (
     <div className="flex min-h-6 flex-wrap items-center gap-x-5 gap-y-1 text-[13px] empty:hidden">
@@ -223,7 +225,11 @@ function Figures({ cause, lock, takenAt }: FiguresProps): ReactNode {
       )}
       {!usesDiagnosis(cause) && (
         <>
-          <b className="font-semibold empty:hidden">{describeImpact(cause)}</b>
+          {impact !== null && (
+            <b className="font-semibold">
+              {impact}, across {countOf(cause.locks, "lock")}
+            </b>
+          )}
           {!isAboutHolder(cause) && <span className="text-mute">{capitalize(causeFacts(cause))}</span>}
         </>
       )}

@@ -89,7 +89,12 @@ function Overview({ cluster, list }: Props): ReactNode {
           <div className={clsx("relative border-line md:border-r", isOpen && "max-md:hidden")}>
             <IssueList list={list} selectedId={cause?.id ?? null} onSelect={choose} onOpen={open} />
           </div>
-          <div ref={panel} tabIndex={-1} className={clsx("min-w-0 outline-none", !isOpen && "max-md:hidden")}>
+          <div
+            ref={panel}
+            tabIndex={-1}
+            {...selection.listeners}
+            className={clsx("min-w-0 outline-none", !isOpen && "max-md:hidden")}
+          >
             <button
               type="button"
               onClick={() => choose(null)}

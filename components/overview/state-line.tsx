@@ -52,7 +52,7 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
       !isBlind &&
       `${atLeast(countOf(rate.count, "acquire"), missesLocks)} a ${rate.unit}${rate.unit === "minute" ? " on average" : ""}`,
   ];
-  const { tone, title: quorumTitle, meaning } = clusterStatus(cluster);
+  const { locking, tone, title: quorumTitle, meaning } = clusterStatus(cluster);
   const { n, quorum, available } = assessAvailability(cluster);
   const labels = shortenNodeIds(cluster.nodes.map(({ id }) => id));
   return (
@@ -70,6 +70,8 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
           </Link>
         ) : worst === undefined ? (
           title
+        ) : locking === "stopped" && n > 1 ? (
+          "No quorum"
         ) : (
           countOf(list.total, "issue")
         )}

@@ -1,6 +1,7 @@
 import { parseAsString, useQueryStates } from "nuqs";
-import { useState } from "react";
+import { type DOMAttributes, useState } from "react";
 import type { Cause } from "@/lib/contract";
+import { useOverlay } from "../ui/overlay";
 
 export interface Selection {
   /** The issue in the panel, as it was last listed. */
@@ -17,18 +18,30 @@ export interface Selection {
   chooseLock(id: string): void;
   /** Keeps the panel after its issue is resolved. */
   pin(): void;
+  /** For the element around the panel. */
+  readonly listeners: DOMAttributes<HTMLElement>;
 }
 
 /**
- * The issue in the URL, else the most urgent one. That stays while it lasts, so that a button does not switch to another lock just before it is
- * pressed. Only an issue that the user selected or worked in stays after its end.
+ * The issue in the URL, else the most urgent one. That yields only to a higher severity, and not while the user is in
+ * the panel or a dialog, so that a button does not switch to another lock just before it is pressed. Only an issue that
+ * the user selected or worked in stays after its end.
  */
 export function useChosen(causes: readonly Cause[]): Selection {
   const [{ cause: urlId, lock }, setUrl] = useQueryStates({ cause: parseAsString, lock: parseAsString });
   const [shown, setShown] = useState<Cause | null>(null);
   const [initialItems, setInitialItems] = useState<Cause["items"]>([]);
   const [isPinned, setIsPinned] = useState(false);
-  const isKept = isPinned || causes.some((each) => each.id === shown?.id);
+  const [isHovered, setIsHovered] = useState(false);
+  const [focused, setFocused] = useState<Element | null>(null);
+  // An element that is removed reports neither a blur nor that the pointer has left.
+  if (isHovered && shown === null && urlId === null) setIsHovered(false);
+  const isInUse = useOverlay() !== null || isHovered || focused?.isConnected === true;
+  const current = causes.find((each) => each.id === shown?.id);
+  const hasWorse = (current ?? shown)?.severity === "warning" && causes[0]?.severity === "critical";
+  const yields = hasWorse && !isInUse && urlId === null && lock === null;
+  if (yields && isPinned) setIsPinned(false);
+  const isKept = !yields && (isPinned || current !== undefined);
   const id = urlId ?? ((isKept ? shown : null) ?? causes[0])?.id;
   const listed = causes.find((each) => each.id === id);
   const cause = listed ?? (shown?.id === id ? shown : null);
@@ -48,5 +61,11 @@ export function useChosen(causes: readonly Cause[]): Selection {
     },
     chooseLock: (next) => void setUrl({ lock: next }),
     pin: () => setIsPinned(true),
+    listeners: {
+      onPointerEnter: () => setIsHovered(true),
+      onPointerLeave: () => setIsHovered(false),
+      onFocus: ({ target }) => setFocused(target),
+      onBlur: () => setFocused(null),
+    },
   };
 }

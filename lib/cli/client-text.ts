@@ -2,6 +2,7 @@ import {
   countOf,
   type HolderClient,
   type HolderConnection,
+  isImpliedIntent,
   type LockDetail,
   type LockHolding,
   summarizeConnection,
@@ -17,12 +18,16 @@ export function formatClient({ name, host, pid, status }: HolderClient): string 
   return `${name} on ${host}, PID ${pid}, ${status === "unknown" ? "status unknown" : status}`;
 }
 
-export function formatHolding({ label, acquiredAt, intent, releaseRequestedAt }: LockHolding, readAt: number): string {
+export function formatHolding(
+  { label, acquiredAt, intent, releaseRequestedAt }: LockHolding,
+  client: Pick<HolderClient, "name"> | null | undefined,
+  readAt: number,
+): string {
   const ago = (at: number): string => `${time(Math.max(0, readAt - at))} ago`;
   return [
     label === null ? null : `label "${label}"`,
     acquiredAt === null ? null : `acquired ${ago(acquiredAt)}`,
-    intent === null ? null : INTENTS[intent],
+    intent === null || isImpliedIntent(intent, client) ? null : INTENTS[intent],
     releaseRequestedAt === null ? null : `release requested ${ago(releaseRequestedAt)}`,
   ]
     .filter((fact) => fact !== null)
@@ -36,7 +41,8 @@ export function describeHolderProcess(lock: LockDetail): string[] {
     client ? `Held by ${formatClient(client)}` : [],
     connection ? summarizeConnection(connection) : [],
   ].flat();
-  const holding = lock.holding && formatHolding({ ...lock.holding, acquiredAt: null }, lock.readAt);
+  const holding =
+    lock.holding && formatHolding({ ...lock.holding, acquiredAt: null }, lock.holder?.client, lock.readAt);
   if (holding) lines.push(`The holder reports: ${holding}`);
   for (const { resource, depth, client, state } of lock.blocking?.locks.slice(1) ?? []) {
     const holder = client === null ? "holder unknown" : `held by ${formatClient(client)}`;

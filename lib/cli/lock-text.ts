@@ -4,6 +4,7 @@ import {
   CONCLUSION_IS_OUTDATED,
   describeHolder,
   describeRefused,
+  findChosenPurpose,
   formatAdvice,
   formatLockStatus,
   KEY_FACT_LABELS,
@@ -48,7 +49,8 @@ export function describeState(lock: LockDetail): string[] {
     lines.push(
       `Rule: ${readableKey(rule.pattern)} marks this key as ${rule.kind === "locks" ? "a lock" : "not a lock"}.`,
     );
-  if (lock.purpose !== "mutex") lines.push(`Purpose: ${PURPOSES[lock.purpose].label}`);
+  const purpose = findChosenPurpose(lock);
+  if (purpose !== null) lines.push(`Purpose: ${PURPOSES[purpose].label}`);
   if (rule?.expectedHoldMs) lines.push(`Expected hold time: ${time(rule.expectedHoldMs)}`);
   return lines;
 }

@@ -15,6 +15,7 @@ export * from "./logic/bulk/matches";
 export * from "./logic/bulk/matches-action";
 export * from "./logic/drops";
 export * from "./logic/lab/lab-events";
+export * from "./logic/locks/chosen-purpose";
 export * from "./logic/locks/hold-record";
 export * from "./logic/locks/library-name";
 export * from "./logic/locks/lock-order";

@@ -92,6 +92,7 @@ export { useLockPlaces } from "./use-lock-places";
 export { type LockPage, presetCounts, useCalmPage, useLockPage, useLocks, useLocksNamed } from "./use-locks";
 export { type MatchesStep, useMatchesRun } from "./use-matches-run";
 export { addNote, endNote, useNotes } from "./use-notes";
+export { useProcessSearch } from "./use-process-search";
 export { useReview } from "./use-review";
 export { deleteRule, isApplyingOwnRule, loadRulePreview, saveRule, useRulePreview, useRules } from "./use-rules";
 export { type SearchText, useSearchText, useSettled } from "./use-search-text";

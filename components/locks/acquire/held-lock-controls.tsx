@@ -1,6 +1,15 @@
 import type { ReactNode } from "react";
 import { groupedBy } from "@/lib/contract";
-import { ageOf, extendLock, formatCountdown, type HeldLock, heldLocks, releaseLock, useOwnTicking } from "@/lib/web";
+import {
+  ageOf,
+  extendLock,
+  formatCountdown,
+  type HeldLock,
+  heldLocks,
+  releaseLock,
+  useConnection,
+  useOwnTicking,
+} from "@/lib/web";
 import { Badge } from "../../ui/badge";
 import { Button } from "../../ui/button";
 import { useAct } from "../../ui/use-act";
@@ -44,7 +53,7 @@ export function HeldLockControls({ held, onEnd }: Props) {
   };
   const isOver = state.kind === "ended" || state.kind === "lost";
   const lacksQuorum = state.kind === "held" && state.lacksQuorum;
-  const busyReason = isBusy ? "in progress" : null;
+  const disabledReason = useConnection().staleBecause ?? (isBusy ? "in progress" : null);
   return (
     <div className="grid gap-1.5">
       <div className="flex flex-wrap items-center gap-x-3 gap-y-2">
@@ -62,11 +71,11 @@ export function HeldLockControls({ held, onEnd }: Props) {
           ) : (
             <>
               {!lacksQuorum && (
-                <Button size="small" disabledReason={busyReason} onClick={() => act(extend)}>
+                <Button size="small" disabledReason={disabledReason} onClick={() => act(extend)}>
                   Extend
                 </Button>
               )}
-              <Button size="small" disabledReason={busyReason} onClick={() => act(release)}>
+              <Button size="small" disabledReason={disabledReason} onClick={() => act(release)}>
                 Release
               </Button>
             </>

@@ -1,7 +1,7 @@
 "use client";
 
 import { KeyRound } from "lucide-react";
-import { type ReactNode, useEffect } from "react";
+import { type ReactNode, useEffect, useEffectEvent } from "react";
 import { toast } from "sonner";
 import { countOf, getLockPath, readableKey } from "@/lib/contract";
 import { type HeldLock, heldLocks, useHeldEnd, useHeldLocks } from "@/lib/web";
@@ -36,28 +36,27 @@ function EndNotice({ held }: { readonly held: HeldLock }): ReactNode {
     if (isBack) heldLocks.setEnd(held.token, undefined);
   }, [isBack, held.token]);
   const why = state.kind === "ended" ? state.why : null;
-  useEffect(() => {
-    if (why === null) return;
-    let isCurrent = true;
-    const forget = (): void => {
-      if (isCurrent) heldLocks.forget(held.token);
-    };
-    const id = toast(
+  const announce = useEffectEvent((onClose: () => void) =>
+    toast(
       <span className="line-clamp-2 wrap-anywhere">
         <WrappingName text={held.resources.map(readableKey).join(", ")} />
       </span>,
-      {
-        description: `Ended: ${why}`,
-        duration: END_NOTICE_MS,
-        onAutoClose: forget,
-        onDismiss: forget,
-      },
-    );
+      { description: `Ended: ${why}`, duration: END_NOTICE_MS, onAutoClose: onClose, onDismiss: onClose },
+    ),
+  );
+  // One notice for one end, although its reason changes when the keys expire just after the validity.
+  const hasEnded = why !== null;
+  useEffect(() => {
+    if (!hasEnded) return;
+    let isCurrent = true;
+    const id = announce(() => {
+      if (isCurrent) heldLocks.forget(held.token);
+    });
     return () => {
       isCurrent = false;
       toast.dismiss(id);
     };
-  }, [held, why]);
+  }, [held.token, hasEnded]);
   return null;
 }
 

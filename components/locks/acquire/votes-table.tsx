@@ -55,13 +55,18 @@ export function VotesTable({ votes }: { readonly votes: readonly Vote[] }) {
                 )}
                 <TextWithDurations>{whyOf(vote)}</TextWithDurations>
               </Cell>
-              <Cell className="max-sm:hidden">{formatRoundTrip(vote.roundTripMs)}</Cell>
+              <Cell className="max-sm:hidden">{formatRoundTrip(hasReplied(vote) ? vote.roundTripMs : null)}</Cell>
             </tr>
           );
         })}
       </tbody>
     </Table>
   );
+}
+
+/** For other nodes, the time is only how long the failure took. */
+function hasReplied({ vote }: Vote): boolean {
+  return vote !== "unreachable" && vote !== "timeout";
 }
 
 function whyOf({ vote, holder, remainingMs, reason }: Vote): string {

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import {
   describeHolder,
+  findChosenPurpose,
   KEY_FACT_LABELS,
   type KeyFact,
   type LockDetail,
@@ -62,6 +63,7 @@ export function LockHolder({
       </span>
     </span>
   );
+  const purpose = findChosenPurpose(lock);
   const name = holder && getHolderLabel(lock);
   const hasHolder = !revoked && verdict !== "free" && verdict !== "leftover" && verdict !== "split";
   const facts = Object.fromEntries(
@@ -100,9 +102,7 @@ export function LockHolder({
           "Acquired by": !hasHolder && lock.formerHolder?.fingerprint !== holder?.fingerprint && (identity ?? name),
           Label: holding?.label,
           Note: ownedByConsole?.note,
-          Purpose: lock.purpose !== "mutex" && (
-            <span title={PURPOSES[lock.purpose].meaning}>{PURPOSES[lock.purpose].label}</span>
-          ),
+          Purpose: purpose !== null && <span title={PURPOSES[purpose].meaning}>{PURPOSES[purpose].label}</span>,
           Holders: sharers.length > 0 && (
             <ul aria-label="Holders, oldest first">
               {sharers.map(({ fingerprint, label, firstSeenAt }) => (

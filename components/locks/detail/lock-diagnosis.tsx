@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import type { Blocker, LockDetail } from "@/lib/contract";
-import { type Timed, useHeldLocks } from "@/lib/web";
+import { type Timed, useCluster, useHeldLocks } from "@/lib/web";
 import { findOwnHold } from "../acquire/release-button";
 import { Conclusions } from "../trace/conclusions";
 import { meaningOf } from "../verdicts";
@@ -18,6 +18,8 @@ type Props = { readonly lock: Timed<LockDetail> };
 export function LockDiagnosis({ lock }: Props): ReactNode {
   const { severity, advice, verdict } = lock;
   const isMine = findOwnHold(lock, useHeldLocks()) !== undefined && verdict !== "leftover";
+  const canLock = (useCluster().data?.canLose ?? 0) >= 0;
+  const hasQuorum = canLock && (verdict === "held" || verdict === "at_risk");
   // The server cannot know that the reader is the holder.
   const hasAdvice = !isMine || severity !== null || advice.action !== "none";
   const cycle = getCycle(lock);
@@ -37,7 +39,13 @@ export function LockDiagnosis({ lock }: Props): ReactNode {
           </p>
         )}
         <Conclusions of={lock.trace?.conclusions} />
-        {isMine && <p>Held by this tab: extend or release it below.</p>}
+        {isMine && (
+          <p>
+            {hasQuorum
+              ? "Held by this tab: extend or release it below."
+              : "Acquired by this tab. Without a quorum, it cannot be extended."}
+          </p>
+        )}
         {hasAdvice && <AdviceSteps advice={advice} />}
         <div className="flex not-has-[button]:hidden flex-wrap items-center gap-x-4 gap-y-2">
           {hasAdvice && <StepButtons lock={lock} hasTrace={lock.unknownHolder === undefined} />}

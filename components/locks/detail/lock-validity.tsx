@@ -47,6 +47,9 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
           <p className="ml-auto text-[13px] text-mute">{arithmeticOf(lock, lock.quorum === 1)}</p>
         )}
       </div>
+      {held !== null && held > 0 && !lock.revoked && (
+        <p className="text-[13px] text-mute">Validity is the TTL on the nodes, less a margin for clock drift.</p>
+      )}
       {lock.verdict === "held" && lock.nextChance.inMs === 0 && (
         <p className="font-semibold text-risk">
           Do not acquire: the lock is held, but the free nodes would grant it again.

@@ -33,6 +33,7 @@ import { HOLDER_RESULTS_TITLE, HolderResults } from "./holder-results";
 import { FamilyChip, PresetChips, ScanStatus, SEARCH_MAX, SearchBox } from "./list-controls";
 import { LocksEmpty } from "./locks-empty";
 import { LocksList } from "./locks-list";
+import { ProcessOffer } from "./process-offer";
 import { RecordedHoldsSection } from "./recorded-holds";
 import { useSelection } from "./selection";
 import { useListWindow } from "./use-list-window";
@@ -118,6 +119,9 @@ export function LocksSection() {
             }
             footer={
               <>
+                {page.total === 0 && !state.isPending && (
+                  <ProcessOffer filter={filter} onSearch={(next) => void setFilter({ q: next })} />
+                )}
                 {page.total === 0 && exactKey === undefined && <KeySearch text={name} />}
                 {name !== "" && <RecordedHoldsSection key={named} q={named} family={search.family} />}
               </>

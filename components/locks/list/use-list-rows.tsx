@@ -73,7 +73,7 @@ export function useListRows({ page, filter, hasSelection, onRange }: Options): L
     refreshButton: (
       <Button
         size="small"
-        className={`min-w-32 shrink-0 ${total + waiting === 0 ? "invisible" : ""}`}
+        className={`min-w-32 shrink-0 ${total > 1 || waiting > 0 || gone.size > 0 ? "" : "invisible"}`}
         title="Shows the present locks in order, without the ended ones"
         onClick={refresh}
       >

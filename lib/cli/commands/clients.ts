@@ -39,7 +39,7 @@ function printClient(client: ClientDetail, output: Output): void {
   const held = client.held.map((lock) => [
     formatName(lock.resource),
     lock.fingerprint,
-    formatHolding(lock, client.readAt),
+    formatHolding(lock, client, client.readAt),
   ]);
   printTable(["HOLDS", "HOLDER", ""], held, output);
   if (held.length < client.holds) output.note(`${held.length} of ${client.holds} locks`);

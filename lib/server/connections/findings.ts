@@ -96,6 +96,7 @@ export function judgeProbes(
     ...listWarnings(servers, hasKeyPatterns).map((text): Finding => ({ level: "warning", text })),
   ];
   if (errors.length === 0) return { findings, outcome: "passed" };
+  if (failures.some(({ code }) => code === "login")) return { findings, outcome: "failed", loginRefused: true };
   const isOutage = conflicts.length === 0 && failures.every(({ code }) => UNREACHABLE.includes(code));
   if (!isOutage || servers.length === 0) return { findings, outcome: "failed" };
   if (servers.length >= quorumOf(probes.length)) return { findings, outcome: "minority_unreachable" };

@@ -45,7 +45,7 @@ test("from an empty data folder to a freed node-redlock lock behind a password a
   await expectNoViolationsInBothThemes(page);
   await press("Pin certificate");
   await expect(dialog.getByRole("status")).toContainText("password is wrong or missing");
-  await dialog.getByText("Password and TLS", { exact: true }).click();
+  await expect(dialog.getByLabel("Password")).toBeFocused();
   await dialog.getByLabel("CA certificate").fill(readFileSync(ca.cert, "utf8"));
   await press("Test");
   await expect(dialog.getByRole("status")).toContainText("password is wrong or missing");

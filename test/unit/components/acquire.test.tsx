@@ -1,12 +1,13 @@
 import { act, screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
-import { Toaster } from "sonner";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { Toaster, toast } from "sonner";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { AcquireDialog } from "@/components/locks/acquire/acquire-dialog";
 import { HeldTray } from "@/components/locks/acquire/held-tray";
 import { openOverlay } from "@/components/ui/overlay";
 import type { AcquireAnswer } from "@/lib/api/actions";
 import { type HeldLock, heldLocks } from "@/lib/web";
+import { connectionStore } from "@/lib/web/connection";
 import { type Answer, clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, lockList } from "../../support/fakes/view-fixtures";
 
@@ -22,7 +23,7 @@ const REFUSED: AcquireAnswer = {
     { node: "b", vote: "refused", roundTripMs: 0.5, holder: "1c77d0ab", remainingMs: 15_200 },
     { node: "c", vote: "timeout", roundTripMs: null },
     { node: "d", vote: "quarantined", roundTripMs: 0.7, reason: "restarted 7s ago" },
-    { node: "e", vote: "unreachable", roundTripMs: null, reason: "connection refused" },
+    { node: "e", vote: "unreachable", roundTripMs: 0, reason: "connection refused" },
   ],
 };
 
@@ -149,6 +150,32 @@ describe("acquire by hand", () => {
     const notices = within(screen.getByLabelText(/^Notifications/));
     expect(await notices.findByText("Ended: validity expired")).toBeTruthy();
     expect(screen.queryByRole("region", { name: "Held here", hidden: true })).toBeNull();
+  });
+
+  it("names the lock and its votes, then its end, with one notice", async () => {
+    open([{ ...WON, votes: [...WON.votes.slice(0, 3), ...REFUSED.votes.slice(3)] }]);
+    await userEvent.click(screen.getByRole("button", { name: "Acquire" }));
+    const result = (await screen.findByText(/^Acquired/)).closest("[role=status]");
+    expect(result?.textContent).toBe("Acquired orders:42 on 3 of 5 nodes");
+    expect(result?.className).toContain("bg-ok");
+    const before = toast.getHistory().length;
+    act(() => heldLocks.put({ ...(heldLocks.get()[0] as HeldLock), validityMs: 0 }));
+    await screen.findByText("Ended: validity expired");
+    act(() => heldLocks.setEnd(TOKEN, { kind: "released", why: "the key is gone", votes: [], isFinal: true }));
+    expect(toast.getHistory().length - before).toBe(1);
+    act(() => heldLocks.forget(TOKEN));
+    expect(result?.textContent).toContain("Ended: validity expired");
+    expect(result?.className).not.toContain("bg-ok");
+  });
+
+  it("disables Extend while the console cannot be reached", async () => {
+    open([WON]);
+    await userEvent.click(screen.getByRole("button", { name: "Acquire" }));
+    const extend = await screen.findByRole("button", { name: "Extend" });
+    const before = connectionStore.get();
+    onTestFinished(() => connectionStore.set(before));
+    act(() => connectionStore.set({ ...before, state: "offline", lastAnswerAt: performance.now() - 60_000 }));
+    expect(extend.getAttribute("aria-disabled")).toBe("true");
   });
 
   it("releases from the dialog, and warns no more", async () => {

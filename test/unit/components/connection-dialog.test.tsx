@@ -2,6 +2,7 @@ import { act, screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it } from "vitest";
 import { openConnectionDialog } from "@/components/clusters/connection-dialog";
+import { judgeProbes } from "@/lib/server/connections/findings";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 
 afterEach(clearBrowser);
@@ -88,4 +89,28 @@ it("shows certificates as text, and pins them only on request", { timeout: 20_00
 
   await userEvent.type(screen.getByLabelText("Addresses"), "b");
   expect(await click("Connect")).not.toHaveProperty("pins");
+});
+
+it("opens the password field after a refused login", { timeout: 20_000 }, async () => {
+  const details = judgeProbes([{ kind: "failed", node: "a", code: "login" }], false, []);
+  stubApi({
+    "GET /connections": () => [{ connections: [] }],
+    "POST /connections": () => [{ code: "connection_failed", message: "", requestId: "r", details }, 422],
+  });
+  show(<div />);
+  act(() => openConnectionDialog());
+  await userEvent.type(await screen.findByLabelText("Addresses"), "a{Tab}{Enter}");
+  const password = screen.getByLabelText("Password");
+  await waitFor(() => expect(document.activeElement).toBe(password));
+  expect(password.closest("details")?.hasAttribute("open")).toBe(true);
+});
+
+it("states the cost of MONITOR once Identify holders is checked", async () => {
+  stubApi({ "GET /connections": () => [{ connections: [] }] });
+  show(<div />);
+  act(() => openConnectionDialog());
+  const box = await screen.findByLabelText("Identify holders");
+  expect(screen.queryByText(/MONITOR/)).toBeNull();
+  await userEvent.click(box);
+  expect(screen.getByText(/MONITOR.*It costs Redis/)).toBeTruthy();
 });

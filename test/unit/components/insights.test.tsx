@@ -113,8 +113,18 @@ describe("the Insights page", () => {
       statsOf([hot, patternOf("polled:*", { estimated: true, partial: true }), patternOf("leader", { busyShare: 1 })]),
     );
     expect((await screen.findByRole("row", { name: /sku/ })).textContent).toMatch(/~100~1s~2sunknown.*~93% saturated/);
-    expect(screen.getByRole("row", { name: /polled/ }).textContent).toMatch(/100 partial.*≥10%/);
+    expect(screen.getByRole("row", { name: /polled/ }).textContent).toMatch(/≥100.*≥10%/);
+    expect(screen.getAllByText(/partial/)).toHaveLength(1);
     expect(screen.getByRole("row", { name: /leader/ }).textContent).not.toMatch(/saturated|~/);
+  });
+
+  it("does not call a minute unobserved whose waiters are unknown", async () => {
+    const steps = [2, 1].map((ago) => ({ at: minute(ago), holds: 6, expired: 0, waitMs: ago === 2 ? null : 500 }));
+    const observed = steps.map(({ at }) => ({ at, ms: 60_000 }));
+    open(statsOf([patternOf("orders:*", { waitMs: 500, steps })], { observed }));
+    const legend = await screen.findByRole("region", { name: "Legend" });
+    expect(legend.textContent).toContain("waiters unknown");
+    expect(legend.textContent).not.toContain("not observed");
   });
 
   it("opens a merged pattern as its family, with the percentiles of the chosen step", async () => {

@@ -47,6 +47,11 @@ describe("the two clocks of a lock", () => {
     expect(textOf(lockDetail(lock, { nextChance: { inMs, text: "" } })).includes("Available in")).toBe(isShown);
   });
 
+  it.each([19_800, null])("explain the margin for clock drift only beside a validity: %s", (heldForAtLeastMs) => {
+    const lock = lockView("held", [["8f3a91c2", 20_000]], { heldForAtLeastMs });
+    expect(textOf(lockDetail(lock)).includes("clock drift")).toBe(heldForAtLeastMs !== null);
+  });
+
   it("promise no time while the holder keeps renewing", () => {
     const lock = lockView("held", [["8f3a91c2", 20_000]], {
       heldForAtLeastMs: 19_800,

@@ -42,6 +42,19 @@ describe("the list of locks", () => {
     expect(await screen.findByText("1 lock")).toBeTruthy();
   });
 
+  it("offers the locks of the client that a search without a match names", async () => {
+    const isOfClient = ({ query }: SeenRequest) => query.get("q") === "process:invoice-worker";
+    open((request) => [lockList(isOfClient(request) ? [risky, held] : [])], "?q=invoice-worker");
+    await userEvent.click(await screen.findByRole("button", { name: "Show 2 locks held by invoice-worker" }));
+    await screen.findByRole("link", { name: "orders:42" });
+    expect(screen.getByLabelText("Search locks")).toHaveProperty("value", "process:invoice-worker");
+  });
+
+  it.each([1, 2])("offers to sort again only with more than one row: %d", async (count) => {
+    open(list(lockList([risky, held].slice(0, count))));
+    expect((await screen.findByText("Sort again")).classList.contains("invisible")).toBe(count === 1);
+  });
+
   it("says what failed and what to do", async () => {
     open(() => [{ code: "internal", message: "The list broke.", requestId: "r-9" }, 500]);
     const alert = await screen.findByRole("alert");

@@ -1,4 +1,4 @@
-import { screen, within } from "@testing-library/react";
+import { act, screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { LockSection } from "@/components/locks/detail/lock-section";
@@ -48,6 +48,22 @@ function familyOf(family: string, over: Partial<FamilySummary> = {}): FamilySumm
   };
 }
 
+function holdFirst(): void {
+  const times = { ttlMs: 600_000, validityMs: 590_000, validFrom: null, wantedUntil: Date.now() + 590_000 };
+  heldLocks.set([
+    {
+      id: "first",
+      resources: ["first"],
+      token: "secret",
+      fingerprint: "8f3a91c2",
+      keepAlive: false,
+      note: null,
+      ...times,
+    },
+  ]);
+  onTestFinished(() => heldLocks.set([]));
+}
+
 /** @param causes what the server answers, now and later */
 async function open(
   causes: { now: readonly Cause[] },
@@ -58,7 +74,9 @@ async function open(
     events = [],
     list = {},
     advice = lockDetail().advice,
+    family = lockDetail(held("first")).family,
   }: {
+    family?: LockDetail["family"];
     advice?: Advice;
     events?: HistoryEvent[];
     list?: Partial<CauseList>;
@@ -73,7 +91,7 @@ async function open(
       const total = { families: families.now.length, held: 2, perSecond: 0.2 };
       return [{ readAt: held("first").readAt, families: families.now, matches: total.families, total }];
     },
-    "GET /locks/first": () => [lockDetail(held("first"), { advice })],
+    "GET /locks/first": () => [lockDetail(held("first"), { advice, family })],
     "GET /locks/second": () => [lockDetail(held("second"))],
     "GET /causes": () => [causeList(causes.now, list)],
     "GET /incidents": () => [{ since: incidentOf().at, incidents: [] }],
@@ -280,13 +298,54 @@ describe("the Overview", () => {
     await screen.findByRole("article", { name: "second" });
   });
 
-  it("keeps the lock beside its buttons when a more urgent cause appears", async () => {
+  it("keeps the lock beside its buttons when an issue of the same severity ranks higher", async () => {
     const causes = { now: [first] };
     await open(causes);
     await screen.findByRole("article", { name: "first" });
     causes.now = [second, first];
     await within(screen.getByRole("list", { name: "Issues" })).findByText("second");
     expect(screen.getByRole("article", { name: "first" })).toBeTruthy();
+  });
+
+  it.each(["pointer", "focus"])("yields to a worse issue once the %s has left the panel", async (what) => {
+    const warning: Cause = { ...first, severity: "warning" };
+    const causes = { now: [warning] };
+    await open(causes);
+    const link = await screen.findByRole("link", { name: "Open lock" });
+    await (what === "pointer" ? userEvent.hover(link) : act(async () => link.focus()));
+    causes.now = [second, warning];
+    await within(screen.getByRole("list", { name: "Issues" })).findByText("second");
+    expect(screen.getByRole("article", { name: "first" })).toBeTruthy();
+    await (what === "pointer" ? userEvent.unhover(link) : act(async () => link.blur()));
+    await screen.findByRole("article", { name: "second" });
+  });
+
+  it("keeps a warning that the user selected", async () => {
+    await open({ now: [second, { ...first, severity: "warning" }] }, { url: "?cause=1" });
+    expect(await screen.findByRole("article", { name: "first" })).toBeTruthy();
+  });
+
+  it("heads a lost quorum as such", async () => {
+    await open({ now: [first] }, { cluster: clusterOf({ voting: 2, canLose: -1 }) });
+    expect(within(screen.getByRole("region", { name: "State" })).getByRole("heading").textContent).toBe("No quorum");
+  });
+
+  it("labels the waiters of several locks as their total", async () => {
+    await open({ now: [{ ...first, locks: 3, waiting: { count: 4, longestMs: 60_000 } }] });
+    expect(screen.getByRole("list", { name: "Issues" }).textContent).toContain("4 waiting in total");
+    expect(screen.getByRole("article", { name: "first" }).textContent).toMatch(/4 waiting for .*, across 3 locks/);
+  });
+
+  it("gives this tab's lock one row until its family has others", async () => {
+    holdFirst();
+    const families = { now: [familyOf("f*", { held: 1, oldest: held("first") })] };
+    await open({ now: [] }, { families, family: "f*" });
+    const table = within(await screen.findByRole("table", { name: "Families" }));
+    await table.findByRole("button", { name: "Release first" });
+    expect(table.getAllByRole("row")).toHaveLength(2);
+    families.now = [familyOf("f*", { held: 2, oldest: held("first") })];
+    await table.findByRole("button", { name: "Locks of f*", expanded: true });
+    expect(table.getByRole("columnheader", { name: "Holder Actions" })).toBeTruthy();
   });
 
   it("takes the server's order of issues only once the pointer has left", async () => {
@@ -435,20 +494,29 @@ describe("a lock's page", () => {
     expect(document.body.textContent).not.toMatch(/Holder|Valid for|Force-expire/);
   });
 
+  it("does not offer to extend this tab's lock without a quorum", async () => {
+    holdFirst();
+    serveLock({ verdict: "possibly_held" });
+    show(page);
+    await screen.findByText(/Without a quorum, it cannot be extended/);
+    expect(screen.queryByText(/extend or release/)).toBeNull();
+  });
+
+  it.each([
+    ["redlock-console", false],
+    ["redlock-console acquire", false],
+    ["cron", true],
+  ])("shows a purpose only if its holder chose one: %s", async (name, isShown) => {
+    const { holder } = held("first");
+    const client = { id: "0123456789ab", name, host: "web-1", pid: 1, status: "responsive", statusSince: 1 } as const;
+    serveLock({ purpose: "expire", holder: holder && { ...holder, client } });
+    show(page);
+    const facts = await screen.findByRole("region", { name: "Facts" });
+    expect(facts.textContent.includes("on purpose")).toBe(isShown);
+  });
+
   it("gives no steps against a lock that this tab holds", async () => {
-    const times = { ttlMs: 600_000, validityMs: 590_000, validFrom: null, wantedUntil: Date.now() + 590_000 };
-    heldLocks.set([
-      {
-        id: "first",
-        resources: ["first"],
-        token: "secret",
-        fingerprint: "8f3a91c2",
-        keepAlive: false,
-        note: null,
-        ...times,
-      },
-    ]);
-    onTestFinished(() => heldLocks.set([]));
+    holdFirst();
     serveLock({ advice: { action: "none", reason: "", check: null, steps: ["Ask the operator."] } });
     show(page);
     await screen.findByText(/^Held by this tab/);

@@ -143,6 +143,7 @@ export const connectionTestSchema = z.strictObject({
   outcome: z
     .enum(["passed", "minority_unreachable", "quorum_unreachable", "failed"])
     .describe("Result of the test. With `allowUnreachable`, status 200 does not mean that it passed."),
+  loginRefused: z.literal(true).optional().describe("Set if a server refused the username or password, or needs one."),
   certificates: z
     .array(certificateSchema)
     .optional()
