@@ -1,6 +1,6 @@
 // The table of advice. The first row that matches a key's situation gives its answer.
 
-import { type Advice, capitalize, expectsRenewal, PURPOSES, RESTART_WAITERS } from "@/lib/contract";
+import { type Advice, capitalize, expectsRenewal, isImpliedIntent, PURPOSES, RESTART_WAITERS } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { measureHolderValidityMs } from "../../holds/validity";
 import { findRefusal } from "./actions";
@@ -193,6 +193,11 @@ const WITHOUT_CONDITION: readonly AdviceRow[] = [
         facts.purpose === "expire" || (facts.certainty === "confirmed" && describeNormalUse(facts) !== null);
       return listApplicationSteps(facts).reduce(addStep, isNormal ? investigate("") : adviseWithSteps(facts, true));
     },
+  },
+  {
+    when: ({ facts: { purpose, holder, rule } }) =>
+      isImpliedIntent(purpose, holder?.client) && rule?.intent !== purpose,
+    advise: () => none("An operator acquired it by hand. It ends with its TTL, unless it is extended or released."),
   },
   { when: ({ facts }) => facts.purpose === "expire", advise: () => none(PURPOSES.expire.meaning) },
   {

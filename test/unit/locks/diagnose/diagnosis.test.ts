@@ -166,3 +166,13 @@ test.each(["unidentified", "engine"] as const)(
     expect(describeRenewing(await simulation.clock.until(inventory.lookup.detail(LOCK)))).toBe("Keeps renewing");
   },
 );
+
+test.each([
+  ["redlock-console", "acquired it by hand"],
+  ["cron", "left to expire on purpose"],
+])("the advice names a purpose only if its holder chose one: %s", async (name, reason) => {
+  const { simulation, read } = await start({ library: "engine" });
+  simulation.worker(name).acquire(LOCK, { ttl: 3600, intent: "expire" });
+  await simulation.advanceTo(10);
+  expect((await read()).advice).toMatchObject({ action: "none", reason: expect.stringContaining(reason) });
+});
