@@ -7,10 +7,11 @@ import { whyNotDriver } from "./controls/run-buttons";
 import { RunTools } from "./controls/run-tools";
 import { describeSettings } from "./controls/use-choice";
 import { EventLog } from "./event-log";
-import { seconds, stateWords, wordsOf } from "./lab-words";
+import { seconds, stateWords } from "./lab-words";
 import { LabPicture } from "./picture/lab-picture";
 import { Legend } from "./picture/legend";
 import { axisOf } from "./picture/timeline";
+import { headingAt } from "./playback/heading";
 import { PlaybackBar } from "./playback/playback-bar";
 import { movedTo } from "./playback/playhead";
 import { QuestionCard, Score } from "./playback/question-card";
@@ -38,7 +39,7 @@ export function RunView({ run, scenario, seen, next }: Props) {
   const question = gate !== null && isAtGate ? gate.question : null;
   return (
     <Panel title={`${scenario.title}: ${describeSettings(run)}`} aside={<code>{seconds(atMs)}</code>}>
-      <Narration run={shown} question={question} />
+      <Narration run={shown} pausedMs={isAtGate || head.mode === "paused" ? atMs : null} question={question} />
       {question !== null && (
         <QuestionCard
           key={question.id}
@@ -70,14 +71,15 @@ export function RunView({ run, scenario, seen, next }: Props) {
   );
 }
 
-type NarrationProps = { readonly run: LabRun; readonly question: LabQuestion | null };
+type NarrationProps = { readonly run: LabRun; readonly pausedMs: number | null; readonly question: LabQuestion | null };
 
-/** The last sentence of the record. Screen readers also read the question, which is shown below. */
-function Narration({ run, question }: NarrationProps) {
-  const told = run.events.findLast((event) => event.kind === "told");
+/** While the run plays, its last sentence stays, so that it can be read. Screen readers also read the question, which is shown below. */
+function Narration({ run, pausedMs, question }: NarrationProps) {
+  const text =
+    pausedMs === null ? run.events.findLast((event) => event.kind === "told")?.text : headingAt(run, pausedMs);
   return (
     <div role="status" className="min-h-6 font-semibold text-[17px]">
-      {told === undefined || run.state === "starting" ? stateWords(run) : wordsOf(told)}
+      {(run.state === "starting" ? null : text) ?? stateWords(run)}
       {question !== null && <span className="sr-only"> Question: {question.ask}</span>}
     </div>
   );

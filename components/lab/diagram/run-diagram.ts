@@ -134,9 +134,9 @@ function describeClient(
       notes.push({ text: isRaw ? exchange.about : client.text, tone: "mute" });
     }
   } else {
-    const { untilMs, heldOn, known, isNew } = belief;
+    const { untilMs, heldOn, known } = belief;
     const hasQuorum = heldOn >= quorumOf(Math.max(1, known));
-    const isBacked = untilMs > atMs && (hasQuorum || isNew || known === 0);
+    const isBacked = untilMs > atMs && (hasQuorum || known === 0);
     status = isBacked ? { text: "Holds the lock", tone: "ok" } : { text: "Believes it holds the lock", tone: "risk" };
     notes.push({ text: untilMs > atMs ? `Validity left ${formatCountdown(untilMs - atMs)}` : "Lock expired" });
     if (!isBacked) notes.push({ text: `Token on ${heldOn} of ${countOf(known, "node")}` });

@@ -51,15 +51,30 @@ const LETTER_MS = 28;
 /** The nodes are read in intervals. After this time, the record contains the effect of an event on them. Milliseconds. */
 export const SEEN_WITHIN_MS = 200;
 
-/** After these events the diagram no longer shows what the preceding sentence says. */
-const OVERTAKING: readonly LabEvent["kind"][] = ["ending", "write", "client", "fault"];
+const OVERTAKING: readonly LabEvent["kind"][] = [
+  "granted",
+  "ending",
+  "lost",
+  "write",
+  "raw",
+  "operator",
+  "client",
+  "fault",
+];
+
+/** Whether the diagram no longer shows what the preceding sentence says. A sentence about a contest covers all its holds. */
+export function isOvertaking(event: LabEvent): boolean {
+  return OVERTAKING.includes(event.kind) && !("contest" in event && event.contest !== undefined);
+}
 
 /** A pause for each sentence, as long as it takes to read. */
 export function restsOf({ events }: Pick<LabRun, "events">): readonly Rest[] {
   const told = events.filter((event) => event.kind === "told");
   return told.map(({ atMs, text }, index) => {
-    const overtaking = events.find((event) => event.atMs > atMs && OVERTAKING.includes(event.kind));
-    const nextMs = Math.min(...[told[index + 1], overtaking].map((event) => event?.atMs ?? Number.POSITIVE_INFINITY));
+    const overtaking = events.find((event) => event.atMs > atMs && isOvertaking(event));
+    // A request is recorded with its outcome, but the diagram shows it from the moment it is sent.
+    const requests = events.flatMap((event) => ("askedMs" in event && event.askedMs > atMs ? event.askedMs : []));
+    const nextMs = Math.min(...requests, ...[told[index + 1], overtaking].flatMap((event) => event?.atMs ?? []));
     return {
       atMs: Math.max(atMs, Math.min(atMs + SEEN_WITHIN_MS, nextMs - BEFORE_MS)),
       text,

@@ -1,5 +1,4 @@
 import type { LabEvent, LabRun } from "@/lib/contract";
-import { SEEN_WITHIN_MS } from "../playback/run-at";
 import { type Exchange, exchangeOf } from "./exchange";
 import { linksAt, type SceneLink } from "./scene-links";
 import type { SceneNode } from "./scene-nodes";
@@ -14,8 +13,6 @@ export interface SceneBelief {
   readonly known: number;
   /** Number of these masters that have its token. */
   readonly heldOn: number;
-  /** Granted so recently that the nodes may not have been read since. */
-  readonly isNew: boolean;
 }
 
 export interface SceneClient {
@@ -78,12 +75,11 @@ function beliefOf(
     resource,
     untilMs,
     left: Math.max(0, Math.min(1, (untilMs - atMs) / Math.max(1, untilMs - fromMs))),
-    isNew: atMs - (granted?.atMs ?? 0) < SEEN_WITHIN_MS,
     known: votes.length,
     heldOn: nodes.filter(
       ({ name, keys }) =>
         votes.some(({ node }) => node === name) &&
-        keys.some((key) => key.isSeen && key.resource === resource && key.holder === holder),
+        keys.some((key) => key.resource === resource && key.holder === holder),
     ).length,
   };
 }

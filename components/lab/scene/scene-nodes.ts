@@ -12,7 +12,7 @@ interface SceneKey {
   readonly holder: string;
   /** Remaining time, and its share of the TTL; null = no expiry. */
   readonly expiry: { readonly leftMs: number } | null;
-  /** False if the node has granted it after it was last read. */
+  /** False if the node has stored it after it was last read. */
   readonly isSeen: boolean;
 }
 
@@ -29,14 +29,19 @@ export interface SceneNode {
   readonly keys: readonly SceneKey[];
 }
 
-/** Each node as it was last read, with the locks it has granted since. */
+/** Each node as it was last read, with the changes that it has confirmed since. */
 export function nodesAt(past: readonly LabEvent[], atMs: number): readonly SceneNode[] {
   return [...new Map(past.flatMap((event) => (event.kind === "node" ? [[event.node, event]] : []))).values()]
     .map(({ node, state, keys, atMs: seenMs }) => ({
       name: node,
       state,
       troubles: state === "down" ? [] : [...clockTrouble(node, past), ...diskTrouble(node, past)],
-      keys: withGiven(keys.map(keyAt(atMs - seenMs)), state === "down" ? [] : givenSince(node, { seenMs, atMs }, past)),
+      keys: past
+        .filter((event) => state !== "down" && event.atMs > seenMs && atMs - event.atMs < SEEN_WITHIN_MS)
+        .reduce<readonly SceneKey[]>(
+          (now, event) => applyEvent(now, event, node, past),
+          keys.map(keyAt(atMs - seenMs)),
+        ),
     }))
     .sort((a, b) => a.name.localeCompare(b.name));
 }
@@ -49,25 +54,25 @@ function keyAt(laterMs: number) {
   };
 }
 
-/** Locks granted after the last read, if they are recent and not released. */
-function givenSince(
+/** The keys of a node after an event whose effect has not been read yet. */
+function applyEvent(
+  keys: readonly SceneKey[],
+  event: LabEvent,
   node: string,
-  { seenMs, atMs }: { readonly seenMs: number; readonly atMs: number },
   past: readonly LabEvent[],
 ): readonly SceneKey[] {
-  const released = new Set(past.flatMap((event) => (event.kind === "released" ? [event.id] : [])));
-  return past
-    .filter((event) => event.kind === "granted")
-    .filter((event) => event.atMs > seenMs && atMs - event.atMs < SEEN_WITHIN_MS && !released.has(event.id))
-    .filter(({ votes }) => votes.some((vote) => vote.node === node && vote.kind === "granted"))
-    .map(({ resource, holder }) => ({ resource, holder, expiry: null, isSeen: false }));
-}
-
-/** Adds the keys granted since, which replace older ones of the same resource. */
-function withGiven(seen: readonly SceneKey[], given: readonly SceneKey[]): readonly SceneKey[] {
-  const byResource = new Map(seen.map((key) => [key.resource, key]));
-  for (const key of given) if (byResource.get(key.resource)?.holder !== key.holder) byResource.set(key.resource, key);
-  return [...byResource.values()];
+  const store = (resource: string, holder: string | undefined): readonly SceneKey[] => {
+    if (keys.some((key) => key.resource === resource && key.holder === holder)) return keys;
+    const others = keys.filter((key) => key.resource !== resource);
+    return holder === undefined ? others : [...others, { resource, holder, expiry: null, isSeen: false }];
+  };
+  const vote = "votes" in event ? event.votes.find((each) => each.node === node)?.kind : undefined;
+  if (event.kind === "granted" && vote === "granted") return store(event.resource, event.holder);
+  if (event.kind === "operator" && event.node === node && event.outcome === "done")
+    return store(event.resource, event.holder);
+  if (event.kind !== "released" || vote !== "released") return keys;
+  const grant = past.filter((each) => each.kind === "granted").find(({ id }) => id === event.id);
+  return keys.filter(({ holder }) => holder !== grant?.holder);
 }
 
 function clockTrouble(node: string, past: readonly LabEvent[]): readonly Trouble[] {

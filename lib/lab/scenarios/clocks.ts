@@ -172,7 +172,7 @@ async function minority(stage: Stage): Promise<void> {
   );
   await setClocks(stage, wrong, 0);
   await holder.network.mend(others);
-  stage.show(`${NEXT_ACT}. Carol acquires another lock.`, "clocks_restored");
+  stage.show(`${NEXT_ACT}. Carol is next, with another lock.`, "clocks_restored");
 }
 
 async function majority(stage: Stage): Promise<void> {

@@ -60,7 +60,9 @@ export async function restartVoters(stage: Stage, act: RestartAct): Promise<void
   // Killed at once, since it can be a matter of moments which votes are on disk.
   await Promise.all(victims.map((node) => stage.machines.kill(node)));
   const held = await taking;
-  stage.show(`${labClientName(holder.name)} holds the lock on exactly a quorum: ${voters.join(", ")}.`);
+  stage.show(
+    `${labClientName(holder.name)} acquired the lock on exactly a quorum (${voters.join(", ")}). Then ${victims.join(" and ")} crashed.`,
+  );
   for (const node of victims) await restartVoter(stage, node, act);
   await rival.reach(nodes);
   const releaseHeld = async (): Promise<void> => {

@@ -7,6 +7,7 @@ import { blindSpots } from "../../support/fakes/forged-record";
 import { inTurns } from "../../support/in-turns";
 import { clientPids, headlessLab, isAlive } from "../../support/lab/lab";
 import { FORGERIES } from "../../support/lab/lab-forgeries";
+import { findDisagreements } from "../../support/lab/lab-pauses";
 import { troublesOf } from "../../support/lab/lab-verdict";
 
 /** More at a time are too slow for each other. */
@@ -90,6 +91,10 @@ describe("every scenario of the lab, on real processes", () => {
     if (run.events.some(({ kind }) => kind === "left_out")) return;
     expect(openQuestions(run, scenario)).toEqual([]);
     expect(unaskedFaults(run, scenario)).toEqual([]);
+  });
+
+  test.each(Object.values(SCRIPTED))("at each pause of $id, the heading, the cards and the nodes agree", (scenario) => {
+    expect(findDisagreements(runOf(scenario.id), scenario.questions ?? [])).toEqual([]);
   });
 
   test.each([

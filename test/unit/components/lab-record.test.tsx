@@ -108,7 +108,7 @@ describe("the scene", () => {
     const beliefAt = (atMs: number) => sceneOf(RUN, atMs).clients[0]?.beliefs[0];
     expect(beliefAt(100)).toEqual({
       ...{ resource: "orders", untilMs: 6000, left: 1 },
-      ...{ known: 1, heldOn: 0, isNew: true },
+      ...{ known: 1, heldOn: 1 },
     });
     expect(beliefAt(150)).toMatchObject({ untilMs: 6000, heldOn: 1 });
     expect(beliefAt(3050)).toMatchObject({ left: 0.5, heldOn: 0 });
