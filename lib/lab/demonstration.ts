@@ -1,12 +1,13 @@
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as z from "zod";
-import { AppError } from "@/lib/contract";
+import { AppError, type AuditEntry } from "@/lib/contract";
 import { type ClientProcess, type EmbeddedCluster, programFile } from "@/lib/embedded";
 import { asToken } from "@/lib/engine/core";
-import type { Guard } from "@/lib/engine/redis";
+import { fingerprintOf, type Guard } from "@/lib/engine/redis";
 import type { Master } from "@/lib/masters";
 import type { ServiceTask } from "./demonstration-main";
+import { parseRevokes, removeRevoked } from "./demonstration-revoked";
 import type { DemonstrationRoster } from "./demonstration-roster";
 
 const SERVICES: readonly ServiceTask["name"][] = [
@@ -28,6 +29,8 @@ interface DemonstrationOptions {
   readonly embedded: EmbeddedCluster;
   readonly roster: DemonstrationRoster;
   readonly masters: readonly Master[];
+  /** The latest revokes in the audit log, which also has those of the CLI. */
+  readonly listRevokes: () => Promise<readonly AuditEntry[]>;
   /** The restart guard of the console. */
   readonly guard: Guard;
   /** The longest TTL that the console accepts. */
@@ -85,9 +88,11 @@ export class Demonstration {
       this.#isRunning = false;
       clearTimeout(this.#nextCrash);
       for (const client of this.#processes.keys()) client.send({ kind: "stop" });
+      const crashedToken = this.#abandoned?.token;
       await waitBriefly([...this.#processes.values(), this.#releaseAbandoned()]);
       await Promise.all([...this.#processes.keys()].map((client) => client.end()));
       this.#options.roster.retireAll();
+      await waitBriefly([this.#removeRevoked(crashedToken)]);
       this.#notify();
     });
   }
@@ -150,6 +155,16 @@ export class Demonstration {
     if (lock === null) return;
     const request = { resources: lock.resources, token: asToken(lock.token), keepTryingForMs: lock.remainingMs };
     await Promise.all(this.#options.masters.map((master) => master.release(request)));
+  }
+
+  /** A revoke replaces the token, so no release removes the key. The name proves nothing: a user may have the same. */
+  async #removeRevoked(crashedToken: string | undefined): Promise<void> {
+    const { listRevokes, masters, roster } = this.#options;
+    const crashed = crashedToken && fingerprintOf(crashedToken);
+    const own = parseRevokes(await listRevokes()).filter(
+      ({ fingerprint, client }) => fingerprint === crashed || roster.isRetired(client),
+    );
+    await Promise.all(own.map((revoke) => removeRevoked(masters, revoke)));
   }
 
   #notify(): void {

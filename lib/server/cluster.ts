@@ -77,8 +77,11 @@ export function openCluster(
   const isRetired = config.recordId === EMBEDDED_CLUSTER ? roster.isRetired : (): boolean => false;
   // Demonstration clients exit with their console, also when that is killed.
   if (embedded !== null && measures) roster.retireAll();
+  const listRevokes = () => audit.list({ action: "lock.revoked", limit: 500 });
   const demonstration =
-    embedded === null ? null : new Demonstration({ embedded, masters, guard, maxTtlMs, nodeTimeoutMs, roster });
+    embedded === null
+      ? null
+      : new Demonstration({ embedded, masters, guard, maxTtlMs, nodeTimeoutMs, roster, listRevokes });
   const inventory = inventoryOf(config, clocks, {
     masters,
     embedded,

@@ -103,3 +103,28 @@ test("stopping leaves no process, lock, issue or alert, including those of the c
     (await dataOf(callApi("alerts"), alertListSchema)).alerts.filter(({ endedAt }) => endedAt === null);
   await expect.poll(listFiring, POLL).toEqual([]);
 });
+
+test("stopping removes the crashed holder's revoked keys, but no key that a user wrote under its names", {
+  timeout: 60_000,
+}, async () => {
+  await setRunning(true);
+  await expect.poll(countProcesses, POLL).toBe(5);
+  const { nodes } = await readCluster();
+  const onNodes = (...args: string[]) => Promise.all(nodes.map(({ address }) => redisCli(address, ...args)));
+  const findTarget = async (resource: string) => ({ fingerprint: (await readLock(resource)).holder?.fingerprint });
+  const revoke = async (resource: string) =>
+    post(`locks/${resourceIdOf(resource)}/revoke`, { ...(await findTarget(resource)), reason: "test" });
+  await revoke("invoices:2041");
+  const items = [{ resource: "invoices:2042", ...(await findTarget("invoices:2042")) }];
+  await post("locks/bulk/revoke", { items, reason: "test" });
+  await revoke("invoices:2043");
+  const users = ["invoices:2043", "invoices:2044", "invoices:2045"];
+  for (const name of users) await onNodes("SET", name, "f".repeat(40), "PX", "600000");
+  await revoke("invoices:2045");
+  for (const name of ["invoices:2041", "invoices:2042", "invoices:2045"])
+    expect(await onNodes("GET", name)).toEqual(nodes.map(() => expect.stringMatching(/^revoked:/)));
+
+  await setRunning(false);
+  for (const name of INVOICES)
+    await expect.poll(() => onNodes("EXISTS", name), POLL).toEqual(nodes.map(() => (users.includes(name) ? "1" : "0")));
+});
