@@ -53,11 +53,10 @@ function Overview({ cluster, list }: Props): ReactNode {
   const hasLocks = list.confirmed + list.possible + (total?.families ?? 0) > 0;
   const isFirstRun = useIsFirstRun(cluster, hasLocks);
   const isInviting = list.total === 0 && isFirstRun;
-  // The demonstration's first issue comes after a few seconds, and would push the families down.
+  // The demonstration's issues come after a few seconds, and would push the families down.
   const { running } = cluster.demonstration;
-  const [awaitsIssue, setAwaitsIssue] = useState(!running);
-  if (awaitsIssue ? running && hasPanel : !running) setAwaitsIssue(!running);
-  const hasFooter = isInviting === false && !(running && awaitsIssue);
+  const awaitsIssue = running && !hasPanel;
+  const hasFooter = isInviting === false && !awaitsIssue;
   const panel = useRef<HTMLDivElement>(null);
   const [openCount, setOpenCount] = useState(0);
   // The focused entry is now hidden on a phone, and the top of the panel may be off screen.
@@ -79,9 +78,9 @@ function Overview({ cluster, list }: Props): ReactNode {
       </div>
       <UnreadNotice cluster={cluster} />
       <DiscoveryNote cluster={cluster} />
-      {running && awaitsIssue && (
+      {awaitsIssue && (
         <p className="grid min-h-14 place-items-center rounded-xl border border-line bg-panel text-mute md:min-h-52">
-          One of the clients is about to crash.
+          The demonstration's next issue will appear here.
         </p>
       )}
       {hasPanel && (

@@ -60,6 +60,15 @@ async function expectSteadyPages(locks: Page, query: string): Promise<void> {
   expect(Math.max(shifts.overview, shifts.locks)).toBeLessThan(0.1);
 }
 
+test("the Overview holds still while the demonstration starts", async ({ page }) => {
+  await openPage(page, running.url);
+  await page.getByRole("button", { name: "Start demonstration clients" }).click();
+  await page.locator("[data-cause]").nth(2).waitFor({ timeout: 120_000 });
+  const shift = await sumLayoutShifts(page);
+  console.log(`Layout shift ${shift}`);
+  expect(shift).toBeLessThan(0.1);
+});
+
 test("beside the demonstration, the pages hold still and no ended row hides a held lock", async ({ page }) => {
   await running.send("POST", "/api/v1/demonstration", { running: true });
   await expect
