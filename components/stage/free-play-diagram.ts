@@ -6,7 +6,8 @@ import { toneOf } from "../lab/scene/exchange";
 import type { SceneLink } from "../lab/scene/scene-links";
 import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
-import { type FreeClient, RESOURCE } from "./use-free-client";
+import { RENEW_FOR_MS, RESOURCE } from "./stage-lock";
+import type { FreeClient } from "./use-free-client";
 
 export interface FreePlayState {
   readonly cluster: Cluster;
@@ -26,7 +27,7 @@ const STATUSES: Record<FreeClient["outcome"]["kind"], Label> = {
   releasing: { text: "Releasing…" },
   released: { text: "No lock" },
   expired: { text: "Lock expired" },
-  lost: { text: "Lock lost", tone: "bad" },
+  lost: { text: "Lost", tone: "bad" },
   refused: { text: "Refused", tone: "bad" },
   held: { text: "Holds the lock", tone: "ok" },
   failed: { text: "Request failed", tone: "bad" },
@@ -68,7 +69,7 @@ export function describeFreePlay(state: FreePlayState): Label {
     case "released":
       return { text: `${name} released the lock` };
     case "lost":
-      return { text: `${name} had already lost the lock`, tone: "bad" };
+      return { text: `${name} lost the lock${hasQuorum(state) ? "" : ": no quorum to renew it"}`, tone: "bad" };
     case "expired":
       return { text: `${name}'s lock expired` };
     case "failed":
@@ -81,6 +82,10 @@ export function describeFreePlay(state: FreePlayState): Label {
 /** The nodes that can vote for Alice and Bob. */
 function countVoters({ cluster, disconnected }: FreePlayState): number {
   return cluster.voting - cluster.nodes.filter(({ id, voting }) => voting && disconnected.includes(id)).length;
+}
+
+function hasQuorum(state: FreePlayState): boolean {
+  return countVoters(state) >= state.cluster.quorum;
 }
 
 function describeCluster(state: FreePlayState): Label {
@@ -108,7 +113,7 @@ function countVotes({ votes }: AcquireAnswer, { quorum }: Cluster): string {
 function explainRefusal(answer: AcquireAnswer, state: FreePlayState): string {
   const { cluster, clients, disconnected } = state;
   if (cluster.n === 1 && disconnected.length > 0) return "the node is disconnected";
-  if (cluster.n > 1 && countVoters(state) < cluster.quorum) return `no quorum (${countVotes(answer, cluster)})`;
+  if (cluster.n > 1 && !hasQuorum(state)) return `no quorum (${countVotes(answer, cluster)})`;
   const holder = clients.find(({ outcome }) => outcome.kind === "held");
   if (holder !== undefined && answer.votes.some(({ vote }) => vote === "refused")) {
     return `${labClientName(holder.id)} holds the lock`;
@@ -180,11 +185,21 @@ function describeClient(client: FreeClient, nodes: readonly DiagramNode[], state
   if (outcome.kind === "refused" && cluster.n > 1)
     return { ...base, notes: [{ text: countVotes(outcome.answer, cluster) }] };
   if (outcome.kind !== "held") return base;
-  const leftMs = Math.max(0, outcome.validityMs - Math.max(0, nowMs - sinceMs));
-  const notes: Label[] = [{ text: `Validity left ${formatCountdown(leftMs)}` }];
+  const { untilMs, isFailing } = outcome.validity;
+  const leftMs = Math.max(0, untilMs - Math.max(nowMs, sinceMs));
+  const validityShare = Math.min(1, leftMs / outcome.lock.validityMs);
+  const isRenewing = nowMs - sinceMs < RENEW_FOR_MS;
+  if (isRenewing && (isFailing || !hasQuorum(state))) {
+    const text = `Cannot renew: valid for ${Math.ceil(leftMs / 1000)}s more`;
+    return { ...base, status: { text, tone: "risk" }, validityShare };
+  }
+  const notes: Label[] = [
+    { text: `Validity left ${formatCountdown(leftMs)}` },
+    { text: isRenewing ? "Renewing" : `Renewal ended after ${formatDuration(RENEW_FOR_MS)}`, tone: "mute" },
+  ];
   const seenOn = nodes.filter(({ key }) => key?.client === id).length;
   if ((lock?.takenAt ?? 0) > sinceMs && seenOn < cluster.quorum) {
     notes.push({ text: cluster.n > 1 ? `Token on ${seenOn} of ${cluster.n}` : "Token not seen", tone: "risk" });
   }
-  return { ...base, notes, validityShare: leftMs / outcome.validityMs };
+  return { ...base, notes, validityShare };
 }

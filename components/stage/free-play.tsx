@@ -1,5 +1,5 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import { type Cluster, type LabScenarioId, labClientName } from "@/lib/contract";
+import { type Cluster, type ClusterNode, type LabScenarioId, labClientName } from "@/lib/contract";
 import { healFault, setFault, useForbiddenReason, useLock, useOwnTicking } from "@/lib/web";
 import { useClusters } from "../clusters/clusters-context";
 import { QuorumDiagram } from "../lab/diagram/quorum-diagram";
@@ -11,7 +11,8 @@ import styles from "./frame.module.css";
 import { buildFreePlayDiagram, describeFreePlay, type FreePlayState } from "./free-play-diagram";
 import { Headline } from "./headline";
 import { ScenarioMenu } from "./scenario-menu";
-import { RESOURCE, useFreeClient } from "./use-free-client";
+import { freeLock, LOCK_ID, RESOURCE, releaseTokens } from "./stage-lock";
+import { useFreeClient } from "./use-free-client";
 import { useStageKeys } from "./use-stage-keys";
 
 /** The second click of a double click would undo the first. */
@@ -31,7 +32,7 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
   const [disconnected, setDisconnected] = useState<string[]>([]);
   const skipNodes = cluster.embedded ? undefined : disconnected;
   const clients = [useFreeClient("A", skipNodes), useFreeClient("B", skipNodes)];
-  const lock = useLock(encodeURIComponent(RESOURCE)).data;
+  const lock = useLock(LOCK_ID).data;
   const nowMs = useOwnTicking((now) => now);
   const blocked = useBlockedReason(RESOURCE);
   const forbidden = useForbiddenReason("admin");
@@ -39,14 +40,14 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
   const { problem, act } = useAct();
   const clicked = useRef({ id: "", atMs: 0 });
   const changedMs = useChangeTime(`${cluster.voting} ${disconnected.length}`);
+  useReleaseOnLeave(cluster.embedded);
 
   const toggleNode = (id: string, isPause: boolean): void => {
     if (!cluster.embedded) {
       setDisconnected((ids) => (ids.includes(id) ? ids.filter((each) => each !== id) : [...ids, id]));
       return;
     }
-    const process = cluster.nodes.find((node) => node.id === id)?.process;
-    const isHealthy = process?.state === "running" && process.link === "open";
+    const isHealthy = cluster.nodes.some((node) => node.id === id && !hasFault(node));
     act(() => (isHealthy ? setFault(id, isPause ? "pause" : "stop") : healFault(id)));
   };
   const clickNode = (id: string, isPause: boolean): void => {
@@ -56,6 +57,13 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
   };
   const toggleClient = (id: string): void => {
     if (blocked === null) clients.find((client) => client.id === id)?.toggle();
+  };
+  const reset = async (): Promise<void> => {
+    for (const client of clients) client.reset();
+    setDisconnected([]);
+    const faulty = nodesBlocked === null ? cluster.nodes.filter(hasFault) : [];
+    // The nodes come first, since a stopped one would keep its key.
+    await Promise.all(faulty.map(({ id }) => healFault(id))).finally(() => freeLock(cluster.embedded));
   };
   useStageKeys({
     onDigit: (digit, isPause) => {
@@ -90,6 +98,16 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
     <div className={styles.frame}>
       <nav aria-label="Present mode" className={styles.bar}>
         <span>Free play{label !== undefined && `: ${label}`}</span>
+        {blocked === null && (
+          <button
+            type="button"
+            className={styles.quiet}
+            title="Restore the nodes and free the lock"
+            onClick={() => act(reset)}
+          >
+            Reset
+          </button>
+        )}
         <ScenarioMenu onScenario={onScenario} />
         <Link href="/stage?wall=1" className={styles.quiet}>
           Wallboard
@@ -136,6 +154,24 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
       </p>
     </div>
   );
+}
+
+/** Only an embedded node has a process. */
+function hasFault({ process }: ClusterNode): boolean {
+  return process !== null && (process.state !== "running" || process.link !== "open");
+}
+
+/** Alice and Bob exist only while free play is open. A release that a reload has interrupted is repeated. */
+function useReleaseOnLeave(isEmbedded: boolean): void {
+  useEffect(() => {
+    const release = (): void => void releaseTokens(isEmbedded);
+    release();
+    window.addEventListener("pagehide", release);
+    return () => {
+      window.removeEventListener("pagehide", release);
+      release();
+    };
+  }, [isEmbedded]);
 }
 
 /** When the value last changed, monotonic milliseconds. */

@@ -1,86 +1,111 @@
-import { useEffect, useRef, useState } from "react";
-import { type AcquireAnswer, acquireLock, describeError, heldLocks, releaseLock } from "@/lib/web";
+import { useEffect, useEffectEvent, useRef, useState } from "react";
+import { type AcquireAnswer, describeError, readLock } from "@/lib/web";
+import { acquire, LOCK_ID, RENEW_FOR_MS, release, renewWithout, type SkipNodes } from "./stage-lock";
+import { updateValidity, type Validity } from "./validity";
 
-/** Prefixed, so that it cannot collide with an application's lock on external nodes. */
-export const RESOURCE = "redlock-console:stage";
-const TTL_MS = 15_000;
+const READ_EVERY_MS = 1000;
+
+interface Held {
+  readonly kind: "held";
+  readonly answer: AcquireAnswer;
+  readonly lock: NonNullable<AcquireAnswer["lock"]>;
+  readonly validity: Validity;
+}
 
 type Outcome =
   | { readonly kind: "idle" | "acquiring" | "releasing" | "released" | "expired" | "lost" }
   | { readonly kind: "refused"; readonly answer: AcquireAnswer }
-  | { readonly kind: "held"; readonly answer: AcquireAnswer; readonly validityMs: number }
+  | Held
   | { readonly kind: "failed"; readonly message: string };
 
 export interface FreeClient {
   readonly id: string;
   readonly outcome: Outcome;
-  /** Time of the outcome, monotonic milliseconds. */
+  /** Time of the outcome, monotonic milliseconds. A renewal does not change it. */
   readonly sinceMs: number;
   /** Of its latest token, which may outlive the lock on a node that missed the release. */
   readonly fingerprint: string | null;
   /** Releases the lock if the client holds it, otherwise acquires it. */
   readonly toggle: () => void;
+  /** Forgets its outcome and abandons a pending acquire. It releases nothing. */
+  readonly reset: () => void;
 }
 
-/**
- * A client of free play. It acquires a real lock, with its own token.
- *
- * @param skipNodes the nodes that it is disconnected from; undefined where nodes are really stopped
- */
-export function useFreeClient(id: string, skipNodes: string[] | undefined): FreeClient {
-  const [state, setState] = useState<Pick<FreeClient, "outcome" | "sinceMs">>({
-    outcome: { kind: "idle" },
-    sinceMs: 0,
-  });
+const IDLE: Pick<FreeClient, "outcome" | "sinceMs"> = { outcome: { kind: "idle" }, sinceMs: 0 };
+
+/** A client of free play. It acquires a real lock, with its own token, and follows the renewals. */
+export function useFreeClient(id: string, skipNodes: SkipNodes): FreeClient {
+  const [{ outcome, sinceMs }, setState] = useState(IDLE);
   const [fingerprint, setFingerprint] = useState<string | null>(null);
-  const { outcome, sinceMs } = state;
   const request = useRef<AbortController | null>(null);
   useEffect(() => () => request.current?.abort(), []);
-  useEffect(() => {
-    if (outcome.kind !== "held") return;
-    const endMs = sinceMs + outcome.validityMs;
-    const timer = setTimeout(() => {
-      if (outcome.answer.lock !== null) heldLocks.forget(outcome.answer.lock.token);
-      setState({ outcome: { kind: "expired" }, sinceMs: endMs });
-    }, endMs - performance.now());
-    return () => clearTimeout(timer);
-  }, [outcome, sinceMs]);
-
-  // Leaving free play releases its locks on all nodes. If that fails, they expire with their TTL.
-  const canSkip = skipNodes !== undefined;
-  const tokens = useRef(new Set<string>());
-  useEffect(
-    () => () => {
-      const locks = heldLocks.get().filter(({ token }) => tokens.current.has(token));
-      void Promise.allSettled(locks.map((lock) => releaseLock(lock, canSkip ? [] : undefined)));
-    },
-    [canSkip],
-  );
-
   const show = (next: Outcome): void => setState({ outcome: next, sinceMs: performance.now() });
-  const acquire = async (): Promise<Outcome> => {
+  const held = outcome.kind === "held" ? outcome : null;
+  const token = held?.lock.token;
+
+  const onReading = useEffectEvent((lock: Parameters<typeof updateValidity>[2]): void => {
+    if (held === null) return;
+    const nowMs = performance.now();
+    const validity = updateValidity(held.validity, held.lock.fingerprint, lock, nowMs);
+    if (validity !== null) {
+      setState((state) => (state.outcome === held ? { ...state, outcome: { ...held, validity } } : state));
+      return;
+    }
+    show({ kind: nowMs - sinceMs < RENEW_FOR_MS ? "lost" : "expired" });
+    // Failed renewals have extended the keys on the remaining nodes. If the release fails too, they expire.
+    release(held.lock.token, skipNodes).catch(() => undefined);
+  });
+  useEffect(() => {
+    if (token === undefined) return;
+    let isCurrent = true;
+    const read = async (): Promise<void> => {
+      const lock = await readLock(LOCK_ID).catch(() => null);
+      if (!isCurrent) return;
+      onReading(lock);
+      timer = setTimeout(read, READ_EVERY_MS);
+    };
+    let timer = setTimeout(read, READ_EVERY_MS);
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [token]);
+
+  // The nodes that the console skips when it renews.
+  const skipped = useRef(skipNodes);
+  useEffect(() => {
+    if (token === undefined || skipNodes === undefined || skipNodes === skipped.current) return;
+    skipped.current = skipNodes;
+    // If the console cannot be reached, the page already says so.
+    renewWithout(token, skipNodes).catch(() => undefined);
+  }, [token, skipNodes]);
+
+  const tryAcquire = async (signal: AbortSignal): Promise<Outcome> => {
     show({ kind: "acquiring" });
-    request.current = new AbortController();
-    const body = { resources: [RESOURCE], ttlMs: TTL_MS, waitMs: 0, keepAlive: false, fencing: false, skipNodes };
-    const answer = await acquireLock(body, request.current.signal);
-    if (answer.lock === null) return { kind: "refused", answer };
-    tokens.current.add(answer.lock.token);
-    setFingerprint(answer.lock.fingerprint);
-    return { kind: "held", answer, validityMs: answer.lock.validityMs };
+    skipped.current = skipNodes;
+    const answer = await acquire(skipNodes, signal);
+    const { lock } = answer;
+    if (lock === null) return { kind: "refused", answer };
+    setFingerprint(lock.fingerprint);
+    return { kind: "held", answer, lock, validity: { untilMs: performance.now() + lock.validityMs, isFailing: false } };
   };
-  const release = async (): Promise<Outcome> => {
+  const tryRelease = async ({ lock }: Held): Promise<Outcome> => {
     show({ kind: "releasing" });
-    const lock = heldLocks.get().find((held) => held.fingerprint === fingerprint);
-    if (lock === undefined) return { kind: "idle" };
-    const { outcome: kind } = await releaseLock(lock, skipNodes);
+    const kind = (await release(lock.token, skipNodes))?.outcome ?? "idle";
     if (kind !== "unknown") return { kind };
     return { kind: "failed", message: "Release not confirmed. Remaining keys expire with their TTL." };
   };
   const toggle = (): void => {
     if (outcome.kind === "acquiring" || outcome.kind === "releasing") return;
-    (outcome.kind === "held" ? release() : acquire()).then(show, (cause: unknown) => {
-      show({ kind: "failed", message: describeError(cause) });
-    });
+    request.current = new AbortController();
+    const { signal } = request.current;
+    void (held === null ? tryAcquire(signal) : tryRelease(held))
+      .catch((cause: unknown): Outcome => ({ kind: "failed", message: describeError(cause) }))
+      .then((next) => signal.aborted || show(next));
   };
-  return { id, outcome, sinceMs, fingerprint, toggle };
+  const reset = (): void => {
+    request.current?.abort();
+    setState(IDLE);
+  };
+  return { id, outcome, sinceMs, fingerprint, toggle, reset };
 }

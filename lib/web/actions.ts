@@ -20,9 +20,9 @@ export async function acquireLock(body: Sent<"POST /locks">["body"], signal: Abo
   return answer;
 }
 
-export async function extendLock(lock: HeldLock) {
+export async function extendLock(lock: HeldLock, skipNodes?: string[]) {
   const { id, token, ttlMs, resources } = lock;
-  const body = { token, ttlMs, resources: [...resources] };
+  const body = { token, ttlMs, resources: [...resources], skipNodes };
   const answer = await change("POST /locks/{id}/extend", { params: { id }, body }, id);
   if (answer.outcome === "extended") {
     const wantedUntil = Math.max(lock.wantedUntil ?? 0, Date.now() + answer.validityMs);
@@ -34,7 +34,12 @@ export async function extendLock(lock: HeldLock) {
 /** Releases a lock of this tab. The token is kept if the outcome is unknown. */
 export async function releaseLock({ id, token, resources }: HeldLock, skipNodes?: string[]) {
   const body = { token, resources: [...resources], skipNodes };
-  const answer = await change("POST /locks/{id}/release", { params: { id }, body }, id);
+  // Browsers limit the size of a request that outlives its page.
+  const answer = await change(
+    "POST /locks/{id}/release",
+    { params: { id }, body, keepalive: resources.length === 1 },
+    id,
+  );
   if (answer.outcome !== "unknown") heldLocks.forget(token);
   return answer;
 }

@@ -28,6 +28,8 @@ interface Options {
   readonly extraTimeoutMs?: number;
   /** Aborts the request. The server then stops waiting for the lock. */
   readonly signal?: AbortSignal;
+  /** The request is completed even if the page closes. */
+  readonly keepalive?: boolean;
   /** For the page that shows all clusters. Other pages address their own cluster. */
   readonly cluster?: string;
 }
@@ -77,12 +79,14 @@ async function request(
     body,
     extraTimeoutMs = 0,
     signal,
+    keepalive,
   }: Options & { readonly method?: string; readonly body?: unknown } = {},
 ): Promise<unknown> {
   const timeout = AbortSignal.timeout(TIMEOUT_MS + extraTimeoutMs);
   const response = await send(path, {
     method,
     cache: "no-store",
+    keepalive,
     signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
     ...(body === undefined ? {} : { body: JSON.stringify(body), headers: { "content-type": "application/json" } }),
   });

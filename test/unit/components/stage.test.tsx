@@ -2,11 +2,21 @@ import { act, fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, it, vi } from "vitest";
 import { FreePlay } from "@/components/stage/free-play";
 import { Play } from "@/components/stage/play";
+import { updateValidity } from "@/components/stage/validity";
 import { Wallboard } from "@/components/stage/wallboard";
 import type { LabRun } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { FakeEventSource } from "../../support/fakes/fake-event-source";
-import { causeList, causeOf, clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
+import {
+  causeList,
+  causeOf,
+  clusterNode,
+  clusterOf,
+  HELD_SPECS,
+  lockDetail,
+  lockView,
+  NODE_IDS,
+} from "../../support/fakes/view-fixtures";
 import { LAB, RUN } from "../../support/lab/lab-page";
 
 afterEach(clearBrowser);
@@ -169,4 +179,23 @@ it("a presented run asks for predictions, and does not claim the expected result
 it("a presented sandbox has its commands", async () => {
   await present({ ...RUN, scenario: "sandbox", state: "playing" }, "?scenario=sandbox");
   expect(screen.getByRole("region", { name: "Commands" })).toBeTruthy();
+});
+
+it("a holder keeps its lock if a renewal succeeds in time, and loses it when its validity ends", () => {
+  const view = lockView("held", HELD_SPECS);
+  const fingerprint = view.holder?.fingerprint ?? "";
+  const renewed = (validityMs: number, failing: { extensionFailing?: true }) => {
+    const renewal = { fingerprint, validityMs };
+    return lockDetail(view, { ownedByConsole: { keepAlive: true, resources: [], note: null, renewal, ...failing } });
+  };
+  const failing = { untilMs: 9000, isFailing: true };
+  const before = { untilMs: 9000, isFailing: false };
+  expect(updateValidity(before, fingerprint, renewed(8000, { extensionFailing: true }), 1000)).toEqual(failing);
+  expect(updateValidity(failing, fingerprint, renewed(14_000, {}), 8000)).toEqual({
+    untilMs: 22_000,
+    isFailing: false,
+  });
+  expect(updateValidity(failing, fingerprint, null, 8999)).toEqual(failing);
+  expect(updateValidity(failing, fingerprint, null, 9000)).toBeNull();
+  expect(updateValidity(before, "another", renewed(14_000, {}), 1000)).toBeNull();
 });

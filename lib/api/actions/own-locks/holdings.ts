@@ -66,7 +66,9 @@ export class Holdings {
       const endsInMs = keepAliveUntil === null ? null : Math.max(0, Math.round(keepAliveUntil - systemClock.now()));
       const end = endsInMs === null ? {} : { keepAliveEndsInMs: endsInMs };
       const failing = keepAlive?.isFailing() ? { extensionFailing: true as const } : {};
-      return { keepAlive: keepAlive !== null, resources: [...lock.resources], note, ...end, ...failing };
+      const hold = { fingerprint: fingerprintOf(lock.token), validityMs: Math.floor(lock.remaining()) };
+      const renewal = keepAlive === null ? {} : { renewal: hold };
+      return { keepAlive: keepAlive !== null, resources: [...lock.resources], note, ...end, ...failing, ...renewal };
     }
     return null;
   }

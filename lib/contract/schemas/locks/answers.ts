@@ -457,6 +457,14 @@ export const lockDetailSchema = lockSchema
           .optional()
           .describe("Time left until the console stops extending the lock (ms); absent without such a limit."),
         extensionFailing: z.literal(true).optional().describe("The latest extension was not confirmed by a quorum."),
+        renewal: z
+          .strictObject({
+            fingerprint: z.string().describe("Short hash of the token that the console extends."),
+            validityMs: remainingMs.describe("Time left for which its holder may rely on the lock (ms)."),
+          })
+          .meta({ title: "ConsoleRenewal" })
+          .optional()
+          .describe("The hold that the console extends; absent without `keepAlive`."),
       })
       .nullable()
       .describe("Details of a lock that this console holds itself; otherwise null."),
