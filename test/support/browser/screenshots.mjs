@@ -1,11 +1,12 @@
 // Takes the screenshots for the README and the manual, on its own console with demonstration clients.
-// Run it with `npm run screenshots`; the pictures land in public/screenshots.
+// Run it with `npm run screenshots`; the pictures land in public/screenshots. `-- animation` records only the animation.
 import { spawn } from "node:child_process";
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { chromium } from "@playwright/test";
+import sharp from "sharp";
 import { requireProgram } from "../../../lib/setup/programs/find.mjs";
 
 const PORT = process.env.PORT ?? "3987";
@@ -13,6 +14,8 @@ const URL = `http://127.0.0.1:${PORT}`;
 const FOLDER = new globalThis.URL("../../../public/screenshots/", import.meta.url).pathname;
 /** How long the demonstration runs on, so that Insights and the Overview have a trend to show. */
 const TREND_MS = 240_000;
+const ANIMATION_BYTES_MAX = 1_000_000;
+const FRAME_EVERY_MS = 1000;
 const ARGS = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking"];
 
 async function send(method, path, body) {
@@ -78,6 +81,48 @@ async function showContention(page) {
   await wait(500); // let the nodes' keys arrive
 }
 
+/** Alice renews with two nodes stopped. After the third, her validity runs out, and Bob is refused. */
+async function recordQuorumLoss(page) {
+  await page.setViewportSize({ width: 1280, height: 720 });
+  await page.goto(`${URL}/stage`);
+  await page.getByRole("button", { name: "Reset" }).click();
+  await page
+    .getByRole("button", { name: /^Node .: free/ })
+    .nth(4)
+    .waitFor();
+  await page.mouse.move(0, 0);
+  const frames = [];
+  const film = async (count) => {
+    for (let frame = 0; frame < count; frame += 1) {
+      const [picture] = await Promise.all([page.screenshot({ animations: "disabled" }), wait(FRAME_EVERY_MS)]);
+      frames.push(picture);
+    }
+  };
+  const press = async (key, headline, count) => {
+    await page.keyboard.press(key);
+    await page.getByRole("heading", { level: 1, name: headline }).waitFor();
+    await film(count);
+  };
+  await press("a", "Alice acquired", 2);
+  await press("5", "4 of 5", 2);
+  // Long enough for the first renewal, after 10s.
+  await press("4", "3 of 5", 9);
+  await press("3", "Quorum lost", 1);
+  const alice = page.getByRole("listitem", { name: "Alice" });
+  await alice.getByText("Cannot renew").waitFor();
+  for (let frame = 0; frame < 30 && (await alice.getByText("Cannot renew").isVisible()); frame += 1) await film(1);
+  await alice.getByText("Lost", { exact: true }).waitFor();
+  await film(2);
+  await press("b", "Bob was refused", 4);
+  const animation = await sharp(frames, { join: { animated: true } })
+    .gif({ delay: frames.map(() => FRAME_EVERY_MS), dither: 0, interFrameMaxError: 4 })
+    .toBuffer();
+  if (animation.length >= ANIMATION_BYTES_MAX)
+    throw new Error(`the animation has ${animation.length} bytes: too large`);
+  await writeFile(join(FOLDER, "quorum-loss.gif"), animation);
+  console.log("public/screenshots/quorum-loss.gif");
+}
+
 async function testConnection(page) {
   const port = String(Number(PORT) + 1);
   const settings = ["--bind", "127.0.0.1", "--save", "", "--maxmemory", "64mb", "--maxmemory-policy", "volatile-lru"];
@@ -97,26 +142,9 @@ async function testConnection(page) {
   }
 }
 
-const dataFolder = await mkdtemp(join(tmpdir(), "redlock-console-screenshots-"));
-const child = spawn(process.execPath, ["lib/setup/main.mjs", "start"], {
-  env: { ...process.env, PORT, REDLOCK_DATA_DIR: dataFolder },
-  stdio: ["ignore", "ignore", "inherit"],
-});
-try {
-  await ready();
-  await mkdir(FOLDER, { recursive: true });
+async function takeScreenshots(tab) {
   await send("POST", "/api/v1/demonstration", { running: true });
   const stuck = await findStuckLock();
-  const browser = await chromium.launch({
-    executablePath: requireProgram("chromium"),
-    args: ARGS,
-  });
-  const tab = await browser.newPage({
-    colorScheme: "light",
-    viewport: { width: 1280, height: 860 },
-    reducedMotion: "reduce",
-  });
-  tab.setDefaultTimeout(120_000);
   await photograph(tab, "locks-light", "/locks?q=-invoices:204");
   await photograph(tab, "dialog-light", "/locks", openForceExpire);
   await photograph(tab, "lock-light", `/locks/${stuck}`);
@@ -149,6 +177,28 @@ try {
   await send("POST", "/api/v1/demonstration", { running: false });
   await photograph(tab, "connect-light", "/locks", testConnection);
   await photograph(tab, "present-light", "/stage", showContention);
+}
+
+const dataFolder = await mkdtemp(join(tmpdir(), "redlock-console-screenshots-"));
+const child = spawn(process.execPath, ["lib/setup/main.mjs", "start"], {
+  env: { ...process.env, PORT, REDLOCK_DATA_DIR: dataFolder },
+  stdio: ["ignore", "ignore", "inherit"],
+});
+try {
+  await ready();
+  await mkdir(FOLDER, { recursive: true });
+  const browser = await chromium.launch({
+    executablePath: requireProgram("chromium"),
+    args: ARGS,
+  });
+  const tab = await browser.newPage({
+    colorScheme: "light",
+    viewport: { width: 1280, height: 860 },
+    reducedMotion: "reduce",
+  });
+  tab.setDefaultTimeout(120_000);
+  if (process.argv[2] !== "animation") await takeScreenshots(tab);
+  await recordQuorumLoss(tab);
   await browser.close();
 } finally {
   child.kill("SIGTERM");
