@@ -94,7 +94,7 @@ export { type MatchesStep, useMatchesRun } from "./use-matches-run";
 export { addNote, endNote, useNotes } from "./use-notes";
 export { useProcessSearch } from "./use-process-search";
 export { useReview } from "./use-review";
-export { deleteRule, isApplyingOwnRule, loadRulePreview, saveRule, useRulePreview, useRules } from "./use-rules";
+export { deleteRule, loadRulePreview, saveRule, useRulePreview, useRules } from "./use-rules";
 export { type SearchText, useSearchText, useSettled } from "./use-search-text";
 export { useStableOrder } from "./use-stable-order";
 export { useSteadyRows } from "./use-steady-rows";
