@@ -27,6 +27,16 @@ export function useRowTimes(lock: Timed<LockState>): RowTimes {
   return { heldFor, barStep: Number(step), freeIn };
 }
 
+/** The TTL of the lock's key on each node, in the order of `lock.nodes`. */
+export function useKeyTtls(lock: Timed<LockState>): readonly string[] {
+  return useTicking((now) => {
+    const endMs = ageOf(lock, now - (now % STEP_MS) + STEP_MS);
+    return lock.nodes
+      .map(({ remainingMs }) => (remainingMs === null ? "no TTL" : formatSeconds(remainingMs - endMs)))
+      .join("|");
+  }).split("|");
+}
+
 export function useSeenFor(lock: Timed<LockState>): string {
   return useTicking((now) => formatSeconds(seenForMs(lock) + ageOf(lock, now - (now % STEP_MS))));
 }

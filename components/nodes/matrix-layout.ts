@@ -1,5 +1,4 @@
 import { type CSSProperties, useMemo } from "react";
-import { measurePips } from "../locks/pips";
 import { useMedia } from "../ui/use-media";
 
 /** More nodes than this take further lines in a stacked row. */
@@ -31,7 +30,7 @@ const SINGLE_LINE = {
   row: "",
   name: "w-[22%] xl:w-[27%] shrink-0 pr-2 pl-4",
   node: "min-w-0 flex-1 px-0.5 text-center xl:in-data-row:text-left",
-  votes: "w-[calc(3.25rem+var(--pips))] shrink-0 pl-2",
+  votes: "w-20 shrink-0 pl-4",
   validity: "w-24 shrink-0 px-2",
   actions: "w-52 shrink-0 pr-3",
 };
@@ -42,8 +41,7 @@ const STACKED = {
   row: "flex-wrap content-evenly px-2",
   name: "basis-full px-1",
   node: "min-w-0 basis-[calc(100%/var(--columns))] px-0.5 text-center",
-  // The line above it has the same squares.
-  votes: "flex-1 px-1 [&_[role=img]]:hidden",
+  votes: "flex-1 px-1",
   validity: "w-22 px-1",
   actions: "ml-auto",
 };
@@ -53,10 +51,7 @@ export function useMatrixLayout(nodeCount: number): MatrixLayout {
   const isStacked = useMedia(`not all and (min-width: ${Math.max(64, 42.5 + 4.25 * nodeCount)}rem)`);
   return useMemo(() => {
     const lines = Math.ceil(nodeCount / STACKED_COLUMNS_MAX);
-    const variables = {
-      "--columns": Math.min(nodeCount, STACKED_COLUMNS_MAX),
-      "--pips": `${measurePips(nodeCount)}px`,
-    } as CSSProperties;
+    const variables = { "--columns": Math.min(nodeCount, STACKED_COLUMNS_MAX) } as CSSProperties;
     if (!isStacked) return { ...SINGLE_LINE, isStacked, variables, rowPx: SINGLE_LINE_PX };
     const rowPx = STACKED_BASE_PX + lines * STACKED_NODES_PX;
     return { ...STACKED, head: lines === 1 ? STICKY : "", isStacked, variables, rowPx };

@@ -1,13 +1,12 @@
 import { memo, type ReactNode } from "react";
-import type { LockState, Reading } from "@/lib/contract";
+import type { LockState } from "@/lib/contract";
 import type { Gone, Timed } from "@/lib/web";
 import { RowActions } from "../locks/list/row-actions";
 import { GONE_WORDS } from "../locks/list/rows";
 import { HeldFor, ResourceLink } from "../locks/lock-cells";
 import { StatusLabel } from "../locks/lock-status";
-import { getPipFill, LockPips, Pip, tokensOf } from "../locks/pips";
-import { useRowTimes } from "../locks/row-times";
-import { TimeLeft } from "../ui/time-left";
+import { getPipFill, Pip, tokensOf } from "../locks/pips";
+import { useKeyTtls, useRowTimes } from "../locks/row-times";
 import type { MatrixLayout } from "./matrix-layout";
 
 /** What a row needs to know of a node. */
@@ -58,11 +57,13 @@ function LockCells({
   columns,
   layout,
 }: Pick<Props, "columns" | "layout"> & { readonly lock: Timed<LockState> }): ReactNode {
+  const ttls = useKeyTtls(lock);
   const tokens = tokensOf(lock.nodes, lock.holder?.fingerprint ?? null);
   return (
     <>
       {columns.map(({ id, outage }) => {
-        const reading = lock.nodes.find(({ node }) => node === id);
+        const at = lock.nodes.findIndex(({ node }) => node === id);
+        const reading = lock.nodes[at];
         return (
           <td
             key={id}
@@ -72,14 +73,20 @@ function LockCells({
             {reading !== undefined && (
               <>
                 <Pip reading={reading} fill={getPipFill(lock)} rank={tokens.indexOf(reading.fingerprint ?? "")} />
-                <KeyText reading={reading} outage={outage} takenAt={lock.takenAt} />
+                {reading.reading === "token" ? (
+                  <span role="timer" aria-live="off" className={KEY_TEXT}>
+                    {ttls[at]}
+                  </span>
+                ) : (
+                  <span className={`${KEY_TEXT} text-mute`}>{outage ?? KEYLESS[reading.reading]}</span>
+                )}
               </>
             )}
           </td>
         );
       })}
-      <td className={`${layout.votes} whitespace-nowrap`}>
-        <LockPips lock={lock} />
+      <td className={`${layout.votes} tabular-nums`}>
+        {lock.votes} of {lock.nodes.length}
       </td>
       <td className={layout.validity}>
         <Validity lock={lock} />
@@ -97,17 +104,5 @@ function Validity({ lock }: { readonly lock: Timed<LockState> }): ReactNode {
 
 const KEYLESS = { free: "no key", unknown: "not read", foreign: "other data" } as const;
 
-type KeyProps = Pick<NodeColumn, "outage"> & { readonly reading: Reading; readonly takenAt: number | null };
-
-/** It has a fixed width, so that the squares of a column line up and do not move as the time runs. */
-function KeyText({ reading, outage, takenAt }: KeyProps): ReactNode {
-  return (
-    <span className="min-w-13 whitespace-nowrap">
-      {reading.reading === "token" ? (
-        <TimeLeft remainingMs={reading.remainingMs} takenAt={takenAt} />
-      ) : (
-        <span className="text-mute">{outage ?? KEYLESS[reading.reading]}</span>
-      )}
-    </span>
-  );
-}
+/** A fixed width, so that the squares of a column line up and do not move as the time runs. */
+const KEY_TEXT = "min-w-13 whitespace-nowrap";

@@ -1,10 +1,9 @@
-import { type ReactNode, useLayoutEffect, useMemo, useRef, useState } from "react";
+import { type ReactNode, useLayoutEffect, useMemo, useState } from "react";
 import { type Cluster, type ClusterNode, countOf, type ListFilter, listQuery, mayLackLocks } from "@/lib/contract";
 import { type Timed, useCalmPage, useLocks, useSearchText } from "@/lib/web";
 import { useDrawnRows } from "../locks/list/drawn-rows";
 import { ScanStatus, SearchBox } from "../locks/list/list-controls";
-import type { ListRows } from "../locks/list/rows";
-import { useListRows } from "../locks/list/use-list-rows";
+import { type List, useListRows } from "../locks/list/use-list-rows";
 import { useListWindow } from "../locks/list/use-list-window";
 import { WithheldSearch } from "../locks/withheld-search";
 import { PanelWaiting } from "../ui/panel";
@@ -31,7 +30,12 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen, children }: Props):
   const { shown, onRange } = useListWindow(listQuery(filter));
   const state = useLocks(filter, shown);
   const page = useCalmPage(state.data);
-  const { rows, container, refreshButton, tooltip } = useListRows({ page, filter, hasSelection: false, onRange });
+  const { rows, container, refreshButton, tooltip } = useListRows<HTMLTableSectionElement>({
+    page,
+    filter,
+    hasSelection: false,
+    onRange,
+  });
   const layout = useMatrixLayout(nodes.length);
   const headerPx = useHeaderHeight();
   const isComplete = page !== undefined && !mayLackLocks(page.scan);
@@ -48,14 +52,17 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen, children }: Props):
         {refreshButton}
         <WithheldSearch search={search} />
       </div>
-      <div {...container} aria-busy={state.isPending} className="rounded-xl border border-line bg-panel">
+      <div aria-busy={state.isPending} className="rounded-xl border border-line bg-panel">
         <table
           aria-label="The TTL of each lock's key on each node"
           aria-rowcount={rows.total + 2}
           className={layout.table}
           style={layout.variables}
         >
-          <thead style={{ top: headerPx }} className={`z-10 block rounded-t-xl bg-panel shadow-[0_1px_var(--line)] ${layout.head}`}>
+          <thead
+            style={{ top: headerPx }}
+            className={`z-10 block rounded-t-xl bg-panel shadow-[0_1px_var(--line)] ${layout.head}`}
+          >
             <tr aria-rowindex={1} className={`flex ${layout.headRow}`}>
               <ColumnHead className={layout.name} layout={layout}>
                 Lock
@@ -88,7 +95,7 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen, children }: Props):
               </td>
             </tr>
           </tbody>
-          <LockRows rows={rows} nodes={nodes} layout={layout} />
+          <LockRows container={container} rows={rows} nodes={nodes} layout={layout} />
         </table>
         <div className="border-line border-t px-4 py-2.5 empty:hidden">
           {state.kind !== "ready" && <PanelWaiting state={state} what="locks" />}
@@ -129,14 +136,17 @@ function ColumnHead({ className, layout, children }: HeadProps): ReactNode {
   );
 }
 
-type RowsProps = { readonly rows: ListRows; readonly nodes: readonly ClusterNode[]; readonly layout: MatrixLayout };
+type RowsProps = Pick<List<HTMLTableSectionElement>, "rows" | "container"> & {
+  readonly nodes: readonly ClusterNode[];
+  readonly layout: MatrixLayout;
+};
 
-function LockRows({ rows, nodes, layout }: RowsProps): ReactNode {
-  const body = useRef<HTMLTableSectionElement>(null);
+/** Only a pointer in here holds the rows still, so that they follow a click on a node's Stop or Start. */
+function LockRows({ rows, container, nodes, layout }: RowsProps): ReactNode {
   const columns = useNodeColumns(nodes);
   return (
-    <tbody ref={body} style={{ height: rows.total * layout.rowPx }} className="relative block">
-      {useDrawnRows(rows, body, layout.rowPx).map(({ index, key, lock }) => (
+    <tbody {...container} style={{ ...container.style, height: rows.total * layout.rowPx }} className="relative block">
+      {useDrawnRows(rows, container.ref, layout.rowPx).map(({ index, key, lock }) => (
         <MatrixRow
           key={key}
           index={index}

@@ -69,7 +69,10 @@ export function describeFreePlay(state: FreePlayState): Label {
     case "released":
       return { text: `${name} released the lock` };
     case "lost":
-      return { text: `${name} lost the lock${hasQuorum(state) ? "" : ": no quorum to renew it"}`, tone: "bad" };
+      return {
+        text: `${name} lost the lock${hasQuorum(state) ? ": too few nodes renewed it" : ": no quorum to renew it"}`,
+        tone: "bad",
+      };
     case "expired":
       return { text: `${name}'s lock expired` };
     case "failed":

@@ -176,7 +176,7 @@ function describeSetup(status: MasterStatus, isSingleServer: boolean): { faults:
 }
 
 const RESTART_ADVICE =
-  "Restart it with its data to keep its locks. An empty restart is safe only for clients with the restart guard, which quarantines the node until the lost locks have expired.";
+  "A node keeps its locks only if it restarts with its data. An empty restart is safe only for clients with the restart guard, which quarantines the node until the lost locks have expired.";
 
 /** What is wrong with a node. A fault that an operator caused replaces its symptoms. */
 function faultsOf(found: readonly string[], process: ProcessView["state"] | null): string[] {

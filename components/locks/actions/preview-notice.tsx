@@ -30,7 +30,7 @@ function describeChange({ outcome, isInDoubt, error, reason }: BulkReport): read
   if (isInDoubt)
     return [
       "This may be a new hold",
-      "A client wrote to the key after the preview, or the console could not watch it. It cannot tell whether the lock has a new holder.",
+      "A client wrote to the key after the preview, or the console could not watch it. It cannot tell a renewal from a new hold. In both cases a holder may be working: stop it first.",
     ];
   if (outcome === "gone") return ["This hold has ended", "The key no longer exists. Nothing was changed."];
   if (outcome === "changed")

@@ -42,7 +42,7 @@ export function LocksList({
   children,
 }: Props) {
   const isNarrow = useIsNarrow();
-  const list = useListRows({ page, filter, hasSelection: selection.items.size > 0, onRange });
+  const list = useListRows<HTMLDivElement>({ page, filter, hasSelection: selection.items.size > 0, onRange });
   const { rows, gone, total } = list.rows;
   const withLibrary = useMemo(() => listWithLibrary(rows), [rows]);
   const all = useSelectAll({ filter, page, rows: rows.filter(({ id }) => !gone.has(id)), selection });

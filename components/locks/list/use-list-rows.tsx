@@ -1,4 +1,4 @@
-import { type ComponentProps, type PointerEvent, type ReactNode, useEffect, useRef } from "react";
+import { type HTMLAttributes, type PointerEvent, type ReactNode, type RefObject, useEffect, useRef } from "react";
 import { countOf, type ListFilter, listQuery } from "@/lib/contract";
 import { type LockPage, type Screen, useSteadyRows } from "@/lib/web";
 import { Button } from "../../ui/button";
@@ -15,10 +15,10 @@ interface Options {
   readonly onRange: (screen: Screen, shift: number) => void;
 }
 
-interface List {
+export interface List<Container> {
   readonly rows: ListRows;
   /** For the element around the rows. */
-  readonly container: ComponentProps<"div">;
+  readonly container: HTMLAttributes<Container> & { readonly ref: RefObject<Container | null> };
   /** Shows the locks that have no row yet, and removes the ended ones. */
   readonly refreshButton: ReactNode;
   /** Explains the status under the pointer. */
@@ -26,8 +26,13 @@ interface List {
 }
 
 /** The rows of a long list of locks. They hold still while the user may be about to act on one. */
-export function useListRows({ page, filter, hasSelection, onRange }: Options): List {
-  const list = useRef<HTMLDivElement>(null);
+export function useListRows<Container extends HTMLElement>({
+  page,
+  filter,
+  hasSelection,
+  onRange,
+}: Options): List<Container> {
+  const list = useRef<Container>(null);
   const screen = useRef<Screen>({ first: 0, last: 0 });
   const touchedAt = useRef<number | null>(null);
   const { rows, offset, gone, keys, total, waiting, shift, refresh } = useSteadyRows(page, filter, () => {
@@ -85,7 +90,7 @@ export function useListRows({ page, filter, hasSelection, onRange }: Options): L
 }
 
 /** Scrolls to the top when the filter or the order changes. */
-function useTopOfList(list: React.RefObject<HTMLElement | null>, asked: string): void {
+function useTopOfList(list: RefObject<HTMLElement | null>, asked: string): void {
   const before = useRef(asked);
   useEffect(() => {
     if (before.current === asked) return;

@@ -30,7 +30,6 @@ test("on Nodes alone: a quorum survives two stopped nodes but not three, and a l
       page.getByRole("button", { name: `${label} node ${node}`, exact: true }).click();
     const readVotes = (name: string) =>
       row(name)
-        .getByRole("img")
         .locator("[data-pip]")
         .evaluateAll((marks) => marks.map((mark) => mark.getAttribute("data-pip")).join(" "));
 
