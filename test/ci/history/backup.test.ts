@@ -16,7 +16,16 @@ import { sql } from "kysely";
 import { expect, test } from "vitest";
 import { readState } from "@/lib/alerts/state";
 import { createHold, type DoubleHolder, type HoldRecord, maskIds, type PatternStats, type Rule } from "@/lib/contract";
-import { createBackup, Notes, readValue, restoreBackup, Sessions, Store, StoredRules, type StorePlace } from "@/lib/database";
+import {
+  createBackup,
+  Notes,
+  readValue,
+  restoreBackup,
+  Sessions,
+  Store,
+  StoredRules,
+  type StorePlace,
+} from "@/lib/database";
 import { withConnection } from "@/lib/database/database";
 import { readDeletions } from "@/lib/database/deletions";
 import { readSchemaVersion } from "@/lib/database/migrator";
