@@ -43,6 +43,7 @@ export class Inventory {
   readonly record: RecordExchange;
   readonly freshness: CatchUp;
   readonly shared: SharedWork;
+  readonly scheduler: Parts["scheduler"];
   readonly progress: Parts["progress"];
   readonly clients: Parts["clients"];
   readonly tracing: Pick<Parts["tracing"], "describe" | "listen">;
@@ -84,6 +85,7 @@ export class Inventory {
     });
     this.keys = new KeyHistory({ clock: options.clock, mirror, store, holders, traces });
     this.record = new RecordExchange(parts);
+    this.scheduler = parts.scheduler;
     this.progress = parts.progress;
     this.clients = clients;
     this.tracing = tracing;

@@ -58,6 +58,7 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
     onResendFailure: (webhook, reason) =>
       log("warn", "Cannot re-send firing alerts to Alertmanager.", { cluster: id, webhook, reason }),
     async facts(stored) {
+      await parts.inventory.scheduler.waitForTurn("changes");
       if (!parts.rules.isLoaded) rulesApplyAt = clock.now() + RULES_SETTLE_MS;
       const areRulesMissing = clock.now() < rulesApplyAt;
       const facts = await factsOf(parts);

@@ -9,7 +9,7 @@ import { type Clock, type Clocks, type EngineOptions, TTL_MS_MAX } from "@/lib/e
 import { EngineIdentity, type Guard, systemRandom } from "@/lib/engine/redis";
 import { HoldRecorder } from "@/lib/history";
 import { Demonstration, DemonstrationRoster } from "@/lib/lab";
-import { Discovery, entriesByLock, waitAtMost } from "@/lib/locks";
+import { Discovery, entriesByLock, type Scheduler, waitAtMost } from "@/lib/locks";
 import { createMasters, type Master, type MasterNode } from "@/lib/masters";
 import { layoutsWith } from "@/lib/masters/layouts";
 import { alertsOf } from "./alerting";
@@ -52,7 +52,7 @@ export interface ClusterOptions {
 
 /** Connects to the masters of a cluster. Unreachable masters are not an error: the pages show them. @throws BootError */
 export function openCluster(
-  console: ConsoleServices & { readonly tracing: Tracing; readonly clocks: Clocks },
+  console: ConsoleServices & { readonly tracing: Tracing; readonly clocks: Clocks; readonly scheduler: Scheduler },
   { config, store, audit, rules, storedRules }: OpenRecord,
   embedded: EmbeddedCluster | null,
   { readsAll = true, measures = true, clientName = CONSOLE_CLIENT_NAME }: ClusterOptions,
@@ -89,6 +89,7 @@ export function openCluster(
     incidents,
     layouts,
     rules,
+    scheduler: console.scheduler,
     waitsForStatus: !measures,
     identifiesHolders: () => config.identifyHolders || demonstration?.isRunning === true,
     isRetired,

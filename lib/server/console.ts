@@ -10,11 +10,12 @@ import { type EmbeddedCluster, programFile } from "@/lib/embedded";
 import type { Clock, Clocks } from "@/lib/engine/core";
 import { systemClock } from "@/lib/engine/redis";
 import { Lab } from "@/lib/lab";
-import { waitAtMost } from "@/lib/locks";
+import { Scheduler, waitAtMost } from "@/lib/locks";
 import { accessOf } from "./access";
 import { type ClusterOptions, type ClusterRuntime, openCluster, startEmbedded } from "./cluster";
 import { assessChange } from "./connections/change";
 import { Connections } from "./connections/connections";
+import { watchCpuShortage } from "./cpu-shortage";
 import type { ClusterConfig, Config } from "./env";
 import { StreamQuota } from "./events/quota";
 import { followOthers, logAvailability, openRecords } from "./record";
@@ -32,6 +33,7 @@ export interface ConsoleRuntime extends ConsoleServices {
   readonly clusters: readonly ClusterRuntime[];
   readonly access: Access;
   readonly accessLog: AccessLog;
+  readonly scheduler: Scheduler;
   readonly streamQuota: StreamQuota;
   /** Counts from the start of this console. */
   readonly readDrops: ReadDrops;
@@ -69,6 +71,8 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
   const requests = new Requests();
   const tracing = await tracingOf();
   const isCommand = options.measures === false;
+  // A command has no other requests to serve.
+  const scheduler = new Scheduler(systemClock, isCommand ? undefined : watchCpuShortage());
   const name = isCommand ? "command" : String(config.port);
   const { initial: records, add: addRecord } = await openRecords(config, clocks, name, options.isDatabaseOptional);
   if (!isCommand && records[0] !== undefined) logAvailability(records[0].store);
@@ -116,7 +120,8 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
     connections: new Connections(config, clusters, replaceCluster),
     access: accessOf(config, records, clocks.wallClock),
     accessLog: new AccessLog(),
-    streamQuota: new StreamQuota(),
+    scheduler,
+    streamQuota: new StreamQuota(scheduler),
     readDrops: countDropsFromNow(),
     stopping: requests.stopping,
     summaries: () => clusters.map(summarize),

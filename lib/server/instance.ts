@@ -101,6 +101,7 @@ async function start(): Promise<ConsoleRuntime> {
   const { config, errors } = readSettings();
   if (errors.length > 0) throw new BootError(errors.join("\n"));
   const console = await openConsole(config);
+  if (home.__redlockConsole !== undefined) home.__redlockConsole.scheduler = console.scheduler;
   // Not in commands: they may use the same data folder with another database.
   console.access.resumeLogouts(console.requests.ended);
   return console;

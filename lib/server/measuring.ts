@@ -163,14 +163,27 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
     collections += 1;
     if (collections % COLLECTIONS_PER_WRITE === 0 && !isLast) write();
   };
+  let isStopped = false;
+  /** A run that waits for CPU time also stands for those that become due meanwhile. */
+  const inTurn = (work: () => void): (() => Promise<void>) => {
+    let isWaiting = false;
+    return async () => {
+      if (isWaiting) return;
+      isWaiting = true;
+      await parts.inventory.scheduler.waitForTurn("changes");
+      isWaiting = false;
+      if (!isStopped) work();
+    };
+  };
   const stopTimers = [
-    repeat(clock, BUCKET_MS, measure),
-    repeat(clock, COLLECT_EVERY_MS, collectHolds),
+    repeat(clock, BUCKET_MS, inTurn(measure)),
+    repeat(clock, COLLECT_EVERY_MS, inTurn(collectHolds)),
     repeat(clock, TRIM_EVERY_MS, trim),
   ];
   trim();
   measure();
   const stop = async (): Promise<void> => {
+    isStopped = true;
     for (const unsubscribe of unsubscribes) unsubscribe();
     for (const cancel of settling.values()) cancel();
     for (const stopTimer of stopTimers) stopTimer();

@@ -1,12 +1,13 @@
 import { getHeapStatistics } from "node:v8";
 import { type IsRetired, isExpectedOverlap, isPossibleOverlap } from "@/lib/contract";
 import type { Clocks } from "@/lib/engine/core";
-import { IncidentLog, Inventory } from "@/lib/locks";
+import { IncidentLog, Inventory, type Scheduler } from "@/lib/locks";
 import type { ClusterRuntime } from "./cluster";
 import type { ClusterConfig, Config } from "./env";
 import { log } from "./telemetry/log";
 
 type InventoryParts = Pick<ClusterRuntime, "masters" | "embedded" | "holdings" | "incidents" | "layouts" | "rules"> & {
+  readonly scheduler: Scheduler;
   readonly waitsForStatus: boolean;
   readonly identifiesHolders: () => boolean;
   readonly isRetired: IsRetired;
@@ -25,6 +26,7 @@ export function inventoryOf(config: ClusterConfig, clocks: Clocks, parts: Invent
     memoryBytes: locksBytes / config.clusterCount,
     masters: parts.masters,
     ...clocks,
+    scheduler: parts.scheduler,
     patterns: patternsRead(config),
     isShared: parts.embedded === null,
     layouts: parts.layouts,

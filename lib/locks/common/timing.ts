@@ -12,27 +12,6 @@ export function sleep(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => clock.schedule(delayMs, resolve));
 }
 
-/** Background work pauses after this time, so that requests are answered in between. An action needs about twenty such pauses. */
-const SLICE_MS = 3;
-
-/** Visits the items, with a pause after each `SLICE_MS`. The collection may change during a pause. */
-export async function forEachInSlices<Item>(
-  clock: Clock,
-  items: Iterable<Item>,
-  visit: (item: Item) => void,
-): Promise<void> {
-  let pauseAt = clock.now() + SLICE_MS;
-  let count = 0;
-  for (const item of items) {
-    visit(item);
-    count += 1;
-    // Reading the clock costs more than most visits.
-    if (count % 32 !== 0 || clock.now() < pauseAt) continue;
-    await sleep(clock, 0);
-    pauseAt = clock.now() + SLICE_MS;
-  }
-}
-
 /** Replies that arrived before a time limit are processed within this time after it, milliseconds. */
 const GRACE_MS = 5;
 

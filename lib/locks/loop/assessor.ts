@@ -1,5 +1,4 @@
 import { shareRuns } from "../common/shared-work";
-import { sleep } from "../common/timing";
 import { recordOverlaps } from "../diagnose/incidents/record-overlaps";
 import { Rotation } from "../diagnose/rows/rotation";
 import type { LockRow } from "../diagnose/rows/row";
@@ -77,7 +76,7 @@ export class Assessor {
       const isDone = changed.length + others.length < SLICE;
       this.#busySince = isDone ? Number.POSITIVE_INFINITY : Math.min(this.#busySince, clock.now());
       if (isDone || clock.now() - startedAt >= TURN_MS || this.#parts.phase.current !== "open") return;
-      await sleep(clock, 0);
+      await this.#parts.scheduler.pause("changes");
     }
   }
 
@@ -133,7 +132,7 @@ export class Assessor {
     const until = clock.now() + (progress.hasLongBacklog ? TURN_MS / 25 : TURN_MS / 2);
     while (store.holds.isBehind && phase.current === "open" && clock.now() < until) {
       failures.attempt("assessment", () => store.holds.settle(clock.now()));
-      await sleep(clock, 0);
+      await this.#parts.scheduler.pause("changes");
     }
   }
 

@@ -1,11 +1,13 @@
 import { TURN_MS } from "../observe/pace";
-import { ASSESS, READ } from "./stages";
+import { ASSESS, READ, type Stage } from "./stages";
 import type { Parts } from "./wiring";
 
 /** Runs the stages in `stages.ts` for one cluster, from `start` to `stop`. */
 export class Loop {
   readonly #parts: Parts;
   readonly #unsubscribes: (() => void)[] = [];
+  /** The stages that wait for CPU time. */
+  readonly #waiting = new Set<Stage>();
   #cancelTurn = (): void => undefined;
   #started: Promise<void> | undefined;
 
@@ -46,10 +48,20 @@ export class Loop {
     const parts = this.#parts;
     for (const stage of [...READ, ...ASSESS]) {
       if (parts.phase.current !== "open" && !READ.includes(stage)) return;
-      const run = async (): Promise<unknown> => stage.run(parts);
-      const done = parts.failures.settle(stage.area, run());
+      const done = parts.failures.settle(stage.area, this.#run(stage));
       if (!stage.isBackground) await done;
     }
+  }
+
+  async #run(stage: Stage): Promise<void> {
+    const parts = this.#parts;
+    if (this.#waiting.has(stage)) return;
+    if (stage.priority !== undefined) {
+      this.#waiting.add(stage);
+      await parts.scheduler.waitForTurn(stage.priority);
+      this.#waiting.delete(stage);
+    }
+    if (parts.phase.current !== "stopped") await stage.run(parts);
   }
 
   #scheduleTurn(delayMs: number): void {

@@ -4,7 +4,9 @@ import type { LockStoreOptions } from "../diagnose/lock-store";
 import type { ViewContext } from "../observe/context";
 import type { Sources } from "../observe/sources";
 
-export interface InventoryOptions extends Omit<Sources, "rules">, Omit<LockStoreOptions, "patterns"> {
+export interface InventoryOptions extends Omit<Sources, "rules" | "scheduler">, Omit<LockStoreOptions, "patterns"> {
+  /** Shared by all clusters of a console. Without it, nothing waits for CPU time. */
+  readonly scheduler?: Sources["scheduler"];
   /** Gets the overlaps of holds; null when nobody reads them. */
   readonly incidents: IncidentLog | null;
   /** The client of a lost lock is asked to verify it. */

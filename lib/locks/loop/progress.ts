@@ -7,6 +7,8 @@ const BEHIND_LOCKS = 1000;
 const BEHIND_MS = 100;
 /** No scan counts as complete while changes have waited for this long. */
 const LAGGING_MS = 2000;
+/** A shorter wait for an urgent request is no lag. */
+const HELD_BACK_MS = 1000;
 const LAGGING = "the console is behind, so recent changes are missing";
 
 /** How complete and how current the list is. */
@@ -62,17 +64,25 @@ export class Progress {
 
   /** For how long reported changes have waited to be read or assessed; 0 while the loop keeps up. */
   get lagMs(): number {
-    const { assessor, mirror } = this.#parts;
-    return Math.max(assessor.busyMs, ...mirror.watches.map(({ lagMs }) => lagMs));
+    const { assessor, mirror, scheduler } = this.#parts;
+    const heldBackMs = scheduler.measureWaitMs("changes");
+    return Math.max(
+      assessor.busyMs,
+      heldBackMs < HELD_BACK_MS ? 0 : heldBackMs,
+      ...mirror.watches.map(({ lagMs }) => lagMs),
+    );
   }
 
   /** The age of the oldest change that may be missing from the list, also on polled nodes; 0 while the loop keeps up. */
   get behindMs(): number {
-    const { options, mirror, delay } = this.#parts;
+    const { options, mirror, delay, scheduler } = this.#parts;
     const now = options.clock.now();
     const unread = mirror.watches.flatMap(({ column, isTracked, followedUntil, overdue }) =>
       column.isSilent || (isTracked && overdue <= BEHIND_LOCKS) ? [] : (followedUntil ?? []),
     );
-    return Math.round(Math.max(this.lagMs, delay.overdueMs, now - Math.min(now, ...unread)));
+    // Streams wait with the background work.
+    return Math.round(
+      Math.max(this.lagMs, scheduler.measureWaitMs("background"), delay.overdueMs, now - Math.min(now, ...unread)),
+    );
   }
 }

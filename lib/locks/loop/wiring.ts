@@ -1,5 +1,6 @@
 import type { Clock } from "@/lib/engine/core";
 import { Failures } from "../common/failures";
+import { Scheduler } from "../common/scheduler";
 import { LockStore } from "../diagnose/lock-store";
 import { toListedLocks } from "../diagnose/rows/client-locks";
 import { Holders } from "../holds/holders/holders";
@@ -32,6 +33,7 @@ export class Parts {
   /** Its clock reports an exception in a timer to `failures`. */
   readonly options: InventoryOptions;
   readonly failures: Failures;
+  readonly scheduler: Scheduler;
   /** Nothing is assessed before `open`, so that the nodes have time to answer. */
   readonly phase: { current: "starting" | "open" | "stopped" } = { current: "starting" };
 
@@ -69,11 +71,13 @@ export class Parts {
       schedule: (delayMs, run, keepsAlive) =>
         given.clock.schedule(delayMs, () => failures.attempt("timers", run), keepsAlive),
     };
-    const options = { ...given, clock };
+    const scheduler = given.scheduler ?? new Scheduler(clock);
+    const options = { ...given, clock, scheduler };
     const { view, reader, assessor } = this;
     const reassess = (resource: string): void => assessor.reassess(resource);
     this.options = options;
     this.failures = failures;
+    this.scheduler = scheduler;
     this.delay = new OwnDelay(clock);
     this.pace = new Pace(clock, options.idleCheckMs ?? IDLE_CHECK_MS, () => applyPace(this));
     this.poller = new ClientPoller(this);
@@ -94,6 +98,7 @@ export class Parts {
 
     this.shortHolds = new ShortHolds({
       clock,
+      scheduler,
       delay: this.delay,
       mirror,
       holds,
@@ -117,6 +122,7 @@ export class Parts {
     }));
     this.holders = new Holders({
       clock,
+      scheduler,
       layouts: options.layouts,
       rules: options.rules,
       isCliCommand: options.waitsForStatus === true,

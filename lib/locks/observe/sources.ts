@@ -1,12 +1,14 @@
 import type { Clock } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
+import type { Scheduler } from "../common/scheduler";
 import type { DeclaredRules } from "./interest";
 
 /** Which servers and keys are read, and how. */
 export interface Sources {
   readonly masters: readonly Master[];
   readonly clock: Clock;
+  readonly scheduler: Scheduler;
   /** Epoch milliseconds. */
   readonly wallClock: () => number;
   /** The configured key patterns, which also confirm the locks that they match. */

@@ -29,10 +29,13 @@ export async function followTopic(
   read: () => Promise<StreamEvents[StreamTopic]>,
 ): Promise<void> {
   const readEvent = (): Promise<OutgoingEvent & { readonly content?: string }> =>
-    read().then(
-      (data) => ({ name: topic, data, content: JSON.stringify({ ...data, readAt: 0 }) }),
-      () => ({ name: "outdated", data: { topic } }),
-    );
+    inventory.scheduler
+      .waitForTurn("background")
+      .then(read)
+      .then(
+        (data) => ({ name: topic, data, content: JSON.stringify({ ...data, readAt: 0 }) }),
+        () => ({ name: "outdated", data: { topic } }),
+      );
   let sent: string | undefined;
   for (let everyMs: number | undefined; !writer.hasEnded(); everyMs = REFRESH_MS) {
     const event = await inventory.shared.run(["topic", topic, query, encodePermissions(reader)], readEvent, everyMs);

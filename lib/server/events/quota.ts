@@ -1,13 +1,12 @@
 import { AppError } from "@/lib/contract";
+import { type Scheduler, SLICE_MS } from "@/lib/locks";
 
 /** Each stream may have unread bytes in memory. */
 const STREAMS_MAX = 500;
 /** Enough for 50 pages: each has a list stream, its replacement while the user scrolls, and a lab stream. */
 const CLIENT_STREAMS_MAX = 200;
-const SLICE_MS = 5;
 /** Socket writes happen after a slice and are not part of its time, so the number of tasks is limited too. */
 const SLICE_TASKS_MAX = 16;
-const PAUSE_MS_MAX = 250;
 
 /** One stream's share of the console. */
 export interface StreamSlot {
@@ -17,13 +16,18 @@ export interface StreamSlot {
   release(): void;
 }
 
-/** Divides stream slots and processor time between clients, and leaves time for other requests. */
+/** Divides stream slots and processor time between clients. */
 export class StreamQuota {
   /** The client of each open stream. */
   readonly #slots = new Map<StreamSlot, string>();
   /** Waiting tasks by client, in round-robin order. */
   readonly #queues = new Map<string, Map<() => void, StreamSlot>>();
+  readonly #scheduler: Scheduler;
   #isRunning = false;
+
+  constructor(scheduler: Scheduler) {
+    this.#scheduler = scheduler;
+  }
 
   /** @throws AppError too_many_requests */
   acquire(client: string): StreamSlot {
@@ -39,8 +43,7 @@ export class StreamQuota {
       schedule: (task) => {
         if (!this.#slots.has(slot)) return;
         this.#queues.set(client, (this.#queues.get(client) ?? new Map()).set(task, slot));
-        if (!this.#isRunning) setImmediate(() => this.#runSlice());
-        this.#isRunning = true;
+        if (!this.#isRunning) void this.#run();
       },
       release: () => {
         this.#slots.delete(slot);
@@ -52,9 +55,16 @@ export class StreamQuota {
     return slot;
   }
 
+  async #run(): Promise<void> {
+    this.#isRunning = true;
+    while (this.#queues.size > 0) {
+      await this.#scheduler.pause("background");
+      this.#runSlice();
+    }
+    this.#isRunning = false;
+  }
+
   #runSlice(): void {
-    this.#isRunning = this.#queues.size > 0;
-    if (!this.#isRunning) return;
     const startedAt = performance.now();
     let count = 0;
     for (const [client, queue] of this.#queues) {
@@ -67,6 +77,5 @@ export class StreamQuota {
       count += 1;
       if (count >= SLICE_TASKS_MAX || performance.now() - startedAt >= SLICE_MS) break;
     }
-    setTimeout(() => this.#runSlice(), Math.min(PAUSE_MS_MAX, performance.now() - startedAt));
   }
 }

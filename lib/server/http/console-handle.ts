@@ -1,9 +1,12 @@
 import type { IncomingHttpHeaders } from "node:http";
+import type { Scheduler } from "@/lib/locks";
 
 /** What the HTTP server needs from the console, which runs in Next's bundle in the same process. */
 export interface ConsoleHandle {
   /** Resolves when the console can answer; rejects with a BootError when it cannot start. */
   readonly ready: Promise<void>;
+  /** Undefined until the console has opened. */
+  scheduler?: Pick<Scheduler, "beginUrgent" | "waitForTurn">;
   shutdown(): Promise<void>;
   listClusters(): Promise<readonly string[]>;
   /** Ids of the clusters that the sender of these headers may use; null without a login. */

@@ -8,6 +8,7 @@ import { redirectToCluster } from "./cluster-pages";
 import { getConsoleHandle, noteOwnServer } from "./console-handle";
 import { printError } from "./errors";
 import { listen, requireFreePort, type StartCommand } from "./listen";
+import { acceptNextConnection, admitRequest } from "./priority";
 import { identifyClient, trustIn } from "./proxies";
 import {
   leadToLogin,
@@ -83,6 +84,7 @@ async function startServer(settings: Config, { root, dev }: Host, command: Start
     const ready = prepareNext(root, { dev, host, port: actualPort, server });
     // Requests that arrive before Next is ready wait for it.
     const readyOrEnding = Promise.race([ready, end.begun]);
+    server.on("connection", acceptNextConnection);
     server.on("request", (request, response) => {
       end.follow(response);
       setRequestId(request, response);
@@ -96,6 +98,7 @@ async function startServer(settings: Config, { root, dev }: Host, command: Start
       request.url = addBasePath(request.url, basePath);
       const answer = async () => {
         await readyOrEnding;
+        await admitRequest(request, response, page);
         if (end.hasBegun()) refuseStopping(request, response);
         else if (await mustLogIn(request, page)) leadToLogin(response, basePath, page);
         else if (!(await redirectToCluster(request, response, page, settings))) await (await ready)(request, response);

@@ -6,7 +6,7 @@ import { countDropsFromNow, createHold, DROP_LIMITS } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { VirtualClock } from "@/lib/engine/testing";
 import { Measurements } from "@/lib/history";
-import { IncidentLog } from "@/lib/locks";
+import { IncidentLog, Scheduler } from "@/lib/locks";
 import { LateReleases } from "@/lib/locks/holds/holders/late-releases";
 import { createTracedHold } from "@/lib/locks/holds/holders/traced-hold";
 import { HoldLedger } from "@/lib/locks/holds/ledger";
@@ -111,7 +111,12 @@ test("overlaps beyond a family's share are counted", () => {
 });
 
 test("a stream that is not read ends, and is counted once", async () => {
-  const source = { ...CLOCKS, slot: new StreamQuota().acquire("a"), leaving: [], newId: () => 1 };
+  const source = {
+    ...CLOCKS,
+    slot: new StreamQuota(new Scheduler(CLOCKS.clock)).acquire("a"),
+    leaving: [],
+    newId: () => 1,
+  };
   const event = { name: "locks", data: { text: "x".repeat(2 ** 20) } };
   let outcome: unknown;
   const { body } = serverSentEvents(source, async (writer) => {

@@ -3,7 +3,7 @@ import { quorumOf } from "@/lib/engine/core";
 import { clientChannel, fingerprintOf, parseToken } from "@/lib/engine/redis";
 import { SeededRandom, VirtualClock } from "@/lib/engine/testing";
 import { decodeHold, encodeHold } from "@/lib/history/holds/hold-rows";
-import { IncidentLog, Inventory, LockRules } from "@/lib/locks";
+import { IncidentLog, Inventory, LockRules, type Scheduler } from "@/lib/locks";
 import { KNOWN_LAYOUTS, revokedValue } from "@/lib/masters/layouts";
 import { ConsoleProcess } from "./console-process";
 import { type Comeback, type Removal, SimulatedMaster } from "./simulated-master";
@@ -95,7 +95,7 @@ export class Simulation {
   }
 
   /** Starts the inventory as a console does on servers that it shares with applications. */
-  async startConsole(isRetired?: IsRetired): Promise<Inventory> {
+  async startConsole(isRetired?: IsRetired, scheduler?: Scheduler): Promise<Inventory> {
     const { maxTtl, rules = {} } = this.#setup;
     const inventory = new Inventory({
       masters: this.masters,
@@ -110,6 +110,7 @@ export class Simulation {
       notifiesHolders: !this.#setup.isReadOnly,
       maxTtlMs: maxTtl === undefined ? null : 1000 * maxTtl,
       isRetired,
+      scheduler,
       identifiesHolders: () => this.#setup.identifiesHolders === true,
       onFailure: this.#setup.onFailure,
       ownedByConsole: () => null,

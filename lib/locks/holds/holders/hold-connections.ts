@@ -1,7 +1,6 @@
 // Keeps the connections of the current holds up to date. Times are monotonic milliseconds.
 
 import type { RecordedConnection } from "@/lib/contract";
-import { forEachInSlices } from "../../common/timing";
 import { isProbablyUnique } from "../../recognize/value-scope";
 import type { Slot } from "../hold-table";
 import { isLasting } from "../state";
@@ -71,7 +70,7 @@ export class HoldConnections {
   /** Call it after the clients were listed. */
   async followAll(): Promise<void> {
     this.#owners.hasNewConnection = false;
-    await forEachInSlices(this.#setup.clock, this.#connected, (resource) => {
+    await this.#setup.scheduler.forEach("background", this.#connected, (resource) => {
       if (this.#update(resource, (slot) => this.#owners.follow(slot))) this.#setup.reassess(resource);
     });
   }

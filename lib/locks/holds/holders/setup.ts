@@ -1,6 +1,7 @@
 import type { InferredHold, Purpose } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import type { Layouts } from "@/lib/masters/layouts";
+import type { Scheduler } from "../../common/scheduler";
 import type { KeyState } from "../../observe/mirror/key-state";
 import type { TracesView } from "../../observe/traces/trace-views";
 import type { LockRules } from "../../recognize/rules";
@@ -10,6 +11,7 @@ import type { KeyHolds } from "./key-holds";
 /** What the classes of this folder read, and whom they tell. `loop/wiring.ts` provides it. */
 export interface HoldersSetup {
   readonly clock: Clock;
+  readonly scheduler: Scheduler;
   readonly layouts: Layouts;
   readonly rules: LockRules | undefined;
   readonly holds: Holds;

@@ -2,7 +2,7 @@ import { countDrops, type InferredHold, type Purpose, pushBounded } from "@/lib/
 import { type Clock, quorumOf } from "@/lib/engine/core";
 import { confirmKey, hasLockWord, isBeyondNames, isConfirmedByAgreement, looksLikeLock } from "@/lib/masters/layouts";
 import type { Failures } from "../../common/failures";
-import { forEachInSlices } from "../../common/timing";
+import type { Scheduler } from "../../common/scheduler";
 import type { ViewContext } from "../../observe/context";
 import type { KeyState, NodeKeyState, Sighting } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
@@ -57,6 +57,7 @@ interface AssessedKeys extends Proof {
 
 interface ShortHoldsSetup {
   readonly clock: Clock;
+  readonly scheduler: Scheduler;
   readonly delay: OwnDelay;
   readonly mirror: Mirror;
   readonly failures: Failures;
@@ -167,9 +168,9 @@ export class ShortHolds {
 
   /** Counts the holds that have ended. Call it at intervals, when all readings are assessed. */
   async settle(readStall: () => ViewContext["stall"]): Promise<void> {
-    const { clock } = this.#setup;
+    const { scheduler } = this.#setup;
     // Names that arrive during the pauses wait for the next call.
-    await forEachInSlices(clock, [...this.#active.keys()], (name) => this.#settleName(name, readStall(), false));
+    await scheduler.forEach("changes", [...this.#active.keys()], (name) => this.#settleName(name, readStall(), false));
     this.#countConfirmed();
   }
 

@@ -11,7 +11,8 @@ import { type ClientCommand, type ClientReport, ENTRIES_MAX, type ReportedWait }
 import type { ClientCapability, Master } from "@/lib/masters";
 import type { Failures } from "../../common/failures";
 import { rotate } from "../../common/rotate";
-import { forEachInSlices, sleep } from "../../common/timing";
+import type { Scheduler } from "../../common/scheduler";
+import { sleep } from "../../common/timing";
 import { type ClientTag, isRenewed, type NodeKeyState } from "../mirror/key-state";
 import type { Client, Presence } from "./client";
 import type { ClientDirectory, HolderFacts, HoldReport } from "./directory";
@@ -57,6 +58,7 @@ const REFUSALS: readonly (readonly [ClientCapability, effect: string, grant: str
 interface RegistrySetup {
   readonly masters: readonly Master[];
   readonly clock: Clock;
+  readonly scheduler: Scheduler;
   readonly failures: Failures;
   readonly wallClock: () => number;
   readonly locks: ListedLocks;
@@ -505,7 +507,7 @@ export class ClientRegistry implements ClientDirectory {
 
   /** Visits the locks that clients report or whose clients have changed, and some others of each client in turn. */
   #forEachRow(visit: (row: ListedLock) => void): Promise<void> {
-    const { locks, clock } = this.#setup;
+    const { locks, scheduler } = this.#setup;
     const { clients, hasNewClient, hasNewOwner } = this.records;
     this.records.hasNewClient = false;
     this.records.hasNewOwner = false;
@@ -515,7 +517,7 @@ export class ClientRegistry implements ClientDirectory {
     );
     const names = new Set([...this.#suspects, ...this.#waiters.keys(), ...held]);
     for (const { resource } of selected) names.add(resource);
-    return forEachInSlices(clock, names, (resource) => {
+    return scheduler.forEach("background", names, (resource) => {
       const row = locks.find(resource);
       if (row === undefined) this.#suspects.delete(resource);
       else visit(row);

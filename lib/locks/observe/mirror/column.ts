@@ -2,7 +2,7 @@ import type { Scan } from "@/lib/contract";
 import type { Clock, Fault, MonotonicMs } from "@/lib/engine/core";
 import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanAnswer, ScanStep } from "@/lib/masters";
 import { isBeyondNames, isHelperKey, type Layouts, prefixesOf } from "@/lib/masters/layouts";
-import { forEachInSlices } from "../../common/timing";
+import type { Scheduler } from "../../common/scheduler";
 import type { Stall } from "../own-delay";
 import type { Admission } from "./admission";
 import type { Reports } from "./changes";
@@ -93,6 +93,7 @@ export interface ColumnListener {
 export interface ColumnSetup {
   readonly master: Master;
   readonly clock: Clock;
+  readonly scheduler: Scheduler;
   readonly table: KeyTable;
   /** The node's index in the table. */
   readonly nodeIndex: number;
@@ -344,11 +345,11 @@ export class NodeColumn {
    */
   async finish(startedAt: MonotonicMs, scope: ScanScope = "all"): Promise<readonly string[] | null> {
     if (scope === "known") return [];
-    const { table, nodeIndex, clock, listener } = this.#setup;
+    const { table, nodeIndex, clock, scheduler, listener } = this.#setup;
     const gone: string[] = [];
     const [now, silent] = [clock.now(), this.#silent];
     const unseen = this.#shards.isSharded ? [] : table.notShownSince(nodeIndex, startedAt);
-    this.removal = forEachInSlices(clock, unseen, (row) => {
+    this.removal = scheduler.forEach("changes", unseen, (row) => {
       const seen = row.seen[nodeIndex] ?? null;
       if (seen === null || seen.sentAt >= startedAt) return;
       table.remove(row, nodeIndex);

@@ -137,6 +137,16 @@ export class Continuity {
     }
   }
 
+  countReports(resource: string): number {
+    return this.#find(resource)?.reports ?? 0;
+  }
+
+  /** Whether the key has a report that no reading is known to have followed. */
+  needsVerifying(resource: string): boolean {
+    const entry = this.#find(resource);
+    return entry !== undefined && this.#isUnverified(entry);
+  }
+
   /** @param isCurrent every change until now was reported and read */
   findFate(resource: string, since: number, isCurrent: boolean): KeyFate {
     const entry = this.#find(resource) ?? this.#restore(resource);

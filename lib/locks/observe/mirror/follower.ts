@@ -2,6 +2,7 @@ import { countDrops } from "@/lib/contract";
 import { type MonotonicMs, monotonicMs } from "@/lib/engine/core";
 import type { ChangeFeed, Master, ReadAnswer } from "@/lib/masters";
 import { prefixesOf } from "@/lib/masters/layouts";
+import { shareRuns } from "../../common/shared-work";
 import { within } from "../../common/timing";
 import { EARLY_MS, type Pace } from "../pace";
 import { ChangeQueue, type ChangeQueueSetup, MOMENT_MS, type Reports } from "./changes";
@@ -87,8 +88,6 @@ export class Follower {
   readonly #setup: FollowerSetup;
   readonly queue: ChangeQueue;
   readonly continuity: Continuity;
-  /** Resolves when `continuity` knows of all readings so far. */
-  verifying: Promise<void> = Promise.resolve();
   interruption: Interruption | null = null;
   readonly #master: Master;
   readonly #sampler: WriteSampler;
@@ -263,6 +262,30 @@ export class Follower {
     return within(this.#setup.clock, PROOF_WITHIN_MS, this.#proving);
   }
 
+  /**
+   * Receives every report until now, but reads only this key, and only if it has changed. The key stays in the queue: a batch under way
+   * tells by that whether its own reading is older than a report.
+   *
+   * @returns whether `continuity` knows of every change of the key before the call
+   */
+  async proveKey(resource: string): Promise<boolean> {
+    const { continuity, queue } = this;
+    const feed = this.#feeds?.feed;
+    const isUnbroken = (): boolean => this.isFollowing && this.#feeds?.feed === feed;
+    if (!isUnbroken() || !(await this.#fence())) return false;
+    if (queue.has(resource) || continuity.needsVerifying(resource)) {
+      const count = continuity.countReports(resource);
+      const reports = new Map(queue.listReports(resource).map((each) => [resource, { ...each }]));
+      if ((await this.#setup.column.read([resource])).kind !== "readings") return false;
+      // The reading may be older than a report that arrived meanwhile.
+      if (continuity.countReports(resource) === count) await continuity.verify([resource], reports, this.#fence);
+    }
+    return isUnbroken();
+  }
+
+  /** See `ChangeFeed.fence`. One at a time, however many locks an action has. */
+  readonly #fence = shareRuns(async (): Promise<boolean> => (await this.#confirmed?.feed.fence()) ?? false);
+
   /** Every change before this time has been read; null before the first proof. */
   get provedAt(): MonotonicMs | null {
     return this.#provedAt;
@@ -319,8 +342,7 @@ export class Follower {
     const state = this.#state;
     if (answer.kind !== "readings" || state.kind !== "tracking") return answer;
     const settled = resources.filter((resource) => !this.queue.isWaiting(resource));
-    const verified = this.continuity.verify(settled, reports, () => state.feed.fence());
-    this.verifying = this.verifying.then(() => verified);
+    void this.continuity.verify(settled, reports, () => state.feed.fence());
     return answer;
   }
 

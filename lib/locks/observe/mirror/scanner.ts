@@ -20,6 +20,8 @@ interface Plan {
   share?(): number;
   /** The scan rests while this is true. */
   isSuspended?(): boolean;
+  /** Awaited after each rest, in a scan that other work may delay. */
+  waitForTurn?(): Promise<void>;
   /** An interrupted pass is not continued if it began earlier, monotonic milliseconds. */
   readonly notBefore?: number;
   /** Checked after each step. */
@@ -159,10 +161,11 @@ export class Scanner {
   }
 
   /** @returns false if the pass became void meanwhile */
-  async #rest(restMs: number, { isVoid, isSuspended }: Plan): Promise<boolean> {
+  async #rest(restMs: number, { isVoid, isSuspended, waitForTurn }: Plan): Promise<boolean> {
     for (let leftMs = restMs; leftMs > 0 && !isVoid(); leftMs -= REST_STEP_MS)
       await sleep(this.#clock, Math.min(leftMs, REST_STEP_MS));
     while (isSuspended?.() && !isVoid()) await sleep(this.#clock, REST_STEP_MS);
+    await waitForTurn?.();
     return !isVoid();
   }
 

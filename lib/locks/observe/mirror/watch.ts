@@ -31,6 +31,8 @@ const IDLE_CHECKS_PER_VERIFICATION = 60;
 const PAUSE_FACTOR = 4;
 /** Requests wait only a moment for a reading, so the oldest of so many has gone on without it. */
 const WAITING_MAX = 1000;
+/** Two fences and a reading, each with the time limit of a proof. */
+const KEY_WITHIN_MS = 3 * PROOF_WITHIN_MS;
 /** After a failed scan, milliseconds. */
 const RETRY_MS = 250;
 /** The first scan waits so long for the tracking connection, which would make it start again, milliseconds. */
@@ -340,24 +342,18 @@ export class NodeWatch {
 
   /** Keeps the continuity of a key for an action. @returns whether each change of the key will be seen */
   async watchKey(resource: string): Promise<boolean> {
-    return this.isReported(resource) && this.#follower.continuity.watch(resource) && this.#verifyChanges();
+    return this.isReported(resource) && this.#follower.continuity.watch(resource) && this.catchUpOnKey(resource);
   }
 
   /** @param since monotonic milliseconds */
   async readKeyFate(resource: string, since: number): Promise<KeyFate> {
-    const isCurrent = (await this.#verifyChanges()) && this.isReported(resource);
+    const isCurrent = (await this.catchUpOnKey(resource)) && this.isReported(resource);
     return this.#follower.continuity.findFate(resource, since, isCurrent);
   }
 
-  async #verifyChanges(): Promise<boolean> {
-    return (
-      (await this.#catchUp()) &&
-      within(
-        this.#setup.clock,
-        PROOF_WITHIN_MS,
-        this.#follower.verifying.then(() => true),
-      )
-    );
+  /** Reads one key if it changed before the call, without waiting for other keys. @returns false when the node is not tracked or too slow */
+  catchUpOnKey(resource: string): Promise<boolean> {
+    return within(this.#setup.clock, KEY_WITHIN_MS, this.#follower.proveKey(resource));
   }
 
   /** Resolves when the tracked locks are known as they were at the call, or else the polled ones up to `maxAgeMs` before. It starts no scan. */
@@ -435,6 +431,7 @@ export class NodeWatch {
     const end = await this.#scanner
       .pass({
         share: () => findShare() * (scansKnown() ? 1 - KNOWN_PART : 1),
+        waitForTurn: () => this.#setup.scheduler.waitForTurn("background"),
         isSuspended: () => this.#isLarge && isOverloaded?.() === true,
         isVoid,
         onOthers: (others) => isVerification && this.#follower.noteMissedChanges(others),

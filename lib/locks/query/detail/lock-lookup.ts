@@ -14,7 +14,7 @@ import {
   toConclusion,
 } from "@/lib/contract";
 import { findNeighbor } from "@/lib/masters/layouts";
-import { waitAtMost } from "../../common/timing";
+import { waitAtMost, within } from "../../common/timing";
 import type { LockFacts } from "../../diagnose/assess/facts";
 import { listActionOutcomes } from "../../diagnose/issues/action-outcomes";
 import { type AssessedLock, nameHolder, toLockState } from "../../diagnose/lock-state";
@@ -26,7 +26,7 @@ import { CLIENTS_MS_MAX, type HolderFacts } from "../../observe/clients/director
 import type { ClientRegistry } from "../../observe/clients/registry";
 import { epochOffsetOf, type ViewContext } from "../../observe/context";
 import { type NodeKeyState, withoutContent } from "../../observe/mirror/key-state";
-import type { Mirror } from "../../observe/mirror/mirror";
+import { FRESHEN_MS_MAX, type Mirror } from "../../observe/mirror/mirror";
 import type { Sources } from "../../observe/sources";
 import type { LockRules } from "../../recognize/rules";
 import type { Freshness } from "../freshness";
@@ -257,12 +257,11 @@ export class LockLookup {
   async #findUntouched(resource: string): Promise<readonly NodeKeyState[] | null> {
     const { options, mirror, store } = this.#setup;
     if (!store.accesses.isSampled(resource)) return null;
-    const askedAt = options.clock.now();
-    await mirror.freshen();
-    const isProven = mirror.watches.every(
-      (watch) => watch.column.isSilent || (watch.isCurrent(resource) && watch.changesReadUntil >= askedAt),
+    const proofs = mirror.watches.map(
+      async (watch) => watch.column.isSilent || (watch.isCurrent(resource) && watch.catchUpOnKey(resource)),
     );
-    if (!isProven) return null;
+    const areAllProven = Promise.all(proofs).then((each) => each.every(Boolean));
+    if (!(await within(options.clock, FRESHEN_MS_MAX, areAllProven))) return null;
     return mirror.columns.map((column) => column.stateOf(resource, column.master.status().roundTripMs));
   }
 

@@ -1,5 +1,6 @@
 import { maskIds } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
+import { Scheduler } from "@/lib/locks/common/scheduler";
 import { Admission } from "@/lib/locks/observe/mirror/admission";
 import { NodeColumn } from "@/lib/locks/observe/mirror/column";
 import { KeyTable } from "@/lib/locks/observe/mirror/key-table";
@@ -16,7 +17,18 @@ export function columnSetup(master: Master, clock: Clock, pattern = "*", table =
   const admission = new Admission({ ...common, table, masters: [master], listsEverything: true });
   const pace = new Pace(clock, IDLE_CHECK_MS, () => undefined);
   const lockNames = new LockNames({ ...common, clock, familyOf: maskIds, listLockFamilies: () => ["lock:*"] });
-  return { ...common, lockNames, familyOf: maskIds, pace, master, clock, table, admission, nodeIndex: 0 };
+  return {
+    ...common,
+    lockNames,
+    familyOf: maskIds,
+    pace,
+    master,
+    clock,
+    scheduler: new Scheduler(clock),
+    table,
+    admission,
+    nodeIndex: 0,
+  };
 }
 
 export function columnOver(...given: Parameters<typeof columnSetup>): NodeColumn {

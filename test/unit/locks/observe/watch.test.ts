@@ -84,3 +84,53 @@ test("a node on which some database is flushed all the time is read all the same
   expect(watch.scan).toMatchObject({ state: "complete", reason: null });
   watch.stop();
 });
+
+async function watchOneKey() {
+  const { clock, master, watch } = rig();
+  master.put("lock:a", "worker-1", null);
+  void watch.run();
+  master.feed.armed();
+  await clock.advance(500);
+  expect(await clock.until(watch.watchKey("lock:a"))).toBe(true);
+  await clock.advance(10);
+  const since = clock.now();
+  await clock.advance(10);
+  return { clock, master, watch, readFate: () => clock.until(watch.readKeyFate("lock:a", since)) };
+}
+
+test("an action learns its key's fate while a batch of other keys is unanswered", async () => {
+  const { master, watch, readFate } = await watchOneKey();
+  const read = master.read.bind(master);
+  master.read = (names) => (names.includes("lock:other") ? new Promise(() => undefined) : read(names));
+  master.feed.changed(["lock:other"]);
+  void watch.readChanges(true);
+  expect(await readFate()).toBe("unchanged");
+  master.feed.changed(["lock:a"]);
+  expect(await readFate()).toBe("renewed");
+  master.keys.delete("lock:a");
+  master.feed.changed(["lock:a"]);
+  expect(await readFate()).toBe("ended");
+  watch.stop();
+});
+
+test("a key that is written again while the action reads it does not count as renewed", async () => {
+  const { master, watch, readFate } = await watchOneKey();
+  const read = master.read.bind(master);
+  // The first reading is the queue's, and never ends. The second is the action's.
+  let readings = 0;
+  master.read = (names) => {
+    readings += 1;
+    return readings === 1 ? new Promise(() => undefined) : read(names).finally(() => master.feed.changed(["lock:a"]));
+  };
+  master.feed.changed(["lock:a"]);
+  expect(await readFate()).toBe("rewritten");
+  expect(readings).toBe(2);
+  watch.stop();
+});
+
+test("a key's fate is a gap when its node does not confirm the reports", async () => {
+  const { master, watch, readFate } = await watchOneKey();
+  master.isAnswering = false;
+  expect(await readFate()).toBe("gap");
+  watch.stop();
+});
