@@ -66,10 +66,10 @@ spec:
             # The console lists only as many locks as fit in its heap. Keep the heap at about two thirds of the memory limit.
             - name: NODE_OPTIONS
               value: --max-old-space-size=1024
-          # There is no CPU limit, because throttling delays votes.
+          # A large incident needs most of a core: see docs/limits.md. There is no CPU limit, because throttling delays votes.
           resources:
             requests:
-              cpu: 250m
+              cpu: "1"
               memory: 512Mi
             limits:
               memory: 1536Mi

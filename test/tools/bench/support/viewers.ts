@@ -7,7 +7,7 @@ import { sleep } from "./bench";
 type Polls = Readonly<Record<string, number>>;
 
 const RARE_POLLS: Polls = { incidents: 15_000, "../../readyz": 5000 };
-const OVERVIEW = {
+export const OVERVIEW = {
   stream: "events?limit=0&figures=slow&with=alerts,causes,families,review&families=q%3D%26open%3D",
   polls: { ...RARE_POLLS, "locks/{lock}?shared=true": 5000 },
 };
@@ -29,8 +29,9 @@ export async function startViewers(
   scripts: number,
   lock: string,
   viewer: { readonly stream: string; readonly polls: Polls } = OVERVIEW,
+  keepAlive: boolean = true,
 ): Promise<Viewers> {
-  const agent = new Agent({ keepAlive: true });
+  const agent = new Agent({ keepAlive });
   const refused: string[] = [];
   let isStopped = false;
   /** Resolves at the end of a response, or at the snapshot of a stream. */
