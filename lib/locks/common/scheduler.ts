@@ -19,6 +19,9 @@ const HOLD_MS_MAX = 3000;
 /** Other work keeps this share of the time, however many urgent requests a script sends. */
 const OTHER_SHARE_MIN = 0.25;
 
+/** Beyond this number, work goes on without waiting. The API then refuses what exceeds its own limits. */
+const WAITERS_MAX = 5000;
+
 /** The kind of all work that is not a request. */
 const OWN_WORK = "";
 
@@ -35,12 +38,10 @@ interface Waiter {
 export class Scheduler {
   readonly #clock: Clock;
   readonly #isShortOfCpu: () => boolean;
-  /**
-   * A queue for each kind of work, in the order of their next turns, so that a hundred scripts do not delay one page. Each waiter is an
-   * open request or one step of a loop, which bounds their number.
-   */
+  /** A queue for each kind of work, in the order of their next turns, so that a hundred scripts do not delay one page. */
   readonly #queues: Readonly<Record<Priority, Map<string, Waiter[]>>> = { changes: new Map(), background: new Map() };
   #lastServed: Priority = "background";
+  #waiters = 0;
   #urgentRequests = 0;
   /** How much longer urgent requests may hold other work back. It falls while they do, and rises otherwise. */
   #allowanceMs = HOLD_MS_MAX;
@@ -55,7 +56,7 @@ export class Scheduler {
 
   /** Call it before a piece of work. With enough CPU, it does not wait. @param kind of a request: equal ones share a queue */
   async waitForTurn(priority: Priority, kind: string = OWN_WORK): Promise<void> {
-    if (this.#isShortOfCpu()) await this.#enqueue(priority, kind);
+    if (this.#isShortOfCpu() && this.#waiters < WAITERS_MAX) await this.#enqueue(priority, kind);
   }
 
   /** Call it between two slices of a long pass. It always gives up the event loop. */
@@ -100,6 +101,7 @@ export class Scheduler {
   }
 
   #enqueue(priority: Priority, kind: string): Promise<void> {
+    this.#waiters += 1;
     if (this.#cancelTimer === null) this.#serveIn(0);
     return new Promise((resume) => append(this.#queues[priority], kind, { since: this.#clock.now(), resume }));
   }
@@ -114,7 +116,8 @@ export class Scheduler {
     const now = this.#clock.now();
     const elapsedMs = now - this.#allowanceAt;
     const changeMs = this.#isHolding ? -elapsedMs : (elapsedMs * (1 - OTHER_SHARE_MIN)) / OTHER_SHARE_MIN;
-    this.#allowanceMs = Math.min(HOLD_MS_MAX, this.#allowanceMs + changeMs);
+    // The lower bound keeps a long suspension of the process from using up the allowance for minutes.
+    this.#allowanceMs = Math.max(-HOLD_MS_MAX, Math.min(HOLD_MS_MAX, this.#allowanceMs + changeMs));
     this.#allowanceAt = now;
     this.#isHolding = this.#urgentRequests > 0 && this.#allowanceMs > 0;
     if (this.#isHolding) {
@@ -125,7 +128,8 @@ export class Scheduler {
     const isTurnOfChanges = changes.size > 0 && (this.#lastServed === "background" || background.size === 0);
     this.#lastServed = isTurnOfChanges ? "changes" : "background";
     resumeNext(this.#queues[this.#lastServed]);
-    if (changes.size + background.size > 0) this.#serveIn(0);
+    this.#waiters -= 1;
+    if (this.#waiters > 0) this.#serveIn(0);
   }
 }
 

@@ -56,3 +56,14 @@ test("one request does not wait behind many of another kind", async () => {
   await clock.advance(10);
   expect(served).toEqual(["script", "page", "script", "script"]);
 });
+
+test("the queue is bounded, and loses no request", async () => {
+  const { clock, scheduler, served, ask } = rig();
+  const end = scheduler.beginUrgent();
+  for (let index = 0; index <= 5000; index += 1) ask("background", String(index));
+  await clock.advance(10);
+  expect(served).toEqual(["5000"]);
+  end();
+  await clock.advance(10);
+  expect(new Set(served).size).toBe(5001);
+});
