@@ -109,8 +109,13 @@ test("a connection whose other side vanished is given up and made again", async 
   const proxy = await world.proxy(server);
   const node = await world.connected(proxy.url, 50);
   const before = proxy.connections;
+  // The node is down only until its new connections are open, which a poll can miss.
+  let wasDown = false;
+  node.onChange(() => {
+    wasDown ||= node.status().state === "down";
+  });
   proxy.holdExisting("requests");
-  await until(() => node.status().state === "down", "the silence to be noticed");
+  await until(() => wasDown, "the silence to be noticed");
   await until(() => node.status().state === "up", "new connections", 15_000);
   expect(proxy.connections).toBeGreaterThanOrEqual(before + 2);
 });
