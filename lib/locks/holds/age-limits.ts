@@ -2,7 +2,7 @@ import type { AgeLimits, HoldRecord } from "@/lib/contract";
 import type { Recognition } from "@/lib/masters/layouts";
 import { type Expectation, findHoldLimits, type HoldLimits, NO_LIMITS } from "./baselines/hold-limits";
 
-/** A TTL that is never renewed announces the hold's length, up to this. */
+/** The longest TTL that, if it is never renewed, is taken as the intended length of the hold. */
 export const ANNOUNCED_MS_MAX = 60 * 60_000;
 const TTL_ERROR_MS = 2000;
 
@@ -24,7 +24,10 @@ export function findAgeLimits(
   return lastTtlMs ? { unusualMs: limits.unusualMs + lastTtlMs, stuckMs: limits.stuckMs + lastTtlMs } : limits;
 }
 
-/** ShedLock releases by setting the rest of `lockAtLeastFor` as the TTL. That cannot be seen if it equals `lockAtMostFor`. */
+/**
+ * Whether the holder may already have released by setting a last TTL. ShedLock releases by setting the rest of
+ * `lockAtLeastFor` as the TTL, which cannot be seen if it equals `lockAtMostFor`.
+ */
 function mayHaveLastTtl({ isHandedOver, startedAt, expiresAt, ttlMs }: HoldRecord): boolean {
   if (ttlMs === null || expiresAt === null) return false;
   return isHandedOver || ttlMs <= ANNOUNCED_MS_MAX || expiresAt < startedAt + ttlMs - TTL_ERROR_MS;

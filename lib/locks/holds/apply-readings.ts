@@ -44,7 +44,7 @@ export function begin(
   record.firstVotes = seen.votes;
   record.expiresAt = seen.expiresAt;
   setTtl(record, seen.ttl);
-  // The last report may be that of the end of the hold before, which makes the TTL look longer than that one's.
+  // The last reported change may be the end of the previous hold, which makes this TTL look longer than that hold's.
   const usualMs = before === undefined ? null : findExactTtl(before.record);
   if (record.ttlMs !== null && usualMs !== null && usualMs >= (seen.expiry?.leftMs ?? record.ttlMs))
     record.ttlMs = Math.min(usualMs, record.ttlMs);
@@ -63,7 +63,7 @@ export function begin(
 /** Whether a reading is about this hold. A value that repeats was taken again if its keys had expired or were lost before it was written. */
 export function continues(hold: HoldState, seen: Reading, upsets: readonly Upset[]): boolean {
   const { record } = hold;
-  // Some libraries use a holder's ID again, so it proves nothing after a long break.
+  // Some libraries reuse a holder's ID, so a matching ID proves nothing after a long gap in observation.
   if (
     record.end === null &&
     hasSharerOf(record, seen.sharers) &&
@@ -107,7 +107,8 @@ export function applyReading(hold: Draft, seen: Reading, upsets: readonly Upset[
   if (record.end === null && hasQuorum && seen.sharers)
     record.sharers = dateSharers(seen.sharers, record.sharers, at).map(({ fingerprint, at }) => ({ fingerprint, at }));
   if (record.end === null) followExpiry(hold, seen);
-  // A process may take a lock again and again with its ID, and only one that renews writes a removed key back.
+  // A random value may be the ID of a process that reuses it for each hold. It identifies this holder only after a
+  // renewal, since only a holder that renews writes a removed key back.
   if (seen.fingerprint !== null)
     hold.namesHolder =
       seen.namesHolder && seen.scope !== "reusable" && (seen.scope !== "random" || record.renewals > 0);
@@ -131,6 +132,7 @@ export function applyReading(hold: Draft, seen: Reading, upsets: readonly Upset[
   hold.verdict = verdict;
 }
 
+/** Applies a reading in which the lock has no key, has another hold, or is hidden by a rule. */
 export function applyAbsence(
   hold: Draft,
   { sight, isHidden = false, next }: Extract<Observation, { kind: "absence" }>,
@@ -182,7 +184,7 @@ export function explainEnd(hold: Draft, upsets: readonly Upset[]): void {
   if (hold.finishedAt !== null) proveActivity(record, hold.finishedAt);
 }
 
-/** The cause of a missing key can be found after its reading. */
+/** Reconsiders the hold's end with the latest disruptions, which can be detected after a key was read as missing. */
 export function applyUpsets(hold: Draft, at: number, upsets: readonly Upset[]): void {
   if (hold.ending !== null) explainEnd(hold, upsets);
   else if (hold.verdict === "possibly_held") endIfWiped(hold, { at, states: hold.keys }, upsets);
@@ -190,7 +192,10 @@ export function applyUpsets(hold: Draft, at: number, upsets: readonly Upset[]): 
 
 type KeysAt = Pick<Sight, "at" | "states">;
 
-/** Nodes that were unreachable when a hold began cannot make up for the keys that a server event took from its quorum. */
+/**
+ * Ends a `possibly_held` hold if a server event took the keys of its quorum. Nodes that were unreachable when the hold
+ * began cannot make up for those keys.
+ */
 function endIfWiped(hold: Draft, sight: KeysAt, upsets: readonly Upset[]): void {
   const { kind, isStartExact } = hold.record;
   if (kind !== "hold" || !isStartExact || !isLasting(hold) || hold.departures.length === 0) return;
@@ -212,9 +217,10 @@ function toEnding({ departures, record }: HoldState, { at, states }: KeysAt, isR
   return { noticedAt: at, departures, kept: list(false), silent: list(true), isRevoked };
 }
 
+/** Updates the hold's keys and departures. After its end, also records writes of its token as the holder's activity. */
 function followKeys(hold: Draft, sight: Sight, upsets: readonly Upset[], isTakenAgain = false): void {
   const { record, departures } = hold;
-  // After its end, a value that others use too says nothing about its holder.
+  // After the hold's end, a value that other holders use too says nothing about this holder.
   if (record.end !== null && !hold.namesHolder) return;
   if (record.end !== null && isWritten(hold, sight)) {
     hold.rewrittenAt = Math.min(sight.at, ...sight.changes.map(({ writtenAt }) => writtenAt));
@@ -235,6 +241,7 @@ function isWritten({ keys, record: { fingerprint } }: HoldState, { states }: Sig
   });
 }
 
+/** Updates the hold's expiry, TTL and renewals from a reading. */
 function followExpiry(hold: Draft, seen: Reading): void {
   const { record } = hold;
   const { at, remainingMs, expiry, ttl } = seen;
@@ -251,7 +258,7 @@ function followExpiry(hold: Draft, seen: Reading): void {
     record.expiresAt = seen.expiresAt;
     if (record.ttlMs === null) setTtl(record, ttl);
   } else if (seen.verdict === "possibly_held" && record.expiresAt !== null && expiry && isWritten(hold, seen.sight))
-    // The console may be the one that is cut off.
+    // The holder may still reach a quorum that the console cannot, so this renewal may have succeeded.
     record.expiresAt = Math.max(record.expiresAt, Math.round(expiry.earliestEndAt));
   // An outage interrupts the renewals of a healthy holder, but does not explain those that had already stopped.
   const { until, evidence } = record.conditions.at(-1) ?? {};
@@ -260,6 +267,7 @@ function followExpiry(hold: Draft, seen: Reading): void {
   hold.fullMs = remainingMs === null ? null : Math.max(hold.fullMs ?? 0, remainingMs);
 }
 
+/** Continues a hold that was not observed for a while, as after an outage or a restart of the console. */
 function resume(hold: Draft, seen: Reading): void {
   const { record } = hold;
   const movedMs = measureMove(hold, seen);
@@ -282,6 +290,7 @@ function resume(hold: Draft, seen: Reading): void {
   record.isHidden = false;
 }
 
+/** How much later the reading's expiry is than the recorded one, in milliseconds. */
 function measureMove({ record }: HoldState, seen: Reading): number {
   return (seen.expiresAt ?? 0) - (record.expiresAt ?? 0);
 }

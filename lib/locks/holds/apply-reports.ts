@@ -11,19 +11,22 @@ import { WAIT_GAP_MS } from "./watched";
 const CRASH_WITHIN_MS = 5 * 60_000;
 /** The clients are checked once a second, so a holder that was found missing later than this after the end outlived its hold. */
 const LOSS_NOTICED_MS = 1200;
-/** A client replies on each node on which it is asked. */
+/** Reports within this time of each other count as one, since a client replies on each node on which it is asked. */
 const SAME_REPORT_MS = 500;
-/** A holder's validity ends at most this long before its keys, apart from the clock drift. */
+/**
+ * The time allowed for an acquire: a holder's validity ends at most this long before its keys, apart from clock drift.
+ */
 const ACQUIRE_MS = 1000;
 
 export function applyAssessment(hold: Draft, assessed: Assessed): void {
   const { record } = hold;
   const { at, holder, condition } = assessed;
-  // A hold is recorded to its end, also where a restart has lost what confirmed its lock.
+  // A hold stays confirmed until its end, even if a restart has lost the proof that confirmed its lock.
   hold.isConfirmed ||= assessed.isConfirmed;
   record.label = assessed.label ?? record.label;
   record.holderName = assessed.holderName ?? record.holderName;
-  // The other proofs are read again from the keys or the family's record. That of a timed trace is lost at a restart.
+  // Only the proofs from a timed trace are stored with the hold, since a restart loses them. The others are read again
+  // from the keys or the family's record.
   if (assessed.observedBy === "behavior" || assessed.observedBy === "cycles") record.observedBy = assessed.observedBy;
   else if (assessed.observedBy !== null && record.observedBy === "cycles") record.observedBy = null;
   record.isExempt ||= assessed.isExempt;
@@ -62,6 +65,7 @@ export function applyWaiters({ record }: Draft, waiters: readonly Waiter[], at: 
   }
 }
 
+/** Counts a report in which the client still lists the hold after its end. */
 export function applyClaim(hold: Draft, at: number): void {
   const goneAt = hold.ending?.noticedAt ?? hold.record.endedAt;
   if (goneAt === null || at <= goneAt || at - (hold.claimedAt ?? Number.NEGATIVE_INFINITY) < SAME_REPORT_MS) return;
@@ -87,6 +91,7 @@ export function applyLateRelease(hold: Draft, { at, latestAt }: Pick<HoldReport,
   record.releasedAt = Math.max(at, record.releasedAt ?? record.seenAt);
 }
 
+/** Finalizes a hold shortly after its end: records what became of its holder, and marks the hold as counted. */
 export function applySettling(hold: Draft, holder: HolderFacts | null, at: number): void {
   const { record } = hold;
   hold.findHolder = null;

@@ -4,7 +4,10 @@ import { type HoldRecord, type RecordedConnection, selectConnection } from "@/li
 import type { Observation } from "./observation";
 import type { Draft } from "./state";
 
-/** On several masters, the readings date a hold. Its start identifies it once it is stored. */
+/**
+ * Sets the hold's start to the traced acquire. It skips a hold on several masters, which the readings date, and one
+ * that may be stored already (it has a pattern), since the start identifies a stored hold.
+ */
 export function applyTracedStart({ record, quorum }: Draft, at: number): void {
   if (quorum > 1 || record.pattern !== "") return;
   record.startedAt = Math.round(Math.min(at, record.firstSeenAt));
@@ -20,7 +23,10 @@ export function applyConnections({ record, quorum }: Draft, connections: readonl
     record.provenFrom = Math.min(record.provenFrom ?? Number.POSITIVE_INFINITY, Math.ceil(grantedAt));
 }
 
-/** Someone renews the lock, so a connection that had closed before says nothing about its holder. */
+/**
+ * Marks the hold's connections as unknown if the lock was renewed after its connection had closed. The close then says
+ * nothing about the holder.
+ */
 export function doubtClosedConnection({ record }: Draft, renewedAt: number): void {
   const { status, closedAt } = selectConnection(record.connections) ?? {};
   if (status === "closed" && renewedAt > (closedAt ?? renewedAt))

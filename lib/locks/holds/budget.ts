@@ -1,24 +1,34 @@
-/** `notable`: with a condition of its own, a crash, a late release, a rerun or an operator's action. */
+/**
+ * The budget that a hold counts against. A `notable` hold has a condition of its own, a loss, a missing holder, a late
+ * release, a rerun or an operator's action.
+ */
 export type HoldClass = "notable" | "expired" | "ordinary" | "estimated";
 
 const MINUTE_MS = 60_000;
 /** Holds of one pattern and class that are stored in a minute. */
 const PER_PATTERN: Readonly<Record<HoldClass, number>> = { notable: 600, expired: 120, ordinary: 120, estimated: 30 };
-/** The patterns that exceeded that in the minute before share this many. A week of them fits the default size limit. */
+/**
+ * Holds per minute that are shared among the patterns that exceeded `PER_PATTERN` in the previous minute. A week of
+ * them fits the default size limit.
+ */
 const SHARED_BY_BUSY = 50;
-/** Of all patterns together. */
+/** Holds that are stored in a minute, over all patterns. `others` covers the expired and the ordinary ones. */
 const TOTALS = { notable: 2000, others: 2000, estimated: 200 };
 
 /** Decides which holds are stored one by one. A quiet pattern keeps all of them, and a busy one cannot crowd it out. */
 export class HoldBudget {
   #minute = Number.NEGATIVE_INFINITY;
-  /** By class and pattern. */
+  /** The number of holds offered in this minute, by class and pattern. */
   #offered = new Map<string, number>();
   #busy = new Set<string>();
   #busyShare = 0;
   #stored = { notable: 0, others: 0, estimated: 0 };
 
-  /** @param now monotonic milliseconds */
+  /**
+   * Whether the hold may be stored. If so, it is charged to this minute's budget.
+   *
+   * @param now monotonic milliseconds
+   */
   admit(pattern: string, kind: HoldClass, now: number): boolean {
     const minute = Math.floor(now / MINUTE_MS);
     if (minute !== this.#minute) this.#begin(minute);

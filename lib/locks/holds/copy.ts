@@ -1,7 +1,10 @@
 import type { HoldRecord } from "@/lib/contract";
 import type { Draft, HoldState } from "./state";
 
-/** Lists are replaced and never changed, so they are shared. Written out, since a spread makes judging a lock about half as costly again. */
+/**
+ * A mutable copy of a hold's state and record. Lists are shared, since they are replaced and never changed. The fields
+ * are written out, since a spread makes judging a lock about 50% more costly.
+ */
 export function copyState(hold: HoldState): Draft {
   return {
     record: copyRecord(hold.record),

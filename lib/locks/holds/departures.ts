@@ -1,4 +1,4 @@
-// When the keys of a hold go, node by node. Times are monotonic milliseconds.
+// Tracks when each node's key of a hold disappears, which is called its departure. Times are monotonic milliseconds.
 
 import { driftMs } from "@/lib/engine/core";
 import {
@@ -18,8 +18,9 @@ export interface Departure {
   readonly node: string;
   /** When it was reported or found gone; infinite while it is there. */
   readonly at: number;
+  /** Whether `at` is the time of a reported change, rather than of a reading. */
   readonly isReported: boolean;
-  /** When it was read as gone. The report before may have been that of a renewal. */
+  /** When a reading found the key gone. The earlier report that set `at` may have been of a renewal. */
   readonly foundAt?: number;
   /** When it was last read, and until when its deletion would have been noticed. */
   readonly readAt: number;
@@ -67,6 +68,7 @@ export function trackDepartures(
   return all;
 }
 
+/** The departure of a key that is still there. */
 function describeKey(node: string, key: KeyState): Departure {
   const { sentAt } = key;
   const [at, endAt] = [Number.POSITIVE_INFINITY, earliestEnd(key)];
@@ -82,7 +84,10 @@ function describeKey(node: string, key: KeyState): Departure {
   };
 }
 
-/** A slow reply or a drifting clock also makes an expiry look earlier, and a first TTL shortens nothing. */
+/**
+ * The departure of a key that is still there, if its TTL was shortened. It allows for a slow reply or a drifting clock,
+ * which also make an expiry look earlier. A TTL on a key that had none is no shortening.
+ */
 function findShortening(node: string, old: KeyState, key: KeyState, known?: Departure): Departure | undefined {
   if (old === key) return known;
   if (old.remainingMs === null || isRenewed(old, key)) return undefined;
@@ -92,6 +97,11 @@ function findShortening(node: string, old: KeyState, key: KeyState, known?: Depa
   return { ...(known ?? describeKey(node, old)), readAt: key.sentAt, shortenedTo: earliestEnd(key) };
 }
 
+/**
+ * Completes the departure of a key that a reading has found gone.
+ *
+ * @param wasSilent its node was unreachable in the previous reading
+ */
 function depart(
   key: Departure,
   old: KeyState,

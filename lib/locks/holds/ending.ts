@@ -1,4 +1,5 @@
-// Decides how a hold ended, and whether a shorter TTL is a release. Times are monotonic milliseconds.
+// Decides how a hold ended, and whether a shorter TTL is a release. Some holders release by setting a "last TTL" and
+// letting the key expire, instead of deleting it. Times are monotonic milliseconds.
 
 import { type HoldRecord, type Loss, TIMING_ERROR_MS } from "@/lib/contract";
 import type { Upset } from "../observe/servers/upset";
@@ -9,7 +10,10 @@ import type { Ending, HoldState } from "./state";
 /** `seenAt` is when its keys went. `endedAt` is earlier if its holder released by setting a last TTL. */
 type End = ReadEnd & Pick<HoldRecord, "seenAt">;
 
-/** Call it again when more is known: a server event, an action, a trace or a late release can change the answer. */
+/**
+ * Decides how and when a hold ended. Call it again when more is known: a server event, an action, a trace or a late
+ * release can change the answer.
+ */
 export function decideEnd(hold: HoldState, ending: Ending, upsets: readonly Upset[]): End {
   const { record, tracedEnd, isReleasedAfterLastTtl } = hold;
   const found = preferTrace(findReadEnd(hold, ending, upsets), hold, ending);
@@ -22,7 +26,10 @@ export function decideEnd(hold: HoldState, ending: Ending, upsets: readonly Upse
   return { end, endedAt, seenAt, lostBy, mayBeLostBy, loss, expiresAt };
 }
 
-/** On one server the commands decide, unless the readings show that something else took the key first. */
+/**
+ * Corrects the end that the readings show with the traced one. On one server the traced commands decide, unless the
+ * readings show that something else took the key first.
+ */
 function preferTrace(read: ReadEnd, { tracedEnd, record, quorum }: HoldState, { noticedAt }: Ending): ReadEnd {
   if (tracedEnd === null || quorum > 1 || read.loss !== null || read.mayBeLostBy !== null) return read;
   const { node, at } = tracedEnd;
@@ -49,7 +56,10 @@ export function replacesEnd(decided: End, { loss, releasedAt }: HoldRecord): boo
   return !isProven || decided.loss?.cause === "forced" || Boolean(decided.loss?.event);
 }
 
-/** A release after the expiry shows that a hold with an unknown end has expired. Null for any other hold. */
+/**
+ * The end that a late release implies: a hold with an unknown end has expired if its release came after its expiry.
+ * Null for any other hold.
+ */
 export function decideEndByRelease(
   { end, mayBeLostBy, expiresAt }: HoldRecord,
   releasedAt: number,
@@ -99,7 +109,10 @@ export function mayBeReleasedLate({ record, releasesByTtl }: HoldState, followsL
   );
 }
 
-/** Whether work that continues after the end of such a hold overlaps with the next holder's. */
+/**
+ * Whether a trace may conclude that this holder's work after the end overlaps the next holder's. That needs an
+ * exclusive lock, a hold that is not excused, and a holder that does not report itself.
+ */
 function canWorkOverlap({ purpose, client, isExcused }: HoldRecord): boolean {
   return (purpose === "mutex" || purpose === "schedule") && client === null && !isExcused;
 }

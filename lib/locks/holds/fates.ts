@@ -4,12 +4,15 @@ import type { HoldRecord, IncidentCause } from "@/lib/contract";
 import type { Upset } from "../observe/servers/upset";
 import type { Departure } from "./departures";
 
-/** A TTL is rounded to milliseconds. */
+/** The allowed error of an expiry, since a TTL is rounded to milliseconds. */
 const ROUNDING_MS = 3;
 /** A key that goes this long before its expiry, plus this share of the time since that was read, may have expired by the server's clock. */
 const EARLY_MS = 25;
 const EARLY_SHARE = 0.002;
-/** If the console could not have noticed a release for longer than this before the expiry, it cannot tell one from the other. */
+/**
+ * The longest time before an expiry in which the console may have been unable to notice a release. After a longer one,
+ * it cannot tell a release from an expiry.
+ */
 const BLIND_MS_MAX = 750;
 /** An action is recorded within this time of its effect. */
 const RECORD_LATE_MS = 5000;
@@ -18,17 +21,19 @@ const NOTICE_LATE_MS = 250;
 /** The error of a measured step of a clock, which is read once a second. */
 const STEP_SLACK_MS = 1500;
 
+/** The disruptions that can remove many keys at once, with the cause of loss that each stands for. */
 const WIPES: Partial<Record<Upset["kind"], IncidentCause>> = {
   restart: "restarted",
   failover: "failover",
   flush: "flushed",
 };
 
+/** Why and when one node's key disappeared. */
 export interface Fate {
   readonly key: Departure;
   readonly kind: IncidentCause | "released" | "expired" | "unknown";
   readonly at: number;
-  /** A release would look the same. */
+  /** The cause is not proven, since a release would look the same. */
   readonly isDoubtful?: boolean;
   readonly upset?: Upset;
 }
@@ -50,16 +55,18 @@ export function findEarliestEnd(key: Departure, hold: HoldRecord, upsets: readon
   return Math.min(at, key.stalledAt ?? at, upset?.from ?? (key.isReported ? at : key.readAt));
 }
 
+/** Whether the disruption may have happened between the key's last reading and its disappearance. */
 function isBetweenReadings(
   { readAt, at, isReported }: Departure,
   { from, to, unread }: Upset,
   resource?: string,
 ): boolean {
-  // The report may have been that of a renewal.
+  // A reported change that was still unread at the disruption may have been a renewal, and not the key's removal.
   const isUnread = resource !== undefined && unread?.has(resource) === true && from - at < RECORD_LATE_MS;
   return readAt < to && (from <= at + (isReported ? 0 : NOTICE_LATE_MS) || isUnread);
 }
 
+/** The fate of a key that a restart, a failover or a flush may have removed. */
 function findWipe(key: Departure, hold: HoldRecord, upsets: readonly Upset[]): Fate | undefined {
   const { resource, startedAt, isStartExact } = hold;
   const endAt = key.shortenedTo ?? key.endAt;
@@ -88,6 +95,7 @@ function findWipe(key: Departure, hold: HoldRecord, upsets: readonly Upset[]): F
   return { key, kind, at: Math.min(key.at, to), upset, isDoubtful: mayBeReleased || mayBeKept };
 }
 
+/** The fate of a key that expired early, after a jump of the server's clock or with a shortened TTL. */
 function findEarlyExpiry(key: Departure, hold: HoldRecord, upsets: readonly Upset[]): Fate | undefined {
   const { shortenedTo, endAt } = key;
   if (shortenedTo === null ? key.at >= endAt - EARLY_MS : key.at < shortenedTo - 4 * EARLY_MS) return undefined;
@@ -102,7 +110,7 @@ function findEarlyExpiry(key: Departure, hold: HoldRecord, upsets: readonly Upse
   const rollback = upsets.find(({ kind, from }) => (kind === "failover" || kind === "restart") && from <= key.readAt);
   if (rollback !== undefined)
     return { key, kind: WIPES[rollback.kind] ?? "unknown", at, upset: rollback, isDoubtful: true };
-  // That is how some libraries release.
+  // Some libraries release by shortening the TTL, so this cause is doubtful.
   return hold.kind === "hold" ? { key, kind: "shortened", at, isDoubtful: true } : { key, kind: "expired", at };
 }
 
@@ -113,6 +121,7 @@ function findExpiry(key: Departure): Fate | undefined {
   return isSeen ? { key, kind: "expired", at: endAt } : { key, kind: "unknown", at: watchedUntil };
 }
 
+/** The fate of a key that disappeared before its expiry: released, unless a gap or an eviction may explain it. */
 function findDeletion(key: Departure, upsets: readonly Upset[]): Fate {
   const { at, isReported, readAt } = key;
   const gap = upsets.find((upset) => upset.kind === "gap" && !isReported && isBetweenReadings(key, upset));

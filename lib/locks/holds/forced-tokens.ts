@@ -1,4 +1,5 @@
-// Unique tokens that operators have force-expired or revoked. Their keys can return with a node, or by their holder.
+// Unique tokens that operators have force-expired or revoked. Their keys can reappear when a node comes back, or when
+// their holder writes them again.
 
 import type { Confirmation, Reading } from "@/lib/contract";
 import { quorumOf, type Verdict } from "@/lib/engine/core";
@@ -11,7 +12,7 @@ import type { Claim } from "./verdict/claims";
 /** Covers round trips and clock differences between two readings of one expiry. */
 const EXPIRY_READING_ERROR_MS = 1000;
 
-/** Newest first. */
+/** The force-expires and revokes that removed a key of a unique token, newest first. */
 type Forced = readonly TakeAway[];
 
 export function listForced(holds: readonly HoldState[]): Forced {
@@ -26,7 +27,10 @@ export function findForceExpire(forced: Forced, fingerprint: string | null): Tak
   return forced.find((token) => token.action === "force_expire" && token.fingerprint === fingerprint);
 }
 
-/** What had confirmed the lock that this marker replaced. The audit log only tells whether its holder was identified. */
+/**
+ * What had confirmed the lock that the revoke marker with this fingerprint replaced; null if it is no known marker. The
+ * audit log only tells whether the holder was identified.
+ */
 export function findMarkerProof(forced: Forced, fingerprint: string | null): Confirmation | null {
   const token = forced.find(({ replacement }) => replacement !== null && replacement === fingerprint);
   return token === undefined ? null : token.client ? "client" : "behavior";

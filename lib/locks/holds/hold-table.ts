@@ -4,19 +4,26 @@ import { RecentMap } from "../common/recent-map";
 import type { TracedHold } from "./holders/traced-hold";
 import { type HoldState, isDispossessed, NONE } from "./state";
 
-/** Past holds that stay in memory, by the tier of their name. The least recently changed name goes first. */
+/**
+ * The size limits of the three tiers of past holds. All past holds of a name are in one tier: `#taken` if a hold was
+ * lost or an operator removed its keys, else `#troubled` if one was not released, else `#released`. A full tier drops
+ * its least recently changed name.
+ */
 const RELEASED_MAX = 4000;
 const TROUBLED_MAX = 10_000;
 const TAKEN_MAX = 40_000;
 const TAKEN_FROM_CLIENTS_MAX = 1000;
-/** Of one name: the latest holds, and the latest that were not released. Each of those keeps the hold that followed it. */
+/**
+ * The past holds that are kept per name: the latest ones, and the latest that were not released or had their keys
+ * taken. For each of the latter, the hold that followed it is kept too.
+ */
 const LATEST_MAX = 12;
 const UNRELEASED_MAX = 6;
 const FORGOTTEN_HASHES = 2 ** 17;
 /** A dropped hold without a TTL is remembered for a week. */
 const FORGOTTEN_MS_MAX = 7 * 24 * 3_600_000;
 
-/** The identity of a hold, with its latest state. */
+/** One hold in the table. The entry keeps its identity, while each `step` replaces the state in `hold`. */
 export interface Slot {
   hold: HoldState;
   /** The same hold as the trace of each node shows it. */
@@ -27,9 +34,12 @@ export interface Slot {
 
 /** The holds in memory: the current one of each listed lock, and the latest ones before. */
 export class HoldTable {
-  /** It has ended already if only keys without a quorum remain. */
+  /** The current hold of each listed lock, by name. The hold has already ended if only keys without a quorum remain. */
   readonly current = new Map<string, Slot>();
-  /** Oldest first. Kept apart, so that a stream of ordinary locks does not push out those that a series, a loss or an action is about. */
+  /**
+   * The tiers: past holds by name, oldest first. They are separate so that a stream of ordinary locks does not evict
+   * the holds that a series, a loss or an action refers to.
+   */
   readonly #released = new RecentMap<readonly Slot[]>(RELEASED_MAX, ({ length }) => length);
   readonly #troubled = new RecentMap<readonly Slot[]>(
     TROUBLED_MAX,
@@ -82,7 +92,7 @@ export class HoldTable {
     for (const [resource] of this.#taken.entries()) yield resource;
   }
 
-  /** The latest of those names whose holders are known clients. */
+  /** The latest names of `listTaken` that have a hold of a known client. */
   *listTakenFromClients(): Iterable<string> {
     for (const [resource] of this.#takenFromClients.entries()) yield resource;
   }
@@ -134,6 +144,7 @@ function hashName(resource: string): number {
   return crc32(resource) % FORGOTTEN_HASHES;
 }
 
+/** Whether the hold lost its keys without a release or an expiry, or an operator force-expired or revoked its token. */
 function isTaken({ hold }: Slot): boolean {
   return isDispossessed(hold.record) || hold.takeAways.length > 0;
 }

@@ -38,23 +38,28 @@ import { createUnseenLoss } from "./unseen-loss";
 import { Vacancies } from "./vacancies";
 import { findLostHold } from "./validity";
 
-/** A hold is counted this long after its end, when an operator's action and the fate of its holder are known. One that lasts is stored then. */
+/**
+ * The delay after which an ended hold is counted, when an operator's action and the fate of its holder are known. A
+ * hold that still lasts is offered for storage this long after it is confirmed or resumed.
+ */
 const SETTLE_MS = 2500;
 /** A waiter acquires within this time of a release. */
 const RETRY_MS = 250;
 const SETTLING_MAX = 200_000;
-/** Holds that are explained again or counted in one call, in a few milliseconds. */
+/** The most holds that one call reconsiders or counts, so that it takes only a few milliseconds. */
 const SETTLED_AT_ONCE = 250;
 /** Waiters that are found within this time after a hold was resumed are taken to be those that were recorded. */
 const WAITERS_FOUND_MS = 15_000;
 
 type TracedObservation = Extract<Observation, { kind: "connections" | "refusals" | `traced_${string}` }>;
 
-/** What the rest of the console must act on. */
+/** The changes to holds since the last `takeNews`, on which the rest of the console must act. */
 export interface HoldNews {
-  /** Locks with a hold whose holder may have outlasted its keys, and of which some hold has changed. */
+  /**
+   * Locks to check for overlaps: a hold has changed, and an earlier holder may have worked on after its keys had gone.
+   */
   readonly overlapping: Set<string>;
-  /** Locks of which more is known than their last assessment had. */
+  /** Locks to assess again, since more is known than at their last assessment. */
   readonly revised: Set<string>;
   readonly lost: HoldRecord[];
   /** Locks whose lost holds were dropped from memory. */
@@ -63,7 +68,10 @@ export interface HoldNews {
   readonly claimed: HoldRecord[];
 }
 
-/** Passes each observation to `step` for the holds that it concerns, and their events to what learns from them. Times are monotonic milliseconds. */
+/**
+ * The record of one cluster's holds. It passes each observation to `step` for the holds that it concerns, and the
+ * resulting events to the baselines, the series and the ledger. Times are monotonic milliseconds.
+ */
 export class Holds {
   readonly familyRecords = new FamilyRecords();
   readonly families = this.familyRecords.families;
@@ -81,7 +89,7 @@ export class Holds {
   readonly #isRetired: IsRetired;
   readonly #settling: { readonly slot: Slot; readonly at: number }[] = [];
   #upsets: readonly Upset[] = [];
-  /** Holds whose end the latest upsets may explain. */
+  /** Holds whose end the latest disruptions may explain. */
   readonly #unexplained = new Set<Slot>();
   #isBehind = false;
   #news = createNews();
@@ -125,7 +133,10 @@ export class Holds {
     this.table.close({ hold });
   }
 
-  /** A holder's absence has lasted since it was recorded, if it is the same now. */
+  /**
+   * Extends the holder's `statusForMs` back to the absence that was recorded before the hold was resumed, if the holder
+   * still has the same status.
+   */
   continueAbsence(resource: string, holder: HolderFacts | null, now: number): HolderFacts | null {
     const absence = holder && this.table.current.get(resource)?.hold.watched?.absence;
     if (absence?.status !== holder?.client.status || !absence || holder === null) return holder;
@@ -156,7 +167,11 @@ export class Holds {
     return this.listStates(resource).filter(({ record }) => record.end !== "lost" || !this.#isRetired(record.client));
   }
 
-  /** Oldest first. @param isConfirmed only those of a confirmed lock */
+  /**
+   * The records of a lock's holds, oldest first.
+   *
+   * @param isConfirmed lists only the holds of a confirmed lock
+   */
   list(resource: string, isConfirmed = false): HoldRecord[] {
     return this.listStates(resource)
       .filter(
@@ -204,7 +219,11 @@ export class Holds {
     this.baselines.intervals.noteRenewals(this.families.find(resource), renewalTimes, slot.hold.renewalTimes);
   }
 
-  /** The lock has left the list. @returns how its hold ended */
+  /**
+   * Closes the current hold of a lock that has left the list.
+   *
+   * @returns how the hold ended
+   */
   remove(resource: string, sight: Sight, isHidden: boolean): HoldRecord["end"] {
     const slot = this.table.current.get(resource);
     if (slot === undefined) return null;
@@ -213,7 +232,7 @@ export class Holds {
     return toRecord(slot.hold).end;
   }
 
-  /** Call it after `observe`. */
+  /** Adds the lock's assessment to its current hold. Call it after `observe`. */
   noteAssessment(resource: string, assessed: Assessed): void {
     const slot = this.table.current.get(resource);
     if (slot !== undefined) this.#step(slot, assessed, assessed.at);
@@ -255,7 +274,10 @@ export class Holds {
     this.#inferredEnds.set(hold.resource, hold.endedAt);
   }
 
-  /** Corrects the times of a released hold, since a reading can overtake a message. The times that an overlap rests on stay as they were read. */
+  /**
+   * Sets the start and end of a released hold to the arrival times of the messages of its acquire and release, since a
+   * reading can overtake a message. Times that an overlap depends on stay as they were read.
+   */
   noteTiming(hold: HoldState, startedAt: number, endedAt: number): void {
     const { resource, end, renewals, isStartExact } = hold.record;
     if (end !== "released" || renewals > 0 || !isStartExact || hold.isCounted || hold.tracedEnd !== null) return;
@@ -334,7 +356,11 @@ export class Holds {
     this.#news.overlapping.add(resource);
   }
 
-  /** @param revisedFrom the holds that have ended since then, and those that lack keys, are explained again */
+  /**
+   * Replaces the list of known server disruptions.
+   *
+   * @param revisedFrom the holds that have ended since then, and those that lack keys, are explained again
+   */
   noteUpsets(upsets: readonly Upset[], revisedFrom: number, now: number): void {
     this.#upsets = upsets;
     if (revisedFrom > now) return;
@@ -355,15 +381,21 @@ export class Holds {
     }
   }
 
-  /** Continues from stored holds. @param holds oldest first @param learnedAt earlier ones are in the expectations @returns the locks to assess again */
+  /**
+   * Loads stored holds into memory, and learns from them.
+   *
+   * @param holds oldest first
+   * @param learnedAt the holds that ended before this time are already in the expectations
+   * @returns the locks to assess again
+   */
   restore(holds: readonly HoldRecord[], now: number, learnedAt = Number.NEGATIVE_INFINITY): string[] {
     const due: string[] = [];
-    // Those that last come last, since they must stay in memory until their locks are read.
+    // Holds without an end are loaded last, since they must stay in memory until their locks are read.
     for (const stored of holds.toSorted((a, b) => Number(a.end === null) - Number(b.end === null))) {
       const { resource } = stored;
       if (stored.isEstimated && stored.rerunAfterMs === null) continue;
       const current = this.table.current.get(resource);
-      // Found before the database was available: the next reading resumes the stored hold instead.
+      // The current hold was found before the database was available. The next reading resumes the stored one instead.
       if (
         stored.end === null &&
         current !== undefined &&
@@ -398,7 +430,12 @@ export class Holds {
     return this.#isBehind || this.#unexplained.size > 0;
   }
 
-  /** Counts the holds that have ended a while ago. Call it at intervals, and again while `isBehind`. @param isLast all at once, also the others */
+  /**
+   * Counts the holds that ended `SETTLE_MS` ago, and offers the due holds for storage. Call it at intervals, and again
+   * while `isBehind`.
+   *
+   * @param isLast handles all queued holds in this call, including those that are not due yet
+   */
   settle(now: number, isLast = false): void {
     const max = isLast ? Number.POSITIVE_INFINITY : SETTLED_AT_ONCE;
     this.#explain(now, max);
@@ -483,7 +520,10 @@ export class Holds {
     }
   }
 
-  /** A holder that has lost its quorum may still renew or release its other keys. */
+  /**
+   * Applies an observation to the past holds whose holders may still rely on the lock. A holder that has lost its
+   * quorum may still renew or release its other keys.
+   */
   #stepPast(resource: string, observation: Observation, now: number): void {
     for (const slot of this.table.listPast(resource))
       if (mayOverlap(slot.hold, now)) this.#step(slot, observation, now);
@@ -508,6 +548,7 @@ export class Holds {
     return slot?.hold.isObserved === false && continues(slot.hold, seen, this.#upsets) ? slot : undefined;
   }
 
+  /** Offers a changed hold for storage. If it has ended, also updates its tier and asks for a new assessment. */
   #revise(slot: Slot, now: number): void {
     const { resource, end } = slot.hold.record;
     this.#offer(slot, now);
@@ -536,6 +577,7 @@ export class Holds {
     for (const slot of [first, second]) this.ledger.offer(slot, true, now);
   }
 
+  /** Tells `series` of the latest overlap, if any, in which a holder worked on after its lock had expired. */
   #noteOutlasted(resource: string, now: number): void {
     const overlaps = listOverlaps(this.listStates(resource)).filter(
       ({ first }) => first.end === "expired" && !first.isExcused,
@@ -552,6 +594,7 @@ export class Holds {
     return toRecord(slot.hold);
   }
 
+  /** Offers a hold of a confirmed lock to the ledger for storage. */
   #offer(slot: Slot, now: number): void {
     const { record, isConfirmed, isNotable } = slot.hold;
     if (!isConfirmed || (record.kind !== "hold" && record.actions.length === 0)) return;
@@ -564,7 +607,10 @@ export class Holds {
   }
 }
 
-/** A probe is no run, and a change among the holders of a shared lock is no hold. */
+/**
+ * Whether a hold counts in statistics and baselines. One that only tested whether the lock is free does not, nor does a
+ * change among the holders of a shared lock.
+ */
 function isCountable(purpose: Purpose, heldMs: number | null): boolean {
   return purpose !== "shared" && (heldMs === null || Math.max(0, heldMs) >= (PURPOSES[purpose].age?.probeMs ?? 0));
 }

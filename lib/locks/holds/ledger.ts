@@ -13,13 +13,13 @@ import { HoldBudget, type HoldClass } from "./budget";
 import type { Slot } from "./hold-table";
 import { createEstimatedState, toRecord } from "./state";
 
-/** What may wait for the next `take`, which a command never calls. */
+/** The size limit of each queue of statistics. A CLI command never calls `take`, so its queues are never emptied. */
 const ENDED_MAX = 50_000;
 /** Holds that one `take` returns, so that it is short after an event that ended many. */
 const ENDED_AT_ONCE = 2500;
 const CHANGED_MAX = 10_000;
 const PERIODS_MAX = 500;
-/** A stored hold that lasts is written again at this interval, up to this many. */
+/** A stored hold that still lasts is written again at this interval. That is done for at most `LASTING_MAX` holds. */
 const REFRESH_MS = 60_000;
 const LASTING_MAX = 2500;
 
@@ -37,11 +37,14 @@ export class HoldLedger {
   readonly #inferred: { readonly hold: InferredHold; readonly pattern: string }[] = [];
   readonly #started: { readonly pattern: string; readonly at: number }[] = [];
   #waitedMs = new Map<string, number>();
-  /** Conditions that History has been given while they lasted. */
+  /** The conditions that `takePeriods` has returned while they were still open. */
   readonly #told = new WeakSet<Condition>();
   #closed: (readonly [HoldRecord, Condition])[] = [];
 
-  /** A hold has lasted, ended or changed. */
+  /**
+   * Queues a hold for storage if it is stored already or the budget admits it. Call it when the hold has lasted for a
+   * while, has ended or has changed.
+   */
   offer(slot: Slot, isNotable: boolean, now: number): void {
     const hold = slot.hold.record;
     const before = this.#offers.get(slot);
@@ -54,11 +57,12 @@ export class HoldLedger {
     else if (isStored && !this.#changed.has(slot)) countDrops("hold_records");
   }
 
-  /** It was read from the database. */
+  /** Marks a hold that was read from the database as stored. */
   noteStored(slot: Slot): void {
     this.#offers.set(slot, "stored");
   }
 
+  /** Queues an ended hold for the statistics. */
   count(slot: Slot): void {
     pushBounded(this.#ended, slot, ENDED_MAX, "hold_statistics");
   }
@@ -82,7 +86,10 @@ export class HoldLedger {
     this.#waitedMs.set(pattern, (this.#waitedMs.get(pattern) ?? 0) + ms);
   }
 
-  /** In an outage every short hold has a condition, so others than notable ones count only if History has their beginning. */
+  /**
+   * Queues an ended condition for `takePeriods`, if it is notable or was returned while it was open. Others are left
+   * out, since in an outage every short hold has a condition.
+   */
   endCondition(
     hold: HoldRecord,
     { open, until }: { readonly open: Condition; readonly until: number },
@@ -93,7 +100,12 @@ export class HoldLedger {
     else if (isNotable) countDrops("hold_records");
   }
 
-  /** @param epochOffsetMs see `ViewContext` @param isLast also every stored hold that lasts */
+  /**
+   * Removes and returns the buffered changes, with epoch times.
+   *
+   * @param epochOffsetMs wall clock minus monotonic clock
+   * @param isLast returns all ended holds at once, and every stored hold that still lasts
+   */
   take(now: number, epochOffsetMs: number, isLast = false): HoldChanges {
     for (const [slot, writtenAt] of this.#lasting) if (isLast || now - writtenAt >= REFRESH_MS) this.#changed.add(slot);
     const stored = [...this.#changed].map((slot) => {

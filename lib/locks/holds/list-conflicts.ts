@@ -1,4 +1,5 @@
-// Clients whose lists of masters let both hold one lock. Times are monotonic milliseconds.
+// Finds pairs of clients whose lists of masters differ so much that each can get a quorum for the same lock at the same
+// time. Times are monotonic milliseconds.
 
 import { append, type ClientIdentity, createHold, groupedBy, type HoldRecord } from "@/lib/contract";
 import type { Client, Hold } from "../observe/clients/client";
@@ -7,9 +8,9 @@ import type { Holds } from "./holds";
 import { findReportedOverlap, type Overlap } from "./overlaps";
 import { isDispossessed } from "./state";
 
-/** Clients report once a second. */
+/** The age up to which a client's report counts as current. Clients report once a second. */
 const FRESH_REPORT_MS = 3000;
-/** Every pair of different lists is compared. */
+/** The most distinct lists of masters that are compared, since the work grows with the number of pairs. */
 const LISTS_MAX = 100;
 const FAMILIES_MAX = 1000;
 /** Holders of one lock that are compared. */
@@ -25,10 +26,13 @@ export interface ListConflict {
   readonly shared: number;
 }
 
-/** What follows from the clients' latest reports and the record of holds. */
+/**
+ * The current conflicts between lists of masters, and the overlaps that they cause. Both are derived from the clients'
+ * latest reports and the recorded holds.
+ */
 export class ListConflicts {
   readonly #holds: Holds;
-  /** Both by resource. */
+  /** Both maps are keyed by resource. */
   #conflicts = new Map<string, ListConflict>();
   #overlaps = new Map<string, Overlap>();
 

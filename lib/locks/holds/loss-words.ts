@@ -5,8 +5,9 @@ import { describeClient, formatDuration, type HoldRecord, type IncidentCause, ty
 interface Words {
   /** @param nodes such as "nodes a, b" */
   cause(nodes: string, early: string): string;
-  /** After "Key". */
+  /** What happened to the key, as a phrase that follows the word "Key". */
   readonly fate: string;
+  /** Advice on how to prevent this kind of loss. */
   readonly cure: string;
 }
 

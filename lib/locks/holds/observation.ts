@@ -18,6 +18,7 @@ import { measureTtl, type TtlRange } from "./ttl";
 import { hasSameKeys, isExtended } from "./verdict/compare";
 import { type Judged, longestRemaining } from "./verdict/view";
 
+/** Two writes of a key within this time are taken for a release and an acquire, since no library renews that often. */
 const TWO_WRITES_MS = 300;
 
 export type Observation =
@@ -59,7 +60,7 @@ export interface EndInTrace extends TracedEnd {
   readonly node: string;
 }
 
-/** The keys of a resource on the nodes that decide. */
+/** The keys of a resource at one time, with their reported changes, on the nodes that decide who holds the lock. */
 export interface Sight extends Pick<ViewContext, "readUntil" | "stall"> {
   readonly at: number;
   readonly states: readonly NodeKeyState[];
@@ -77,9 +78,9 @@ export interface Reading {
   /** 1 where the client locks on one server. */
   readonly quorum: number;
   readonly nodeCount: number;
-  /** The longest on any node; null without a TTL. */
+  /** The longest remaining TTL on any reachable node; null without a TTL. */
   readonly remainingMs: number | null;
-  /** What its last write set; null without a TTL. */
+  /** The TTL that the last write set; null without a TTL. */
   readonly ttl: TtlRange | null;
   /** When the token's quorum expires, or its last key if it has none. */
   readonly expiresAt: number | null;
@@ -88,7 +89,7 @@ export interface Reading {
   /** When it was written, at the earliest; negative infinity if that is unknown. */
   readonly writtenAfter: number;
   readonly isRenewed: boolean;
-  /** Of the token; null when it never expires. */
+  /** The bounds of the token's expiry; null if it never expires, or if there is no single token. */
   readonly expiry: ExpiryRead | null;
   readonly hasSilentNodes: boolean;
   /** Every node has the same token as in the reading before. */
@@ -104,12 +105,15 @@ export interface Reading {
   readonly fate: Exclude<KeyFate, "gap" | "unwatched">;
   /** A node does not report its writes, so they cannot be counted. */
   readonly isPolled?: boolean;
-  /** See `TracedChange`. */
+  /** A trace shows that only `INCR` or `DECR` has changed the value. */
   readonly isCounted?: boolean;
-  /** See `Recognition`. */
+  /** The lock's library may release by setting a last TTL instead of deleting the key. */
   readonly releasesByTtl?: boolean;
   readonly sharers?: Recognition["sharers"];
-  /** Null when the token cannot name a client. A new client's record can be read after its lock, even after the release. */
+  /**
+   * Looks up the holder's client; null if the token cannot name one. It is a function because a new client's record can
+   * be read after its lock, even after the release.
+   */
   readonly findHolder: (() => HolderFacts | null) | null;
 }
 
@@ -124,12 +128,13 @@ export interface Assessed extends Pick<HoldRecord, "purpose" | "layoutPurpose"> 
   readonly holder: HolderFacts | null;
   readonly isHolderAbsent: boolean;
   readonly isInOutage: boolean;
+  /** No age limit applies: the lock was taken manually, or its purpose has no limits. */
   readonly isExempt: boolean;
   /** It is held unusually long. */
   readonly isOverdue: boolean;
   /** Null without an issue. */
   readonly condition: Omit<Hold["conditions"][number], "from" | "until"> | null;
-  /** Its condition follows neither from the nodes nor from earlier holds. */
+  /** The lock has a condition of its own, which follows neither from the state of the nodes nor from earlier holds. */
   readonly isNotable: boolean;
 }
 
@@ -154,6 +159,7 @@ export function toSight(
   return { at: now, states: states.length === 1 ? states : selectDeciding(states, context), changes, readUntil, stall };
 }
 
+/** A judged lock, with its keys now and in the previous reading. */
 interface Read extends Judged {
   readonly resource: string;
   readonly states: readonly NodeKeyState[];
@@ -212,7 +218,7 @@ export function toReading(
   };
 }
 
-/** The other changes were those of earlier holders, and do not date this one. */
+/** The reported writes of this token. The other changes were those of earlier holders, and do not date this hold. */
 function listWrites({ states, changes }: Sight, fingerprint: string | null): KeyWrite[] {
   const writes: KeyWrite[] = [];
   for (const { node, write } of changes) {
@@ -228,12 +234,15 @@ function findEarliestWrite({ writtenAt, knownUntil, stall }: KeyChange): number 
   return Math.min(writtenAt - TIMING_ERROR_MS, stall === undefined ? writtenAt : Math.max(knownUntil, stall.from));
 }
 
-/** No library renews that often. After a stall, the reports of several renewals arrive together. */
+/**
+ * Whether a change is two writes in quick succession. Reports from a stall do not count, since those of several
+ * renewals then arrive together.
+ */
 function isTwoWrites({ changedAt, writtenAt, stall }: KeyChange): boolean {
   return stall === undefined && changedAt < writtenAt && writtenAt - changedAt <= TWO_WRITES_MS;
 }
 
-/** The hold keeps this closure, which must not keep the rest of the reading. */
+/** Creates `findHolder` in a scope of its own. The hold keeps the closure, which must not retain the whole reading. */
 function bindHolder(
   { clients }: ViewContext,
   fingerprint: string | null,

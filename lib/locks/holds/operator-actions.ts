@@ -5,10 +5,12 @@ import { type AuditEntry, type Hold, type HoldRecord, STILL_BLOCKED_KINDS } from
 const detailsSchema = z
   .object({
     fingerprint: z.string().nullable().catch(null),
-    /** Of the marker that a revoke wrote. */
+    /** The fingerprint of the marker that a revoke wrote. */
     replacement: z.string().nullable().catch(null),
     nodes: z.array(z.object({ node: z.string(), result: z.string() })).catch([]),
-    /** Null without a TTL. Recorded only for a confirmed lock with a unique token. */
+    /**
+     * When the token would have expired; null without a TTL. Recorded only for a confirmed lock with a unique token.
+     */
     tokenExpiresAt: z.number().nullable().optional().catch(undefined),
     client: z.unknown().optional(),
     stillBlocked: z
@@ -31,12 +33,20 @@ const ACTIONS: Readonly<Record<string, Action["action"]>> = {
 };
 const VERBS = { force_expire: "Force-expired", revoke: "Revoked", request_release: "Release requested" } as const;
 
-/** @param where after the name of the operator */
+/**
+ * An action as a sentence.
+ *
+ * @param where text to insert after the operator's name
+ */
 export function describeAction({ action, actor, reason }: Omit<Action, "at">, where = ""): string {
   return `${VERBS[action]} by ${actor}${where}${reason === null ? "" : `: “${reason}”`}.`;
 }
 
-/** What an entry did to one token; null if it did nothing. @param epochOffsetMs see `ViewContext` */
+/**
+ * What an audit entry did to one token; null if it did nothing.
+ *
+ * @param epochOffsetMs wall clock minus monotonic clock
+ */
 export function readAction(
   entry: AuditEntry,
   epochOffsetMs: number,

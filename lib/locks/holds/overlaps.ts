@@ -17,9 +17,12 @@ import type { Claim } from "./verdict/claims";
 /** A holder that stops within this time of an operator's action did what its notice asked. */
 const NOTICE_MS = 2000;
 
-/** A failed renewal also extends the keys that it reaches, but its holder then gives up. */
+/**
+ * The renewals on a minority after which a second token counts as a rival holder. One is not enough: a failed renewal
+ * also extends the keys that it reaches, but its holder then gives up.
+ */
 const RIVAL_RENEWALS = 3;
-/** After this time, a recorded rival must have been seen to renew again. */
+/** How long a recorded rival is believed after the hold was resumed. After that, it must be seen to renew again. */
 const RECALLED_MS = 15_000;
 
 export interface Overlap {
@@ -52,7 +55,10 @@ export function mayOverlap(hold: HoldState, startedAt: number): boolean {
   );
 }
 
-/** Only a trace shows the late release of a client that does not report itself. */
+/**
+ * The error of a hold's times. That of a trace applies if only a trace shows its late release, because its client does
+ * not report itself.
+ */
 function findErrorMs({ releasedAt, client, connections }: HoldRecord): number {
   return releasedAt !== null && client === null && connections.length > 0 ? TRACED_ERROR_MS : TIMING_ERROR_MS;
 }
@@ -92,7 +98,10 @@ export function listOverlaps(
   });
 }
 
-/** A hold on the former master of a failover can begin while one on the new master lasts. */
+/**
+ * The overlap of a hold that only the former master of a failover had with the hold that it began during, which is on
+ * the new master.
+ */
 function findOverlapWithEarlier(unseen: HoldRecord, all: readonly HoldRecord[]): Overlap | null {
   const { startedAt, releasedAt, loss } = unseen;
   const first = all.findLast(
@@ -105,7 +114,10 @@ function findOverlapWithEarlier(unseen: HoldRecord, all: readonly HoldRecord[]):
   return { first: { ...first, loss }, second: unseen, until, activeAt, actions: [] };
 }
 
-/** Two holds that their clients report. One that began after the other's last report may have followed its release. */
+/**
+ * The overlap of two holds that their clients report. Null if the second began after the last report of the first,
+ * since it may have followed a release.
+ */
 export function findReportedOverlap(first: HoldRecord, second: HoldRecord): Overlap | null {
   if (first.provenUntil === null || second.provenUntil === null || first.fingerprint === second.fingerprint)
     return null;
@@ -115,7 +127,10 @@ export function findReportedOverlap(first: HoldRecord, second: HoldRecord): Over
   return { first, second, until, activeAt, actions: [], hasOtherMasters: true };
 }
 
-/** A token that keeps being renewed on a minority while `holder` has a quorum. The keys cannot show whether those renewals succeed. */
+/**
+ * The overlap of `holder`, which has a quorum, with a rival: a token that keeps being renewed on a minority. It is
+ * never proven, since the keys cannot show whether those renewals succeed.
+ */
 export function findRenewedOverlap(holder: HoldRecord | undefined, claims: readonly Claim[]): Overlap | null {
   if (holder?.kind !== "hold" || holder.end !== null) return null;
   const { fingerprint, renewedBeside } =
@@ -127,7 +142,10 @@ export function findRenewedOverlap(holder: HoldRecord | undefined, claims: reado
   return { first: holder, second, until: renewedBeside.until, activeAt: null, actions: [], hasOtherMasters: true };
 }
 
-/** The rival that was recorded before the hold was resumed, while a second token remains. A command cannot wait for its renewals. */
+/**
+ * The overlap with a rival that was recorded before the hold was resumed, while a second token remains. A CLI command
+ * cannot wait to see the rival's renewals.
+ */
 export function recallRenewedOverlap(
   hold: HoldState | undefined,
   claims: readonly Claim[],
@@ -141,7 +159,10 @@ export function recallRenewedOverlap(
   return { first, second, until: now, activeAt: null, actions: [], hasOtherMasters: true };
 }
 
-/** A replica or a snapshot can bring back the keys of a released or force-expired hold. Those are no second holder. */
+/**
+ * Whether the first hold is only a copy of the keys of an earlier one that was released or force-expired. A replica or
+ * a snapshot can bring such keys back, and they are no second holder.
+ */
 function isStaleCopy({ record, namesHolder }: HoldState, { record: earlier }: HoldState): boolean {
   const isSameKey = namesHolder && !record.isStartExact && record.fingerprint === earlier.fingerprint;
   return (
@@ -151,7 +172,10 @@ function isStaleCopy({ record, namesHolder }: HoldState, { record: earlier }: Ho
   );
 }
 
-/** The record never has a release before the end of the keys, which an outage can hide for long. */
+/**
+ * When the holder released late; null if it did not. `finishedAt` is preferred, since `releasedAt` is never before the
+ * recorded end of the keys, which an outage can delay for long.
+ */
 function findRelease({ record: { releasedAt }, finishedAt }: HoldState): number | null {
   return releasedAt === null ? null : (finishedAt ?? releasedAt);
 }
@@ -160,7 +184,10 @@ function findReliedUntil(hold: HoldState): number {
   return findRelease(hold) ?? findValidUntil(toRecord(hold));
 }
 
-/** A release is dated as early as it may have been. What looked like one may also have been a loss. */
+/**
+ * The latest time at which the holder may have stopped relying on the lock. The record dates a release as early as
+ * possible, and what looked like a release may have been a loss.
+ */
 function findLatestEnd(hold: HoldState): number {
   const { finishedBy, record, ending } = hold;
   const reliedUntil = findReliedUntil(hold);
@@ -170,17 +197,21 @@ function findLatestEnd(hold: HoldState): number {
   return Math.max(reliedUntil, Math.min(ending.noticedAt, ...found));
 }
 
-/** No hold begins before the one before it has lost its keys. */
+/** The earliest time at which a hold may have begun. It cannot have begun before the previous hold lost its keys. */
 function findEarliestStart({ record, startedAfter }: HoldState, { record: first, lastedUntil }: HoldState): number {
   const freeFrom = Number.isFinite(lastedUntil) ? lastedUntil : first.seenAt;
   return Math.min(record.startedAt, Math.max(startedAfter, freeFrom));
 }
 
-/** The age of a hold whose acquire was not observed may include its attempt, so it counts from when it is known to have been held. */
+/**
+ * The start of a hold for the purpose of overlaps. If its acquire was not observed, its age may include the attempt, so
+ * it counts from when it is known to have been held.
+ */
 function findStart({ isStartExact, startedAt, firstSeenAt, provenFrom }: HoldRecord): number {
   return isStartExact ? startedAt : Math.max(startedAt, Math.min(firstSeenAt, provenFrom ?? firstSeenAt));
 }
 
+/** When the first holder was last known to be running; null unless that proves an overlap with `second`. */
 function findActivity({ record, rewrittenAt }: HoldState, second: HoldRecord): number | null {
   const { provenFrom, provenUntil, loss, seenAt } = record;
   const isPrompt = loss?.cause === "forced" && (provenUntil ?? seenAt) < seenAt + NOTICE_MS;

@@ -41,12 +41,12 @@ function findKey(states: readonly NodeKeyState[], fingerprint: string | null): K
   return fingerprint === null ? null : states.find(({ key }) => key?.fingerprint === fingerprint)?.key;
 }
 
-/** Its layout says that the value counts its holders. A count of zero is read as free. */
+/** Whether the key's layout says that its value counts its holders. A count of zero is read as free. */
 function isSharedCount({ recognition }: KeyState): boolean {
   return recognition?.usage?.purpose === "shared";
 }
 
-/** A release and an acquire are two writes. */
+/** Whether each changed node reported a single write. That rules out a release and an acquire, which are two. */
 function isSingleWrite({ sight: { changes } }: Reading): boolean {
   return changes.length > 0 && changes.every((change) => change.isSingleWrite);
 }

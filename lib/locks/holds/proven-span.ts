@@ -1,4 +1,5 @@
-// The part of `step` that finds a hold's latest possible start and earliest possible end. Both only widen, so a proven overlap stays proven.
+// The part of `step` that finds a hold's proven span: from its latest possible start (`provenFrom`) to its earliest
+// possible end (`provenUntil`). The span only widens, so a proven overlap stays proven.
 
 import { type HoldRecord, TIMING_ERROR_MS } from "@/lib/contract";
 import { quorumWaitMs } from "@/lib/engine/core";
@@ -7,7 +8,9 @@ import type { Reading } from "./observation";
 import type { Draft } from "./state";
 
 const ALWAYS = Number.POSITIVE_INFINITY;
-/** The record of a hold's client has been read within this time. */
+/**
+ * The time within which the record of a hold's client is read. A hold that has no client by then is another library's.
+ */
 const NAMED_WITHIN_MS = 2000;
 
 /** Call it with each reading in which the hold has a quorum. */
@@ -21,7 +24,7 @@ export function proveByReading(hold: Draft, seen: Reading): void {
   if (record.renewals > 0) proveActivity(record, record.firstSeenAt);
 }
 
-/** A hold that was too short for a report had begun by its release. */
+/** Proves the start of a hold that was too short for a report: it had begun by the time of its release. */
 export function proveByRelease(hold: Draft, at: number): void {
   const { record } = hold;
   // An attempt whose replies never came deletes its keys as well, when it gives up.
@@ -29,7 +32,10 @@ export function proveByRelease(hold: Draft, at: number): void {
   if (!mayHaveFailed) proveByUse(hold, at);
 }
 
-/** Only a holder renews or releases. Some random tokens look like the engine's, but never get a client. */
+/**
+ * Proves a hold's start from a renewal or a release, which only a holder sends. Some random tokens look like the
+ * engine's but never get a client, and count as another library's.
+ */
 function proveByUse(hold: Draft, at: number): void {
   const { record, quorumAt } = hold;
   const isOtherLibrary = record.client === null && quorumAt !== null && at - quorumAt >= NAMED_WITHIN_MS;
@@ -45,7 +51,7 @@ export function proveByReport(hold: Draft, { kind, at, receivedAt, startedAt, is
   proveActivity(record, mayBeEarlier ? at - errorMs : at);
 }
 
-/** Its holder had not finished at this time. */
+/** Records that the holder had not finished at this time. */
 export function proveActivity(record: HoldRecord, at: number): void {
   record.provenUntil = Math.max(record.provenUntil ?? -ALWAYS, Math.floor(at));
 }
@@ -59,7 +65,10 @@ function findGrantDeadline({ record, quorumAt }: Draft): number {
   return (quorumAt ?? ALWAYS) + findVoteWaitMs(record);
 }
 
-/** The full TTL of a hold that a scan found, or that was read late, is not known. */
+/**
+ * How long the engine waits for votes on this hold, which depends on its TTL. The longest wait is assumed if the full
+ * TTL is unknown, because a scan found the hold or it was read late.
+ */
 function findVoteWaitMs({ ttlMs, isStartExact, isTtlLowerBound }: HoldRecord): number {
   return quorumWaitMs(isStartExact && !isTtlLowerBound ? (ttlMs ?? ALWAYS) : ALWAYS);
 }

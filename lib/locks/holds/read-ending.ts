@@ -32,7 +32,7 @@ export function findReadEnd(
   const fates = ending.departures
     .map((key) => applyClaims(findFate(key, record, upsets), claims))
     .sort((a, b) => a.at - b.at);
-  // How many of its keys it could lose and keep its quorum.
+  // How many keys the hold could lose and still keep its quorum.
   const spare = Math.max(0, fates.length + kept.length + silent.length - quorum);
   const causes = fates.filter(({ kind }) => kind in LOST_BY);
   // A release goes to every node, so a remaining key settles the doubt. A cache evicts all day, also while a release is on its way.
@@ -78,14 +78,17 @@ export function findReadEnd(
   return { ...toEnd(mayBeLostBy === "eviction" ? "released" : "unknown", last[0]?.at ?? record.seenAt), mayBeLostBy };
 }
 
-/** A client that still lists its lock has not released it. Where keys go all the time, it takes two reports. */
+/**
+ * Removes the doubt from a key's fate if the client still listed the lock afterward, and so had not released it. One
+ * report is enough after a server event other than an eviction; otherwise it takes two.
+ */
 function applyClaims(fate: Fate, claims: number): Fate {
   const { kind, upset, key } = fate;
   if (claims < (upset?.event && kind !== "evicted" ? 1 : 2) || key.at >= key.endAt) return fate;
   return { ...fate, kind: kind === "released" || kind === "unknown" ? "deleted" : kind, isDoubtful: false };
 }
 
-/** The cause of most losses, the likeliest among equals. */
+/** The cause that explains the most keys. A tie goes to the likelier cause, which comes first in `INCIDENT_CAUSES`. */
 function findLeadingCause(fates: readonly Fate[]): IncidentCause {
   const count = (cause: IncidentCause): number => fates.reduce((sum, { kind }) => sum + Number(kind === cause), 0);
   return INCIDENT_CAUSES.reduce((leading, cause) => (count(cause) > count(leading) ? cause : leading));

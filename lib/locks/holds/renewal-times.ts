@@ -13,7 +13,7 @@ const PATTERN_LOCKS_MAX = 100;
 const PATTERN_LOCKS_MIN = 5;
 /** A renewal reaches one node after another, so all changes within this time are one renewal, milliseconds. */
 const SAME_RENEWAL_MS = 500;
-/** An expiry that is longer by this factor was set for other work, so earlier intervals do not apply to it. */
+/** A TTL that is longer by this factor was set for other work, so the earlier renewal intervals do not apply to it. */
 const LONGER = 1.1;
 /** A renewal is missed when it is late by this share of the interval or of the remaining time, and at least by this many milliseconds. */
 const LATE_SHARE = 0.5;
@@ -49,7 +49,7 @@ export interface Unrenewed {
   readonly name: string | null;
   /** The longest usual interval, milliseconds. */
   readonly everyMs: number;
-  /** After so long the next renewal is missed, milliseconds. */
+  /** The time without a renewal after which the next one counts as missed, milliseconds. */
   readonly limitMs: number;
   /** For at least this time there was no renewal, milliseconds. */
   readonly forMs: number;
@@ -124,7 +124,7 @@ export interface Rhythm {
   readonly lateAt: number;
 }
 
-/** Null unless the time of a renewal is known. */
+/** The timing of a recorded hold's renewals; null unless the time of one is known. */
 export function findRhythm(hold: HoldRecord): Rhythm | null {
   const { renewals, renewedAt, expiresAt, ttlMs, firstSeenAt, seenAt } = hold;
   if (renewals === 0 || expiresAt === null || (renewedAt.length === 0 && findExactTtl(hold) === null)) return null;
@@ -188,7 +188,10 @@ function listIntervals({ renewedAt }: HoldRecord): readonly number[] {
   return intervalsMs.filter((ms) => ms >= SAME_RENEWAL_MS).slice(-INTERVALS_MAX);
 }
 
-/** The more the intervals differ, the longer the limit. */
+/**
+ * The time without a renewal after which one counts as missed. The more the intervals differ, the longer it is. Null if
+ * too little of the TTL is left at a usual renewal to tell a late renewal from an ended lock.
+ */
 function limitOf({ p50, p99 }: Quantiles, leftMs: number): number | null {
   const restMs = leftMs - p99;
   if (restMs < LEFT_SHARE_MIN * leftMs) return null;

@@ -8,7 +8,10 @@ export type SameHold = "yes" | "probably" | "unknown" | "probably_not" | "no";
 
 type ByScope = Readonly<Record<ValueScope, SameHold>>;
 
-/** Tracking can report a release and an acquire as one write, which busy clients of a constant value often cause. */
+/**
+ * The answers after one reported write. Tracking can report a release and an acquire as one write, which busy clients
+ * of a constant value often cause.
+ */
 const AFTER_ONE_WRITE: ByScope = { engine: "yes", unique: "yes", random: "yes", reusable: "yes", constant: "probably" };
 
 const AFTER_SEVERAL_WRITES: ByScope = {

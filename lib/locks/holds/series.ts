@@ -1,16 +1,19 @@
 import { findExactTtl, type HoldRecord, type IsRetired, OTHER_PATTERNS } from "@/lib/contract";
 import { RecentMap } from "../common/recent-map";
 
-/** So many expiries or crashes make a series, which lasts until this time has passed without another one. */
+/** The number of expiries or crashes that makes a series. A series ends after `LASTS_MS` without another one. */
 const SERIES_MIN = 3;
 const LASTS_MS = 15 * 60_000;
 /** The latest holds that are compared, of one name and of one pattern. */
 const NAME_HOLDS = 10;
 const PATTERN_HOLDS = 100;
 const EXPIRED_SHARE_MIN = 0.05;
-/** A name that is taken again within its TTL and within this time after an expiry is no time slot. */
+/**
+ * An expiry counts as unintended if the name is taken again within this time and within its TTL. A lock that is left to
+ * expire on purpose, to mark a period, is not taken again that soon.
+ */
 const SOON_MS_MAX = 30_000;
-/** The expired locks that stand for a pattern. */
+/** The most expired locks that are flagged as examples of one pattern. */
 const EXAMPLES_MAX = 12;
 const FLAGGED_MAX = 1000;
 const CRASHED_NAMES_MAX = 2000;
@@ -53,7 +56,7 @@ export interface CrashLoop extends Occurrence {
 export interface SeriesFacts {
   readonly pattern: string;
   readonly expiries: Expiries | null;
-  /** May be later than `expiries`, which prefers an overlap. */
+  /** The expiries that remain an issue the longest. They may be later than `expiries`, which prefers an overlap. */
   readonly lastExpiry: Occurrence | null;
   readonly crashLoop: CrashLoop | null;
   /** The latest holder that released late had shortened its TTL, possibly as a cooldown after its work. */
@@ -117,7 +120,10 @@ export class Series {
     else this.#shortened.delete(resource);
   }
 
-  /** One overlap needs no series. A possible one does not replace a proven one. */
+  /**
+   * Flags a lock whose expired hold overlapped the next one. A single overlap is enough, and a possible one does not
+   * replace a proven one.
+   */
   noteOverlap(hold: HoldRecord, ofName: readonly HoldRecord[], now: number, isProven: boolean): void {
     const { resource, pattern, startedAt } = hold;
     if (!isProven && this.find(resource)?.expiries?.hasOverlap) return;
@@ -126,7 +132,12 @@ export class Series {
     this.#update(resource, pattern, now);
   }
 
-  /** The locks of one stalled worker expire within one TTL, and count once. @param ttlMs of the lock that expired */
+  /**
+   * Records that a job ran again after its lock had expired. Locks that expire within one TTL of each other count once,
+   * since one stalled worker explains them all.
+   *
+   * @param ttlMs the TTL of the lock that expired
+   */
   noteRerun({ resource, pattern, startedAt, rerunAfterMs }: HoldRecord, ttlMs: number | null, now: number): void {
     const known = this.#openPattern(pattern);
     const at = startedAt - (rerunAfterMs ?? 0);
@@ -147,7 +158,7 @@ export class Series {
     for (const each of new Set([...before, ...known.examples])) this.#update(each, pattern, now);
   }
 
-  /** The hold has become a crash, is no longer one, or has got waiters. */
+  /** Updates a lock's crashes. Call it when a hold becomes a crash, is no longer one, or gets waiters. */
   noteCrash(hold: HoldRecord, now: number): void {
     const others = (this.#crashes.get(hold.resource) ?? []).filter((each) => each.firstSeenAt !== hold.firstSeenAt);
     this.#crashes.set(hold.resource, hold.isCrash ? [...others, hold].slice(-CRASHES_MAX) : others);
@@ -220,12 +231,17 @@ export class Series {
   }
 }
 
-/** An expiry that nothing else explains. */
+/** Whether the hold expired, and no excuse, missing holder or operator's action explains that. */
 function isExpired({ end, isExcused, holderLostAt, actions }: HoldRecord): boolean {
   return end === "expired" && !isExcused && holderLostAt === null && actions.length === 0;
 }
 
-/** Nobody renews or releases a time slot, and it is not taken again at once. @param holds of one name, oldest first */
+/**
+ * Whether a hold's expiry looks unintended. A lock that is meant to expire is neither renewed nor released, and is not
+ * taken again at once.
+ *
+ * @param holds the holds of one name, oldest first
+ */
 function isUnintended(hold: HoldRecord, index: number, holds: readonly HoldRecord[]): boolean {
   const isTakenSoon = (before: HoldRecord | undefined, after: HoldRecord | undefined): boolean =>
     before?.end === "expired" &&
@@ -236,7 +252,10 @@ function isUnintended(hold: HoldRecord, index: number, holds: readonly HoldRecor
   return isTakenSoon(holds[index - 1], hold) || isTakenSoon(hold, holds[index + 1]);
 }
 
-/** Names that are used once and left to expire are normal, so most of them must be released, in time or late. */
+/**
+ * Whether enough of a pattern's holds expire to make a series. Most must be released, in time or late, since names that
+ * are used once and left to expire are normal.
+ */
 function isPatternExpiring(holds: readonly HoldRecord[]): boolean {
   const expired = holds.filter(isExpired).length;
   const released = holds.filter(({ end, releasedAt }) => end === "released" || releasedAt !== null).length;
@@ -246,7 +265,7 @@ function isPatternExpiring(holds: readonly HoldRecord[]): boolean {
 function summarize(name: string, holds: readonly HoldRecord[], { seenAt, client }: HoldRecord): Expiries {
   const expired = holds.filter(isExpired);
   const ttls = expired.flatMap((hold) => findExactTtl(hold) ?? []);
-  // A single reading can be late.
+  // The median is used, since a single reading can be late.
   const ttlMs = ttls.sort((a, b) => a - b)[ttls.length >> 1] ?? null;
   const releasedLate = expired.filter(({ releasedAt }) => releasedAt !== null).length;
   // With a long TTL the next expiry takes longer.

@@ -7,7 +7,7 @@ import type { TakeAway } from "./operator-actions";
 import type { RenewalTimes } from "./renewal-times";
 import type { Watched } from "./watched";
 
-/** The latest entries of each list in a hold. */
+/** How many of its latest items each list in a hold keeps. */
 export const ENTRIES_MAX = 10;
 export const NONE: readonly never[] = [];
 
@@ -21,7 +21,10 @@ export interface Ending {
   readonly isRevoked: boolean;
 }
 
-/** A hold with what only this process needs, while `step` makes it. Times are monotonic milliseconds. */
+/**
+ * The mutable form of `HoldState`, which `step` changes: a hold's record, and the state that only this process needs.
+ * Times are monotonic milliseconds.
+ */
 export interface Draft {
   record: HoldRecord;
   /** False if it was not seen to end, and nothing shows that it lasts, as during an outage or after a restart of the console. */
@@ -30,15 +33,15 @@ export interface Draft {
   keys: readonly NodeKeyState[];
   /** Its keys that have gone since its start, or since its end if it has one. */
   departures: readonly Departure[];
-  /** Null while it lasts, and if another process saw it end. */
+  /** What the nodes showed at the hold's end. Null while it lasts, and if another process saw it end. */
   ending: Ending | null;
   /** How an unbroken trace saw its only key go. A reading may show that later. */
   tracedEnd: EndInTrace | null;
   /** Its holder shortened the TTL, and sent a release after the key had expired. */
   isReleasedAfterLastTtl: boolean;
-  /** Set if it may be a part of a longer hold whose key is rewritten: when the first part was first seen. */
+  /** When the first part was first seen, if this may be one part of a longer hold whose key is rewritten; else null. */
   valueSince: number | null;
-  /** Set if nothing shows that the hold before it had ended: since when the key was not seen free. */
+  /** Since when the key was not seen free, if nothing shows that the previous hold had ended; else null. */
   occupiedSince: number | null;
   /** When polling last found a new TTL on a constant value, which a release and an acquire also explain. */
   resetAt: number | null;
@@ -51,24 +54,29 @@ export interface Draft {
   claimedAt: number | null;
   /** When its client released it, also if that was in time and the keys stayed. */
   finishedAt: number | null;
-  /** The same, at the latest. */
+  /** The latest time at which its client may have released it. */
   finishedBy: number | null;
   /** The earliest times at which it may have begun, and lost its keys; negative infinity if unknown. */
   startedAfter: number;
   lastedUntil: number;
   /** When its token was last written after its end. */
   rewrittenAt: number | null;
+  /** The force-expires and revokes of its token. */
   takeAways: readonly TakeAway[];
   verdict: VerdictKind;
   quorum: number;
+  /** The longest remaining TTL that was read; null if the key has no TTL. */
   fullMs: number | null;
   renewalTimes: RenewalTimes | null;
   findHolder: Reading["findHolder"];
+  /** Its token identifies this holder, so a later write of the same value is this holder's. */
   namesHolder: boolean;
   releasesByTtl: boolean;
   isConfirmed: boolean;
   isNotable: boolean;
+  /** It has ended and was passed on to the statistics and baselines, or must not be passed on. */
   isCounted: boolean;
+  /** Its holder was a responsive client, so having no recorded waits means that no reporting client waited. */
   areWaitersKnown: boolean;
   watched: Watched | null;
 }
@@ -129,7 +137,7 @@ export function createEstimatedState(
   return { ...createState(record), isConfirmed: true, isCounted: true };
 }
 
-/** A stored hold whose end nobody saw may still last. */
+/** The state of a hold from the database. One whose end nobody saw may still last, so a reading can resume it. */
 export function restoreState(stored: HoldRecord): HoldState {
   const isObserved = stored.end !== null && (stored.end !== "unknown" || stored.mayBeLostBy !== null);
   const record = isObserved ? stored : { ...closeAsUnknown(stored), end: null, endedAt: null };
@@ -145,12 +153,13 @@ export function isLasting({ record, isObserved }: HoldState): boolean {
   return isObserved && record.end === null;
 }
 
-/** Its keys went without its holder, who may not know. */
+/** Whether the hold was lost, force-expired or revoked. Its holder may not know that. */
 export function isDispossessed({ kind, end, loss }: HoldRecord): boolean {
   // Earlier versions stored `lost` without a cause, also for what may have been a release.
   return kind === "hold" && ((end === "lost" && loss !== null) || end === "force_expired" || end === "revoked");
 }
 
+/** A copy of the list with one more item, cut to the latest `ENTRIES_MAX`. */
 export function append<Entry>(entries: readonly Entry[], entry: Entry): Entry[] {
   return [...entries.slice(1 - ENTRIES_MAX), entry];
 }

@@ -105,6 +105,7 @@ function apply(hold: Draft, observation: Observation, upsets: readonly Upset[]):
 
 type Test = (before: HoldState, after: HoldState) => boolean;
 
+/** The events that `step` emits, each with a test on the hold before and after the observation. */
 const EVENTS = {
   confirmed: (before, after) => after.isConfirmed && !before.isConfirmed,
   /** It was not observed for a while, and has lasted. */
@@ -112,7 +113,7 @@ const EVENTS = {
   /** It has ended, or is no longer observed. */
   left: (before, after) => isLasting(before) && !isLasting(after),
   lost: (before, after) => isLost(after) && !isLost(before),
-  /** Its client does not know of its loss. */
+  /** Its client has reported the hold again after it was lost. */
   claimed: (before, after) => isLost(after) && after.claimedAt !== before.claimedAt,
   start_proven: (before, after) => after.record.provenFrom !== before.record.provenFrom,
   released_late: (before, after) => after.record.releasedAt !== before.record.releasedAt,

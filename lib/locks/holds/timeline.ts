@@ -10,12 +10,16 @@ import { describeLoss } from "./loss-words";
 import { describeAction } from "./operator-actions";
 
 const EVENTS_MAX = 50;
-/** A verdict that lasts less is left out if nodes were unreachable: a busy machine receives replies that late. An acquire reaches all nodes within it. */
+/**
+ * The time within which changes on several nodes count as one event: an acquire reaches all nodes within it. The
+ * timeline leaves out a shorter verdict that is due to unreachable nodes, since a busy machine receives replies that
+ * late.
+ */
 export const MERGE_EVENTS_MS = 2000;
 
 type Event = Omit<LockEvent, "fingerprint">;
 
-/** The other ends have the event of their action. */
+/** The event for each kind of end. A force-expire or a revoke has none here, since its action has an event. */
 const ENDS: Partial<Record<NonNullable<HoldRecord["end"]>, Omit<Event, "at">>> = {
   expired: { kind: "expired", text: "Expired." },
   released: { kind: "released", text: "Released or deleted before expiry." },
@@ -37,7 +41,7 @@ export function describeTimeline(holds: readonly HoldRecord[], now: number): Loc
   const tokens = new Set<string | null>();
   const events = holds.slice(-EVENTS_MAX).flatMap((hold, index, shown) => {
     const { fingerprint } = hold;
-    // The end of the hold before already tells of the write.
+    // The end event of the previous hold already describes the write.
     const isOverwrite = shown[index - 1]?.overwrite && hold.isHandedOver;
     const arrival = isOverwrite ? [] : describeArrival(hold, fingerprint !== null && tokens.has(fingerprint));
     tokens.add(fingerprint);

@@ -10,7 +10,11 @@ export interface TtlRange {
   readonly maxMs: number;
 }
 
-/** @param writes of one token, on each node that has changed */
+/**
+ * The range of the TTL that a client set.
+ *
+ * @param writes the writes of one token, on each node that has changed
+ */
 export function measureTtl(remainingMs: number, writes: readonly KeyWrite[]): TtlRange {
   let [minMs, maxMs] = [remainingMs, Number.POSITIVE_INFINITY];
   for (const { key, by } of writes)
@@ -25,6 +29,7 @@ export function measureTtl(remainingMs: number, writes: readonly KeyWrite[]): Tt
   return { minMs: ms, maxMs: ms };
 }
 
+/** The range of a recorded hold's TTL; null without a TTL. */
 export function recallTtl(hold: HoldRecord): TtlRange | null {
   return hold.ttlMs === null ? null : { minMs: hold.ttlMs, maxMs: findExactTtl(hold) ?? Number.POSITIVE_INFINITY };
 }
@@ -33,7 +38,7 @@ export function isLowerBound(ttl: TtlRange | null): boolean {
   return ttl !== null && ttl.minMs < ttl.maxMs;
 }
 
-/** Applications choose round numbers. */
+/** Rounds a measured TTL to a nearby round number, since applications choose such numbers. */
 function roundTtl(ms: number): number {
   for (const step of [1000, 500, 100]) {
     const near = Math.round(ms / step) * step;

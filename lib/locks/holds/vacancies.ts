@@ -38,7 +38,10 @@ export class Vacancies {
     return this.#lastHolds.keys();
   }
 
-  /** For a lock that is free. An operator answers the issue by saving the lock's own rule while it is free. */
+  /**
+   * The vacancy of a lock that is free; null if it has none. An operator dismisses a vacancy by saving the rule for
+   * that exact name while the lock is free.
+   */
   find(resource: string, rule: Rule | null, states: readonly NodeKeyState[], context: ViewContext): Vacancy | null {
     const last = this.#lastHolds.get(resource)?.hold.record;
     if (last === undefined || last.isHidden || !expectsLeader(last, rule) || context.now - last.seenAt > LASTS_MS)
@@ -57,13 +60,19 @@ export class Vacancies {
   }
 }
 
-/** Tracking does not report a key that is older than the console, so only the first scan shows that there is none. */
+/**
+ * Until when the node is known to have had no key; negative infinity before its first scan. Tracking does not report a
+ * key that is older than the console, so only that scan shows that there is none.
+ */
 function findFreeUntil(node: string, resource: string, { readUntil, now }: ViewContext): number {
   if (readUntil === undefined) return now;
   return Number.isFinite(readUntil(node)) ? readUntil(node, resource) : Number.NEGATIVE_INFINITY;
 }
 
-/** The names under a wildcard or a client's intent come and go, as with one leader for each tenant. */
+/**
+ * Whether the lock should always have a leader, by its layout or by a rule for its exact name. A wildcard rule or a
+ * client's intent is not enough: such names come and go, as with one leader for each tenant.
+ */
 function expectsLeader({ resource, layoutPurpose }: HoldRecord, rule: Rule | null): boolean {
   if (rule?.kind === "not_locks" || (rule?.intent ?? layoutPurpose) !== "leader") return false;
   return layoutPurpose === "leader" || rule?.pattern === escapeGlob(resource);

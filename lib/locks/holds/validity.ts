@@ -6,11 +6,14 @@ import type { HolderFacts } from "../observe/clients/directory";
 import { isHeld } from "./observation";
 import { type HoldState, isDispossessed, isLasting, toRecord } from "./state";
 
-/** A release often cannot be seen after a loss, and some TTLs are a day long. */
+/**
+ * How long a lost hold stays an issue at most, unless its client still reports it. A release often cannot be seen after
+ * a loss, and some TTLs are a day long.
+ */
 const LOST_MS_MAX = 60 * 60_000;
 /** A client that still reports its lock this long after the loss has not acted on the notice. */
 const UNAWARE_MS = 5000;
-/** Clients report once a second. */
+/** The age up to which a client's report counts as current. Clients report once a second. */
 const FRESH_REPORT_MS = 3000;
 
 /** A hold that was lost while its holder may still rely on it. */
@@ -19,7 +22,7 @@ export interface LostHold {
   readonly loss: Loss;
   /** When it stops being an issue. */
   readonly until: number;
-  /** Until when its client is known to take the lock for its own; null if it is not now. */
+  /** Until when its client counts as still believing that it holds the lock; null if no current report shows that. */
   readonly claimedUntil: number | null;
 }
 
@@ -67,7 +70,10 @@ interface HolderView {
   readonly now: number;
 }
 
-/** See `holderValidityMs` of a lock. */
+/**
+ * The longest time for which any current or former holder may still rely on the lock; null if it is unlimited or
+ * unknown.
+ */
 export function measureHolderValidityMs({
   holds,
   verdict,

@@ -1,13 +1,14 @@
 import type { ClientStatus, HoldRecord } from "@/lib/contract";
 
-/** A hold that lasts is stored once a minute. An older record says nothing about the present. */
+/** The age up to which a stored hold describes the present. A hold that lasts is stored once a minute. */
 export const FRESH_MS = 90_000;
-/** Waiters are sampled once a second, so one that was last seen longer before had left. */
+/** A waiter that was not seen for this long has left. Waiters are sampled once a second. */
 export const WAIT_GAP_MS = 2500;
 
 /**
- * What was under way when a hold was last seen, by another process or before an outage. It only supplies the time: a reading must show the same
- * again. Times are monotonic milliseconds.
+ * The problems that a hold had when it was last observed, by another process or before an outage. They let durations
+ * continue after the hold is resumed, but only if a new reading shows the same problem. Times are monotonic
+ * milliseconds.
  */
 export interface Watched {
   readonly resumedAt: number;
@@ -18,7 +19,11 @@ export interface Watched {
   readonly hadRival: boolean;
 }
 
-/** @param hold before it is resumed */
+/**
+ * The problems that a hold had when it was last observed; null if that was too long ago.
+ *
+ * @param hold the record before the hold is resumed
+ */
 export function recallWatched(hold: HoldRecord, now: number): Watched | null {
   if (now - hold.seenAt > FRESH_MS) return null;
   const waits = hold.waits.filter(({ until }) => hold.seenAt - until <= WAIT_GAP_MS);

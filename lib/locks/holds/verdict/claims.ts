@@ -2,7 +2,10 @@ import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../../observe/context";
 import { earliestEnd, isRenewed, type KeyState, type NodeKeyState } from "../../observe/mirror/key-state";
 
-/** What earlier readings prove of the client behind a token. */
+/**
+ * What the readings so far prove about where a token's client locks: on a majority of the nodes, or on one server. This
+ * is unrelated to a client's report of the kind `claim`.
+ */
 export interface Claim {
   readonly fingerprint: string;
   /**
@@ -14,7 +17,10 @@ export interface Claim {
    * - unconfirmed: the same, but the node's clock was wrong, and setting a clock back lengthens every key.
    */
   readonly kind: "majority" | "several" | "subset" | "undetermined" | "alone" | "unconfirmed";
-  /** When a single extension proved it, monotonic milliseconds: the clock may be found wrong a moment later. `LONG_AGO` where more than that did. */
+  /**
+   * When a single renewal proved this claim, in monotonic milliseconds; `LONG_AGO` if it has other evidence. The node's
+   * clock may be found wrong a moment later, which withdraws the proof.
+   */
   readonly at: number;
   /** Its renewals while the token `holder` had a majority, with the monotonic times of the first and the last. */
   readonly renewedBeside?: {
@@ -28,21 +34,22 @@ export interface Claim {
 /** What is known of a resource beyond its present reading. */
 export interface Known {
   readonly claims: readonly Claim[];
-  /** Fingerprint by which it was shown as held so far. */
+  /** The fingerprint of the lock's previous verdict. */
   readonly holder: string | null;
-  /** Others use the servers, too. */
+  /** Other programs use the servers too. */
   readonly isShared: boolean;
-  /** Where this client takes locks with such names as a rule; null when unknown. */
+  /** Where the clients of this layout usually take the locks of this family; null if that is unknown. */
   ruleOf(layoutId: string): "majority" | "one_server" | null;
 }
 
 const NONE: readonly Claim[] = [];
 const LONG_AGO = Number.NEGATIVE_INFINITY;
-/** A clock that was set is found wrong within so much, milliseconds. */
+/** The time within which the console detects that a node's clock was changed. */
 const CLOCK_FOUND_MS = 3000;
 
 type Context = Pick<ViewContext, "now" | "notCounted" | "isClockWrong">;
 
+/** A reading of a resource, with the claims that were known after it. */
 interface Judged {
   readonly states: readonly NodeKeyState[];
   readonly claims: readonly Claim[];

@@ -65,7 +65,7 @@ export function hasSameKeys(before: Taken, after: Taken): boolean {
   });
 }
 
-/** What stands for a key that is there; null for one whose time is over. */
+/** A key's fingerprint, or its type if it has none; null if the key is missing or has expired by `at`. */
 function tokenAt(key: NodeKeyState["key"], at: number): string | null {
   return key === null || earliestEnd(key) <= at ? null : (key.fingerprint ?? key.type);
 }
@@ -90,10 +90,11 @@ export interface Period {
 }
 
 /**
- * When the keys of a token were read to end at different times, surely so however late this process read any of them; null when they do not.
- * It lasts no longer than the readings reach: a busy console may not know yet that the extension has arrived everywhere.
+ * The period during which a token's keys have certainly had different expiries, however late they were read; null if
+ * they do not differ. It ends where the readings end: a busy console may not know yet that a renewal has reached all
+ * nodes.
  *
- * @param before what this gave of the reading before
+ * @param before the result for the previous reading
  */
 export function unevenPeriod(
   resource: string,

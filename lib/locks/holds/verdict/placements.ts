@@ -3,7 +3,7 @@ import type { Recognition } from "@/lib/masters/layouts";
 import { RecentMap } from "../../common/recent-map";
 import type { Claim } from "./claims";
 
-/** What is used of a lock. */
+/** The fields of a judged lock that `Placements` reads. */
 interface Judged {
   readonly verdict: VerdictKind;
   readonly fingerprint: string | null;
@@ -15,20 +15,24 @@ interface Judged {
 interface Counts {
   /** Locks that were on several nodes with the same token. */
   several: number;
+  /** Locks that were on one node only. */
   one: number;
   /** Locks on one node that were extended there: some client with such names needs no majority. */
   extended: number;
 }
 
 const PATTERNS_MAX = 500;
-/** With fewer locks than this there is no rule. */
+/** The fewest locks from which a usual placement is inferred. */
 const LOCKS_MIN = 5;
-/** From this share of locks on several nodes on, that is the rule. */
+/** The share of locks on several nodes from which the usual placement is a majority. */
 const RULE_SHARE = 0.75;
 /** After this many locks the counts are halved, so that a changed client is noticed. */
 const LOCKS_MAX = 200;
 
-/** On how many nodes each client takes locks with such names. Used where the form of a key does not show whether its client needs a majority. */
+/**
+ * Learns on how many nodes the locks of each layout and family are usually taken. It is used where the form of a key
+ * does not show whether its client needs a majority.
+ */
 export class Placements {
   readonly #counts = new RecentMap<Counts>(PATTERNS_MAX);
 
@@ -44,21 +48,21 @@ export class Placements {
     if (hasSpread) counts.one = Math.max(0, counts.one - 1);
     if (isExtended) counts.extended += 1;
     if (votes > 1) counts.several += 1;
-    // A leftover is a result of the rule, so it does not count against it.
+    // A `leftover` verdict follows from assuming a majority, so it is no evidence against that.
     else if (known === null && verdict !== "leftover") counts.one += 1;
     if (counts.one + counts.several <= LOCKS_MAX) return;
     counts.one /= 2;
     counts.several /= 2;
   }
 
-  /** Whether a lock on one node was judged before the rule for its name was known. */
+  /** Whether the verdict of a lock on one node contradicts the usual placement that has been learned since. */
   isOutdated(family: string, { verdict, votes, recognition, claims }: Judged): boolean {
     if (votes !== 1 || recognition?.locksOn !== "either" || claims.length > 0) return false;
     const isMajority = this.ruleOf(family, recognition.id) === "majority";
     return isMajority ? verdict === "held" : verdict === "leftover";
   }
 
-  /** Where locks with such names are acquired; null when too few were seen, or when they differ. */
+  /** Where the locks of this family and layout are usually taken; null if too few were seen, or if they differ. */
   ruleOf(family: string, layoutId: string): "majority" | "one_server" | null {
     const { several = 0, one = 0, extended = 0 } = this.#counts.get(nameOf(family, layoutId)) ?? {};
     if (several + one < LOCKS_MIN) return null;

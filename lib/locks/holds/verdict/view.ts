@@ -1,3 +1,6 @@
+// Turns the keys of one lock on all nodes into its verdict, its layout and the node readings that the API shows. It
+// also has the corrections that are applied to the keys before they are judged.
+
 import type { LockState, Reading } from "@/lib/contract";
 import { type NodeReading, type Verdict, verdictOf } from "@/lib/engine/core";
 import { type Recognition, recogniseByAgreement } from "@/lib/masters/layouts";
@@ -41,7 +44,7 @@ function verdictAt(states: readonly NodeKeyState[], context: ViewContext, known:
     // Its client is running, and may have a quorum in a node list other than ours.
     return { ...verdict, kind: "possibly_held" };
   }
-  // Its master has the key: too few votes for a majority, but not free everywhere.
+  // A node that is not counted shows a key of an unlisted master: too few votes for a majority, but not free.
   return verdict.kind === "free" && hasPerhapsVote ? { ...verdict, kind: "leftover" } : verdict;
 }
 
@@ -55,7 +58,10 @@ function notCountedFor({ node }: NodeKeyState, { notCounted }: ViewContext): str
   return notCounted?.(node) ?? null;
 }
 
-/** A client record confirms both that the key is a lock and which library wrote it. */
+/**
+ * The recognition of a lock whose client is known. A client record confirms both that the key is a lock and which
+ * library wrote it.
+ */
 const IDENTIFIED: Recognition = {
   id: "redlock4j",
   label: "this engine",
@@ -64,7 +70,10 @@ const IDENTIFIED: Recognition = {
   locksOn: "majority",
 };
 
-/** Whose lock it is: what this process knows, then the layout of the holder's key, then of any key, then what the nodes agree on. */
+/**
+ * Which library wrote the lock. The sources, in order: what this process knows, the layout of the holder's key, the
+ * layout of any key, and a value on which the nodes agree.
+ */
 function recognitionOf(
   states: readonly NodeKeyState[],
   fingerprint: string | null,
@@ -74,7 +83,7 @@ function recognitionOf(
     ? IDENTIFIED
     : recognitionByForm(states, fingerprint, notCounted);
   if (recognition === null || fingerprint === null) return recognition;
-  // What the form of a token cannot say: other clients' tokens look the same as ours.
+  // Only this process knows which tokens it issued: other clients' tokens have the same form.
   const label = ownerOf?.(fingerprint) ?? null;
   return label === null ? recognition : { ...recognition, label, confidence: "certain" };
 }
@@ -102,7 +111,7 @@ function recognitionByForm(
   return null;
 }
 
-/** Largest remaining time on any node that may be believed; null = never ends, 0 = nothing there. */
+/** The longest remaining time on any reachable node; null if a key never expires, 0 if there is no key. */
 export function longestRemaining(states: readonly NodeKeyState[], now: number): number | null {
   let longest = 0;
   for (const { key, silent } of states) {
@@ -111,7 +120,7 @@ export function longestRemaining(states: readonly NodeKeyState[], now: number): 
   return Number.isFinite(longest) ? longest : null;
 }
 
-/** What is judged of a lock: the verdict on its nodes, what it rests on, and whose lock it is. */
+/** A lock's verdict, the earlier knowledge that it rests on, and the library that wrote the lock. */
 export interface Judged {
   readonly verdict: Verdict;
   readonly known: Known;
@@ -185,17 +194,17 @@ export function unreadFor(resource: string, states: readonly NodeKeyState[], { n
 
 /** A key that lasts longer than its last holder. `remainingMs` is the holder's. */
 interface OutlivingKey extends KeyState {
-  /** Of the key, when the request left; null = it never expires. */
+  /** The key's own remaining TTL when the request was sent; null if it never expires. */
   readonly keyRemainingMs: number | null;
 }
 
 type Context = Pick<ViewContext, "now" | "readAt" | "clockOffsetMs">;
 
 /**
- * Adds to a reading what the key alone does not say: that it was known as a lock before its expiry was taken away, and when its last holder's time
- * is over.
+ * Adds two facts to a reading: that a key was known as a lock before its TTL was removed, and when its last holder
+ * expires, if that is before the key does.
  *
- * @param before what this gave of the reading before
+ * @param before the result for the previous reading
  */
 export function completeReading(
   states: readonly NodeKeyState[],
@@ -216,7 +225,9 @@ function isOutliving(key: KeyState): key is OutlivingKey {
   return "keyRemainingMs" in key;
 }
 
-/** When the next holder's time is over whose key stays, monotonic milliseconds; infinite without one. */
+/**
+ * The next time at which a holder expires while its key stays, in monotonic milliseconds; infinite if there is none.
+ */
 export function nextHoldersEnd(states: readonly NodeKeyState[], now: number): number {
   let next = Number.POSITIVE_INFINITY;
   for (const { key } of states) {
@@ -232,13 +243,17 @@ function isIncomplete({ key }: NodeKeyState): boolean {
   return recognition !== null && (recognition.counts === "if_agreed" || recognition.heldUntil !== undefined);
 }
 
-/** Without an expiry, a random value may be anything, unless it was known as a lock when it had one. */
+/**
+ * Keeps the previous recognition of a key that has lost its TTL. Without a TTL, a random value may be anything, unless
+ * it was known as a lock when it had one.
+ */
 function stillLock(key: KeyState, known: KeyState | null): KeyState {
   const wasLock = known?.fingerprint === key.fingerprint && known.recognition?.counts === undefined;
   if (key.recognition?.counts !== "if_agreed" || !wasLock) return key;
   return { ...fieldsOf(key), recognition: known.recognition };
 }
 
+/** Replaces the key's remaining time with its last holder's, if the key states an earlier end for that holder. */
 function withHoldersEnd(
   key: KeyState,
   known: KeyState | null,
@@ -256,7 +271,7 @@ function withHoldersEnd(
   return outliving;
 }
 
-/** Too short to be shown as validity. */
+/** The time that is left to a key whose expiry is deferred. It is too short to be shown as validity. */
 const INSTANT_MS = 0.1;
 
 /**
@@ -279,7 +294,7 @@ export function deferExpiries(
   );
 }
 
-/** Written out: `StoredKey` has these as getters, which a spread leaves out. */
+/** A plain copy of a key. The fields are written out because `StoredKey` has them as getters, which a spread omits. */
 function fieldsOf(key: KeyState): KeyState {
   const { type, fingerprint, ownFingerprint, remainingMs, sentAt, receivedAt, recognition, isFound, clientTag } = key;
   return {
@@ -301,11 +316,11 @@ function fieldsOf(key: KeyState): KeyState {
 }
 
 /**
- * Gives the nodes of one lock one fingerprint where each of them has another owner for it: the one it was shown by so far, as long as any
- * node still has an owner of then, else that of the first node in the list.
- * The owners of a Redisson RedLock differ by its client's id for each server; only their thread is the same.
+ * Gives a lock's keys one fingerprint where one holder writes a different owner to each node. The owners of a Redisson
+ * RedLock differ in the client's ID for each server; only their thread is the same. The previous fingerprint is kept
+ * while any node still has its previous owner; otherwise that of the first node is used.
  *
- * @param before what this gave of the reading before
+ * @param before the result for the previous reading
  */
 export function unifyFingerprints(
   states: readonly NodeKeyState[],
