@@ -15,16 +15,19 @@ export interface IntendedUse {
   readonly readOnly: boolean;
 }
 
-/** Null where it was not tried, or the server did not reply. */
+/**
+ * What the console's user can do on a server. A `can…` field is null if it was not tried or the server did not reply.
+ */
 export interface Abilities {
   /** False for a Redis Cluster with a shard that cannot be read. */
   readonly reachesShards: boolean;
   readonly canList: boolean | null;
-  /** The keys that the patterns match. */
+  /** Whether it may read the keys that the patterns match. */
   readonly canRead: boolean | null;
   readonly canTrack: boolean | null;
   /** Set if the server does not bound what it buffers for a tracking connection. */
   readonly bufferWarning?: string | null;
+  /** Whether it may revoke and force-expire locks. */
   readonly canFree: boolean | null;
 }
 
@@ -52,7 +55,10 @@ export async function checkAbilities(url: string, send: Send, use: IntendedUse):
   }
 }
 
-/** Tracks for a moment. Afterwards the node's status has the buffer warning too. */
+/**
+ * Checks whether `CLIENT TRACKING` works by opening a change feed and closing it again. As a side effect, the node's
+ * status gets the buffer warning too.
+ */
 export function checkTracking(
   master: Master,
   prefixes: readonly string[],
@@ -86,7 +92,10 @@ async function checkFreeing(master: MasterNode, send: Send, keys: readonly strin
   return fault === undefined ? !rights.unavailable.includes("del") : judgeFault(fault);
 }
 
-/** A name for each pattern that has a `*` and no other wildcard, because an ACL can limit a user to such keys. */
+/**
+ * Makes up a key name that does not exist for each pattern that has a `*` and no other wildcard. The names match the
+ * patterns because an ACL can limit a user to those keys.
+ */
 function listAbsentKeys(patterns: readonly string[]): string[] {
   return patterns
     .filter((pattern) => pattern.includes("*") && !/[?[\\]/.test(pattern))
@@ -94,7 +103,7 @@ function listAbsentKeys(patterns: readonly string[]): string[] {
     .map((pattern) => pattern.replaceAll("*", `redlock-test-${randomUUID()}`));
 }
 
-/** Only an error reply shows that something is not possible. */
+/** Returns false for an error reply, and null (unknown) for any other fault, such as a timeout. */
 function judgeFault({ kind }: { readonly kind: string }): false | null {
   return kind === "error" ? false : null;
 }

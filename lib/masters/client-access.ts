@@ -8,18 +8,19 @@ const TIMEOUT_MS = 1000;
 const REFUSAL_MS = 30_000;
 const REFUSED = /NOPERM|unknown (?:sub)?command|not (?:supported|allowed)|unsupported|disabled/i;
 const BATCH_SIZE = 500;
-/** Entries read of one index: those that expire last. */
+/** The most entries that `readIndex` returns. It reads those that expire last. */
 export const INDEX_ENTRIES_MAX = 5000;
 
 export type ClientCapability = "records" | "subscribers" | "messages";
 
 /** Reads the records of the engine's clients on one node, and exchanges messages with them. Nothing rejects; null means no usable reply. */
 export class ClientAccess {
-  /** For `replyTo` of requests that are published on this node. */
+  /** The ID of this object's reply channel. Requests that are published on this node carry it as `replyTo`. */
   readonly replyTo: string = randomUUID();
   readonly #reads: () => Pick<Connection, "send" | "isUsable">;
   readonly #subscriber: VotingNode["subscriber"];
   readonly #refusedAt = new Map<ClientCapability, number>();
+  /** Callbacks of `flushReplies`, keyed by the marker message that each waits for. */
   readonly #echoes = new Map<string, () => void>();
   #unsubscribe: (() => void) | null = null;
   #isClosed = false;
@@ -36,7 +37,12 @@ export class ClientAccess {
     return this.#refusedAt.has(capability);
   }
 
-  /** @param isPrefixed an ACL may cover one key prefix and not another, so only a refusal without a prefix is remembered */
+  /**
+   * Reads a sorted set that indexes client records, as a map from member to score.
+   *
+   * @param isPrefixed whether the key has an application's prefix. An ACL may cover one prefix and not another, so only
+   * a refusal without a prefix is remembered.
+   */
   async readIndex(key: string, isPrefixed: boolean): Promise<ReadonlyMap<string, number> | null> {
     const range = [keyArgument(key), -INDEX_ENTRIES_MAX, -1, "WITHSCORES"];
     const words = await this.#send(isPrefixed ? null : "records", "ZRANGE", ...range);
@@ -57,7 +63,7 @@ export class ClientAccess {
     return values;
   }
 
-  /** Those of the clients that are subscribed on this server. */
+  /** Returns the IDs of the given clients that are subscribed to their channel on this server. */
   async findSubscribed(clientIds: readonly string[]): Promise<ReadonlySet<string> | null> {
     const words = await this.#send("subscribers", "PUBSUB", "NUMSUB", ...clientIds.map(clientChannel));
     if (!Array.isArray(words) || words.length !== 2 * clientIds.length) return null;

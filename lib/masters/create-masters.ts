@@ -8,7 +8,7 @@ export interface MastersOptions {
   readonly nodeTimeoutMs?: number;
   /** Time between two probes of a node, milliseconds; 0 = only when `probe` is called. */
   readonly probeEveryMs?: number;
-  /** As the engine's setting of this name. */
+  /** Same as the engine's `clockErrorMs` setting. */
   readonly clockErrorMs?: number;
   /** The restart guard of these masters; none when left out. */
   readonly guard?: Guard;

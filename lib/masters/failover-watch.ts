@@ -16,7 +16,7 @@ export class FailoverWatch {
     this.#connect = connect;
   }
 
-  /** For every connection that must move to the new primary. */
+  /** Creates a client whose socket is closed after a failover, so that it reconnects to the new primary. */
   readonly createClient: ClientFactory = (options) => {
     const client = this.#connect(options);
     this.#clients.add(client);

@@ -16,7 +16,7 @@ interface Server {
   count(audience: Audience): Promise<WaiterAnswer>;
 }
 
-/** As in release-by-recipe.lua. */
+/** The most waiters of one queue that are notified. release-by-recipe.lua has the same limit. */
 const WOKEN_MAX = 1000;
 
 /**
@@ -72,7 +72,10 @@ async function publish(command: "PUBLISH" | "SPUBLISH", step: Message, server: S
   return findFirst(await Promise.all(channels.map(publishTo)));
 }
 
-/** Many wake-ups are sent on a guess at the library, so one that failed counts only if someone may be waiting for it. */
+/**
+ * Describes why a wake-up command failed; null if it succeeded or nobody waits for it. Many wake-ups are sent on a
+ * guess at the library, so a failure counts only if someone may be waiting.
+ */
 async function explain(command: string, reply: Reply, audience: Audience, server: Server): Promise<Failure> {
   if (reply.kind === "answer") return null;
   const waiting = await server.count(audience);
@@ -80,7 +83,7 @@ async function explain(command: string, reply: Reply, audience: Audience, server
   return isNobody ? null : describeFault(command, faultOf(reply));
 }
 
-/** Without the server's text for a refusal, which may name a waiter's token. */
+/** Describes a failed command. The server's NOPERM text is left out, because it may name a waiter's token. */
 function describeFault(command: string, fault: Fault): string {
   const reason = "reason" in fault ? fault.reason : fault.kind;
   return `${command}: ${reason.includes("NOPERM") ? "no permission" : reason}`;

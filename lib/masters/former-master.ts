@@ -2,7 +2,7 @@ import { systemClock } from "@/lib/engine/redis";
 import { type ClientFactory, Connection, type MasterStatus, type Reply } from "@/lib/engine/redis/node-api";
 
 const CHECK_EVERY_MS = 250;
-/** A former master that comes back within this time is still noticed. */
+/** How long a former master is watched. If it comes back within this time, that is still noticed. */
 const WATCH_MS = 10 * 60_000;
 
 /**

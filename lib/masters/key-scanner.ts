@@ -47,7 +47,10 @@ export interface KeyScanner {
 const TIMEOUT_MS = 2000;
 const NO_DATABASE = /out of range|invalid DB index|not allowed in cluster mode/i;
 
-/** Has its own connection, because SELECT would redirect the votes and reads on a shared one. It connects in `open`. */
+/**
+ * The `KeyScanner` of one server. It opens its own connection in `open`, because SELECT on a shared connection would
+ * switch the database for votes and reads too.
+ */
 export class ServerKeyScanner implements KeyScanner {
   readonly shard: string | null;
   readonly #connection: Connection;
@@ -55,7 +58,7 @@ export class ServerKeyScanner implements KeyScanner {
   #connects = 0;
   #peer = "";
 
-  /** @param database the one that `createClient` selects */
+  /** @param database the database that clients from `createClient` start in */
   constructor(createClient: ClientFactory, database: number, shard: string | null = null) {
     this.shard = shard;
     this.#selected = database;

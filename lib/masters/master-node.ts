@@ -73,11 +73,11 @@ export class MasterNode extends VotingNode implements Master {
   readonly #losses: KeyLosses;
   readonly #failover: FailoverWatch;
   readonly #listeners = new Set<() => void>();
-  /** Each moves one open feed to the cluster. */
+  /** One callback per open change feed. It reopens the feed on the shards once the node turns out to be a cluster. */
   readonly #feeds = new Set<() => void>();
   #cluster: RedisCluster | null = null;
   #formerMaster: FormerMaster | null = null;
-  /** From the latest check of any feed. */
+  /** The latest warning of any change feed that the server does not limit its output buffer; null if there is none. */
   #bufferWarning: string | null = null;
   #isClosed = false;
 
@@ -136,7 +136,10 @@ export class MasterNode extends VotingNode implements Master {
     return cluster;
   }
 
-  /** A cluster reports an outage per command, because it depends on the key. */
+  /**
+   * Returns where to send commands: the given connection, or the cluster's router. A cluster always counts as usable
+   * here. It reports an outage per command, because that depends on the key.
+   */
   #route(own: Connection): Pick<Connection, "send" | "isUsable" | "isDown"> {
     return this.#cluster === null ? own : { send: this.#cluster.send, isUsable: true, isDown: false };
   }
@@ -226,7 +229,7 @@ export class MasterNode extends VotingNode implements Master {
 
   listGaps(): readonly ShardGap[] | null {
     if (this.#cluster === null) return null;
-    // Until then reads wait, so they leave nothing out.
+    // Reads wait until the members are ready, so they leave nothing out before that.
     return this.#cluster.members.isReady ? this.#cluster.members.listGaps() : [];
   }
 

@@ -27,7 +27,7 @@ export interface KeyReading {
   readonly remainingMs: number | null;
 }
 
-/** A key whose content was not read. */
+/** The name and remaining TTL of a key whose content was not read. */
 export type KeyTtl = Pick<KeyReading, "resource" | "remainingMs">;
 
 /** Part of the content of a key that is not a string: enough to recognise a lock. Secret like a value. */
@@ -55,11 +55,17 @@ export interface ScanStep {
   readonly prefixes?: readonly string[];
   /** Names that the caller has read already, or does not want. They may be missing from the answer. */
   isKnown?(resource: string): boolean;
-  /** Whether the content of a key is worth changing its idle time. Not asked where a read leaves that alone. */
+  /**
+   * Whether to read a key's content although that resets its idle time. Not called on a connection with `CLIENT
+   * NO-TOUCH`, where reads leave the idle time unchanged.
+   */
   needsContent?(key: KeyTtl): boolean;
-  /** The next step follows at once, so the server may look for its names while these are sorted out. */
+  /** The caller requests the next step at once, so its SCAN may be sent while this step's keys are being read. */
   readonly readsAhead?: boolean;
-  /** No key was read before, so TTLs decide nothing. `needsContent` may then be told that no key has one. */
+  /**
+   * This is the caller's first scan, so it has no earlier TTLs to compare with. The TTLs may then be left unread, and
+   * `needsContent` gets `remainingMs: null` for every key.
+   */
   readonly isFirst?: boolean;
   /** Allows the server to skip strings that are too short for a token. */
   readonly filter?: {
@@ -76,7 +82,7 @@ export type ScanAnswer =
       readonly kind: "page";
       readonly cursor: string;
       readonly readings: readonly KeyReading[];
-      /** Where `needsContent` was asked: the keys that exist and are not among the readings. */
+      /** The keys that exist but were not read. Filled only if `needsContent` was called. */
       readonly skipped?: readonly KeyTtl[];
     }
   | Fault;
@@ -108,13 +114,13 @@ export type WaiterAnswer =
 
 /** How long a key has not been used. */
 export interface IdleTime extends Pick<KeyReading, "remainingMs"> {
-  /** Whole seconds. */
+  /** In milliseconds, but with a resolution of one second. */
   readonly idleMs: number;
-  /** Time since this process may last have reset it; infinite where its reads do not. */
+  /** Time since a read by this process may last have reset the idle time; infinite if its reads do not reset it. */
   readonly readMsAgo: number;
 }
 
-/** Waiters whose entries are read. The others are only counted. */
+/** The most waiters whose queue entries are read. Further waiters are only counted. */
 export const WAITERS_MAX = 50;
 
 /** Receives the changes of keys on one master. */
@@ -128,7 +134,7 @@ export interface ChangeListener {
    * @param isRefused the server does not support or permit it, so the feed has ended. Otherwise it reconnects by itself.
    */
   lost(reason: string, isRefused: boolean): void;
-  /** So many changed keys were not passed on, because too many were waiting. `lost` and `armed` follow. */
+  /** Reports how many changed keys were discarded because the backlog was too large. `lost` and `armed` follow. */
   dropped?(keys: number): void;
   /** Called before `armed`, and after later checks. @param warning null if the server bounds what it buffers for this feed */
   bufferChecked?(warning: string | null): void;
@@ -136,7 +142,7 @@ export interface ChangeListener {
 
 /** Hash slots of a Redis Cluster that cannot be read. */
 export interface ShardGap {
-  /** The same for the same slots. */
+  /** Stays the same as long as the gap covers the same slots. */
   readonly id: string;
   readonly reason: string;
   covers(resource: string): boolean;
@@ -165,7 +171,9 @@ export interface Master extends LockNode {
   /** Logical database. */
   readonly database: number;
   readonly limits: TimeLimits;
-  /** Without it, no holder is identified through this node. */
+  /**
+   * Access to the records and channels of the engine's clients. Without it, no holder is identified through this node.
+   */
   readonly clients?: ClientAccess;
   status(): MasterStatus;
   /** The time on the node's clock, Unix milliseconds; null before its first reading. Unlike `clockOffsetMs`, it does not move with one late reply. */
@@ -222,17 +230,21 @@ export interface Master extends LockNode {
   /** Reads who waits for a lock, where its client stores that. */
   waiters(source: WaiterSource): Promise<WaiterAnswer>;
   /**
-   * Null for a missing key; as a whole where the server has no idle times, or the reads of another console may reset them. Own reads are known only
-   * from the first call that names a key.
+   * Reads the idle time of each key; an item is null if its key is missing. The whole result is null if the server
+   * reports no idle times, or if another console's reads may reset them. This process tracks its own reads of a key
+   * only from the first call that names the key.
    */
   readIdle?(resources: readonly string[]): Promise<readonly (IdleTime | null)[] | null>;
   /** For a search of key names: one new scanner per server, so one per shard of a Redis Cluster. The caller closes them. */
   createKeyScanners?(): Promise<readonly KeyScanner[]>;
   /** Finds the connections that use a key, or try to take any, with MONITOR. */
   trace?(request: TraceRequest): Promise<TraceAnswer>;
-  /** Why a console that stalls during a trace could fill the memory of this node's servers; empty if it cannot. */
+  /**
+   * Lists the reasons why a console that stalls during a trace could fill the memory of this node's servers; empty if
+   * it cannot.
+   */
   listTraceRisks?(): Promise<readonly string[]>;
-  /** Its server, or the primaries of a Redis Cluster. */
+  /** The servers on which MONITOR can run for this node: its one server, or the primaries of a Redis Cluster. */
   listTracedServers?(): readonly TracedServer[];
   /** Ends a quarantine at once, after an operator has confirmed that no lock can be held now. Only with a restart guard. */
   bootstrap(): Promise<BootstrapAnswer>;

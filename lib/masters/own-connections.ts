@@ -9,7 +9,10 @@ export class OwnConnections {
   /** The open sockets, by their address as the server prints it if no proxy or NAT is in between. */
   readonly #byAddress = new Map<string, Socket>();
   #closedBytes = 0;
-  /** Null until the first reply. Some proxies close the connection on an unknown command, so a failed first attempt is the last. */
+  /**
+   * Whether the server accepts `HELLO … SETNAME`; null until the first reply. Some proxies close the connection on an
+   * unknown command, so it is not tried again if the first attempt fails.
+   */
   #supportsNames: boolean | null = null;
 
   /** @returns a factory whose connections count as the console's */
@@ -25,7 +28,7 @@ export class OwnConnections {
     return this.#byAddress.has(address);
   }
 
-  /** All that these connections have sent. */
+  /** Total bytes that these connections have sent, including those that are closed. */
   get sentBytes(): number {
     return [...this.#byAddress.values()].reduce((sum, socket) => sum + socket.bytesWritten, this.#closedBytes);
   }
@@ -41,7 +44,7 @@ export class OwnConnections {
     });
   }
 
-  /** Unlike CLIENT SETNAME, HELLO is in the documented ACLs. */
+  /** Names a connection with HELLO, which the documented ACLs allow, unlike CLIENT SETNAME. */
   async #name(send: Send): Promise<void> {
     if (this.#supportsNames === false) return;
     const reply = await send("hello", 2, "SETNAME", CONNECTION_NAME);

@@ -1,4 +1,5 @@
-// Tries an address that a user has entered. It touches no key of the user's. The peer may be anything, so no text of it is passed on.
+// Tests an address that a user has entered, without touching any of the user's keys. The peer may be any service, so no
+// free text from its replies is passed on.
 
 import {
   type CauseCode,
@@ -23,13 +24,13 @@ export interface ServerFacts {
   readonly isClusterMember: boolean;
   readonly isReplica: boolean;
   readonly roundTripMs: number;
-  /** INFO has the uptime and counts flushes. */
+  /** Whether INFO reports the uptime and the number of flushes, which reveal restarts and lost keys. */
   readonly showsLosses: boolean;
   readonly showsEvictionPolicy: boolean;
-  /** The policy, if the server has a memory limit and evicts at it. */
+  /** The eviction policy, if the server has a memory limit and evicts keys at that limit; otherwise null. */
   readonly evicts: string | null;
   readonly keys: number;
-  /** Those with keys. */
+  /** The numbers of up to 16 other databases that have keys. */
   readonly otherDatabases: readonly number[];
 }
 

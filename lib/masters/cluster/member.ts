@@ -35,7 +35,10 @@ export class Member extends VotingNode {
     this.info = info;
   }
 
-  /** Without scripts it refuses every change, but that does not bar the other shards. */
+  /**
+   * Reports missing script permissions as `refusesGrants`: this member then refuses every change, but the other shards
+   * can still be used.
+   */
   override status(): MasterStatus {
     const status = super.status();
     return { ...status, refusesGrants: this.health.missingRights ?? status.refusesGrants };
@@ -44,12 +47,13 @@ export class Member extends VotingNode {
   /** Why commands are not sent to it; null when they are. */
   get outage(): string | null {
     const { isDown, cause, reason } = this.reads;
-    // The URL's settings fit the configured member, so it is not obvious that they are the cure.
+    // A certificate error gets advice: the URL's TLS settings work for the configured member, so it is not obvious that
+    // they must change.
     if (isDown) return isCertificateCause(cause) ? withNextStep(cause) : reason;
     return this.info.hasFailed ? "the cluster reports it as failed" : null;
   }
 
-  /** It runs, but refuses keys because the cluster as a whole is down. */
+  /** Whether this member runs, but refuses keys because the cluster as a whole is down. */
   get isClusterDown(): boolean {
     return this.problem?.includes(CLUSTER_DOWN) === true;
   }
@@ -59,7 +63,10 @@ export class Member extends VotingNode {
       this.failure ??= { reason: CLUSTER_DOWN, retry: async () => !(await this.#refusesKeys()) };
   }
 
-  /** Any key will do, because CLUSTERDOWN comes before MOVED. CLUSTER INFO needs another permission, so it is the fallback. */
+  /**
+   * Whether this member refuses keys with CLUSTERDOWN. Any key serves as the test, because CLUSTERDOWN takes precedence
+   * over MOVED. CLUSTER INFO needs another permission, so it is only the fallback.
+   */
   async #refusesKeys(): Promise<boolean> {
     const reply = await this.reads.send("PTTL", "redlock-console:probe");
     if (reply.kind !== "error" || reply.reason.startsWith("MOVED")) return false;

@@ -5,7 +5,10 @@ import { compareTopologies, countSlots, hashSlot, readTopology, SLOTS, servesSlo
 
 const REFRESH_MS = 500;
 const TIMEOUT_MS = 1000;
-/** TLS and a login take several round trips. The time of the other members starts when one is through. */
+/**
+ * Time allowed for the first connection to any member, since TLS and a login take several round trips. The other
+ * members then get `TIMEOUT_MS` more.
+ */
 const FIRST_MEMBER_MS = 3000;
 
 /** The connection on which cluster mode was detected. */
@@ -28,12 +31,13 @@ export class Members {
   reason = "connecting";
   /** Slots whose keys redirect to a member that cannot be read, each with a check whether that is over. */
   readonly unreadSlots = new Map<number, () => Promise<boolean>>();
-  /** See `MasterStatus.redirectsToReplicas`. */
+  /** Counts redirections to a member last known as a replica. They reveal a failover before the topology does. */
   redirectsToReplicas = 0;
   readonly #seed: Seed;
   readonly #connected = new Map<string, Member>();
   readonly #listeners = new Set<() => void>();
   readonly #timer: NodeJS.Timeout;
+  /** The member whose view of the topology was adopted last. */
   #source: Member | undefined;
   #turn = 0;
   #refreshing: Promise<void> | null = null;
@@ -45,7 +49,10 @@ export class Members {
     this.#timer = setInterval(() => void this.refresh(), REFRESH_MS).unref();
   }
 
-  /** A primary without slots may be importing its first one. If it has failed, it was replaced by a failover. */
+  /**
+   * The primaries, except failed ones without slots, which a failover has replaced. A running primary without slots is
+   * included, because it may be importing its first slot.
+   */
   get primaries(): readonly Member[] {
     return this.all.filter(({ info }) => info.primaryId === null && (info.slots > 0 || !info.hasFailed));
   }
@@ -138,7 +145,10 @@ export class Members {
     return ["the Redis Cluster is down (CLUSTERDOWN)", ...failed].join(", ");
   }
 
-  /** Members answer PING and SCAN during CLUSTERDOWN, so it would go unnoticed until a key is read. */
+  /**
+   * Checks the readable primaries for CLUSTERDOWN if a shard is out or a slot is unassigned. Members answer PING and
+   * SCAN in that state, so it would otherwise go unnoticed until a key is read.
+   */
   async #checkClusterState(topology: Topology, primaries: readonly Member[]): Promise<void> {
     const hasOutage = primaries.some(({ outage, info }) => outage !== null && info.slots > 0);
     if (!hasOutage && countSlots(topology) === SLOTS) return;

@@ -29,7 +29,7 @@ const REFUSED_AGAIN_MS = 60_000;
 
 interface ClusterSetup {
   readonly id: NodeId;
-  /** For the configured address, with the login and TLS settings that all members share. */
+  /** Creates clients for the configured address, with the login and TLS settings that all members share. */
   readonly createClient: ClientFactory;
   readonly sendToSeed: Send;
   readonly limits: TimeLimits;
@@ -109,7 +109,10 @@ export class RedisCluster {
     return sharded.kind === "waiters" ? { ...sharded, count: sharded.count + ordinary.count } : sharded;
   }
 
-  /** Clients subscribe to a sharded channel on any member of its shard. */
+  /**
+   * Counts the subscribers of a sharded channel on its primary and replicas, since clients may subscribe on any of
+   * them.
+   */
   async #countSharded(channel: Bytes): Promise<WaiterAnswer> {
     if (performance.now() < this.#shardedRefusal.until) return this.#shardedRefusal.answer;
     await this.members.ready;
@@ -155,7 +158,7 @@ export class RedisCluster {
   #refuseVote({ resources, queue }: Pick<AcquireRequest, "resources" | "queue">): Fault | null {
     const reason = this.#findUnsafeReason() ?? (queue === undefined ? null : "a Redis Cluster has no fair locks");
     if (reason !== null) return { kind: "error", reason };
-    // Until then it is not known whether another node is the same cluster.
+    // Until the cluster is identified, it is not known whether another configured node is the same cluster.
     return this.#clusterId === null ? { kind: "unreachable", reason: this.members.reason } : checkSlots(resources);
   }
 

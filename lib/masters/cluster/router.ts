@@ -98,7 +98,10 @@ export class Router {
     this.#connecting = withinLimit(client.connect().catch(ignore), CONNECT_MS);
   }
 
-  /** Each member counts only its own subscribers, and clients also subscribe on replicas. */
+  /**
+   * Sums PUBSUB NUMSUB over all reachable members. Each counts only its own subscribers, and clients also subscribe on
+   * replicas.
+   */
   async #countSubscribers(channels: readonly Argument[]): Promise<Reply> {
     const replies = await Promise.all(
       this.#members.reachable.map(({ reads }) => reads.send("PUBSUB", "NUMSUB", ...channels)),
@@ -113,7 +116,10 @@ export class Router {
     return { kind: "answer", value: channels.flatMap((channel, index) => [channel, sum(index)]) };
   }
 
-  /** The message reaches all members, but the reply counts the receivers on one. */
+  /**
+   * Publishes on one member, and returns the number of subscribers in the whole cluster. The message reaches all
+   * members, but the reply of PUBLISH counts the receivers on one only.
+   */
   async #publish(args: readonly Argument[]): Promise<Reply> {
     const counted = await this.#countSubscribers(args.slice(0, 1));
     const [member] = this.#members.reachable;

@@ -75,7 +75,10 @@ export class ShardReader {
     return { kind: "page", cursor: next === undefined ? "0" : `${next.info.id}:0`, ...found };
   }
 
-  /** A redirection that cannot be followed makes only its slot unread, not the shard that sent it. */
+  /**
+   * Reads keys on one shard. A redirection that cannot be followed marks only that key's slot as unread, not the whole
+   * shard.
+   */
   async #readKeys(reader: PlainReader, resources: readonly string[]): Promise<readonly KeyReading[]> {
     const { unreadSlots } = this.#members;
     const skip = (resource: string, error: unknown): readonly KeyReading[] => {

@@ -46,7 +46,8 @@ export function describeCluster(
   const sum = (name: "evictedKeys" | "flushes"): number | null =>
     problems.length > 0 ? null : read.reduce((total, { counters }) => total + (counters?.[name] ?? 0), 0);
   return {
-    // A shard that refuses writes does not speak for the others.
+    // The remaining fields come from one shard, preferably one that accepts writes: one refusal does not apply to the
+    // whole cluster.
     ...(read.find(({ refusesGrants }) => refusesGrants === null) ?? read[0] ?? seed),
     state: isDown ? "down" : read.some(({ state }) => state !== "up") ? "slow" : "up",
     condition: unsafe !== null ? "unsafe" : isDown ? "unreachable" : health,

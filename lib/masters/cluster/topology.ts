@@ -11,10 +11,11 @@ export interface MemberInfo {
   readonly address: string;
   /** Null for a primary. */
   readonly primaryId: string | null;
-  /** By the cluster's own failure detection. */
+  /** Whether the cluster's own failure detection has flagged it `fail`. */
   readonly hasFailed: boolean;
   readonly epoch: number;
   readonly ranges: readonly (readonly [first: number, last: number])[];
+  /** The number of hash slots in `ranges`. */
   readonly slots: number;
 }
 

@@ -1,3 +1,6 @@
+// Heuristics that judge from a key's name, value and layout whether it is a lock. A lock is "confirmed" if the evidence
+// rules out ordinary data, and otherwise "possible". A "lock word" is a word such as `lock` or `mutex` in the name.
+
 import type { Bytes } from "./bytes";
 import { isHelperKey } from "./helper-keys";
 import type { Recognition } from "./layout";
@@ -43,16 +46,20 @@ const UNIQUE_PARTS: readonly RegExp[] = [
   /^(?=.*\d)(?=.*[a-z])(?=(?:[^A-Z]*[A-Z]){4})[A-Za-z0-9+/]{16,64}={0,2}$/, // base64
 ];
 
+/** Words in a key name that suggest a session, a credential or a cache entry. */
 const DATA_WORD =
   /sess|[cx]srf|token|nonce|secret|passw|credential|verif|magic.?link|invit|auth|login|cache|etag|(?<![a-z\d])(?:sid|otp|jwt|reset|api[-_]?keys?)(?![a-z\d])/gi;
 
-/** Data whose names viewers may see. */
+/** Words that suggest other application data. Unlike with `DATA_WORD`, viewers may see such names. */
 const OTHER_DATA = /idem|dedup|rate.?limit|throttl|presence|heartbeat|online/i;
-/** These also occur in the names of jobs, as in `sync-state`, so they count only as a whole segment or after a telling word. */
+/**
+ * Words that suggest one-time codes and similar data. They also occur in job names, as in `sync-state`, so they count
+ * only as a whole segment or after a word such as `sms` or `oidc`.
+ */
 const DATA_SEGMENT =
   /(?:^|[:/|#.]|(?:sms|e?mail|oidc|sso|saml|confirm(?:ation)?)[-_])(?:state|codes?|pin|[2m]fa|totp|pkce|captcha|challenge|version|magic|confirm(?:ation)?|activation|recovery|forgot|(?:pwd?|pass)reset)(?:$|[:/|#.])/i;
 
-/** Formats that sessions, hashes and IDs rarely have. */
+/** IDs of the layouts whose token format sessions, hashes and IDs rarely have. */
 const LOCK_LIBRARY_TOKENS: readonly string[] = ["redis-py", "redlock-universal-lean", "redlock-universal-metadata"];
 
 /** JSON, markup, PHP's serialization, a path, a URL, an email address, prose or binary data. These often contain a random ID. */
@@ -62,10 +69,11 @@ const TIME = /^"?(?:\d{10,19}(?:\.\d+)?|\d{4}-\d\d-\d\d[T ][\d:.+Z-]+)"?$/;
 /** Letters and digits alternate in a ULID or a base-36 number, but not in a name. */
 const MIXED_RUN = /(?:\d[a-z]+\d*){3}/i;
 const MIXED_LENGTH_MIN = 10;
-/** A run of letters in both cases that is not made of words is random. */
+/** Matches camelCase or PascalCase words. Mixed-case text that does not match is taken to be random. */
 const CAMEL_CASE = /^(?:[A-Z]{2,4}(?=[A-Z][a-z]{4}))?[A-Z]?[a-z]{2,}(?:\d*[A-Z][a-z]{2,})*(?:ID|[A-Z])?\d*$/;
 const ALPHANUMERIC = /^[a-z\d]{16,64}$/i;
 
+/** Whether text has both upper and lower case but is not made of words, which suggests that it is random. */
 export function isScrambled(run: string): boolean {
   return /[a-z]/.test(run) && /[A-Z]/.test(run) && !CAMEL_CASE.test(run);
 }
@@ -81,14 +89,23 @@ export function classifyValue(value: Bytes | null, layoutId: string | undefined)
   return FLAG_OR_COUNT.test(value) ? "other" : "identifier";
 }
 
-/** The forms of a document or a key that is no short string, and of any other value that has no token's length and alphabet. */
+/**
+ * Results of `findValueForm` for values that are not tokens. `NO_FORM` stands for a document, or a key that is not a
+ * short string. `PLAIN_FORM` stands for any other value without a token's length and alphabet.
+ */
 export const NO_FORM = 0;
 const PLAIN_FORM = 1;
 const TOKEN_SHAPE = /^(?!\d+$)[\w+/=-]{8,64}$/;
-/** A random number in base 36 is a few digits shorter now and then. */
+/**
+ * How many characters two tokens of one generator may differ in length: a random number in base 36 is sometimes a few
+ * digits shorter.
+ */
 const LENGTH_DIFFERENCE_MAX = 3;
 
-/** The length of a value and the case of its letters as one number, which reveals nothing else. */
+/**
+ * Encodes the "form" of a value as one number that reveals nothing else about it: 4 times its length, plus 1 if it has
+ * capitals, plus 2 if it has punctuation. A value that cannot be a token gets `NO_FORM` or `PLAIN_FORM`.
+ */
 export function findValueForm(value: Bytes | null): number {
   if (value === null) return NO_FORM;
   if (TOKEN_SHAPE.test(value)) return 4 * value.length + Number(/[A-Z]/.test(value)) + 2 * Number(/[\W_]/.test(value));
@@ -144,7 +161,10 @@ export function mayBeListed(
   );
 }
 
-/** Which half of "lock word and token" a possible lock has. */
+/**
+ * Why a possible lock resembles a lock: its name has a lock word, or its value is a token. Both together would confirm
+ * it. Undefined if neither applies, and for a helper key.
+ */
 export function findResemblance(
   resource: string,
   keys: readonly (KeyShape | null)[],
@@ -180,12 +200,12 @@ export function isLockLibraryToken(layoutId: string | undefined): boolean {
  * @param layoutId the layout that recognised the key, if any
  */
 export function isUniqueToken(value: Bytes, layoutId: string | undefined): boolean {
-  // Its random owner need not have the digits and capitals that show that.
+  // A Laravel job's owner is random, but may lack the digits and capitals that `UNIQUE_PARTS` looks for.
   if (layoutId === "laravel-job") return true;
   return (layoutId !== undefined && TOKEN_LAYOUTS.has(layoutId)) || UNIQUE_PARTS.some((part) => part.test(value));
 }
 
-/** Their token belongs to a lock object, which can be acquired many times. */
+/** IDs of the layouts whose token belongs to a lock object, which can be acquired many times. */
 const TOKEN_PER_OBJECT: readonly string[] = ["python-redis-lock", "symfony-string"];
 
 /** Whether a later hold may have the same value. Looking random does not rule that out: an instance ID or Redisson's `UUID:thread` does too. */
@@ -196,6 +216,7 @@ export function mayReuseValue(recognition: Recognition | null): boolean {
   return confidence === "possible" || !TOKEN_LAYOUTS.has(id) || TOKEN_PER_OBJECT.includes(id);
 }
 
+/** Whether the key matches a layout that ordinary application data would not match. */
 function isLibrarySpecific({ id, confidence }: Recognition): boolean {
   // Any string can be revoked.
   if (id === REVOKED_LAYOUT_ID) return false;

@@ -8,7 +8,10 @@ function frameworkLock(layout: Omit<StringLayout, "confidence"> & Partial<String
   return stringLayout({ confidence: "certain", locksOn: "one_server", ...layout });
 }
 
-/** These clients decode the value and release without checking the owner, so a revoke would break them or have no effect. */
+/**
+ * Settings for locks without a token. Their clients decode the value and release without checking the owner, so a
+ * revoke would break them or have no effect.
+ */
 export const WITHOUT_TOKEN = { mayRepeat: true, isRevocable: false, ignoresToken: true };
 
 const NEXTCLOUD = { ...WITHOUT_TOKEN, id: "nextcloud", label: "Nextcloud file lock" };
@@ -124,7 +127,7 @@ export const frameworkLocks: readonly Layout[] = [
     usage: { purpose: "unique" },
   }),
   frameworkLock({ ...REDBEAT, ...REDIS_PY_TOKEN }),
-  // A leader keeps its token for longer than the time in it is plausible.
+  // Matches by name alone: a leader can keep its token until the time in it is too old for `REDIS_PY_TOKEN`.
   frameworkLock(REDBEAT),
   // A PID does not identify a process across hosts.
   frameworkLock({ ...RQ_SCHEDULER, value: /^\d{1,10}$/, holder: ([pid]) => `PID ${pid}`, holderProcess: () => null }),

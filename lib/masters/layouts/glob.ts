@@ -1,4 +1,4 @@
-/** One character of a pattern: a character, or a test of one. */
+/** Matches one character of a key: a literal character, or a predicate for `?` or a `[…]` class. */
 type Place = string | ((character: string) => boolean);
 
 /**

@@ -1,6 +1,9 @@
 import { isGuardKey } from "@/lib/engine/core";
 
-/** The name of a key that suggests a lock. Not `block`, `clock`, `release` or `leaderboard`. */
+/**
+ * Matches key names that suggest a lock, even inside a longer word. It excludes `block`, `clock`, `release` and
+ * `leaderboard`.
+ */
 export const TELLING_NAME = /(?<![bc])lock|mutex|(?<!re)lease|semaphore|leader(?!board)/i;
 
 /** Keys that clients store in addition to their locks. They are not locks, and deleting them would do harm. */
@@ -20,10 +23,13 @@ const HELPER_KEYS: readonly RegExp[] = [
   /:readers:[0-9a-f]{40}$/,
 ];
 
-/** One test for all of them: it runs for every change that a node reports. */
+/** `HELPER_KEYS` as one expression, for speed: it runs for every change that a node reports. */
 const HELPER_KEY = new RegExp(HELPER_KEYS.map(({ source }) => source).join("|"));
 
-/** No lock client has longer names, characters. Longer ones are not listed, and expressions are not applied to them, since that could take very long. */
+/**
+ * The longest key name that can be a lock, in characters. Longer names are not listed, and regular expressions are not
+ * applied to them, since that could take very long.
+ */
 export const NAME_LENGTH_MAX = 8192;
 
 /** Whether the name of a key is longer than those of any known client. */
@@ -31,7 +37,10 @@ export function isBeyondNames(key: string): boolean {
   return key.length > NAME_LENGTH_MAX;
 }
 
-/** With `lock_prefix`, only the MD5 or SHA3-256 digest identifies the gem. */
+/**
+ * Matches a sidekiq-unique-jobs lock with a custom `lock_prefix`, where only the MD5 or SHA3-256 digest identifies the
+ * gem.
+ */
 const SIDEKIQ_DIGEST = /:(?:[0-9a-f]{32}){1,2}(?::RUN)?:LOCKED$/;
 
 /** sidekiq-unique-jobs stores several keys per job. Only this hash contains the holder. */

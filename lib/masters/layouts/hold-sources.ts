@@ -13,18 +13,24 @@ export interface Neighbor {
 }
 
 interface HoldSource {
-  /** Epoch milliseconds on the client's clock. Never a deadline, or a time that each renewal replaces. */
+  /**
+   * Reads when the hold began, in epoch milliseconds on the client's clock; NaN if the key does not say. It must not
+   * return a deadline, or a time that each renewal replaces.
+   */
   readonly start?: (sighting: Sighting) => number;
   readonly neighbor?: Neighbor;
 }
 
-/** redis-py creates its token before it waits for the lock. */
+/**
+ * Takes the start from the time in a version 1 UUID. That can be too early: redis-py creates its token before it waits
+ * for the lock.
+ */
 const UUID1: HoldSource = {
   start: ({ value }) => (value !== null && REDIS_PY_TOKEN.value?.test(value) ? uuid1Ms(value) : Number.NaN),
 };
 const SHEDLOCK = inValue(/^ADDED:([\dT:.-]+(?:Z|[+-]\d\d:\d\d))@/, Date.parse);
 
-/** By the ID of the layout. */
+/** The hold source of each layout that has one, keyed by layout ID. */
 const HOLD_SOURCES: ReadonlyMap<string, HoldSource> = new Map(
   Object.entries<HoldSource>({
     "redis-py": UUID1,
@@ -64,7 +70,10 @@ function inValue(time: RegExp, parse: (text: string) => number = Number): HoldSo
   return { start: ({ value }) => parse(time.exec(value ?? "")?.[1] ?? "") };
 }
 
-/** Each job's field has epoch seconds: alone, or from version 9 on as `time` in a JSON object. */
+/**
+ * The earliest time in a sidekiq-unique-jobs hash, in epoch milliseconds. Each job's field holds epoch seconds: alone,
+ * or from version 9 on as `time` in a JSON object.
+ */
 function readOldestJobTime(sighting: Sighting): number {
   if (!isComplete(sighting)) return Number.NaN;
   try {

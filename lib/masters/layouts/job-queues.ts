@@ -12,12 +12,13 @@ const ARQ = {
   id: "arq",
   label: "arq job",
   value: /^1$/,
-  // When a cron job ends, its key gets this TTL instead of being deleted. The name need not show that it is one.
+  // When a cron job ends, its key gets this TTL instead of being deleted. A key's name need not show that the job is a
+  // cron job.
   usage: { purpose: "job", lastTtlMs: 60_000 },
   refusal: "Without this key, another worker starts the job a second time. It expires soon after the job's timeout.",
 } as const;
 
-/** The value is the ID of the job that was let in. */
+/** BullMQ's deduplication key. Its value is the ID of the job that was accepted into the queue. */
 const DEDUPLICATION = {
   ...CERTAIN,
   id: "bullmq-deduplication",
@@ -72,7 +73,8 @@ export const jobQueueLocks: readonly Layout[] = [
     holder: ([, host, pid]) => `${host}, PID ${pid}`,
   }),
   stringLayout(RESQUE_LEADER),
-  // The value is a deadline. Everybody sees the name of a confirmed lock, so confirming it is left to a rule.
+  // The value is a deadline. The name may contain secret arguments, and every user sees the name of a confirmed lock,
+  // so only a rule confirms this one.
   stringLayout({
     ...WITHOUT_TOKEN,
     id: "node-resque-job",

@@ -2,7 +2,7 @@ import { type Bytes, bytesOf } from "./bytes";
 import { TELLING_NAME } from "./helper-keys";
 import { compareAndDelete, type Release, type ReleaseStep, refused } from "./release";
 
-/** One key on one node, as far as a layout needs it. */
+/** What was read of one key on one node: the input from which a layout identifies a lock. */
 export interface Sighting {
   readonly key: string;
   /** Redis type name. */
@@ -14,13 +14,14 @@ export interface Sighting {
   readonly hasExpiry: boolean;
   /** Milliseconds until the key expires; null = never. Left out when not known. */
   readonly remainingMs?: number | null;
-  /** When the key was read, epoch milliseconds. Left out, no time in the content counts as over. */
+  /** When the key was read, epoch milliseconds. If it is left out, no deadline stored in the key counts as passed. */
   readonly at?: number;
 }
 
 /**
- * Where the clients of a layout lock. Only a lock of a `majority` client can be left over on too few masters. `either`: their users choose, or the
- * key does not show which client wrote it. Such a lock counts as held wherever its key is: in doubt a lock is held.
+ * On how many servers a layout's clients take a lock. Only with `majority` can a key on too few masters be a leftover.
+ * `either` means that the library's users choose, or that the key does not show which client wrote it. Such a lock
+ * counts as held wherever its key is, which is the safe assumption.
  */
 export type LocksOn = "one_server" | "majority" | "either";
 
@@ -46,6 +47,9 @@ export interface Usage {
 export const SHARED: Usage = { purpose: "shared" };
 export const MUTEX_WITHOUT_TTL: Usage = { purpose: "mutex", setsNoTtl: true };
 
+/**
+ * What a layout found out about a key: the library, the holder and how the lock behaves. It never contains the token.
+ */
 export interface Recognition {
   readonly id: string;
   /** Name of the client software. */
@@ -55,9 +59,12 @@ export interface Recognition {
   readonly holderLabel: string | null;
   /** The holder's host and process, without what differs between its locks; null = unknown. Defaults to `holderLabel`. */
   readonly holderProcess?: string | null;
-  /** Where the owner is different on each node for one lock: what is the same on all nodes. */
+  /** Set if one hold has a different owner on each node, as with Redisson: the part that is the same on all nodes. */
   readonly group?: string;
-  /** if_agreed: a lock only if several masters have the same value. never: not a lock. Left out, one such key is a lock. */
+  /**
+   * When the key counts as a lock. `if_agreed`: only if several masters have the same value. `never`: it is not a lock.
+   * If left out, the key on one node is enough.
+   */
   readonly counts?: "if_agreed" | "never";
   readonly locksOn: LocksOn;
   /** When the last holder's time ends according to the content, epoch milliseconds. Left out where the lock ends with the key. */
@@ -72,7 +79,10 @@ export interface Recognition {
   readonly ignoresToken?: boolean;
   /** Left out for an ordinary mutex. */
   readonly usage?: Usage;
-  /** As in `Identity`. Only the console's mirror sets this and `refusal`, and only where it is false. */
+  /**
+   * A copy of `Identity.isRevocable`, present only if false. Layouts set neither this nor `refusal`: the mirror in
+   * lib/locks does.
+   */
   readonly isRevocable?: boolean;
   /** Why the lock must not be released from outside. */
   readonly refusal?: string;
@@ -92,7 +102,10 @@ export interface Identity {
   release(): Release;
 }
 
-/** What a layout finds in a key of its family. The rest of the `Identity` is the same for all of them. */
+/**
+ * What `Layout.identify` returns for one key. `Layouts.identify` adds the fields that are the same for all keys of the
+ * layout.
+ */
 interface Identified
   extends Omit<Recognition, "id" | "label" | "locksOn" | "sharers">,
     Pick<Identity, "owner" | "sharers" | "release"> {
@@ -141,18 +154,21 @@ export interface WaiterProbe {
 /** How one family of clients writes its lock keys. */
 export interface Layout {
   readonly id: string;
-  /** See `Recognition`. */
+  /** Name of the client software. */
   readonly label: string;
   /** Redis type of its keys. `identify` is only called for these. */
   readonly type: string;
   readonly locksOn: LocksOn;
-  /** Some of these clients extend a lock by SET, even if the key is gone. */
+  /** Whether a deleted lock can reappear, because some of these clients extend with SET even if the key is gone. */
   readonly mayReturn?: boolean;
   /** @returns null when the key does not belong to this family */
   identify(sighting: Sighting): Identified | null;
   /** Where the waiters for a lock can be read. Left out where they cannot. */
   waiters?(key: string): WaiterProbe | null;
-  /** Given where a dead waiter keeps other clients from acquiring. */
+  /**
+   * The keys of a lock's fair queue. Defined only for layouts in which a dead waiter keeps other clients from
+   * acquiring.
+   */
   fairQueue?(key: string): FairQueueKeys;
 }
 
@@ -166,9 +182,9 @@ export interface StringLayout
   readonly value?: RegExp;
   /** The holder's name from the match of `value`; null when this is not such a lock after all. */
   readonly holder?: (match: RegExpExecArray) => string | null;
-  /** See `Recognition`, from the match of `value`. */
+  /** Derives `Recognition.holderProcess` from the match of `value`. */
   readonly holderProcess?: (match: RegExpExecArray) => string | null;
-  /** See `Recognition`, from the match of `value`. */
+  /** Derives `Recognition.heldUntil` from the match of `value`. */
   readonly heldUntil?: (match: RegExpExecArray) => number | undefined;
   /** A further condition that the patterns cannot express. */
   readonly isLikely?: (sighting: Sighting & { readonly value: Bytes }) => boolean;
@@ -176,9 +192,12 @@ export interface StringLayout
   readonly wake?: (key: string, value: Bytes) => readonly ReleaseStep[];
   /** Why it must not be released from outside. */
   readonly refusal?: string;
-  /** See `Identity`. Defaults to true unless there is a `refusal`. */
+  /** Whether an operator can revoke the lock by replacing its value. Defaults to true unless there is a `refusal`. */
   readonly isRevocable?: boolean;
-  /** See `Recognition`. `if_agreed` where other software writes such values as well, for keys that have no expiry and no name like a lock. */
+  /**
+   * The value for `Recognition.counts`. Use `if_agreed` if other software writes such values too. It then applies only
+   * to keys that have neither an expiry nor a lock-like name.
+   */
   readonly counts?: Recognition["counts"];
 }
 

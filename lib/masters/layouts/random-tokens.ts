@@ -19,10 +19,13 @@ const YEAR_MS = 365.25 * DAY_MS;
 /** A version 1 UUID contains a time. If that is outside these years, the token is random and only looks like one. */
 const [UUID1_FROM_MS, UUID1_TO_MS] = [45 * YEAR_MS, 75 * YEAR_MS];
 
-/** Length of its token. The caller's own text follows. */
+/** Length of a bsm/redislock token. The caller's own metadata may follow it in the value. */
 const REDISLOCK_TOKEN_LENGTH = 22;
 const BASE64 = /^[\w+/-]+={0,2}$/;
-/** Usual lengths of random tokens whose end is short enough to spell a name by chance. */
+/**
+ * Common lengths of other random tokens. Their part after `REDISLOCK_TOKEN_LENGTH` is short enough to look like
+ * metadata by chance.
+ */
 const RANDOM_TOKEN_LENGTHS: readonly number[] = [27, 32];
 
 const randomToken = (layout: StringLayout) => stringLayout({ ...layout, counts: "if_agreed" });
@@ -140,7 +143,7 @@ export const uuidTokens: readonly Layout[] = [
   }),
 ];
 
-/** Names of lock registries with more words are not considered. */
+/** The most colon-separated segments that the name of a Spring lock registry is assumed to have. */
 const REGISTRY_WORDS_MAX = 4;
 
 /**
@@ -157,13 +160,19 @@ function ownQueue(key: string): WaiterSource {
   return { kind: "sorted_set", key: `redlock:{guard}:queue:${bytesOf(key)}` };
 }
 
-/** A waiter of this library, named by its engine. Its score is when it began to wait, on the clocks of the nodes. */
+/**
+ * Labels an entry of this engine's fair queue; null for an entry of another format. `since` is the entry's score: when
+ * it began to wait, on the clocks of the nodes.
+ */
 function ownWaiter(entry: Bytes, since: number | null): string | null {
   const [, client, number] = /^([0-9a-f]{8})[0-9a-f]{8}-(\d+)$/.exec(entry) ?? [];
   return client === undefined ? null : `client ${client}, wait ${number}, since ${isoTime(since ?? Number.NaN)}`;
 }
 
-/** One random token in 64 has the digits of a version 1 UUID, with a time anywhere in 3,650 years. A real one was made for this acquire. */
+/**
+ * Whether the time in a version 1 UUID fits a recent acquire. One random token in 64 has the digits of such a UUID, but
+ * its time lies anywhere in 3,650 years.
+ */
 function hasPlausibleTime({ value, at, hasExpiry, remainingMs }: Sighting & { readonly value: Bytes }): boolean {
   const madeAt = uuid1Ms(value);
   if (at === undefined) return madeAt > UUID1_FROM_MS && madeAt < UUID1_TO_MS;

@@ -8,7 +8,7 @@ import { livesUntil, livingAt } from "./times";
 
 /** One lock of a FasterMultiLock. */
 interface Locked {
-  /** Named after a hash of what is locked. */
+  /** The hash field that stores the owner. Its name is a digest of the locked value. */
   readonly name: Bytes;
   /** Client and thread. */
   readonly owner: Bytes;
@@ -61,7 +61,10 @@ const multiLock: Layout = {
   },
 };
 
-/** The field with the count is named after lock and owner, in older versions only after the lock. */
+/**
+ * Lists the locks in a FasterMultiLock hash. A lock's count field is named after lock and owner, or in older versions
+ * after the lock only.
+ */
 function lockedIn(fields: ReadonlyMap<Bytes, Bytes>): readonly Locked[] {
   return [...fields].flatMap(([name, owner]) => {
     const countField = [`${name}:${owner}:lock_count`, `${name}:lock_count`].find((field) => fields.has(field));
@@ -116,7 +119,7 @@ const permits: Layout = {
   }),
 };
 
-/** 16 random bytes, in older versions as hexadecimal digits. */
+/** Whether a member is a permit ID: 16 random bytes, which older versions write as hexadecimal digits. */
 function isPermit(member: Bytes): boolean {
   return /^[0-9a-f]{32}$/.test(member) || (member.length === 16 && !isText(member));
 }

@@ -5,7 +5,8 @@ import { type ReleaseStep, recipe, refused, TOO_MANY } from "./release";
 // Redisson: a hash with the lock's name, on one server or, as a RedLock, on a majority of several. Each Redisson client has its own id, and a RedLock
 // uses one client per server. So the owner is different on each node, but the thread is the same.
 
-// `<client>:<thread>`, of a transaction with its id behind. The thread is any Java `long`: asynchronous code chooses it.
+// A holder is `<client>:<thread>`, followed by the transaction's ID if there is one. The thread is any Java `long`,
+// because asynchronous code chooses it.
 export const HOLDER = /^([0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}:(-?\d+)(?::[0-9a-f-]{32,36})?$/;
 const WRITER = /^([0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}:(-?\d+):write(?::[0-9a-f-]{32,36})?$/;
 /** How many nested entries of one reader are removed with it. */
@@ -153,7 +154,7 @@ const writeLock: Layout = {
 /** Locks of Redisson that end when their key expires. */
 export const redisson: readonly Layout[] = [lock, readLock, writeLock];
 
-/** Common to all its ways of reading waiters. */
+/** The fields that the `WaiterProbe`s of all Redisson layouts share. */
 export const PROBE = {
   isComplete: true,
   note: "Counts subscribed processes or fair queue entries, which may be dead, but no waiters of a spin lock.",
@@ -201,7 +202,10 @@ export function parseThread(token: Bytes): Thread | null {
   return { id: `${clientId}:${match[2]}`, clientId, label: nameOf(match) };
 }
 
-/** Only the unlock scripts get these keys. A late unlock changes nothing, and so looks like a failed renewal otherwise. */
+/**
+ * Whether a key is one that only Redisson's unlock scripts receive. That identifies a late unlock, which changes
+ * nothing and would otherwise look like a failed renewal.
+ */
 export function isUnlockKey(key: Bytes): boolean {
   return key.startsWith("redisson_") && /^redisson_(?:unlock_latch|lock__channel|rwlock):/.test(key);
 }

@@ -1,6 +1,7 @@
 import { type Bytes, bytesOf } from "./bytes";
 
-// Releases are data: a layout lists what to compare, what to remove and whom to notify, and `lib/engine/redis` does that in one script.
+// Releases are data: a layout lists what to compare, what to remove and whom to notify. `Master.releaseLock` runs that
+// recipe with lua/release-by-recipe.lua.
 
 /** A condition. If one is not met, nothing is done. */
 type Expectation =

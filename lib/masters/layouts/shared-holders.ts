@@ -55,7 +55,10 @@ const symfony: Layout = {
 /** Covers the round trip and the error in the node's estimated time. */
 const SCORE_TO_EXPIRY_TOLERANCE_MS = 5000;
 
-/** Symfony makes the key expire at its highest score. An index of sessions or hashes has the same members, but not this expiry. */
+/**
+ * Whether the key expires at its highest score, as Symfony's do. An index of sessions or hashes has similar members,
+ * but not this expiry.
+ */
 function expiresWithLastMember(sighting: Sighting): boolean {
   const { at, remainingMs, hasExpiry } = sighting;
   const lastMs = Math.max(...pairsOf(sighting).map(([, score]) => livesUntil(score)));
@@ -85,8 +88,9 @@ const redisSemaphore: Layout = {
 };
 
 /**
- * The scores are when each permit was taken or extended, and each time the key gets the lifetime of a permit. So a permit is over if it is older than
- * the latest one by more than the key has left.
+ * Returns the permits that have not expired. A score is when the permit was taken or extended, and each of those resets
+ * the key's TTL to a permit's lifetime. So a permit has expired if it is older than the latest one by more than the
+ * key's remaining TTL.
  */
 function permitsAlive(permits: readonly (readonly [Bytes, Bytes])[], { remainingMs }: Sighting): readonly Bytes[] {
   const latest = Math.max(...permits.map(([, score]) => Number(score)));
@@ -190,7 +194,10 @@ function machinesOf(members: readonly Bytes[], size: number): string {
   return size > names.length ? `${names.join("; ")} and ${size - names.length} more` : names.join("; ");
 }
 
-/** Members of a sorted set whose score is the end of their time. Of a large set only those that end first are read, so all count as holding. */
+/**
+ * Returns the unexpired members of a sorted set whose scores are expiry times. In a large set only the members that
+ * expire first are read, so all of them count as holders.
+ */
 function membersAlive(sighting: Sighting, members: readonly Bytes[]): Living<Bytes> {
   if (!isComplete(sighting)) return { holders: members };
   const scores = new Map(pairsOf(sighting));

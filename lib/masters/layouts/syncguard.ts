@@ -29,7 +29,7 @@ export const syncguard: Layout = {
       heldUntil: livesUntil(String(content?.expiresAtMs)),
       // An extension changes the value, but not the id.
       owner: content?.lockId ?? value,
-      // Its scripts parse the value, so another one than JSON would make them fail.
+      // Not revocable: syncguard's scripts parse the value as JSON, and would fail on a revoke's value.
       release() {
         if (value === null) return refused("Its value is too long to be compared.");
         const index = content === null ? [] : [`${PREFIX}id:${bytesOf(content.lockId)}`];

@@ -23,7 +23,10 @@ import { syncguard } from "./syncguard";
 import { tellingTokens } from "./telling-tokens";
 import { wellKnownKeys } from "./well-known-keys";
 
-/** Layout of a number that no library explains. A rule for its name lifts the refusal of a force-expire. */
+/**
+ * ID of the layout for a numeric value that matches no library. Such a key can be force-expired only if a rule covers
+ * its name.
+ */
 export const NUMBER_LAYOUT_ID = "number";
 
 /**
@@ -59,11 +62,11 @@ export const BUILT_IN_LAYOUTS: readonly Layout[] = [
   number,
 ];
 
-/** Covers every built-in layout that accepts a value of another length than a token has. */
+/** Matches the key names of every built-in layout that accepts values too short or too long for a token. */
 const RECOGNISED_BY_NAME =
   /lock|mutex|semaphore|lease|leader|^syncguard:|:readers$|framework.(?:schedule|command)-|^arq:in-progress:|^asynq:[^}]*\}:unique:|bull\}?:[^:]+:de:/i;
 
-/** The names of built-in layouts that have no telling word. */
+/** Matches the key names of built-in layouts that `TELLING_NAME` does not match. */
 const LIBRARY_NAME =
   /^syncguard:|^arq:in-progress:|^asynq:[^}]*\}:unique:|^uniquejobs:|^qo_|:readers$|:permit:|:de:|framework.(?:schedule|command)-|laravel(?:_unique_job|-queue-overlap):/;
 
@@ -86,7 +89,9 @@ export interface Layouts {
   mayReturn(layoutId: string): boolean;
   /** Where the waiters for a lock can be read; null = nowhere. */
   waiters(lock: { readonly layoutId: string; readonly key: string }): WaiterProbe | null;
-  /** The queues that can block a name. Without a key, its library is unknown. */
+  /**
+   * The fair queues of all layouts that could block this name. While the lock's key is absent, its library is unknown.
+   */
   fairQueues(key: string): readonly FairQueueKeys[];
 }
 

@@ -4,7 +4,10 @@ import { isoTime } from "./times";
 /** `MACHINE_pid_guid`: how DistributedLock names holders and waiters. */
 export const MACHINE_ID = /^(.+)_(\d+)_[0-9a-f]{32}$/;
 
-/** Session and API tokens such as `user_42_<MD5>` match `MACHINE_ID` too. They start with plain words, which few host names are. */
+/**
+ * Whether the first part of a `MACHINE_ID` looks like a host name. Session and API tokens such as `user_42_<MD5>` match
+ * that pattern too, but start with a plain word, which few host names are.
+ */
 export function startsWithHostName(id: string): boolean {
   const name = MACHINE_ID.exec(id)?.[1] ?? "";
   return /^[A-Za-z0-9.-]+$/.test(name) && !/^[A-Z]?[a-z]+$/.test(name);

@@ -2,7 +2,9 @@
 const GREGORIAN_MS = 12_219_292_800_000;
 const TICKS_PER_MS = 10_000n;
 
-/** How far the clocks of clients and servers may be apart, milliseconds. Until then a holder whose time has ended still counts. */
+/**
+ * The assumed maximum skew between client and server clocks. A holder still counts for this long after its end time.
+ */
 const CLOCKS_APART_MS = 1000;
 /** September 2001 to the year 2286. A number outside of this range is not a time in milliseconds since 1970. */
 const [EPOCH_MS_MIN, EPOCH_MS_MAX] = [1e12, 1e13];
@@ -11,7 +13,7 @@ export function isEpochMs(time: number): boolean {
   return time > EPOCH_MS_MIN && time < EPOCH_MS_MAX;
 }
 
-/** As text; "an unknown time" if the number is not a time. */
+/** Formats a time as ISO 8601; "an unknown time" if the number is not a valid time. */
 export function isoTime(epochMs: number): string {
   const time = new Date(epochMs);
   return Number.isNaN(time.getTime()) ? "an unknown time" : time.toISOString();

@@ -12,6 +12,7 @@ import { isoTime, livesUntil } from "./times";
 
 const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
+/** The fewest colon-separated segments in a job lock's name, counted from `bull`. */
 const BULL_WORDS_MIN = 4;
 /** `bull:<queue>:<job>:lock`. The id of a scheduled job contains colons: `repeat:<scheduler>:<time>`. */
 const BULL_LOCK = {

@@ -4,21 +4,24 @@ import type { IdleTime, ReadAnswer, ScanAnswer } from "../master";
 import { isRefusal } from "../refusal";
 import { toRemainingMs } from "./ttl";
 
-/** An LFU policy or a missing permission rarely changes, and each refusal is an entry in the server's ACL log. */
+/**
+ * How long to wait after a refusal before reading idle times again. An LFU policy or a missing permission rarely
+ * changes, and each refusal is an entry in the server's ACL log.
+ */
 const AGAIN_MS = 10 * 60_000;
 
 interface IdleSource {
   readonly send: Connection["send"];
   readonly limitMs: number;
-  /** One script cannot take keys of several hash slots. */
+  /** On a cluster each key gets its own script call, because one call cannot take keys of several hash slots. */
   readonly isCluster: boolean;
   /** The reads of a console reset the idle time. */
   readonly doReadsTouch: boolean;
 }
 
-/** Reads the idle times of keys, and knows how far the reads of consoles explain them. */
+/** Reads the idle times of keys, and tracks when this console's own reads may have reset them. */
 export class IdleTimes {
-  /** When the keys of the last call were last read, monotonic milliseconds. */
+  /** For each key of the latest `read` call: when this console last read its content, monotonic milliseconds. */
   #readAt = new Map<string, number>();
   #refusedAt = Number.NEGATIVE_INFINITY;
 
@@ -29,7 +32,7 @@ export class IdleTimes {
     return answer;
   }
 
-  /** See `Master.readIdle`. */
+  /** Implements `Master.readIdle`. */
   async read(resources: readonly string[], source: IdleSource): Promise<readonly (IdleTime | null)[] | null> {
     const { send, limitMs, isCluster, doReadsTouch } = source;
     const sentAt = performance.now();
@@ -57,7 +60,10 @@ export class IdleTimes {
   }
 }
 
-/** Each console has one connection with tracking. */
+/**
+ * Whether another console may read this server. Each console has one tracking connection, so a second one suggests
+ * another console. True also if INFO fails.
+ */
 async function mayHaveOtherConsole({ send, limitMs }: IdleSource): Promise<boolean> {
   const reply = await withinLimit(send("INFO", "clients"), limitMs);
   return reply.kind !== "answer" || Number(/^tracking_clients:(\d+)/m.exec(String(reply.value))?.[1] ?? 0) > 1;

@@ -7,32 +7,37 @@ const KEYS_MAX = 64;
 const KEYS_PER_ANSWER_MAX = 16;
 /** A key that would expire this soon may already be gone, milliseconds. */
 const NEAR_END_MS = 1000;
+/** A key counts as written again if its expiry has moved later by more than this. */
 const REWRITTEN_MS = 50;
 
 interface KnownKey {
   /** A fingerprint, since the content of a lock's key is secret. */
   readonly content: string;
-  /** When this content was first read, and last; monotonic. */
+  /** When this content was first read (`since`), and when the key was last seen (`readAt`); monotonic. */
   readonly since: number;
   readonly readAt: number;
-  /** Monotonic; infinite without an expiry. */
+  /** When the key expires, monotonic; infinite without an expiry. */
   readonly endAt: number;
   /** A change was reported since it was read. */
   isChanged?: boolean;
 }
 
+/** A flush or restart that may have lost keys, with the keys that are read again to find out. */
 interface Suspicion {
   readonly cause: LossCause;
   readonly keys: ReadonlyMap<string, KnownKey>;
   /** The new `completeUntil` after the keys were checked, monotonic. */
   readonly completeUntil: number;
-  /** None of the keys had changed before it, so one with a later expiry was written again. */
+  /**
+   * Change tracking reported the flush, and no change of these keys before it. So a key that now expires later was
+   * written again after the flush.
+   */
   readonly isTracked: boolean;
 }
 
 /** Finds out whether the database in use lost keys by a flush or a restart, by reading keys again that were read before it. */
 export class KeyLosses extends Losses {
-  /** See `MasterStatus.possibleFlushes`. */
+  /** How often some database was flushed, and no key showed whether it was the one in use. */
   possibleFlushes = 0;
   readonly #keys = new Map<string, KnownKey>();
   #read: ((resources: readonly string[]) => Promise<ReadAnswer>) | null = null;
@@ -41,7 +46,9 @@ export class KeyLosses extends Losses {
   #flushReportedAt = Number.NEGATIVE_INFINITY;
   #suspicion: Suspicion | null = null;
 
-  /** Sets how keys are read. Every reply to the client is passed to `noteKeys`. */
+  /**
+   * Sets the function that reads keys again. The caller must also pass its other read and scan answers to `noteKeys`.
+   */
   readWith(read: (resources: readonly string[]) => Promise<ReadAnswer>): void {
     this.#read = read;
   }
@@ -97,7 +104,10 @@ export class KeyLosses extends Losses {
     if (this.#keys.size > KEYS_MAX && oldest !== undefined) this.#keys.delete(oldest);
   }
 
-  /** A key that two complete scans did not find is gone. Without notifications of changes there is no other way to know. */
+  /**
+   * Records the end of a complete scan, and forgets the keys that two complete scans did not find. Without change
+   * notifications there is no other way to know that they are gone.
+   */
   #endReading(now: number): void {
     const [last, oneBefore] = this.#readingsEndedAt;
     for (const [resource, { readAt }] of this.#keys) if (readAt < oneBefore) this.#keys.delete(resource);
@@ -106,12 +116,13 @@ export class KeyLosses extends Losses {
 
   /** @param before keys first read after this time prove nothing, monotonic */
   #suspect(cause: LossCause, before: number, completeUntil: number, isTracked = false): void {
-    // A reported flush is in order with the changes, so a key that had changed proves nothing. A swap is not reported.
+    // Tracking reports a flush in order with key changes, so a key that had already changed proves nothing. It does not
+    // report SWAPDB.
     const isReported = this.#flushReportedAt >= before;
     const keys = [...this.#keys].filter(
       ([, { since, isChanged }]) => (cause === "emptied" || since < before) && !(isReported && isChanged),
     );
-    // What an earlier suspicion rests on may have been replaced among the known keys since.
+    // Keep the keys of an earlier check that is still pending: `#keys` may have dropped or replaced them since.
     const earlier = this.#suspicion?.keys ?? [];
     this.#suspicion = { cause, keys: new Map([...keys, ...earlier]), completeUntil, isTracked };
     void this.#check();
@@ -137,7 +148,8 @@ export class KeyLosses extends Losses {
       else if (known.endAt > now + NEAR_END_MS) gone.push(known);
       if (type === "none") this.#keys.delete(resource);
     }
-    // A durable server that has its data has all of it, as the restart guard assumes too. Its missing keys were released.
+    // A durable server that kept one key kept all of them, as the restart guard also assumes. So its missing keys were
+    // released.
     const isWhole = suspicion.cause === "restarted" && this.isRestartDurable && kept.length > 0;
     if (!isWhole && hasLost(suspicion.cause, kept, gone)) this.lost(suspicion.cause);
     // A poll may have found the keys gone before the probe showed the flush. Only a key that has survived rules it out.

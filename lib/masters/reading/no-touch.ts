@@ -7,6 +7,7 @@ import type { Connection } from "@/lib/engine/redis/node-api";
 export class NoTouch {
   readonly #connection: Connection;
   readonly #version: () => string | null;
+  /** The connection epochs in which the command was last sent and last accepted. */
   #requestedIn: number | null = null;
   #acceptedIn: number | null = null;
 
@@ -15,7 +16,7 @@ export class NoTouch {
     this.#version = version;
   }
 
-  /** Final once a command sent after `request` has been answered. */
+  /** Whether NO-TOUCH is on. The value is final once a command sent after `request` has been answered. */
   get isOn(): boolean {
     return this.#acceptedIn === this.#connection.epoch;
   }

@@ -6,12 +6,12 @@ import { toRemainingMs } from "./ttl";
 /** Most round trips that one reading takes. */
 export const PLAIN_TRIPS = 7;
 
-/** Of a key that takes more memory no element is read: a lock is small. */
+/** No elements are read if the first `ELEMENTS_MAX` are estimated to take more memory than this: a lock is small. */
 const LOCK_BYTES_MAX = 16 * ELEMENT_BYTES_MAX;
 
 const SIZE_COMMANDS: Readonly<Record<string, string>> = { hash: "HLEN", zset: "ZCARD", list: "LLEN", set: "SCARD" };
 
-/** A command without a result. */
+/** Thrown when a command gets an error reply or no reply. */
 export class NoAnswer extends Error {
   readonly reply: Exclude<Reply, { kind: "answer" }>;
 
@@ -37,10 +37,13 @@ const COMMAND_REFUSED = /NOPERM|unknown command/i;
 export class PlainReader {
   readonly #connection: Pick<Connection, "send" | "together">;
   #unsent: (() => void)[] = [];
-  /** Some keys are no strings. Until then a key is taken for one, which saves TYPE. */
+  /**
+   * Whether a key of another type than string was seen. Until then keys are assumed to be strings, which saves TYPE.
+   */
   #isMixed = false;
-  /** Only GETRANGE keeps a long value from being sent whole. */
+  /** False once GETRANGE was refused. The fallback is GET, which transfers even a long value whole. */
   #mayReadPart = true;
+  /** False once MEMORY USAGE was refused. */
   #hasMemory = true;
   /** Types whose content the user may not read. Each refusal is an entry in the server's ACL log. */
   readonly #unreadTypes = new Set<string>();
@@ -75,7 +78,7 @@ export class PlainReader {
     try {
       const type = this.#isMixed ? String(await this.#ask("TYPE", key)) : "string";
       const content = type === "string" ? this.#valueOf(key) : this.#elementsOf(key, type);
-      // Together, so that the time is hardly ever that of another lock than the value.
+      // Value and TTL are requested together, so that they almost always belong to the same hold.
       const [found, pttl] = await Promise.all([content, this.#ask("PTTL", key)]);
       if (pttl === -2) return { ...reading, type: "none" };
       return { ...reading, type, ...found, remainingMs: toRemainingMs(Number(pttl)) };
@@ -89,7 +92,7 @@ export class PlainReader {
   }
 
   async #valueOf(key: Argument): Promise<Pick<KeyReading, "value">> {
-    // Kept for this key: while its reply is on the way, that of another key may bring the refusal.
+    // Copied, because a refusal for another key may clear the flag while this reply is pending.
     const isPart = this.#mayReadPart;
     try {
       const value = await (isPart ? this.#ask("GETRANGE", key, 0, VALUE_BYTES_MAX) : this.#ask("GET", key));
@@ -130,7 +133,10 @@ export class PlainReader {
     }
   }
 
-  /** Documents are kept in hash values and list items, so these are not transferred unless they are known to be short. No lock is a list. */
+  /**
+   * Reads the elements of a collection whose memory usage is unknown. Hash values and list items can be large
+   * documents, so a hash value is transferred only if it is short. Lists are not read, since no lock is a list.
+   */
   async #readUnmeasured(key: Argument, type: string, size: number): Promise<readonly Bytes[]> {
     if (type === "list") return [];
     if (type !== "hash") return this.#wordsOf(key, type, size);
@@ -145,7 +151,7 @@ export class PlainReader {
     return (await Promise.all(pairs)).flat();
   }
 
-  /** The words of `Elements`. */
+  /** Reads a collection's elements in the format of `Elements.words`. */
   async #wordsOf(key: Argument, type: string, size: number): Promise<readonly Bytes[]> {
     const last = ELEMENTS_MAX - 1;
     if (type === "zset") return bytesIn(await this.#ask("ZRANGE", key, 0, last, "WITHSCORES"));
@@ -157,7 +163,10 @@ export class PlainReader {
     return size % 3 === 0 ? this.#oneOfManyLocks(key) : [];
   }
 
-  /** As in `LOOK`: a client may keep any number of locks in one hash, three fields for each. */
+  /**
+   * Reads one lock of a hash in which Redisson keeps many locks, with three fields for each. It corresponds to
+   * `oneOfManyLocks` in lua/includes/read-key.lua.
+   */
   async #oneOfManyLocks(key: Argument): Promise<readonly Bytes[]> {
     const [, some] = (await this.#ask("HSCAN", key, 0, "COUNT", ELEMENTS_MAX)) as [unknown, unknown];
     const field = bytesIn(some).find((word, index) => index % 2 === 0 && word.indexOf(":") > 0);
@@ -172,7 +181,7 @@ export class PlainReader {
     return count === undefined ? [] : [name, owner, count, "1"];
   }
 
-  /** Commands of one turn leave in one write. @throws NoAnswer */
+  /** Sends a command. Commands of the same tick are batched into one socket write. @throws NoAnswer */
   #ask(command: string, ...args: readonly Argument[]): Promise<unknown> {
     return new Promise((resolve, reject) => {
       if (this.#unsent.length === 0) process.nextTick(() => this.#flush());
@@ -203,12 +212,12 @@ function isRefusal(error: unknown): boolean {
   return error instanceof NoAnswer && error.says(COMMAND_REFUSED) && !error.says(KEY_REFUSED);
 }
 
-/** Anything but bytes becomes empty text. */
+/** Converts an array reply to byte strings. An item that is not a Buffer becomes "". */
 function bytesIn(reply: unknown): readonly Bytes[] {
   return Array.isArray(reply) ? reply.map((word) => (word instanceof Buffer ? word.toString("latin1") : "")) : [];
 }
 
-/** As many words as `ELEMENT_BYTES_MAX` allows. */
+/** Returns the leading words that together fit in `ELEMENT_BYTES_MAX`. */
 function beginningOf(words: readonly Bytes[]): readonly Bytes[] {
   let bytes = 0;
   const end = words.findIndex((word) => {

@@ -34,9 +34,11 @@ export class KeyReader {
   readonly #connection: Connection;
   readonly #limits: TimeLimits;
   readonly #noTouch: NoTouch;
-  /** Some keys of this node are not strings: see `LOOK`. */
+  /**
+   * Whether a key of another type than string was seen. The script then asks for each key's type instead of guessing.
+   */
   #isMixed = false;
-  /** Reads instead of the scripts until then, monotonic milliseconds. */
+  /** The reader that replaces the scripts after one failed, and until when; monotonic milliseconds. */
   #plain: { readonly reader: PlainReader; readonly until: number } | null = null;
   /** The endpoint runs a script on one of its shards, where the keys of the others seem to be missing. */
   #isSharded = false;
@@ -63,7 +65,10 @@ export class KeyReader {
     return { ...answer, roundTripMs: wholeMicroseconds(performance.now() - sentAt) };
   }
 
-  /** Uses no script, whose refusal for one forbidden name would switch all reads to ordinary commands. */
+  /**
+   * Reads names that are probably missing or forbidden, and leaves those out. It uses no script, because a script that
+   * is refused for one forbidden name would switch all reads to ordinary commands.
+   */
   async readGuessed(resources: readonly string[]): Promise<ReadAnswer> {
     if (!this.#connection.isUsable) return { kind: "unreachable", reason: this.#connection.reason };
     this.#noTouch.request();
@@ -71,7 +76,7 @@ export class KeyReader {
     return this.#awaitPlain(request.then((readings): ReadAnswer => ({ kind: "readings", readings, roundTripMs: 0 })));
   }
 
-  /** See `Master.areGone`. */
+  /** Whether none of these keys exists, by one EXISTS. False also when that is not known. */
   async areGone(resources: readonly string[]): Promise<boolean> {
     if (this.#isExistsRefused || this.#isSharded || !this.#connection.isUsable) return false;
     const reply = await withinLimit(
@@ -108,7 +113,8 @@ export class KeyReader {
 
   async #select(names: readonly string[], { needsContent, isFirst, filter }: ScanStep): Promise<ScanSelection | Fault> {
     if (needsContent === undefined || this.#noTouch.isOn || names.length === 0) return selectAll(names);
-    // The script then skips no key that has a TTL.
+    // With such a filter the read script skips no key that has a TTL, so a first scan need not read the TTLs
+    // separately.
     if (isFirst && filter?.readsExpiring !== false)
       return selectByTtl(names, new Array<number>(names.length).fill(-1), needsContent);
     const plain = this.#plainReaderInUse;
@@ -139,13 +145,17 @@ export class KeyReader {
     return again.kind === "readings" ? { ...answer, readings: [...answer.readings, ...again.readings] } : again;
   }
 
-  /** Keys that SCAN named and the script did not find were deleted in between, or are on another shard than its first key. */
+  /**
+   * Reads again, with ordinary commands, the keys that SCAN returned and the script did not find. They were deleted in
+   * between, or they are on another shard than the script's first key, which sets `#isSharded`.
+   */
   async #readMissing(missing: readonly string[], firstKey: string): Promise<ReadAnswer> {
     const reader = this.#plain?.reader ?? new PlainReader(this.#connection);
     const answer = await this.#readPlainly(reader, missing);
     const found = answer.kind === "readings" ? answer.readings.filter(exists) : [];
     if (found.length === 0 || this.#isSharded) return answer;
-    // A lock may have been acquired again. Proof is a key with the same content before and after a script that misses it.
+    // The key may just have been acquired again. Sharding is proven only if a key has the same content before and after
+    // a script that misses it.
     const names = found.map(({ resource }) => resource);
     const scripted = await this.#readByScript([firstKey, ...names]);
     const after = await this.#readPlainly(reader, names);
@@ -157,7 +167,10 @@ export class KeyReader {
     return after;
   }
 
-  /** If the server refuses a script, it may still execute ordinary commands. If not, its error for these is easier to understand. */
+  /**
+   * Reads by script, and falls back to ordinary commands if the script fails. A server that refuses scripts may still
+   * run those, and otherwise its error for them is easier to understand.
+   */
   async #read(resources: readonly string[], filter?: ScanStep["filter"]): Promise<ReadAnswer> {
     if (!this.#connection.isUsable) return { kind: "unreachable", reason: this.#connection.reason };
     const now = performance.now();
@@ -174,7 +187,10 @@ export class KeyReader {
     return { ...answer, readings: await this.#addElements(answer.readings) };
   }
 
-  /** The script needs fewer permissions for collections than the plain reader, and one forbidden key must not make the others unreadable. */
+  /**
+   * Reads by script the collections whose elements the plain reader could not read. The script needs fewer permissions
+   * for them, and one forbidden key must not make the others unreadable.
+   */
   async #addElements(readings: readonly KeyReading[]): Promise<readonly KeyReading[]> {
     const unread = readings.filter(({ type, elements }) => elements === null && ["hash", "zset", "set"].includes(type));
     if (unread.length === 0) return readings;
@@ -218,7 +234,7 @@ export class KeyReader {
     return { kind: "readings", readings, roundTripMs: 0 };
   }
 
-  /** @param found @param pttl as `READ` returns them @returns null for anything else */
+  /** Converts one key's content and PTTL in the reply of `READ` to a reading; null if they have an unexpected form. */
   #readingOf(resource: string, found: Word | undefined, pttl: Word | undefined): KeyReading | null {
     if (typeof pttl !== "number") return null;
     // -1: no expiry; -2: no key.
@@ -235,13 +251,16 @@ export class KeyReader {
   }
 }
 
-/** See `Master.swaps`. */
+/** Reads how often the server has run SWAPDB; null if it does not tell. */
 export async function readSwaps(connection: Connection, limitMs: number): Promise<number | null> {
   const reply = await withinLimit(connection.send("INFO", "commandstats"), limitMs);
   return reply.kind === "answer" ? swapsFromInfo(String(reply.value)) : null;
 }
 
-/** @param value as ioredis returns it: anything but a Buffer, list or number was false */
+/**
+ * Converts a value of a script's reply. Anything but a Buffer, an array or a number was Lua's `false`, and becomes
+ * null.
+ */
 function wordOf(value: unknown): Word {
   if (value instanceof Buffer) return value.toString("latin1");
   if (Array.isArray(value)) return value.map(wordOf);
@@ -252,12 +271,16 @@ function exists({ type }: KeyReading): boolean {
   return type !== "none";
 }
 
-/** A reading as the layouts see it. @param at when it was read by the node's clock, epoch milliseconds: see `Sighting` */
+/**
+ * Converts a reading to the input of `Layouts.identify`. `@/lib/redis` exports this function, so its name must stay.
+ *
+ * @param at when the key was read, epoch milliseconds on the node's clock
+ */
 export function asSighting({ resource, type, value, elements, remainingMs }: KeyReading, at?: number): Sighting {
   return { key: resource, type, value, elements, hasExpiry: remainingMs !== null, remainingMs, at };
 }
 
-/** See `Master.keyspace`. */
+/** Reads the number of keys in each database that has any; null if the server does not tell. */
 export async function readKeyspace({ send }: Connection, limitMs: number): Promise<ReadonlyMap<number, number> | null> {
   const reply = await withinLimit(send("INFO", "keyspace"), limitMs);
   if (reply.kind !== "answer") return null;

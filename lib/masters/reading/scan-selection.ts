@@ -4,7 +4,7 @@ import { toRemainingMs } from "./ttl";
 /** Which keys of one scan step are read. */
 export interface ScanSelection {
   readonly wanted: readonly string[];
-  /** See `ScanAnswer`. */
+  /** Returns the keys that exist but are not among the readings, for `skipped` of a `ScanAnswer`. */
   listSkipped(readings: readonly KeyReading[]): readonly KeyTtl[];
 }
 
@@ -12,7 +12,12 @@ export function selectAll(names: readonly string[]): ScanSelection {
   return { wanted: names, listSkipped: () => [] };
 }
 
-/** @param pttls one reply to PTTL per name. A key that seems to be missing is read, which finds out why. */
+/**
+ * Selects the keys for which `needsContent` returns true. A key that seems to be missing is selected too, because it
+ * may be forbidden or on another shard.
+ *
+ * @param pttls one PTTL reply per name
+ */
 export function selectByTtl(
   names: readonly string[],
   pttls: readonly number[],

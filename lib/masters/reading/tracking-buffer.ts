@@ -21,12 +21,15 @@ export async function readBufferLimits(send: Send): Promise<BufferLimits> {
   return { normal: hasLimit("normal"), pubsub: hasLimit("pubsub") };
 }
 
-/** The reply is a name and its value, as a list or as a map. */
+/** Extracts the value from a CONFIG GET reply, which is a list or a map; "" if there is none. */
 function readSetting(reply: Reply): string {
   return reply.kind === "answer" ? String(Object.values(reply.value ?? []).at(-1) ?? "") : "";
 }
 
-/** The warning with its cure; null if the buffer is bounded. An unknown limit counts as the default of Redis: only subscribers have one. */
+/**
+ * Returns a warning with the commands that fix the problem; null if the buffer is bounded. An unknown limit counts as
+ * the default of Redis, where subscribers have a limit and normal clients have none.
+ */
 export function describeUnboundedBuffer({ normal, pubsub }: BufferLimits, isSubscribed: boolean): string | null {
   if (isSubscribed ? pubsub !== false : normal === true) return null;
   const steps = [

@@ -23,9 +23,9 @@ export interface TrackingSetup {
 const CHANNEL = "__redis__:invalidate";
 /** After so many keys the next ones wait for a turn of the event loop, so that requests and timers also run during a burst of changes. */
 const KEYS_PER_TURN = 1000;
-/** The memory of the messages that wait, which is enough for about 400,000 keys. Beyond it they are all dropped. */
+/** Memory limit for queued messages, enough for about 400,000 keys. Beyond it the whole queue is dropped. */
 const ARRIVED_BYTES_MAX = 64 * 2 ** 20;
-/** The memory of a message or a key, without the name. */
+/** Estimated memory overhead of one queued message or key, excluding the key's name. */
 const ENTRY_BYTES = 128;
 /** Permissions and limits can change while the connection is open. */
 const BUFFER_CHECK_EVERY_MS = 60_000;
@@ -39,11 +39,15 @@ const BUFFER_CHECK_EVERY_MS = 60_000;
 export class Tracking implements ChangeFeed {
   readonly #setup: TrackingSetup;
   readonly #connection: Connection;
+  /** Whether tracking is on, so that every change is reported to the listener. */
   #isArmed = false;
   #refusal: string | null = null;
   #isClosed = false;
   #isSubscribed = false;
-  /** Monotonic. Infinite over RESP2, where a subscriber cannot read settings. */
+  /**
+   * When the output buffer limits are checked next, monotonic. Infinite over RESP2, where a subscriber cannot read
+   * settings.
+   */
   #nextBufferCheckAt = Number.POSITIVE_INFINITY;
   /** Counts how often tracking was enabled, so that a fence cannot span two connections. */
   #epoch = 0;
@@ -90,7 +94,10 @@ export class Tracking implements ChangeFeed {
     await this.#connection.close();
   }
 
-  /** Names in lower case: ioredis knows `subscribe` and `ping` by these only. */
+  /**
+   * Enables tracking on a new connection. Commands are in lower case, because ioredis recognizes `subscribe` and `ping`
+   * only in that form.
+   */
   async #arm(client: ReturnType<ClientFactory>, send: Send): Promise<Reply> {
     this.#refusal = null;
     const isResp3 = await switchToResp3(client, send, (keys) => this.#received(keys));
@@ -101,7 +108,7 @@ export class Tracking implements ChangeFeed {
     const tracking = await send("client", "TRACKING", "ON", ...redirect, "BCAST", ...prefixes);
     if (tracking.kind !== "answer") return this.#unarmed(tracking, "CLIENT TRACKING");
     const limits = await readBufferLimits(send);
-    // RESP3 works without it, but the server limits the output buffer of a subscriber, and does not close it as idle.
+    // RESP3 needs no subscription, but the server limits a subscriber's output buffer and does not close it as idle.
     const subscribed = await send("subscribe", CHANNEL);
     this.#isSubscribed = subscribed.kind === "answer";
     if (!this.#isSubscribed && !(isResp3 && isRefusal(subscribed)))
@@ -152,7 +159,9 @@ export class Tracking implements ChangeFeed {
     else this.#passOn();
   }
 
-  /** To the listener this is a gap like a lost connection, and no fence spans it. */
+  /**
+   * Discards all queued messages. The listener is told as for a lost connection, and pending fences resolve to false.
+   */
   #dropArrived(): void {
     let keys = 0;
     for (const next of this.#arrived.splice(0)) {

@@ -10,7 +10,7 @@ import { KEY_REFUSED, NoAnswer } from "./plain-reader";
 const STRING_BYTES_MAX = 8192;
 const WORD_BYTES_MAX = 1024;
 const ELEMENTS_MAX = 100;
-/** Listing all names of a larger hash or set would block the server. */
+/** The largest hash or set that is listed whole. Listing a larger one would block the server. */
 const LISTED_MAX = 10_000;
 /** Limit for what a script copies, and for what ordinary commands transfer: they cannot cut an element. */
 const COPIED_BYTES_MAX = 16 * 1024 * 1024;
@@ -82,7 +82,11 @@ async function readString(ask: Ask, key: Argument): Promise<ValueAnswer> {
   return { kind: "value", type: "string", size: null, elements: [[{ start, length }]] };
 }
 
-/** For the Operator ACL. @returns null if the script or one of its commands is refused */
+/**
+ * Reads a collection with a script, which the Operator ACL allows.
+ *
+ * @returns null if the script or one of its commands is refused
+ */
 async function readByScript(send: Send, key: Argument, type: Collection): Promise<StoredValue | null> {
   const args = [type, ELEMENTS_MAX, WORD_BYTES_MAX, LISTED_MAX, COPIED_BYTES_MAX];
   const reply = await runScript(send, READ_VALUE, { keys: [key], args });
@@ -96,7 +100,7 @@ async function readByScript(send: Send, key: Argument, type: Collection): Promis
   return { kind: "value", type, size: Number(size), elements: chunk(words, COLLECTIONS[type].width) };
 }
 
-/** For the Reader ACL, which has no scripts. */
+/** Reads a collection with ordinary commands, for the Reader ACL, which allows no scripts. */
 async function readPlainly(ask: Ask, key: Argument, type: Collection): Promise<StoredValue> {
   const collection = COLLECTIONS[type];
   const size = Number(await ask(collection.count, key));

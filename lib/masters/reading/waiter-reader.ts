@@ -2,13 +2,16 @@ import { type Connection, faultOf, type Reply, UNEXPECTED } from "@/lib/engine/r
 import type { Bytes, WaiterSource } from "@/lib/masters/layouts";
 import { WAITERS_MAX, type WaiterAnswer } from "../master";
 
-/** Who may be waiting for a wake-up. Of patterns, the server only has one count for all channels. */
+/**
+ * Where to count the clients that may be waiting for a wake-up. For pattern subscriptions, the server has only one
+ * total for all channels.
+ */
 export type Audience =
   | WaiterSource
   | { readonly kind: "shard_subscribers"; readonly channel: Bytes }
   | { readonly kind: "patterns" };
 
-/** Reads one key in which waiters can be found. */
+/** Counts the waiters in one source, and reads the first entries if the source is a queue. */
 export async function readWaiters(
   { send, isUsable, reason }: Pick<Connection, "send" | "isUsable" | "reason">,
   source: Audience,
@@ -54,7 +57,7 @@ function queueOf([range, size]: readonly [Reply, Reply]): WaiterAnswer {
   };
 }
 
-/** Entries and scores come one after the other. */
+/** Parses the replies for a sorted-set queue, in which entries and scores alternate. */
 function ranked(replies: readonly [Reply, Reply]): WaiterAnswer {
   const answer = queueOf(replies);
   if (answer.kind !== "waiters" || answer.entries === null) return answer;
