@@ -8,9 +8,9 @@ import type { Stall } from "./own-delay";
 import { readTopology } from "./topology";
 import type { ThreadWait } from "./traces/thread-waits";
 
-/** What the states of all nodes add to the keys of one lock. */
+/** The state of the nodes and of the console at one moment (a "view"), as needed to interpret the keys of a lock. */
 export interface ViewContext {
-  /** Monotonic and wall time of the view. */
+  /** The moment of the view: `now` is its monotonic time, and `readAt` its Unix time in milliseconds. */
   readonly now: MonotonicMs;
   readonly readAt: number;
   /** Wall clock minus monotonic clock, without the jitter of reading them one after the other. */
@@ -19,17 +19,20 @@ export interface ViewContext {
   readonly startedAt?: number | undefined;
   /** Since when every reachable node has reported its changes; infinite if one is polled. */
   readonly trackedSince?: number;
+  /** The number of independent masters on which a holder could renew its lock. */
   readonly votingNodes: number;
-  /** Masters refuse writes, so that too few are left for a quorum. */
+  /** Too few masters accept writes for a quorum. */
   readonly refusesWrites?: boolean;
-  /** `MasterStatus.wrongServer` of a node, if the others are too few for a quorum. */
+  /**
+   * The `MasterStatus.wrongServer` message of a misconfigured node; set only if the others are too few for a quorum.
+   */
   readonly wrongServer?: string | null | undefined;
   /** The node whose key alone decides a verdict, see `Topology`. Never a replica that has lost its primary. */
   readonly singleServer?: string | null;
   isQuarantined(node: string): boolean;
   /** Why a node may not vote, in a few words: then it counts in no verdict. Null, or left out, where it may. */
   readonly notCounted?: (node: string) => string | null;
-  /** Such a node may show keys of a master that is not in the list: each may be a vote. */
+  /** Whether a node that is not counted may show the keys of an unlisted master. Each of those keys may be a vote. */
   readonly hasVotesOfOthers?: (node: string) => boolean;
   readonly isClockWrong?: (node: string) => boolean;
   /** A node's clock minus the wall clock here, milliseconds. */
@@ -37,9 +40,12 @@ export interface ViewContext {
   readonly findUptimeMs?: (node: string) => number | null;
   /** Every change of a lock on the node before this has been read; without a name, of every key. Monotonic milliseconds. */
   readonly readUntil?: (node: string, resource?: string) => number;
-  /** The stall from which the console is catching up, or else the latest one. Reports from then were received after its end. */
+  /**
+   * The latest stall of the console, or the one from which it is still catching up. Reports of changes during a stall
+   * were received only after its end.
+   */
   readonly stall?: Stall | undefined;
-  /** Many locks wait to be assessed, and the list says so. */
+  /** There is a long backlog of locks that wait to be assessed. */
   readonly isBehind?: boolean;
   /** Names the client of a token that this process issued itself. */
   readonly ownerOf?: (fingerprint: string) => string | null;
@@ -63,7 +69,10 @@ export interface ThreadsOfLock {
 
 /** What traces show about the current holds. */
 export interface TraceView {
-  /** Call it before a reading is added to its hold. @returns null if no trace tells; "behind" if one will in a moment */
+  /**
+   * What the traces show between the last reading and this one. Call it before the reading is added to its hold.
+   * @returns null if no trace tells; "behind" if a trace will tell once it has caught up
+   */
   compare(resource: string, states: readonly NodeKeyState[]): TracedChange | "behind" | null;
   /** Adds the trace's findings to a hold. Call it after each reading, before its assessment. */
   attribute(resource: string): void;
@@ -77,7 +86,10 @@ export interface TraceView {
   };
 }
 
-/** All times are monotonic until they leave lib/locks, so that a step of the wall clock changes no decision. */
+/**
+ * Converts a monotonic time to Unix time in milliseconds. All times are monotonic until they leave lib/locks, so that a
+ * step of the wall clock changes no decision.
+ */
 export function toEpoch(at: number, context: Pick<ViewContext, "now" | "readAt" | "epochOffsetMs">): number {
   return Math.max(0, Math.round(at + epochOffsetOf(context)));
 }
@@ -94,15 +106,15 @@ export function selectDeciding<Node extends { readonly node: string }>(
   return singleServer ? nodes.filter(({ node }) => node === singleServer) : nodes;
 }
 
-/** What a node is that is no independent master. */
+/** Describes a node that is not an independent master: a replica, a second address of a server, or a Cluster member. */
 interface NotCounted {
-  /** In a few words. */
+  /** The reason in a few words, such as "a replica". */
   readonly why: string;
   /** It shows the keys of a master that is not in the list: each may be a vote. */
   readonly hasVotesOfOthers: boolean;
 }
 
-/** Nodes that are no independent masters. They count in no verdict: not as a vote, and not as free. */
+/** Finds the nodes that are not independent masters. They count in no verdict, neither as a vote nor as free. */
 export function notCountedOf(statuses: ReadonlyMap<string, MasterStatus>): ReadonlyMap<string, NotCounted> {
   const notCounted = new Map<string, NotCounted>();
   const servers = new Map<string, string>();
@@ -120,7 +132,7 @@ export function notCountedOf(statuses: ReadonlyMap<string, MasterStatus>): Reado
 }
 
 /**
- * What the state of the membership adds to every reading.
+ * Builds the part of a `ViewContext` that follows from the status of the masters.
  *
  * @param now, readAt monotonic and wall time of the view
  */
@@ -157,7 +169,10 @@ function canRenew({ isVoting, state, condition, wrongServer }: MasterStatus): bo
   return isVoting || ((state === "up" || state === "slow") && condition === "unsafe");
 }
 
-/** Whether an extension could win, and what each node is, in three bits: all that a view takes from the nodes' states. */
+/**
+ * Encodes the state of the nodes as a number, so that a change is cheap to detect. The low three bits say whether a
+ * quorum could renew, whether one server decides, and whether writes are refused. Each node adds three more bits.
+ */
 export function membershipOf(nodes: readonly { readonly node: string }[], context: ViewContext): number {
   const { votingNodes, isQuarantined, notCounted, isClockWrong } = context;
   let bits = votingNodes >= quorumOf(nodes.length) ? 1 : 0;

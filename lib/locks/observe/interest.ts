@@ -7,7 +7,10 @@ export interface DeclaredRules {
   match(resource: string): Rule | null;
 }
 
-/** What the later parts have found out, so that the mirror reads and keeps the keys that matter. `loop/wiring.ts` provides it. */
+/**
+ * What the later parts (`recognize`, `holds`, `diagnose`) have found out, which tells the mirror which keys to read and
+ * keep. `loop/wiring.ts` provides it.
+ */
 export interface Interest {
   /** How a resource is listed now; undefined when it is not. */
   findCertainty(resource: string): Certainty | undefined;

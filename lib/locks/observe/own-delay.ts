@@ -6,11 +6,13 @@ const LATE_MS = 50;
 const LASTS_MS = 3000;
 /** A timer that is later than this shows a stall: messages have waited, so their arrival does not date them. */
 const STALL_MS = 250;
-/** A longer stall is a gap in the record. */
+/** A stall of at least this length counts as a gap in the console's observations. */
 const GAP_MS = 3000;
 /** The messages that arrived during a stall are handled within this time of its end. */
 export const CATCH_UP_MS = 100;
-/** A starved process stalls several times between a report and its reading. */
+/**
+ * The number of stalls kept. A process that is short of CPU time stalls several times between a report and its reading.
+ */
 const STALLS_MAX = 50;
 
 /** A time in which this process handled no messages, because it was suspended or busy. Monotonic milliseconds. */
@@ -23,7 +25,7 @@ export function isGap({ from, until }: Stall): boolean {
   return until - from >= GAP_MS;
 }
 
-/** How late the timers of this process have been. Times are monotonic milliseconds. */
+/** Detects delays and stalls of this process by measuring how late its timers run. Times are monotonic milliseconds. */
 export class OwnDelay {
   readonly #clock: Clock;
   #scheduledAt = 0;
@@ -36,7 +38,7 @@ export class OwnDelay {
     this.#clock = clock;
   }
 
-  /** As `Clock.schedule`. One such timer may be pending at a time. */
+  /** Schedules a timer as `Clock.schedule` does, and measures how late it runs. Only one may be pending at a time. */
   schedule(delayMs: number, run: () => void): () => void {
     this.#scheduledAt = this.#clock.now();
     this.#dueAt = this.#scheduledAt + delayMs;
@@ -78,10 +80,10 @@ export class OwnDelay {
   }
 
   /**
-   * The stall during which a change may have happened that is read now.
+   * Finds the stall during which a change that is being read now may have happened.
    *
-   * @param readUntil every earlier change has been read
-   * @param reportedAt infinite without a report
+   * @param readUntil every change before this time has been read
+   * @param reportedAt when tracking reported the change; infinite without a report
    */
   findUnreadStall(readUntil: number, reportedAt: number = Number.POSITIVE_INFINITY): Stall | undefined {
     const { gap, stall } = this;

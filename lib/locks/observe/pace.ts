@@ -6,7 +6,7 @@ export const TURN_MS = 250;
 export const IDLE_CHECK_MS = 10_000;
 /** Work that is due within this time is done in the current turn of the loop. */
 export const EARLY_MS = 100;
-/** The console stays active for this time after the last reason for it. */
+/** The console stays active for this time after the last call of `noteActivity`. */
 const ACTIVE_MS = 10_000;
 
 /** The interval of each kind of work: in milliseconds while the console is active, and in idle checks while it is idle. */

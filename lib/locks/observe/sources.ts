@@ -4,7 +4,7 @@ import type { Layouts } from "@/lib/masters/layouts";
 import type { Scheduler } from "../common/scheduler";
 import type { DeclaredRules } from "./interest";
 
-/** Which servers and keys are read, and how. */
+/** The settings that say which servers and keys the console reads, and how. */
 export interface Sources {
   readonly masters: readonly Master[];
   readonly clock: Clock;
@@ -22,9 +22,9 @@ export interface Sources {
   readonly listsEverything: boolean;
   /** Whether a continuous trace runs on every master. The answer may change. */
   readonly identifiesHolders?: () => boolean;
-  /** Set for a command, whose reads wait until the status of their clients is decided. */
+  /** Set for a CLI command, which waits until all keys are read and the status of their clients is decided. */
   readonly waitsForStatus?: boolean;
-  /** Between two scans for missed changes, milliseconds; 30s by default. */
+  /** The time between two scans for changes that tracking missed, in milliseconds; 30s by default. */
   readonly verifyEveryMs?: number;
   /** The most names that the mirror keeps. */
   readonly rowsMax?: number;

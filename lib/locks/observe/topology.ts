@@ -4,7 +4,7 @@ import type { Master } from "@/lib/masters";
 /** Which of the configured nodes show the same data. */
 export interface Topology {
   readonly statuses: ReadonlyMap<string, MasterStatus>;
-  /** For a replica or a second address of a listed node: that node. */
+  /** Maps each node that is a replica or a second address of another listed node to that node's ID. */
   readonly originals: ReadonlyMap<string, string>;
   /** The node that stands for all, if there is only one or the others are its copies. Then no majority is involved. */
   readonly singleServer: string | null;
@@ -36,7 +36,7 @@ export function readTopology(masters: readonly Master[]): Topology {
 
 /** Primaries first, and those that respond before those that do not. */
 function rank({ status: { replica, state, role } }: Member): number {
-  // One that has never responded may be the replica of a listed primary, or the primary of a listed replica.
+  // A node that has never responded may be the replica of a listed primary, or the primary of a listed replica.
   if (role === null && state === "down") return 1.5;
   return (replica ? 2 : 0) + (state === "down" || replica?.isLinked === false ? 1 : 0);
 }

@@ -9,6 +9,7 @@ const UNRESPONSIVE_AFTER_MS = 2000;
 /** Time alone is not enough: a pause of the whole machine stops console and client together. */
 const UNRESPONSIVE_AFTER_REQUESTS = 3;
 
+/** The smallest step of the wall clock that `followWallClock` follows. */
 const STEP_MS_MIN = 2000;
 
 const UNCONFIRMED = "This is the last known status. Too few nodes are available to check it now.";
@@ -28,43 +29,50 @@ export interface Presence {
   readonly wasAsked: boolean;
 }
 
-/** With the monotonic times of its reports. */
+/** A hold that a client has reported, with the monotonic times of its reports. */
 export interface Hold extends ReportedHold {
   readonly reportedAt: number;
   readonly firstReportedAt: number;
-  /** It had begun by the first time, and still lasted at the second; null if the time of no request is known. */
+  /** The hold had begun by this time. */
   readonly startedAt: number;
+  /** The hold still lasted at this time, when its report was requested; null if the time of no request is known. */
   readonly askedAt: number | null;
 }
 
-/** One process, and the rules for its status. Times are monotonic milliseconds unless noted. */
+/** One process that uses the engine, and the rules for its status. Times are monotonic milliseconds unless noted. */
 export class Client {
   readonly info: ClientInfo;
-  /** Under which its record is. */
+  /** The key prefix of this client's record. */
   keyPrefix: string;
-  /** By node. */
+  /** The client's record on each node, by node ID. */
   readonly records = new Map<string, ClientRecord>();
   /** When its record expires according to the index, Unix time in milliseconds. */
   expiresAt = 0;
-  /** Replaced when the status changes, and shared by all of its locks. */
+  /** The client as answers show it. The object is replaced when the status changes, and shared by all of its locks. */
   view: HolderClient;
   /** When the status was first observed; null before the first check. */
   statusAt: number | null = null;
   statusReason: string | null = CHECKING;
-  /** By fingerprint. */
+  /** The holds that the client has reported, by fingerprint. */
   holds = new Map<string, Hold>();
   waits: readonly ReportedWait[] = [];
-  /** The console's own nodes are named by their IDs, which a restart does not change. */
+  /**
+   * The lists of masters on which the client takes locks. Servers that the console knows appear under their node IDs in
+   * place of run IDs, which a restart changes.
+   */
   serverLists: readonly ServerList[] = [];
-  /** The latest locks that it has named with its lists. */
+  /** The names that the client recently reported as the latest lock of one of its `serverLists`. */
   readonly latestLocks = new Map<string, true>();
-  /** Waits that did not fit into its report. */
+  /** The number of waits that did not fit into the client's report. */
   omittedWaits = 0;
   reportedAt = Number.NEGATIVE_INFINITY;
   /** Since when no node shows its subscription. */
   absentSince: number | null = null;
   hasLocks = false;
-  /** By resource: the keys of its locks, read after its absence began. */
+  /**
+   * The keys of the client's locks as read after its absence began, by resource. Later readings are compared with them
+   * to detect a renewal.
+   */
   readonly baselines = new Map<string, { readonly fingerprint: string; readonly states: readonly NodeKeyState[] }>();
   /** One of its locks was renewed during its absence. */
   isRenewedWhileAbsent = false;
@@ -90,7 +98,10 @@ export class Client {
     return this.absentSince !== null && [...this.records.values()].some(({ closedAt }) => closedAt !== null);
   }
 
-  /** See `HolderFacts.loss`. */
+  /**
+   * When the client disappeared, and how long its process had run by then. Null unless it is disconnected without
+   * having closed its connections.
+   */
   findLoss(now: number): { readonly at: number; readonly processAgeMs: number } | null {
     const at = this.absentSince;
     if (at === null || this.view.status !== "disconnected" || this.isClosed) return null;
@@ -105,7 +116,7 @@ export class Client {
     this.#setStatus(now, "responsive");
   }
 
-  /** @param from, until the nodes were asked between these times */
+  /** Updates the status of a client that did not reply. @param from, until the nodes were asked between these times */
   noteSilence(nodes: readonly Presence[], from: number, until: number): void {
     const wasAsked = nodes.some((node) => node.wasAsked);
     if (!wasAsked) this.#unanswered = null;

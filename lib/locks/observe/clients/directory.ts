@@ -20,17 +20,20 @@ export interface HolderFacts {
   readonly loss: { readonly at: number; readonly processAgeMs: number } | null;
 }
 
-/** What a client reports of one hold. At this time or later, its client listed it as held, or released it without the nodes showing that. Each is reported several times. */
+/**
+ * A client's statement about one hold: that it still held the lock (`claim`), or that it released the lock without the
+ * nodes showing that (`late_release`). The same statement can arrive several times. Times are monotonic milliseconds.
+ */
 export interface HoldReport {
   readonly kind: "claim" | "late_release";
   readonly client: ClientIdentity;
+  /** The claim or release happened between `at` and `latestAt`. */
   readonly at: number;
-  /** The same time, at the latest. */
   readonly latestAt: number;
   readonly receivedAt: number;
-  /** The start that it reports, at the latest. */
+  /** The latest time at which the hold can have started, according to the client. */
   readonly startedAt: number;
-  /** See `ClientReport.hasExactTimes`. */
+  /** The client measures holds from the grant to the call of `release`. Earlier versions include the votes on both. */
   readonly isExact: boolean;
 }
 

@@ -1,7 +1,7 @@
 import type { NodeKeyState } from "../mirror/key-state";
 import type { ClientDirectory } from "./directory";
 
-/** A listed lock, as far as the registry compares it with the clients. */
+/** What the registry needs of a listed lock in order to compare it with the clients. */
 export interface ListedLock {
   readonly resource: string;
   readonly fingerprint: string | null;
@@ -21,7 +21,9 @@ export interface ListedLocks {
   readonly all: ReadonlyMap<string, ListedLock>;
   /** Also finds a free lock that is listed because of its issue. */
   find(resource: string): ListedLock | undefined;
-  /** The locks whose clients may have changed, and some others of each client, different ones in each `turn`. */
+  /**
+   * Selects the locks whose clients may have changed, plus a sample of each client's locks that rotates with `turn`.
+   */
   selectToCompare(clients: ClientDirectory, news: RecordNews, turn: number): readonly ListedLock[];
   /** The next lock whose token may name a client that is not known. */
   takeUnidentified(now: number, matches: (lock: ListedLock) => boolean): ListedLock | undefined;

@@ -15,7 +15,7 @@ import type { ClientNode } from "./records";
 /** How long a caller waits for reports. Later ones still count. */
 const REPORT_WAIT_MS = 200;
 const RELEASE_WAIT_MS = 1000;
-/** Marks the ID of a request for one key, whose report is not the client's whole list. */
+/** The ID prefix of a request about one key. The report that answers it is not the client's whole list. */
 const PARTIAL = "key-";
 
 export type SendResult =
@@ -27,7 +27,7 @@ export type SendResult =
 type ReportListener = (report: ClientReport, node: ClientNode, isPartial: boolean, askedAt?: number) => void;
 
 interface Exchange {
-  /** By channel; null where it was not published. */
+  /** The number of subscribers that received the request on each channel; null where it was not published. */
   readonly receivers: readonly (number | null)[];
   readonly lastReply: ClientReply | undefined;
 }
@@ -46,7 +46,7 @@ export class Messenger {
     this.#onReport = onReport;
   }
 
-  /** Asks every client for a report, on one node: each would reply once per node. */
+  /** Asks every client for a report (a "roll call"). It uses one node, since a client would reply once per node. */
   async callRoll(): Promise<void> {
     for (const node of this.#nodes) {
       if (!(await this.#listen(node))) continue;
@@ -62,7 +62,7 @@ export class Messenger {
     return new Set((await node.clients.flushReplies()) ? ids.filter((_, index) => receivers[index]) : []);
   }
 
-  /** On every node, since the client may be cut off from some. The first reply ends the wait. */
+  /** Sends a command to a client on every node, since it may be cut off from some. The first reply ends the wait. */
   send(clientId: string, command: ClientCommand): Promise<SendResult> {
     const waitMs = { verify: 0, report: REPORT_WAIT_MS, release: RELEASE_WAIT_MS }[command.kind];
     return new Promise((resolve, reject) => {

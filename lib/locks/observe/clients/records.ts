@@ -21,11 +21,14 @@ export type ClientNode = Master & { readonly clients: ClientAccess };
 /** The known clients, and what they have stored on the nodes. */
 export class ClientRecords {
   readonly clients = new Map<string, Client>();
-  /** By fingerprint: the client that took the lock over. */
+  /** The ID of the client that took over a lock from the one that its token names, by fingerprint. */
   readonly owners = new Map<string, string>();
   /** There may be more clients than are known. */
   isTruncated = false;
-  /** Whether locks may have another holder than their rows show. The registry resets both. */
+  /**
+   * Set when a client or an owner was added, so locks may have another holder than their rows show. The registry resets
+   * both.
+   */
   hasNewClient = false;
   hasNewOwner = false;
   readonly #nodes: readonly ClientNode[];

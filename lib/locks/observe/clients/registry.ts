@@ -23,7 +23,10 @@ import { type ClientNode, ClientRecords } from "./records";
 const POLL_EVERY_MS = 1000;
 /** While there is nothing to report, clients are asked at this interval. They keep a late release for three times as long. */
 const QUIET_ROLL_CALL_MS = 30_000;
-/** They are asked with every poll for this time after the last reason, since a holder may release just after its lock has expired. */
+/**
+ * Clients are asked in every poll for this time after the last activity, since a holder may release just after its lock
+ * has expired.
+ */
 const BUSY_FOR_MS = 10_000;
 const PAUSE_MS_MIN = 200;
 /** Checks whose result rarely changes run in one of this many polls. */
@@ -32,14 +35,17 @@ const SLOW_POLLS = 10;
 const LONG_ABSENT_MS = 3000;
 /** How long a one-shot command waits for a status. */
 const DECIDE_MS_MAX = 4000;
-/** Locks that one poll reads for each purpose. */
+/** The most locks, or owner keys, that one poll reads. */
 const LOCK_READS_MAX = 200;
 
-/** With more missing replies to a roll call, a client that replied to the one before gets one more poll. */
+/**
+ * If more replies to a roll call are missing, they are probably just late. Clients that replied to the previous one are
+ * then not checked until the next poll.
+ */
 const LATE_REPLIES_MAX = 50;
 
 const RUN_IDS_MAX = 1000;
-/** Lists of masters that are kept of one client. */
+/** The most lists of masters that are kept for one client. */
 const SERVER_LISTS_MAX = 8;
 const LATEST_LOCKS_MAX = 16;
 
@@ -81,13 +87,16 @@ export class ClientRegistry implements ClientDirectory {
   #waiters = new Map<string, { readonly client: Client; readonly wait: ReportedWait }[]>();
   /** Locks that every poll checks: their rows are outdated, or they have changed during their holder's absence. */
   readonly #suspects = new Set<string>();
-  /** The locks that were taken over, as last found. */
+  /** The names of the locks that have an entry in `records.owners`, as `#pruneOwners` last found them. */
   #takenOver: readonly string[] = [];
   /** Recent lookups of single locks, shared by all pages that show them. */
   readonly #lookups = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
   /** Since when the connection to each node is unbroken. */
   readonly #connectedAt = new Map<string, number>();
-  /** Also by earlier IDs, since a client may report one after its server has restarted or failed over. */
+  /**
+   * Node IDs by run ID. Earlier run IDs stay, since a client may report one after its server has restarted or failed
+   * over.
+   */
   readonly #nodesByRunId = new Map<string, string>();
   #busyAt = Number.NEGATIVE_INFINITY;
   #contendedAt = Number.NEGATIVE_INFINITY;
@@ -183,7 +192,7 @@ export class ClientRegistry implements ClientDirectory {
     return 4 * (this.#waiters.get(resource)?.length ?? 0) + stage;
   }
 
-  /** What the console cannot find out, and how to grant it. */
+  /** Messages that say what the console cannot find out about clients, and which permissions it lacks. */
   listNotes(): string[] {
     const notes = REFUSALS.flatMap(([capability, effect, grant]) => {
       const nodes = this.#nodes
@@ -222,13 +231,13 @@ export class ClientRegistry implements ClientDirectory {
     return done;
   }
 
-  /** Names the clients that have appeared since the last poll. */
+  /** Reads the client records that have appeared since the last poll, and reports the locks whose clients changed. */
   async catchUp(): Promise<void> {
     await this.records.readUnread();
     await this.#publish();
   }
 
-  /** Polls until these clients have a status, for a command that cannot look again later. */
+  /** Polls until the wanted clients have a status, or the time is up. A CLI command cannot check again later. */
   async decide(isWanted: (client: Client) => boolean): Promise<void> {
     const { clock } = this.#setup;
     const deadline = clock.now() + DECIDE_MS_MAX;
@@ -246,7 +255,7 @@ export class ClientRegistry implements ClientDirectory {
     return this.#setup.clock.now() - this.#contendedAt < BUSY_FOR_MS;
   }
 
-  /** Asks only who waits. */
+  /** Refreshes the waiters with a roll call, without the other checks of a poll. */
   async pollWaiters(): Promise<void> {
     if (this.#isStopped) return;
     await this.#messenger.callRoll();
@@ -287,7 +296,10 @@ export class ClientRegistry implements ClientDirectory {
     }
   }
 
-  /** Without a lock, a waiter or a client in doubt, a roll call would only wake idle processes. */
+  /**
+   * Whether to ask all clients for reports now. Without a lock, a waiter or a client in doubt, that would only wake
+   * idle processes.
+   */
   async #isRollCallDue(now: number): Promise<boolean> {
     const clients = [...this.records.clients.values()];
     const isOfInterest = ({ holds, waits, isUndecided, view, reportedAt }: Client): boolean =>
@@ -308,7 +320,10 @@ export class ClientRegistry implements ClientDirectory {
     );
   }
 
-  /** Fingerprints are short, so an entry that outlives its lock could match another one. */
+  /**
+   * Removes the owners of locks that are no longer listed. Fingerprints are short, so an old entry could match another
+   * lock.
+   */
   #pruneOwners(): void {
     const { owners } = this.records;
     const rows = this.#setup.locks.all;
@@ -323,7 +338,10 @@ export class ClientRegistry implements ClientDirectory {
     for (const fingerprint of unused) owners.delete(fingerprint);
   }
 
-  /** Key patterns can hide a key prefix from the scan. One unidentified lock at a time is tried, as most have random tokens. */
+  /**
+   * Looks for the client of one unidentified lock, since key patterns can hide a client's key prefix from the scan. It
+   * tries only one lock at a time, because most have random tokens that name no client.
+   */
   async #findKeyPrefix(): Promise<void> {
     const { locks, clock } = this.#setup;
     const row = locks.takeUnidentified(clock.now(), ({ fingerprint, states }) => !this.#find(fingerprint, states));
@@ -365,7 +383,8 @@ export class ClientRegistry implements ClientDirectory {
         this.#suspects.add(resource);
       }
     });
-    // At the pace at which the locks of a client take turns, some would never be reached.
+    // The samples of each client's locks also rotate with `#polls`. At the same pace, some locks would never be
+    // reached.
     const turn = this.#polls + Math.floor(Math.sqrt(this.#polls));
     for (const owner of rotate(doubtful, turn, LOCK_READS_MAX)) this.records.wantOwner(...owner);
     await this.records.readUnread();

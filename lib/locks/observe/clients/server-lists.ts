@@ -3,7 +3,9 @@ import type { ServerList } from "@/lib/engine/redis";
 
 type Servers = Pick<ServerList, "count" | "ids">;
 
-/** The most servers that two lists can have in common: one whose ID is unknown may be any server of the other list. */
+/**
+ * The most servers that two lists can have in common. A server with an unknown ID may be any server of the other list.
+ */
 export function countSharedAtMost(one: Servers, other: Servers): number {
   const countOwn = ({ ids }: Servers, rival: Servers): number => ids.filter((id) => !rival.ids.includes(id)).length;
   const [own, othersOwn] = [countOwn(one, other), countOwn(other, one)];
@@ -12,7 +14,7 @@ export function countSharedAtMost(one: Servers, other: Servers): number {
   return Math.min(one.count, other.count, shared + unknown);
 }
 
-/** Two quorums need not intersect exactly if each shared server can be left out by one of them. */
+/** Whether the two lists may have disjoint quorums. That is so if each shared server can be left out by one of them. */
 export function allowsTwoQuorums(one: Servers, other: Servers): boolean {
   const countSpare = ({ count }: Servers): number => count - quorumOf(count);
   return countSharedAtMost(one, other) <= countSpare(one) + countSpare(other);

@@ -15,13 +15,16 @@ import type { KeyTable, Rank, Row } from "./key-table";
 import type { Patterns } from "./patterns";
 import { SeenValues } from "./seen-values";
 
-/** Limits, as multiples of `KeyTable.rowsMax`. Each rank has its own, so that none crowds out another. */
+/** Row limits, as multiples of `KeyTable.rowsMax`. Each rank has its own, so that none crowds out another. */
 const RECOGNISED_ROOM = 1.4;
 const PENDING_ROOM = 0.5;
 export const POSSIBLE_ROOM = 0.1;
 /** Possible locks whose name suggests a lock still fit when sessions have used up `POSSIBLE_ROOM`. */
 const NAMED_ROOM = 0.4;
-/** A rank gets no more rows once all rows together take this part of the memory. The rest is reserved for surer locks. */
+/**
+ * The fraction of the memory budget, used by all rows together, at which a rank gets no more rows. The rest is reserved
+ * for keys that are more certainly locks.
+ */
 export const MEMORY_ROOM: Readonly<Record<Rank, number>> = {
   lock: 1,
   pending: 0.9,
@@ -44,7 +47,7 @@ interface AdmissionSetup extends Partial<Pick<Interest, "findCertainty" | "isLoc
  * the row existed, so it is read again before the lock is judged: see `NodeColumn.needsReading`.
  */
 export class Admission {
-  /** For scans; undefined when no key is skipped because of its value. */
+  /** Tells a scan which keys it may skip because of their value; undefined when it may skip none. */
   readonly filter: ScanStep["filter"];
   readonly #setup: AdmissionSetup;
   readonly #seen = new SeenValues();

@@ -13,20 +13,23 @@ const BATCH_MIN = 10;
 const WAITING_MAX = 250_000;
 /** The two reports of a short lock, its acquire and its release, arrive within this time. */
 export const MOMENT_MS = 250;
-/** Nobody can follow more short locks a second than this on a page. Reading the few that happen to be held would double the CPU time. */
+/**
+ * Above this many short locks per second, reading them is deferred. Nobody can follow more on a page, and reading the
+ * few that happen to be held would double the CPU time.
+ */
 const CROWD_PER_SECOND = 120;
-/** Keys that look like short locks are not put off beyond this number, and as many are checked by one command. */
+/** With more waiting keys than this, short locks are no longer deferred. It is also the batch size of `areGone`. */
 const PUT_OFF_MAX = 1000;
-/** When someone waits, fewer short locks than this do not pay for the round trip that shows them to be gone. */
+/** In `readAll`, the fewest short locks that are worth an extra round trip to check that they are gone. */
 const PAIRED_MIN = 100;
 
-/** The reports about one key since it was last read. Times are monotonic milliseconds. */
+/** The tracking messages ("reports") about one key since it was last read. Times are monotonic milliseconds. */
 export interface Reports {
   readonly firstAt: number;
   lastAt: number;
-  /** There is an even number of them, as for a short lock. */
+  /** The number of reports is even, as after the acquire and the release of a short lock. */
   isPaired: boolean;
-  /** It is not put off, even if it looks like a short lock. */
+  /** The key is included in the next reading, even if it looks like a short lock. */
   isHurried: boolean;
 }
 
@@ -37,7 +40,7 @@ export interface ChangeQueueSetup {
   /** Reads keys and stores the result. Never rejects. */
   read(resources: readonly string[], reports: ReadonlyMap<string, Reports>): Promise<ReadAnswer>;
   isStored(resource: string): boolean;
-  /** See `Master.areGone`. */
+  /** Whether none of these keys exists; false also when that is not known. */
   areGone(resources: readonly string[]): Promise<boolean>;
   /** Too many keys waited, and the queue was cleared. */
   onOverflow(): void;
@@ -47,7 +50,7 @@ export interface ChangeQueueSetup {
 export class ChangeQueue {
   readonly #setup: ChangeQueueSetup;
   #waiting = new Map<string, Reports>();
-  /** A key that changed again meanwhile waits as well. */
+  /** The keys of the reading under way. A key that changed again meanwhile is in `#waiting` as well. */
   #underWay = new Map<string, Reports>();
   #wantsAll = false;
   #wantsPaired = false;
@@ -60,7 +63,7 @@ export class ChangeQueue {
     this.#pairRate = new AverageRate(setup.clock.now());
   }
 
-  /** There are so many short locks that even an active console should put them off. */
+  /** Whether there are so many short locks that even an active console should defer reading them. */
   get isCrowded(): boolean {
     return this.#setup.clock.now() < this.#crowdedUntil;
   }
@@ -91,7 +94,7 @@ export class ChangeQueue {
     if (reports !== undefined) reports.isHurried = true;
   }
 
-  /** Keys that were asked for and are not read yet. */
+  /** The number of unread keys, including the waiting ones, while a reading is under way; 0 otherwise. */
   get overdue(): number {
     return this.#underWay.size === 0 ? 0 : this.#underWay.size + this.#waiting.size;
   }
@@ -123,7 +126,7 @@ export class ChangeQueue {
     return this.#read();
   }
 
-  /** Puts off the keys that look like short locks, which are probably gone again. */
+  /** Reads the waiting keys, except new ones that look like short locks and are probably gone again. */
   readLasting(): Promise<boolean> {
     return this.#read();
   }
@@ -134,7 +137,7 @@ export class ChangeQueue {
     return this.#read();
   }
 
-  /** Forgets the other keys, also those that were asked for. */
+  /** Removes the keys for which `isKept` is false, also from the reading under way. */
   keepOnly(isKept: (resource: string) => boolean): void {
     for (const reports of [this.#waiting, this.#underWay])
       for (const resource of reports.keys()) if (!isKept(resource)) reports.delete(resource);
@@ -201,10 +204,10 @@ export class ChangeQueue {
   }
 }
 
-/** An average is taken over so long, milliseconds. */
+/** The period over which `AverageRate` averages. */
 const AVERAGE_OVER_MS = 5000;
 
-/** How many changes a second there are on the average of some seconds, whatever the bursts among them. */
+/** Averages the changes per second over consecutive periods, so that short bursts do not count. */
 export class AverageRate {
   #since: number;
   #changes = 0;

@@ -31,11 +31,11 @@ import { UnreadShards } from "./unread-shards";
  * makes them all late. Shorter than the interval between two scans.
  */
 const REPLIED_RECENTLY_MS = 400;
-/** So close to its expiry, the clocks of two nodes disagree whether a key still exists, milliseconds. */
+/** Within this time of a key's expiry, the clocks of two nodes can disagree about whether it still exists. */
 const NEAR_END_MS = 1000;
-/** Of an overlong name, so many characters at each end are shown to the layouts. */
+/** The number of characters from each end of an overlong name that the layouts get to see. */
 const NAME_END_LENGTH = 256;
-/** A reply that took longer, as after a pause of the node, dates the expiry of its keys too roughly to be kept. Milliseconds. */
+/** A slower reply, as after a pause of the node, dates the expiry of its keys too roughly, so they are read again. */
 const SLOW_REPLY_MS = 1000;
 const READ_KEYS_MAX = 500;
 /** The age of a new key is unknown if its name was not watched for longer than this, milliseconds. */
@@ -74,9 +74,9 @@ export interface KeyChange {
   readonly write?: KeyWrite;
 }
 
-/** Told when what is known of a node changes: see `loop/reader.ts`. */
+/** Receives the changes in what is known of a node. `loop/reader.ts` implements it. */
 export interface ColumnListener {
-  /** Work that nobody waits for has thrown. */
+  /** Called with an error that background work has thrown. */
   readonly failed?: (error: unknown) => void;
   /** A key that is not mirrored was found or has changed. */
   keySkipped?(key: string): void;
@@ -108,10 +108,14 @@ export interface ColumnSetup {
   onStored?(resource: string): void;
 }
 
-/** The keys of one node as they were last read, and whether the node can be reached. */
+/**
+ * One node's column of the `KeyTable`. It reads the node's keys into the table, and knows whether the node can be
+ * reached. A node is "silent" while it is unreachable or has not been read yet.
+ */
 export class NodeColumn {
   readonly master: Master;
   readonly #setup: ColumnSetup;
+  /** Why the node is silent; null while its keys are known. */
   #silent: Gap | null = { reason: NOT_READ };
   /** Why all keys are being read again although the node answers. */
   #markStale: string | null = null;
@@ -121,7 +125,7 @@ export class NodeColumn {
   /** When the first scan of all keys began that the node has answered, and whether any such scan has ended. */
   #firstScanAt: MonotonicMs | null = null;
   #hasReadAll = false;
-  /** Of the latest sampled scan, until a later scan has read all keys. */
+  /** The start and the sampler of the latest sampled scan; null once a later scan has read all keys. */
   #sample: { readonly startedAt: MonotonicMs; readonly sampler: NameSampler } | null = null;
   /** Whether keys are used before the first scan has ended. */
   #early: "no" | "wanted" | "begun" = "no";
@@ -141,7 +145,10 @@ export class NodeColumn {
     this.#shards = new UnreadShards(setup.master, setup.clock, () => setup.listener.reachabilityChanged());
   }
 
-  /** One step of a scan. It takes several round trips, so a key that was read by name meanwhile is left out: it may be gone again. */
+  /**
+   * Runs one step of a scan. A step takes several round trips, so keys that were read by name meanwhile are left out of
+   * the answer: that reading may be newer.
+   */
   async scanStep(startedAt: MonotonicMs, cursor: string, count: number, scope: ScanScope = "all"): Promise<ScanAnswer> {
     const overtaken = new Set<string>();
     this.#overtaken.add(overtaken);
@@ -190,7 +197,7 @@ export class NodeColumn {
     return this.#sample !== null;
   }
 
-  /** A key without a row may be old although it was never read. */
+  /** Whether the sampled scan may have skipped this name. If so, its key may be old although it has no row. */
   #mayBeSkipped(resource: string): boolean {
     return this.#sample?.sampler.mayHaveSkipped(resource) === true && !this.#setup.lockNames.includes(resource);
   }
@@ -213,12 +220,12 @@ export class NodeColumn {
     this.#setup.listener.reachabilityChanged();
   }
 
-  /** Every key is known as it was then or later, monotonic time; null before the first complete scan. */
+  /** The stored keys are current as of this monotonic time or later; null before the first complete scan. */
   get asOf(): MonotonicMs | null {
     return this.#asOf;
   }
 
-  /** Keys kept. */
+  /** The number of this node's keys that are stored. */
   get keys(): number {
     return this.#setup.table.countOf(this.#setup.nodeIndex);
   }
@@ -245,7 +252,11 @@ export class NodeColumn {
     return this.scan.problem === "limit" && !this.#leftOut.hasLocks;
   }
 
-  /** The state of one key on this node. @param roundTripMs of the node now: looked up once for many resources */
+  /**
+   * The state of one key on this node.
+   *
+   * @param roundTripMs the node's current round-trip time, which the caller looks up once for many resources
+   */
   stateOf(resource: string, roundTripMs: number | null): NodeKeyState {
     const row = this.#setup.table.find(resource);
     const key = row?.seen[this.#setup.nodeIndex] ?? null;
@@ -313,7 +324,9 @@ export class NodeColumn {
     return others;
   }
 
-  /** A key that a scan found and did not read stays what it was: stored or dropped. */
+  /**
+   * Handles a key that a scan found but did not read: a stored key gets the new TTL, and a dropped key stays dropped.
+   */
   #keepUnchanged({ resource, remainingMs }: KeyTtl, times: ReplyTimes): void {
     const { table, nodeIndex, patterns, admission } = this.#setup;
     const { sentAt, receivedAt } = times;
@@ -328,7 +341,11 @@ export class NodeColumn {
     }
   }
 
-  /** On a Redis Cluster a scan misses keys that migrate meanwhile, so those that it did not find are read. @returns false after a failure */
+  /**
+   * Reads by name the stored keys that a scan of a Redis Cluster did not find, since a scan misses keys that migrate.
+   *
+   * @returns false after a failure
+   */
   async readUnseen(startedAt: MonotonicMs): Promise<boolean> {
     const { table, nodeIndex } = this.#setup;
     const unseen = this.#shards.isSharded ? table.notShownSince(nodeIndex, startedAt) : [];
@@ -372,14 +389,14 @@ export class NodeColumn {
     return gone;
   }
 
-  /** Every key is known as it was then or later, and the node is reachable. */
+  /** Records that the stored keys are current as of this time, and that the node is reachable. */
   confirm(asOf: MonotonicMs): void {
     this.#lastReplyAt = Math.max(this.#lastReplyAt, asOf);
     if (this.#asOf === null || asOf > this.#asOf) this.#asOf = asOf;
     this.noteReachable();
   }
 
-  /** Its known locks have been read. */
+  /** Marks the node as reachable. Call it only after its known locks have been read. */
   noteReachable(): void {
     if (this.#silent === null) return;
     this.#silent = null;
@@ -416,7 +433,7 @@ export class NodeColumn {
     return states;
   }
 
-  /** Reads some keys and stores them; after a slow reply once more, which nobody waits for. Never rejects. */
+  /** Reads some keys and stores them. After a slow reply, it reads them once more in the background. Never rejects. */
   async read(resources: readonly string[], reports?: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
     const answer = await this.#readOnce(resources, reports);
     if (answer.kind === "readings" && answer.roundTripMs > SLOW_REPLY_MS)
@@ -472,7 +489,10 @@ export class NodeColumn {
     return storedKeyOf(reading, this.#timesSince(sentAt), this.#setup.layouts);
   }
 
-  /** See `Master.areGone`. False while a read or a scan step is under way, which may still store one of them. */
+  /**
+   * Whether none of these keys exists. False while a read or a scan step is under way, which may still store one of
+   * them.
+   */
   async areGone(resources: readonly string[]): Promise<boolean> {
     return this.#overtaken.size === 0 && this.#readsUnderWay === 0 && (await this.master.areGone?.(resources)) === true;
   }
@@ -510,7 +530,12 @@ export class NodeColumn {
     this.#setup.listener.keySkipped?.(key);
   }
 
-  /** @param known what is known of it so far @returns its row, if it has one */
+  /**
+   * Stores a reading, and tells the listener if the key has changed.
+   *
+   * @param known the name's existing row
+   * @returns the name's row, if it has one now
+   */
   #put(reading: KeyReading, known: Row | undefined, key: StoredKey | null, reports?: Reports): Row | undefined {
     const { table, nodeIndex, listener, admission } = this.#setup;
     const { resource } = reading;

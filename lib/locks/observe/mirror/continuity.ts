@@ -3,9 +3,12 @@ import { RecentMap } from "../../common/recent-map";
 import type { Reports } from "./changes";
 import { earliestEnd, type KeyState } from "./key-state";
 
-/** At least half as many are kept of each kind: the locks of the largest bulk action. */
+/**
+ * The bound of each of the three maps of entries. A map keeps at least half as many, which covers the largest bulk
+ * action.
+ */
 const KEYS_MAX = 10_000;
-/** For this long after a preview, each change of its key is read at once. */
+/** For this long after the preview of an action, each change of its key is read at once. */
 const URGENT_MS = 5 * 60_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 
@@ -30,17 +33,18 @@ export interface KeyQuery {
   readonly expiresAt: number | null;
 }
 
-/** Times are monotonic milliseconds. */
+/** What is known about the changes of one key. Times are monotonic milliseconds. */
 interface Entry {
-  /** As read after its last reported change; null while it is gone. */
+  /** The key as read after its last reported change; null while it is gone. */
   key: KeyState | null;
   /** Every change of its present value since then was reported. */
   since: number;
   endedAt: number;
+  /** The time of the last report whose change may have been a release and a new acquire. */
   rewrittenAt: number;
   reportedAt: number;
   reports: number;
-  /** How many of the reports a reading is known to have followed. */
+  /** How many of the reports are known to have been followed by a reading. */
   verified: number;
   urgentUntil: number;
 }
@@ -52,7 +56,10 @@ interface Entry {
 export class Continuity {
   readonly #clock: Clock;
   readonly #findKey: (resource: string) => KeyState | null;
-  /** Each kind has its own bound, so that locks that come and go displace neither the lasting nor the previewed ones. */
+  /**
+   * The entries of previewed, existing and missing keys. Each has its own bound, so that locks that come and go
+   * displace neither the lasting nor the previewed ones.
+   */
   readonly #previewed = new RecentMap<Entry>(KEYS_MAX, undefined, (entry) => this.#forget(entry));
   readonly #held = new RecentMap<Entry>(KEYS_MAX, undefined, (entry) => this.#forget(entry));
   readonly #gone = new RecentMap<Entry>(KEYS_MAX);
@@ -111,9 +118,10 @@ export class Continuity {
   }
 
   /**
-   * Call it when reported keys were read, with those that were not reported again meanwhile.
+   * Marks the reports of these keys as followed by a reading. Call it after the reading, with the keys that were not
+   * reported again meanwhile.
    *
-   * @param fence see `ChangeFeed`: the reading may have seen a later change, whose report is still under way
+   * @param fence waits for the reports under way, since the reading may have seen a later change
    */
   async verify(
     resources: readonly string[],
@@ -170,7 +178,7 @@ export class Continuity {
     if (key !== null) this.#forgottenUntil = Math.max(this.#forgottenUntil, since, reportedAt);
   }
 
-  /** A new entry for a stored key whose own was dropped. */
+  /** Creates an entry for a stored key whose earlier entry was evicted; undefined if the key is not stored. */
   #restore(resource: string): Entry | undefined {
     const key = this.#findKey(resource);
     if (key === null) return undefined;

@@ -11,7 +11,7 @@ const REASON_MASK = 2 ** REASON_BITS - 1;
 const STEP_MS = 1000;
 const LOAD_MAX = 0.7;
 const ENTRIES_MIN = 1024;
-/** About 30 MB per scan. Keys beyond it are read by every scan. */
+/** The bound of a filter, which takes about 30 MB when full. Keys that do not fit are read by every scan. */
 const ENTRIES_MAX = 5_000_000;
 
 /**
@@ -23,12 +23,12 @@ const ENTRIES_MAX = 5_000_000;
 export class DroppedKeys {
   #current = new HashFilter(ENTRIES_MIN);
   #previous = new HashFilter(0);
-  /** Nothing is remembered for a node on which nobody asks. */
+  /** Whether `find` was ever called. Until then, `note` stores nothing. */
   #isUsed = false;
-  /** Every key is new to the first scan, so looking for it would only take time. */
+  /** False during the first scan, to which every key is new, so that `find` skips the lookup. */
   #hasScanEnded = false;
 
-  /** Makes room at once for a first scan of so many keys: a filter that has grown step by step is slow. */
+  /** Sizes the filter for a first scan of this many keys. A filter that has grown step by step is slow. */
   expect(keys: number): void {
     if (this.#current.size === 0) this.#current = new HashFilter(Math.max(ENTRIES_MIN, keys));
   }
@@ -84,7 +84,10 @@ function mix(value: number, factor: number): number {
   return product ^ (product >>> 15);
 }
 
-/** Four bytes per entry, with linear probing. Entries cannot be moved without their names, so it grows by adding tables. */
+/**
+ * A hash set that maps a name and an expiry time to a reason code, in four bytes per entry, with linear probing.
+ * Entries cannot be rehashed without their names, so it grows by adding tables.
+ */
 class HashFilter {
   size = 0;
   readonly #tables: Int32Array[] = [];

@@ -4,7 +4,7 @@ import type { Interest } from "../interest";
 import type { ColumnScan, ColumnSetup } from "./column";
 import { describeExample } from "./scan-reasons";
 
-/** Keys read to find out whether some match no pattern. */
+/** The number of keys sampled to find out whether some match no pattern. */
 const SAMPLE_KEYS = 250;
 
 export type ElsewhereSetup = Pick<ColumnSetup, "master" | "layouts" | "patterns"> & Pick<Interest, "hasListed">;
@@ -17,11 +17,14 @@ export type ElsewhereSetup = Pick<ColumnSetup, "master" | "layouts" | "patterns"
  */
 export class Elsewhere {
   readonly #setup: ElsewhereSetup;
-  /** Keys by database; null when the server refuses the command, undefined before the first reading. */
+  /** The key count of each database; null when the server refuses the command, undefined before the first reading. */
   #databases: ReadonlyMap<number, number> | null | undefined;
   /** A key that matches no pattern, one that looks like a lock if there is any. */
   #other: { readonly key: string; readonly isLock: boolean } | null = null;
-  /** The last sample: whether each key looks like a lock; null if it is no example. Reading a key again would change its idle time. */
+  /**
+   * Whether each key of the last sample looks like a lock; null for a helper key or one that the patterns keep. It is
+   * cached because reading a key again would change its idle time.
+   */
   #sample = new Map<string, boolean | null>();
   #looking: Promise<void> | null = null;
 
@@ -29,7 +32,10 @@ export class Elsewhere {
     this.#setup = setup;
   }
 
-  /** Reads the node, one request at a time. Never rejects. */
+  /**
+   * Checks the node for keys in other databases or outside the patterns. Concurrent calls share one check. Never
+   * rejects.
+   */
   look(): Promise<void> {
     this.#looking ??= this.#look().finally(() => {
       this.#looking = null;
@@ -37,7 +43,10 @@ export class Elsewhere {
     return this.#looking;
   }
 
-  /** How complete the list is when everything was read that the console reads; a reason for a complete one is only worth a mention. */
+  /**
+   * The scan state to report once the node's own scan is complete. If it is `complete` and has a reason, the reason is
+   * only a note.
+   */
   get scan(): ColumnScan {
     if (this.#databases === undefined) return { state: "running", reason: "not read yet" };
     return this.#patternScan() ?? this.#databaseScan(this.#databases) ?? { state: "complete", reason: null };

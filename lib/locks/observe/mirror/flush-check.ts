@@ -1,6 +1,7 @@
 import type { Master } from "@/lib/masters";
 import type { KeyTable } from "./key-table";
 
+/** The fractions of the database's keys, and of the sampled locks, that must remain if another database was flushed. */
 const KEYS_LEFT_MIN = 0.9;
 const LOCKS_LEFT_MIN = 0.5;
 const LOCKS_READ_MAX = 100;

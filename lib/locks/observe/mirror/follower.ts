@@ -21,10 +21,11 @@ import { type SamplerSetup, WriteSampler } from "./write-sampler";
 
 /** Tracking that was ended or narrowed is tried again after this time. */
 const TRY_AGAIN_MS = 5 * 60_000;
-/** An idle console waits at least so many of its checks before it tries again. */
+/** An idle console waits at least this many idle checks before it tries tracking again. */
 const IDLE_CHECKS_PER_RETRY = 6;
-/** Narrowed tracking gets the prefixes of new families at this interval, and samples all writes at the second. */
+/** How often narrowed tracking adds the prefixes of new families. */
 const PREFIXES_EVERY_MS = 1000;
+/** How often narrowed tracking samples all writes. */
 const SAMPLE_EVERY_MS = 30_000;
 /** When the tracking connection does not answer within this time, the node is polled. */
 export const PROOF_WITHIN_MS = 1000;
@@ -34,9 +35,12 @@ export interface Interruption {
   readonly kind: "gap" | "flush";
   /** Monotonic milliseconds. */
   readonly at: number;
-  /** See `ChangeQueue.listUnread`. These may have been released just before. */
+  /**
+   * The stored keys with unread reports, and the time of each one's last report. They may have been released just
+   * before.
+   */
   readonly unread: ReadonlyMap<string, number>;
-  /** Set if only these were tracked. */
+  /** The tracked prefixes, if tracking was narrowed to them. */
   readonly prefixes?: readonly string[] | undefined;
 }
 
@@ -79,11 +83,19 @@ interface Narrowing {
   readonly since: number;
   prefixesCheckedAt: number;
   nextSampleAt: number;
-  /** A family without a literal prefix may still make the server report every key. */
+  /** Whether a family without a literal prefix may still make the server report every key. */
   allowsAll: boolean;
 }
 
-/** Follows the changes on one node by client-side caching (`CLIENT TRACKING`), and gives the reason where that is not possible. */
+/**
+ * Follows the changes on one node by client-side caching (`CLIENT TRACKING`), and gives the reason where that is not
+ * possible.
+ *
+ * - A "feed" is a tracking connection, and a "report" is its message that a key has changed.
+ * - A "fence" is a round trip on the feed, after which all earlier reports have arrived.
+ * - A "proof" is a fence followed by a reading of the reported keys.
+ * - Tracking is "narrowed" when it covers only the prefixes of locks, to reduce the load.
+ */
 export class Follower {
   readonly #setup: FollowerSetup;
   readonly queue: ChangeQueue;
@@ -177,7 +189,7 @@ export class Follower {
     this.#follow(null);
   }
 
-  /** Keeps narrowed tracking on the known families, and looks for new ones. */
+  /** Updates the prefixes of narrowed tracking to cover the known families, and samples writes to find new ones. */
   updatePrefixes(): void {
     const [narrowed, confirmed, now] = [this.#narrowed, this.#confirmed, this.#setup.clock.now()];
     if (narrowed === null || confirmed === null || now - narrowed.prefixesCheckedAt < PREFIXES_EVERY_MS) return;
@@ -197,7 +209,7 @@ export class Follower {
     );
   }
 
-  /** Ends what the present state has started, and enters one without its feeds. */
+  /** Enters a new state after closing the feeds, the sampler and the retry timer of the present one. */
   #replace(state: FollowerState): void {
     const [previous, feeds] = [this.#state, this.#feeds];
     if (previous.kind === "waiting") previous.cancelRetry();
@@ -207,7 +219,10 @@ export class Follower {
     void feeds?.successor?.close();
   }
 
-  /** A feed that works is closed only after its successor is confirmed, so that a change of the prefixes leaves no gap. */
+  /**
+   * Opens a feed for these prefixes, or for all mirrored keys if null. A working feed is closed only after its
+   * successor is confirmed, so that a change of the prefixes leaves no gap.
+   */
   #follow(prefixes: readonly string[] | null): void {
     const state = this.#state;
     if (state.kind === "stopped") return;
@@ -251,8 +266,9 @@ export class Follower {
 
   /**
    * Reads every key that changed before the call.
-   * @param putsOff not the new keys of the last moment
-   * @returns false when that cannot be known now
+   *
+   * @param putsOff whether to leave the new keys of the last `MOMENT_MS` for later
+   * @returns false if that cannot be confirmed now
    */
   prove(putsOff: boolean = this.#setup.pace.isIdle): Promise<boolean> {
     // One at a time: a node that hangs must not find many pings when it resumes.
@@ -283,7 +299,10 @@ export class Follower {
     return isUnbroken();
   }
 
-  /** See `ChangeFeed.fence`. One at a time, however many locks an action has. */
+  /**
+   * Resolves to true once every earlier change has been reported. Concurrent callers, such as the locks of a bulk
+   * action, share one fence at a time.
+   */
   readonly #fence = shareRuns(async (): Promise<boolean> => (await this.#confirmed?.feed.fence()) ?? false);
 
   /** Every change before this time has been read; null before the first proof. */
@@ -303,7 +322,7 @@ export class Follower {
     this.interruption = { kind, at: this.#setup.clock.now(), unread: this.queue.listUnread(), prefixes };
   }
 
-  /** SWAPDB is not reported. */
+  /** Polls the server's count of `SWAPDB` commands, which tracking does not report. */
   checkForSwap(): void {
     const { clock, pace } = this.#setup;
     const [swaps, startedAt] = [this.#swaps, clock.now()];
@@ -318,12 +337,15 @@ export class Follower {
     });
   }
 
-  /** Keys that a scan found changed: each must have been reported, or be reported at once. */
+  /**
+   * Records keys that a scan found changed. Unless they are reported by the end of `checkMissedChanges`, tracking
+   * missed them.
+   */
   noteMissedChanges(resources: readonly string[]): void {
     for (const resource of resources) if (!this.queue.has(resource)) this.#missed.add(resource);
   }
 
-  /** Ends a scan that looked for missed changes. */
+  /** Call it after a scan for missed changes. It gives up tracking if any of them is still unreported. */
   async checkMissedChanges(): Promise<void> {
     if (!this.isFollowing || this.#missed.size === 0 || !(await this.prove())) return;
     const missed = this.#missed.size;
@@ -346,6 +368,7 @@ export class Follower {
     return answer;
   }
 
+  /** Handles the server's confirmation that a feed is tracking. */
   #armed(feed: ChangeFeed, prefixes: readonly string[] | null): void {
     const { clock, onStale, onChange } = this.#setup;
     const feeds = this.#feeds;
@@ -377,7 +400,12 @@ export class Follower {
     onStale("the tracking connection is new", "now");
   }
 
-  /** Under narrowed tracking, data that shares a prefix with locks is not read. @param resources null for a flush @returns those that will be read */
+  /**
+   * Queues reported keys for reading. Under narrowed tracking, data that shares a prefix with locks is left out.
+   *
+   * @param resources null for a flush
+   * @returns the keys that will be read
+   */
   #enqueue(resources: readonly string[] | null): string[] {
     const { patterns, column, listener, onFlush } = this.#setup;
     if (resources === null) {
@@ -436,6 +464,11 @@ export class Follower {
     if (isNewReason) onChange();
   }
 
+  /**
+   * Counts reported changes, and narrows or ends tracking if there are too many.
+   *
+   * @param others those that are not of locks
+   */
   #count(changes: number, others: number): void {
     const { perSecond, othersPerSecond } = this.#load.countChanges(this.#lastReportAt, changes, others);
     if (perSecond <= OVERLOADED_OTHERS_PER_SECOND_MAX) return;
@@ -446,6 +479,7 @@ export class Follower {
     else if (perSecond > CHANGES_PER_SECOND_MAX) this.#reduce(`${perSecond} changes per second: polling is cheaper`);
   }
 
+  /** Narrows or ends tracking, so that the server does not buffer reports without limit for a suspended console. */
   #relieveBuffer(): void {
     const why = "other keys change too often for a tracking connection whose output buffer has no limit";
     if (this.#narrowed === null) this.#narrow(why);

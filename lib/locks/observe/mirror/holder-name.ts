@@ -4,13 +4,13 @@ const LENGTH_MAX = 120;
 const MASK = "…";
 /** JSON, markup, PHP's serialization, a URL, or bytes that are not printable. */
 const DOCUMENT = /^[{[<]|^[aObis]:\d+[:;]|:\/\/|[^ -~]/;
-/** Every holder may write these: a single word such as `locked`, or a state. */
+/** Values that name no holder, since every holder may write them: a single word such as `locked`, or a state. */
 const CONSTANT = /^"?(?:[a-z]*|(?:in|is|my|redis)[-_ ](?:progress|use|locked|lock|running)|lock[-_ ]value)"?$/i;
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
-/** Base64 and nanoid have separators within the random part. */
+/** A long run that may be random. It includes separators, since Base64 and nanoid have them within the random part. */
 const CHUNK = /[\w+/=-]{16,}/g;
 const LONG_RUN = /[a-z\d]{8,}/gi;
-/** Such as `importWorker`, `worker01` or `DESKTOP`. */
+/** A run that reads as a word, such as `importWorker`, `worker01` or `DESKTOP`. */
 const WORD = /^(?:(?:[A-Z]?[a-z]{2,15})(?:[A-Z][a-z]{2,15})*|[A-Z]{3,15})\d{0,4}$/;
 const HEX = /^[\da-f]+$/i;
 const READABLE = /(?<![a-zA-Z\d])(?:[A-Z]?[a-z]{2}|[A-Z]{2})[a-zA-Z]|\d+(?:\.\d+){3}/;

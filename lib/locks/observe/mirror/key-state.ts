@@ -16,7 +16,7 @@ import { markOf } from "./mark";
 import { findValueParts, type ValueParts } from "./value-parts";
 import { findValueShape, type ValueShape } from "./value-shape";
 
-/** A jump of the remaining time counts as one from this size on, milliseconds: below it is rounding and network. */
+/** The smallest change of an expiry time that counts as a write. Smaller ones come from rounding and network delay. */
 export const JUMP_MS = 50;
 
 /** One key on one node, as it was last read. Holds the fingerprint, never the token. */
@@ -57,7 +57,7 @@ export interface NodeKeyState {
   readonly roundTripMs: number | null;
 }
 
-/** One reading of a key on one node. Times are monotonic milliseconds. */
+/** The result of reading a key on one node, with the times of the request and the reply in monotonic milliseconds. */
 export interface Sighting {
   readonly sentAt: number;
   readonly receivedAt: number;
@@ -79,9 +79,9 @@ export class ReplyTimes {
   /** The node read the keys between these two times. */
   readonly sentAt: MonotonicMs;
   readonly receivedAt: MonotonicMs;
-  /** A scan found them, so it is not known since when they exist. */
+  /** The keys were discovered, as by a scan, and not seen being written. So their age is unknown. */
   readonly isFound: boolean;
-  /** By the node's clock, epoch milliseconds; undefined where it does not matter. */
+  /** When the reply arrived, as Unix time in milliseconds on the node's clock; undefined where it does not matter. */
   readonly nodeTimeMs: number | undefined;
   #asFound: ReplyTimes | null = null;
 
@@ -92,7 +92,7 @@ export class ReplyTimes {
     this.nodeTimeMs = nodeTimeMs;
   }
 
-  /** The same times for keys that a scan had found before. */
+  /** The same times with `isFound` set. */
   get asFound(): ReplyTimes {
     this.#asFound ??= this.isFound ? this : new ReplyTimes(this.sentAt, this.receivedAt, true, this.nodeTimeMs);
     return this.#asFound;
@@ -161,7 +161,9 @@ export class StoredKey implements KeyState {
 }
 
 /**
- * @param known content of the key on another node, or before: the same content is stored and recognised once
+ * Converts a reading to a stored key.
+ *
+ * @param known the key's content on another node or at an earlier reading, which is reused if it is the same
  * @returns null when there is no such key
  */
 export function storedKeyOf(
@@ -177,7 +179,10 @@ export function storedKeyOf(
   return new StoredKey(isNamed ? addHolderName(content, reading) : content, reading.remainingMs, times);
 }
 
-/** Whether a key is known to be a lock. The values of other keys are not kept in any form. */
+/**
+ * Whether a key is known to be a lock, so that a holder's name may be kept from its value. The values of other keys are
+ * not kept in any form.
+ */
 type NameFilter = (reading: KeyReading, content: KeyContent) => boolean;
 
 function addHolderName(content: KeyContent, { resource, value }: KeyReading): KeyContent {
@@ -235,14 +240,17 @@ export interface KeyContent {
   readonly recognition: Recognition | null;
   readonly clientTag?: ClientTag | null | undefined;
   readonly valueKind?: ValueKind | undefined;
-  /** See `findValueForm`. */
+  /** The length of the value and the case of its letters, encoded as one number by `findValueForm`. */
   readonly valueForm?: number | undefined;
   readonly valueShape?: ValueShape | undefined;
   /** Left out for a bare token, which has no other parts. */
   readonly valueParts?: ValueParts | undefined;
-  /** See `readHolderName`. Null: the value may have one, but the key was not known to be a lock when it was read. */
+  /**
+   * The holder's name as `readHolderName` takes it from the value. Null: the value may have one, but the key was not
+   * known to be a lock when it was read.
+   */
   readonly holderName?: string | null | undefined;
-  /** Of a short string: a hash of its value and of whether it expires; null for other keys. */
+  /** For a short string, a hash of its value and of whether it expires; null for other keys. */
   readonly mark: number | null;
   /** The key is there, but the console's user may not read what is in it. */
   readonly isForbidden: boolean;
@@ -252,13 +260,16 @@ export interface KeyContent {
 const LOCK_TYPES: readonly string[] = ["hash", "zset", "set"];
 
 /**
- * @param known what another node has of the key, or this one had before: returned when it is the same
- * @param at when it was read by the node's clock, epoch milliseconds: some clients keep in the key when each holder's time is over
+ * Derives the content of a key from a reading.
+ *
+ * @param known the key's content on another node or at an earlier reading, which is returned if it is the same
+ * @param at when the key was read, as Unix time in milliseconds on the node's clock. Some clients store each holder's
+ * deadline in the key.
  */
 export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyContent | null, at?: number): KeyContent {
   const { type, value, remainingMs } = reading;
   const mark = value === null ? null : markOf(value, remainingMs !== null);
-  // Of other types only a part is read, so two of them are never taken for the same.
+  // Only short strings have a hash. Other keys are read in part, so two of them never count as the same.
   if (mark !== null && known?.mark === mark) return known;
   const isForbidden = type === "unknown" || (LOCK_TYPES.includes(type) && reading.elements === null);
   // A key that may not be read is recognised by its name alone.
@@ -300,7 +311,7 @@ function addSharers(recognition: Recognition, identity: Identity): Recognition {
   return sharers === undefined ? recognition : { ...recognition, sharers };
 }
 
-/** The holder's name is part of the value, which any client can write. */
+/** Escapes invisible characters in the holder's name. It is part of the value, which any client can write. */
 function escapeHolder(recognition: Recognition): Recognition {
   const { holderLabel, holderProcess } = recognition;
   if (holderLabel === null) return recognition;
@@ -331,10 +342,13 @@ const RECOGNITION_FIELDS = Object.keys({
   sharers: 0,
 } satisfies Record<keyof Recognition, 0>) as readonly (keyof Recognition)[];
 
-/** By the id of the layout, the last one. */
+/** The latest recognition of each layout, by layout ID. */
 const lastRecognitions = new Map<string, Recognition>();
 
-/** Most locks of a client are recognised alike. One object for all of them takes 400 bytes less for each lock. */
+/**
+ * Returns the layout's previous recognition if it is equal. Most locks of a client are recognized alike, and sharing
+ * one object saves 400 bytes for each.
+ */
 function sharedRecognition(recognition: Recognition): Recognition {
   const last = lastRecognitions.get(recognition.id);
   if (last !== undefined && RECOGNITION_FIELDS.every((name) => last[name] === recognition[name])) return last;

@@ -5,10 +5,13 @@ import { earliestEnd, type KeyContent, type StoredKey } from "./key-state";
 
 /** Locks that are kept, of all nodes together. `Admission` derives the other limits from it. */
 const ROWS_MAX = 250_000;
-/** Heap that a listed lock takes in all parts of the console, as measured: by itself, and for each node. */
+/** The measured heap that a listed lock takes in all parts of the console: a fixed amount, plus one for each node. */
 const ROW_BYTES = 1650;
 const NODE_KEY_BYTES = 300;
-/** The nodes' keys of one lock expire about together. The first one of them counts, or one that expires so much earlier, milliseconds. */
+/**
+ * The keys of one lock expire at about the same time on all nodes. A row's due time is moved only for a key that
+ * expires more than this much earlier.
+ */
 const TOGETHER_MS = 50;
 
 /** Length of the name prefixes that `findScanned` compares, and the size of their table. */
@@ -31,9 +34,9 @@ export class Row {
   readonly resource: string;
   /** When the first of its keys may have expired; null when none can. */
   due: RowDue | null = null;
-  /** By the index of the node. */
+  /** The stored key on each node, by node index; null where none is stored. */
   readonly seen: (StoredKey | null)[];
-  /** Content of the key that was read last: the next node mostly has the same. */
+  /** The content of the key that was read last. The next node usually has the same, and then shares the object. */
   content: KeyContent | null = null;
   rank: Rank;
   /** Nodes that were found without the key since the row exists. */
@@ -54,10 +57,10 @@ interface RowDue extends Due {
 /** The stored keys of all nodes: one row for each resource, with one key for each node. */
 export class KeyTable {
   readonly #rows = new Map<string, Row>();
-  /** By `hashPrefix`: 1 if a row ever had such a name. */
+  /** A filter for `findScanned`, indexed by `hashPrefix`: 1 if a row ever had a name with that hash. */
   readonly #prefixes = new Uint8Array(PREFIX_HASHES);
   readonly #counts: number[];
-  /** By the index of the node. */
+  /** For each node, the number of stored keys that may not be read, and the name of one. */
   readonly #forbidden: { count: number; example: string }[];
   readonly #due = new DueHeap<RowDue>();
   readonly #addListeners: ((resource: string) => void)[] = [];
@@ -66,12 +69,16 @@ export class KeyTable {
   #bytes = 0;
   /** Number of rows by rank. */
   readonly ranks: Record<Rank, number> = { lock: 0, possible: 0, pending: 0, tagged: 0, unreadable: 0 };
-  /** By the index of the node. */
+  /** For each node, the possible locks that found no room or have overlong names. */
   readonly leftOut: readonly LeftOut[];
-  /** By the index of the node. */
+  /** For each node, the keys that were read and not stored. */
   readonly dropped: readonly DroppedKeys[];
 
-  /** @param nodes how many @param rowsMax see `ROWS_MAX` @param bytesMax heap for all rows */
+  /**
+   * @param nodes the number of nodes
+   * @param rowsMax the number of locks to keep
+   * @param bytesMax the heap budget for all rows
+   */
   constructor(nodes: number, rowsMax = ROWS_MAX, bytesMax = Number.POSITIVE_INFINITY) {
     this.#bytesMax = bytesMax;
     this.rowsMax = rowsMax;
@@ -110,12 +117,12 @@ export class KeyTable {
     return this.find(resource)?.seen ?? NOTHING;
   }
 
-  /** Rows. */
+  /** The number of rows. */
   get size(): number {
     return this.#rows.size;
   }
 
-  /** The part of their memory that the rows take, from 0 to about 1. */
+  /** The fraction of the memory budget that the rows take, from 0 to about 1. */
   get memoryUsed(): number {
     return this.#bytes / this.#bytesMax;
   }
@@ -233,7 +240,7 @@ function hashPrefix(name: string): number {
   return hash % PREFIX_HASHES;
 }
 
-/** Overlong names that are counted. */
+/** The most overlong names that are counted. */
 const LONG_NAMES_MAX = 10_000;
 
 /** Keys of one node that may be locks and were not stored. */

@@ -1,4 +1,4 @@
-// When a key that was read got its value and its TTL. Times are monotonic milliseconds.
+// Estimates when a key that was read got its value and its TTL. Times are monotonic milliseconds.
 
 import { TURN_MS } from "../pace";
 import type { KeyState } from "./key-state";
@@ -27,7 +27,7 @@ interface WriteEvidence {
 export function dateWrite(key: KeyState, { knownUntil, reportedAt, isBehind, delayMs }: WriteEvidence): KeyWrite {
   const { sentAt, receivedAt } = key;
   if (reportedAt === null || isBehind) return { key, after: Math.min(knownUntil, sentAt), by: receivedAt };
-  // Without a report, the reading has overtaken it.
+  // Without a report, the reading arrived before the report did.
   const by = reportedAt.length === 0 ? receivedAt : Math.min(receivedAt, Math.max(...reportedAt));
   // A report that arrived during the reading may be of a write that the reading does not show.
   const earlier = reportedAt.filter((at) => at <= sentAt);

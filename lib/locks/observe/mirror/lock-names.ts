@@ -3,7 +3,7 @@ import { hasLockWord, type Layouts, prefixesOf } from "@/lib/masters/layouts";
 import type { DeclaredRules, Interest } from "../interest";
 import type { Patterns } from "./patterns";
 
-/** A server compares each write with every tracked prefix. */
+/** The most prefixes that are tracked. A server compares each write with every one. */
 const PREFIXES_MAX = 64;
 const UPDATE_EVERY_MS = 500;
 /** The engine's clients keep their records here. */
@@ -35,7 +35,10 @@ export class LockNames {
     return this.#cover.some((prefix) => name.startsWith(prefix)) && this.#families.has(familyOf(name));
   }
 
-  /** Of the known families, rules and configured patterns. That of a family is empty if its names begin with an ID. */
+  /**
+   * The prefixes of the known families, rules, configured patterns and client records. A family's prefix is empty if
+   * its names begin with an ID.
+   */
   get prefixes(): readonly string[] {
     this.update();
     return this.#prefixes;

@@ -3,14 +3,14 @@ import type { Bytes } from "@/lib/masters/layouts";
 const [FIRST_SEED = 0, SECOND_SEED = 0] = crypto.getRandomValues(new Uint32Array(2));
 
 /**
- * A number of 53 bits that tells values apart within this process: a digest of each key on each node would cost a reading of everything more
- * than the rest of it. Two values are taken for one less often than by their fingerprints, which have 32 bits; and since the seeds never
- * leave the process, nobody outside can aim at that, or learn anything from a mark.
+ * A fast 53-bit hash that tells values apart within this process. A cryptographic digest of each key on each node would
+ * cost more than the rest of a full scan. Collisions are rarer than those of fingerprints, which have 32 bits. The
+ * random seeds never leave the process, so nobody outside can construct a collision or learn anything from a hash.
  */
 export function markOf(value: Bytes, hasExpiry: boolean): number {
   let first = FIRST_SEED ^ value.length;
   let second = SECOND_SEED ^ (hasExpiry ? 1 : 0);
-  // Byte by byte: of larger words two could be changed so that the changes cancel each other whatever the seeds are.
+  // Hash byte by byte. With larger words, changes to two of them could cancel each other for any seeds.
   for (let at = 0; at < value.length; at += 1) {
     const byte = value.charCodeAt(at);
     first = Math.imul(first ^ byte, 0x9e3779b1);

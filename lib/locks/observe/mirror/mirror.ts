@@ -23,7 +23,7 @@ const FIRST_SCAN_MS = 1500;
 const OTHERS_MS = 500;
 /** When a tracked node gives no proof for this many intervals, keys expire without one. */
 const PROOFS_AWAITED = 20;
-/** Between two scans for missed changes. */
+/** The default time between two scans for changes that tracking missed. */
 const VERIFY_EVERY_MS = 30_000;
 
 interface MirrorSetup extends Sources, Interest {
@@ -101,7 +101,12 @@ export class Mirror {
     );
   }
 
-  /** Removes expired keys, as far as no unread change can be their renewal. @param gap one that has just ended @returns their resources */
+  /**
+   * Removes the expired keys, except those that an unread change may have renewed.
+   *
+   * @param gap a long stall that has just ended. Nothing is removed until the nodes have been read past it.
+   * @returns the resources whose keys were removed
+   */
   expire(gap?: Stall): readonly string[] {
     const now = this.#setup.clock.now();
     if (
@@ -125,7 +130,10 @@ export class Mirror {
       .some((key, node) => key !== null && earliestEnd(key) <= now && !this.columns[node]?.isSilent);
   }
 
-  /** Reads what an assessment of these resources lacks: `changed` where they are not tracked, and new names on the nodes that may have skipped them. */
+  /**
+   * Reads the keys that are missing for an assessment. `changed` is read on the nodes that do not track it, and both
+   * lists are read on the nodes that may have skipped a name.
+   */
   async complete(changed: readonly string[], others: readonly string[] = []): Promise<void> {
     const { clock } = this.#setup;
     const reads = this.watches.flatMap((watch) => {

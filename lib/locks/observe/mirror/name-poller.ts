@@ -3,15 +3,18 @@ import type { ColumnSetup, NodeColumn } from "./column";
 import type { Follower } from "./follower";
 
 const BATCH = 500;
-/** Names whose locks have ended are still read, since many are taken again. */
+/** The number of recent lock names that are still read after their locks have ended, since many are taken again. */
 const RECENT_MAX = 400;
-/** Of the keys that may be data, a round asks only whether so many still exist. Reading them would change their idle times. */
+/** The number of keys that may be data whose existence one round checks. Reading them would change their idle times. */
 const CHECKED_MAX = 25;
 /** A round is followed by a pause of at least so many times its duration. */
 const PAUSE_FACTOR = 9;
 const NEVER = Number.NEGATIVE_INFINITY;
 
-/** Reads the stored locks of one node by name, as far as tracking does not keep them current. Times are monotonic milliseconds. */
+/**
+ * Polls the stored locks of one node by name, in rounds, where tracking does not keep them current. Times are monotonic
+ * milliseconds.
+ */
 export class NamePoller {
   readonly #setup: ColumnSetup;
   readonly #column: NodeColumn;
@@ -19,7 +22,7 @@ export class NamePoller {
   /** Stored names that are not tracked, or were not read since their tracking began; null for all. */
   #pending: Set<string> | null = null;
   readonly #recent = new RecentMap<true>(RECENT_MAX);
-  /** The names and the start of the last complete round. */
+  /** The locks that the last complete round read. `readAt` is when that round began. */
   #read: ReadonlySet<string> = new Set();
   readAt = NEVER;
   #pausedUntil = NEVER;
@@ -46,7 +49,7 @@ export class NamePoller {
     return this.#read.has(name) ? this.readAt : NEVER;
   }
 
-  /** Changes may have gone unreported. */
+  /** Makes every stored name pending. Call it when changes may have gone unreported. */
   reset(): void {
     this.#pending = null;
   }
@@ -69,7 +72,7 @@ export class NamePoller {
       return await this.#readRound(startedAt);
     } finally {
       const tookMs = clock.now() - startedAt - 2 * (master.status().roundTripMs ?? 0);
-      // A delay of the console or the network is no load on the server, which takes far less than this for a key.
+      // Cap the duration at 0.02 ms per key, far more than the server needs. The rest is console or network delay.
       this.#pausedUntil = clock.now() + PAUSE_FACTOR * Math.min(tookMs, this.#read.size / 50);
     }
   }

@@ -1,21 +1,26 @@
-// Chooses the keys of a large server whose values are read at full speed: the first of each shape of name, and more where those were locks.
+// Chooses the keys of a large server whose values a fast scan reads. Names are grouped into "shapes" by their leading
+// segments, with IDs ignored. The first names of each shape are read, and more of them where those were locks.
 
-/** So many names of one shape are read, and as many again after each lock among them. */
+/** The number of names of one shape that are read. The count starts again after each lock among them. */
 const SAMPLE_SIZE = 200;
 /**
- * Each step to a longer shape divides the share of a shape by the number of its alternatives so far, and a shape below this share is not kept.
- * Names with slugs have no common shape, and so cannot use up what the rare names beside them need.
+ * The smallest share for which a segment gets its own shape. The root shape has a share of 1, and a longer shape gets
+ * its parent's share divided by the number of alternatives so far. So names with slugs, which have no common shape,
+ * cannot use up the reads that rare names beside them need.
  */
 const SHARE_MIN = 1 / 1000;
 /** A shape with a smaller share gets a smaller sample. */
 const FULL_SAMPLE_SHARE = 1 / 4;
 const SHAPES_MAX = 50_000;
-/** After so many reads, a new shape gets a single one. */
+/** After this many reads in total, a new shape gets only one. */
 const SAMPLED_READS_MAX = 10_000;
 const SEGMENTS_MAX = 24;
-/** Sessions look like locks too, so unconfirmed locks add no more than this to all samples together. */
+/** The most reads that unconfirmed locks add to all samples together, since sessions look like locks too. */
 const POSSIBLE_READS_MAX = 20_000;
-/** Stands for a segment with a digit or of a hash's length, and for those that found no room. */
+/**
+ * The placeholder for a segment that has a digit or is as long as a hash, and for segments that get no shape of their
+ * own.
+ */
 const ANY = "*";
 const WORD_LENGTH_MAX = 24;
 
@@ -27,10 +32,11 @@ const CLASSES = Uint8Array.from({ length: 128 }, (_, code) => {
 
 /** The names that begin with the same segments. */
 interface Shape {
+  /** The shape's fraction of the sampling budget, which determines the size of its sample. */
   readonly share: number;
   /** How many more of its names are read. After that, the next segment decides. */
   reads: number;
-  /** By the separator before the next segment, and then by that segment. */
+  /** The longer shapes, by the character code of the separator and then by the next segment. */
   next: Map<number, Map<string, Shape>> | null;
 }
 

@@ -1,7 +1,10 @@
 import { globMatcher, isHelperKey } from "@/lib/masters/layouts";
 import type { DeclaredRules } from "../interest";
 
-/** A pattern that matches every name says nothing about any of them. */
+/**
+ * Matchers for the patterns that confirm the keys they match as locks. A pattern of only wildcards and colons is left
+ * out, since it says nothing about a name.
+ */
 export function listConfirmingMatchers(patterns: readonly string[]): ((key: string) => boolean)[] {
   return patterns.filter((pattern) => /[^*?:]/.test(pattern)).map(globMatcher);
 }
@@ -24,7 +27,11 @@ export class Patterns {
     this.#unmatched = new Map(patterns.map((pattern) => [pattern, globMatcher(pattern)]));
   }
 
-  /** @param isThere some node has the key */
+  /**
+   * Whether a name matches a pattern and is neither a helper key nor excluded by a rule.
+   *
+   * @param isThere some node has the key, so the patterns that it matches are no longer `unmatched`
+   */
   keeps(resource: string, isThere: boolean): boolean {
     if (isHelperKey(resource) || !(this.#matchesAll || this.#matchers.some((matches) => matches(resource))))
       return false;

@@ -8,7 +8,7 @@ import type { KeyTable, LeftOut } from "./key-table";
 export interface Gap {
   /** Undefined while the node is read for the first time. */
   readonly problem?: Scan["nodes"][number]["problem"];
-  /** A part of a sentence with the next step. */
+  /** A sentence fragment that gives the cause and, where there is one, the remedy. */
   readonly reason: string;
 }
 
@@ -58,7 +58,10 @@ export function describeExample(name: string): string {
   return prefix === undefined ? "" : `, such as ${prefix}…`;
 }
 
-/** What must have changed before a scan is published by itself: not its age, and its progress only in steps of 10 %. */
+/**
+ * A string that changes when the scan state must be published again. It leaves out the age, and has the progress only
+ * in steps of 10 %.
+ */
 export function scanSignature({ nodes, gaps, failure }: Scan): string {
   return JSON.stringify([
     gaps,
@@ -75,7 +78,7 @@ export function scanSignature({ nodes, gaps, failure }: Scan): string {
   ]);
 }
 
-/** Before a refused command is tried again: when the refusal lasts, and when it is temporary, milliseconds. */
+/** The delays before a refused command is tried again, after a lasting and after a temporary refusal. */
 const LASTING_MS = 60_000;
 const PASSING_MS = 1000;
 

@@ -11,12 +11,19 @@ const REST_STEP_MS = 100;
 
 /** A scan that has used less than its share may catch up on this much time, so that a small server is read without a rest. */
 const CATCH_UP_MS = 2000;
-/** The time of a step also includes delays of the console and the network. The server's part for one key is taken to lie within these. */
+/**
+ * Bounds of the server's time for one key, and for one name. They are needed because the measured time of a step also
+ * includes delays of the console and the network.
+ */
 const KEY_COST_MS = { min: 0.002, max: 0.02 };
 const NAME_COST_MS = { min: 0.0005, max: 0.003 };
 
+/** How one pass of a scan is throttled and canceled. */
 interface Plan {
-  /** Of the server's time. Without it, the scan rests only while the server answers more slowly than an idle one. */
+  /**
+   * The fraction of the server's time that the scan may use. Without it, the scan rests only while the server answers
+   * more slowly than an idle one.
+   */
   share?(): number;
   /** The scan rests while this is true. */
   isSuspended?(): boolean;
@@ -24,7 +31,7 @@ interface Plan {
   waitForTurn?(): Promise<void>;
   /** An interrupted pass is not continued if it began earlier, monotonic milliseconds. */
   readonly notBefore?: number;
-  /** Checked after each step. */
+  /** Whether the pass must be abandoned. Checked after each step. */
   isVoid(): boolean;
   /** Called with keys that differ from the stored ones. */
   onOthers?(resources: readonly string[]): void;
@@ -39,7 +46,9 @@ interface Step {
   readonly answer: Promise<ScanAnswer>;
 }
 
-/** Reads one node from beginning to end, step by step, with pauses where it has other things to do. */
+/**
+ * Scans the keys of one node in steps, and rests between them to limit the server's load. A "pass" is one full scan.
+ */
 export class Scanner {
   readonly #column: NodeColumn;
   readonly #clock: Clock;
@@ -49,10 +58,10 @@ export class Scanner {
   #startedAt = 0;
   #isRunning = false;
   #keysPerSecond: number | null = null;
-  /** Where an interrupted pass goes on. A cursor means nothing to another server. */
+  /** The position at which an interrupted pass continues. The cursor is valid only on the server with this run ID. */
   #left: { readonly cursor: string; readonly startedAt: MonotonicMs; readonly runId: string | null } | null = null;
   #lookedBefore = 0;
-  /** The steps so far have used the share up to this time. */
+  /** The time until which the steps so far have used up the scan's share. The scan rests until then. */
   #spentUntil = Number.NEGATIVE_INFINITY;
   /** When the last complete pass began. */
   completeFrom: MonotonicMs | null = null;
@@ -106,7 +115,8 @@ export class Scanner {
   async #walk(plan: Plan): Promise<PassEnd> {
     const { cursor: from, startedAt } = this.#left ?? { cursor: "0", startedAt: this.#clock.now() };
     const { runId, shards } = this.#column.master.status();
-    // A server that was away may be another one. The long pass after a sample relies on the run ID to tell.
+    // After an outage the cursor may belong to another server. Only the long pass after a sample keeps it, and checks
+    // the run ID.
     const outlastsOutage = this.#scope === "all" && this.#column.isSampled && runId !== null && shards === undefined;
     for (let step: Step | null = this.#ask(from, startedAt); step !== null; ) {
       this.#left = step.cursor === "0" ? null : { cursor: step.cursor, startedAt, runId };
@@ -188,22 +198,25 @@ export class Scanner {
   }
 }
 
-/** `COUNT` of a step: at first; at most, when steps are quick; and at least, after a timeout. */
+/** The `COUNT` of a step: its initial value, its maximum when steps are quick, and its minimum after failures. */
 const KEYS = 500;
 export const STEP_KEYS_MAX = 1000;
 const KEYS_MIN = 25;
-/** After a faster step the next one is larger. After one that took twice as long, and longer than usual, it is back at `KEYS`. */
+/**
+ * A step that is faster than this doubles the size of the next. One that takes over twice this time, and longer than
+ * usual, resets the size to `KEYS`.
+ */
 const SLOW_MS = 20;
 /**
- * A step takes up to so many times as long as the quickest one on a node that has nothing else to do: its keys are longer, or other nodes that
- * are being read have the processor. But no longer than `SLOW_MS`, besides the way there and back: where every step is slow the quickest one
- * is too, and the node would never be left alone.
+ * On an idle node, a step takes up to this many times as long as the quickest one, because its keys are longer or other
+ * nodes use the processor. The allowance is capped at `SLOW_MS` plus the round trip. Otherwise a node whose steps are
+ * all slow would never get a rest.
  */
 const IDLE_SPREAD = 4;
-/** Shorter rests are added up: a timer cannot keep them, milliseconds. */
+/** Shorter rests are accumulated, because a timer is not precise enough for them. */
 const REST_MS_MIN = 2;
 
-/** How long the steps of a reading are, and how long the node is left alone between them: by how quickly it answers. */
+/** Adapts the size of a scan's steps, and the rests between them, to how quickly the node answers. */
 export class StepSize {
   #keys = KEYS;
   /** The quickest step of the present length, milliseconds. */

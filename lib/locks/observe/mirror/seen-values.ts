@@ -1,7 +1,7 @@
-/** One byte each, so 8 MiB. */
+/** The base-2 logarithm of the number of cells. A cell is one byte, so they take 8 MiB. */
 const CELL_BITS = 23;
 const HASHES = 3;
-/** Bits in a cell. Further nodes set all of them. */
+/** A cell has one bit for each of this many nodes. Further nodes set all bits. */
 const NODES_MAX = 8;
 
 /**

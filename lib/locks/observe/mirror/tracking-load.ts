@@ -1,12 +1,18 @@
 import { AverageRate } from "./changes";
 
-/** From so many changes a second on, averaged over some seconds, tracking ends. */
+/** Above this average rate of changes, tracking is reduced or ended. */
 export const CHANGES_PER_SECOND_MAX = 25_000;
-/** From so many changes of other keys on, tracking on a shared server is narrowed to the prefixes of locks. */
+/**
+ * Above this rate of changes to keys that are not locks, tracking on a shared server is narrowed to the prefixes of
+ * locks.
+ */
 export const OTHERS_PER_SECOND_MAX = 2000;
-/** The same while the console is short of CPU time. */
+/** Replaces `OTHERS_PER_SECOND_MAX` while the console is short of CPU time. */
 export const OVERLOADED_OTHERS_PER_SECOND_MAX = 500;
-/** The same from so many bytes of their names, where the server would buffer them without limit for a suspended console. */
+/**
+ * Above this many bytes per second of names that are not locks, tracking is narrowed if the server would buffer them
+ * without limit for a suspended console.
+ */
 export const OTHER_BYTES_PER_SECOND_MAX = 10_000;
 export const OTHER_BYTES_WINDOW_MS = 5000;
 

@@ -17,7 +17,10 @@ export class UnreadShards {
     if (master.listGaps !== undefined) master.onChange(() => this.#update());
   }
 
-  /** If so, a key that a scan did not find may have moved or be on an unread shard: only reading it shows that it is gone. */
+  /**
+   * Whether the node is a Redis Cluster. There, a key that a scan did not find may have moved or be on an unread shard,
+   * so only reading it shows that it is gone.
+   */
   get isSharded(): boolean {
     return (this.#master.listGaps?.() ?? null) !== null;
   }

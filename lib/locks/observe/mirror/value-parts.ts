@@ -3,15 +3,18 @@
 import { type Bytes, classifyValue } from "@/lib/masters/layouts";
 import { markOf } from "./mark";
 
-/** Hashes of the parts of a string. See `markOf`. */
+/** Hashes of the parts of a string value, made by `markOf`. */
 export interface ValueParts {
-  /** Of the value with its current times masked; null if it has none. */
+  /** The hash of the value with its current timestamps masked; null if it has none. */
   readonly withoutTimes: number | null;
-  /** Of its random IDs; null if it has none. */
+  /** The hash of the random IDs in the value; null if it has none. */
   readonly randomIds: number | null;
 }
 
-/** A client may write its local time, or a deadline. */
+/**
+ * A timestamp this close to now counts as current. The margin is wide because a client may write its local time, or a
+ * deadline.
+ */
 const CURRENT_WITHIN_MS = 26 * 60 * 60_000;
 
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/;

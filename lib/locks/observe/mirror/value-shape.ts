@@ -3,7 +3,7 @@ import type { KeyReading } from "@/lib/masters";
 /** What kind of string a key has, or the size of its collection. `long` is a string that is too long to be read. */
 export type ValueShape = "json" | "number" | "long" | number;
 
-/** Only its first and last characters are tested, since this runs for every key of a scan. */
+/** JSON is detected by the start and the end of a value alone, since the test runs for every key of a scan. */
 const JSON_START = /^(?:\{\s*["}]|\[\s*(?:["{[\]]|(?:-?[\d.]+|true|false|null)\s*[,\]]))/;
 const JSON_END = /[}\]]\s*$/;
 const NUMBER = /^-?\d{1,19}(?:\.\d+)?$/;

@@ -13,7 +13,10 @@ import { type PassEnd, Scanner, STEP_KEYS_MAX } from "./scanner";
 
 /** The share of a server's time that its background scans may take. */
 const DISCOVERY_SHARE = 0.02;
-/** They take less where they only verify tracking, and during a trace, which receives each of their commands. */
+/**
+ * The smaller share for scans that only verify tracking, and for scans during a trace, which receives each of their
+ * commands.
+ */
 const REDUCED_SHARE = 0.003;
 /** Without tracking, this part of the share goes to the names of known families and rules. */
 const KNOWN_PART = 0.8;
@@ -23,30 +26,30 @@ const LARGE_KEYS = 100_000;
 const CHECKS_FLUSH_KEYS = 10_000;
 /** Users are told that locks may be missing when the last complete pass began longer ago. */
 const DISCOVERY_LATE_MS = 30_000;
-/** The first scan for missed changes comes so many times sooner. */
+/** The first scan for missed changes comes after `verifyEveryMs` divided by this number. */
 const FIRST_VERIFY_SOONER = 6;
-/** While the console is idle, such scans are this many of its checks apart. */
+/** While the console is idle, scans for missed changes are this many idle checks apart. */
 const IDLE_CHECKS_PER_VERIFICATION = 60;
-/** Between two recoveries there is a pause of so many times the duration of the first. */
+/** The pause between two recovery scans, as a multiple of the duration of the first. */
 const PAUSE_FACTOR = 4;
-/** Requests wait only a moment for a reading, so the oldest of so many has gone on without it. */
+/** The most callers that wait for the next reading. Requests wait only briefly, so the oldest has already given up. */
 const WAITING_MAX = 1000;
-/** Two fences and a reading, each with the time limit of a proof. */
+/** The time limit for catching up on one key: two fences and a reading, each with the time limit of a proof. */
 const KEY_WITHIN_MS = 3 * PROOF_WITHIN_MS;
-/** After a failed scan, milliseconds. */
+/** The delay before a failed scan is tried again. */
 const RETRY_MS = 250;
-/** The first scan waits so long for the tracking connection, which would make it start again, milliseconds. */
+/** How long the first scan waits for the tracking connection. If that is confirmed later, the scan must start again. */
 const FEED_WITHIN_MS = 200;
 
 export interface WatchSetup extends ColumnSetup, ElsewhereSetup, Pick<Interest, "familyOf"> {
   /** Other programs use the servers, too. */
   readonly isShared: boolean;
-  /** Between two scans for missed changes, milliseconds. */
+  /** The time between two scans for changes that tracking missed, in milliseconds. */
   readonly verifyEveryMs: number;
   readonly pace: Pace;
   /** Every key is listed, whatever its value. */
   readonly listsEverything?: boolean;
-  /** Set for a command, which reads every key before it answers. */
+  /** Set for a CLI command, which reads every key before it answers. */
   readonly waitsForStatus?: boolean;
   isTraced?(node: string): boolean;
   /** The console has too little CPU time for all its work. */
@@ -57,7 +60,7 @@ export interface WatchSetup extends ColumnSetup, ElsewhereSetup, Pick<Interest, 
 type WatchState =
   /** Changes may have been missed, so a scan is due. `isUrgent`: the scan under way starts again; otherwise another follows it. */
   | { readonly kind: "outdated"; readonly isUrgent: boolean }
-  /** That scan is under way, at full speed. */
+  /** The scan for missed changes is under way, at full speed. */
   | { readonly kind: "recovering" }
   /** Known locks are current. Scans within the budget look for others, since tracking is off or narrowed, or began after the last scan. */
   | { readonly kind: "discovering" }
@@ -86,7 +89,7 @@ export class NodeWatch {
   #verifications = 0;
   #proofAt = Number.NEGATIVE_INFINITY;
   #wake: () => void = () => undefined;
-  /** Oldest first. */
+  /** The callers of `nextReading` that still wait, oldest first. */
   readonly #waiting: { readonly since: number; readonly resolve: () => void }[] = [];
 
   constructor(setup: WatchSetup) {
@@ -211,7 +214,7 @@ export class NodeWatch {
     return this.isFollowing && this.#isRead;
   }
 
-  /** Whether the stored key of a lock is current but for changes under way. */
+  /** Whether tracking keeps the stored key of a lock current, apart from changes that are still under way. */
   isCurrent(resource: string): boolean {
     return this.#isWhole || (!this.#poller.isPending(resource) && this.isReported(resource));
   }
@@ -234,7 +237,7 @@ export class NodeWatch {
     return this.#follower.provedAt ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** The latest one. */
+  /** The latest interruption of tracking; null if there was none. */
   get interruption(): Interruption | null {
     return this.#follower.interruption;
   }
@@ -312,7 +315,10 @@ export class NodeWatch {
     } else await (putsOff ? this.#follower.queue.readLasting() : this.#follower.queue.readAll());
   }
 
-  /** A scan does the same work if the server is small, or is being recovered and holds mostly locks. */
+  /**
+   * Polls the stored locks by name. It is skipped where a scan does the same work: on a small server, and during the
+   * recovery of one that holds mostly locks.
+   */
   async #pollNames(): Promise<void> {
     const { pace, table } = this.#setup;
     const size = this.#size;
@@ -340,12 +346,16 @@ export class NodeWatch {
     return false;
   }
 
-  /** Keeps the continuity of a key for an action. @returns whether each change of the key will be seen */
+  /**
+   * Makes the follower read each change of a key at once, so that an action can tell whether its hold continued.
+   *
+   * @returns whether each change of the key will be seen
+   */
   async watchKey(resource: string): Promise<boolean> {
     return this.isReported(resource) && this.#follower.continuity.watch(resource) && this.catchUpOnKey(resource);
   }
 
-  /** @param since monotonic milliseconds */
+  /** What became of a key on this node since some time. @param since monotonic milliseconds */
   async readKeyFate(resource: string, since: number): Promise<KeyFate> {
     const isCurrent = (await this.catchUpOnKey(resource)) && this.isReported(resource);
     return this.#follower.continuity.findFate(resource, since, isCurrent);
@@ -372,7 +382,12 @@ export class NodeWatch {
     return new Promise((resolve) => this.#waiting.push({ since: this.#setup.clock.now(), resolve }));
   }
 
-  /** @param isRestart the previous scan was abandoned. This one is not: with FLUSHDB on another database every second, no scan would ever end. */
+  /**
+   * Runs one scan, and updates the state.
+   *
+   * @param isRestart the previous scan was abandoned, so this one must not be. Otherwise, with `FLUSHDB` on another
+   * database every second, no scan would ever end.
+   */
   async #pass(isRestart: boolean): Promise<PassEnd> {
     const isRecovery = this.#needsRecovery || this.column.hasReturnedShard;
     if (isRecovery && !this.#isRead) this.#enter({ kind: "recovering" });
@@ -402,7 +417,7 @@ export class NodeWatch {
     return this.#size >= LARGE_KEYS && this.#setup.patterns.all.includes("*");
   }
 
-  /** The first scan, and the one after a gap, are not limited by the budget. */
+  /** Runs the first scan, or the one after a gap. These are not limited to a share of the server's time. */
   async #recover(isRestart: boolean): Promise<PassEnd> {
     const { lockNames, waitsForStatus, listsEverything } = this.#setup;
     const isVoid = (): boolean => this.#isStopped || (this.#isUrgent && !isRestart);
@@ -414,8 +429,9 @@ export class NodeWatch {
   }
 
   /**
-   * Where every key is tracked, this only looks for changes that were not reported. A pass continues after a gap, since
-   * it can take longer than the time between two gaps. Only the next pass then makes the node count as read.
+   * Runs a background scan within its share. Where every key is tracked, it only looks for changes that were not
+   * reported. A pass continues after a gap, since it can take longer than the time between two gaps. Only the next pass
+   * then makes the node count as read.
    */
   async #discover(): Promise<PassEnd> {
     const { lockNames, isTraced, isOverloaded } = this.#setup;
@@ -447,7 +463,10 @@ export class NodeWatch {
     return end;
   }
 
-  /** Without tracking, only a scan finds the new names of known families. Those passes run beside the slow one over all keys. */
+  /**
+   * Repeats scans for the new names of known families, beside the slow pass over all keys. Without tracking, only a
+   * scan finds them.
+   */
   async #scanKnown(share: () => number, isWanted: () => boolean, isOver: () => boolean): Promise<void> {
     while (!isOver()) {
       if (isWanted()) await this.#knownScanner.pass({ share, isVoid: () => isOver() || !isWanted() });
@@ -455,7 +474,7 @@ export class NodeWatch {
     }
   }
 
-  /** Tracking reports a flush of any database, without saying which. */
+  /** Rescans after a flush, unless it was of another database. Tracking reports a flush without saying which. */
   async #checkFlush(): Promise<void> {
     const { master, table } = this.#setup;
     const { keys, shards } = master.status();

@@ -6,12 +6,12 @@ import type { ColumnSetup, NodeColumn } from "./column";
 import { findPrefix } from "./lock-names";
 
 const SAMPLE_MS = 2000;
-/** A sample reads so many keys of one family, of the names that begin alike, and in all. */
+/** The most keys that a sample reads: per family, per group of names with the same first characters, and in total. */
 const READS_MAX = { family: 4, alike: 40, all: 200 };
 const ALIKE_LENGTH = 5;
 /** A sample ends early after so many writes. */
 const WRITES_MAX = 20_000;
-/** A family that only may be locks is not tracked if more of the sampled writes than this have its prefix. */
+/** A candidate family is not tracked if more than this many of the sampled writes have its prefix. */
 const CANDIDATE_WRITES_MAX = 400;
 const CANDIDATES_MAX = 16;
 
@@ -27,7 +27,10 @@ interface Traffic {
 /** Finds new busy families on a server whose tracking is narrowed, by tracking every key for a moment on a second connection. */
 export class WriteSampler {
   readonly #setup: SamplerSetup;
-  /** The prefixes of the families with a value like a lock's. They are tracked, so that their behavior can confirm them. */
+  /**
+   * The prefixes of the candidates: families whose values look like those of locks. They are tracked, so that their
+   * behavior can confirm them.
+   */
   readonly #candidates = new RecentMap<string>(2 * CANDIDATES_MAX);
   prefixes: readonly string[] = [];
   stop: () => void = () => undefined;
@@ -111,7 +114,10 @@ export class WriteSampler {
   }
 }
 
-/** In whole segments. It is longer than the literal start of their family if an early number is constant, as in Django's `:1:report`. */
+/**
+ * The longest common prefix of the names, in whole segments. It is longer than the literal start of their family if an
+ * early number is constant, as in Django's `:1:report`.
+ */
 function findCommonStart(names: readonly string[]): string {
   let start = "";
   for (const segment of names[0]?.split(/(?<=[^a-z\d])/i) ?? []) {

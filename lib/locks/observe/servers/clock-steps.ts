@@ -16,12 +16,18 @@ interface Offset {
 /** Notices that the clock of one node jumps forward. Times are monotonic milliseconds. */
 export class ClockSteps {
   #offset: Offset | null = null;
-  /** The upper bound at some time after `after`, newest last. */
+  /** Recent upper bounds of the offset, oldest first. Each was measured at some time after its `after`. */
   #readings: readonly { readonly most: number; readonly after: number }[] = [];
   #epochOffsetMs: number | null = null;
+  /** Offsets are ignored until this time, because this machine's own clock has stepped. */
   #countsFrom = Number.NEGATIVE_INFINITY;
 
-  /** @param epochOffsetMs see `ViewContext` @returns a step since the last call, and its earliest time */
+  /**
+   * Takes the node's latest clock offset into account.
+   *
+   * @param epochOffsetMs this machine's wall clock minus its monotonic clock
+   * @returns the size and the earliest time of a forward step since the last call; null without one
+   */
   observe(
     { clockOffsetMs, roundTripMs, completeUntil: after }: MasterStatus,
     now: number,

@@ -1,4 +1,5 @@
-// Whether a node has another server than before, and which of its keys that one may have. Times are monotonic milliseconds.
+// Detects that a restart or failover has replaced a node's server, and whether the new server started without keys.
+// Times are monotonic milliseconds.
 
 import type { MasterStatus } from "@/lib/engine/redis";
 
@@ -22,7 +23,7 @@ export function findReplacement(
     return wasRunning || address !== oldAddress ? "failover" : "restart";
   if (status.runId === null && !wasRunning && (status.uptimeMs ?? Number.POSITIVE_INFINITY) < (before.uptimeMs ?? 0))
     return "restart";
-  // A promotion changes the ID, and so does following another primary.
+  // A promotion changes the replication ID, and so does following another primary.
   return (before.replica || status.replica) && before.replicationId !== status.replicationId ? "failover" : null;
 }
 

@@ -8,13 +8,16 @@ const PRIMARIES_MAX = 1000;
 
 type Primary = Pick<MasterStatus, "replicationId" | "formerReplicationId" | "counters">;
 
+/** A replication offset that a primary's status has shown. */
 interface Mark {
   readonly offset: number;
-  /** The offset was last read at this time or later, and first read before the second. */
+  /** The primary still had this offset at this time or later. */
   readonly at: number;
+  /** The primary had reached this offset by this time. */
   readonly reachedBy: number;
 }
 
+/** How much a replica had received from its former primary when it was promoted. */
 export interface Promotion {
   /** The replica received every write before this time. */
   readonly replicatedUntil: number;
@@ -24,9 +27,12 @@ export interface Promotion {
   readonly wasBehind: boolean;
 }
 
-/** The replication offsets of the primaries of one node: one server, or the shards of a Redis Cluster. */
+/**
+ * Records the replication offsets of one node's primaries over time, to date the writes that a failover has lost. A
+ * node has one primary, or one for each shard of a Redis Cluster.
+ */
 export class ReplicationMarks {
-  /** By replication ID, oldest first. */
+  /** The recorded offsets of each replication ID, oldest first. */
   readonly #marks = new Map<string, Mark[]>();
 
   /** @param at the status was read at this time or later */

@@ -2,7 +2,7 @@ import { type HoldRecord, joinGaps, resourceIdOf, type ServerEvent } from "@/lib
 
 const EVENTS_MAX = 200;
 const NAMED_HOLDS_MAX = 100;
-/** The same on another node within this time is one event. */
+/** Events of the same kind on different nodes within this time are merged into one. */
 const MERGE_NODES_MS = 10_000;
 /** A period of evictions ends after this time without one. */
 const EVICTIONS_PAUSE_MS = 5 * 60_000;
@@ -23,7 +23,7 @@ export class ServerEvents {
     return () => this.#listeners.delete(listener);
   }
 
-  /** @returns the ID of the event that it belongs to */
+  /** Records an occurrence on a node. @returns the ID of the event that it starts or is merged into */
   add(kind: ServerEvent["kind"], node: string, at: number): string {
     const last = this.#events.findLast((event) => event.kind === kind);
     if (last !== undefined && belongsTo(last, node, at)) {
@@ -37,7 +37,7 @@ export class ServerEvents {
     return id;
   }
 
-  /** A failover lasts as long as its gap. */
+  /** Adds to a failover the period in which there may have been two masters, and extends the event to its end. */
   noteGap(id: string, gap: NonNullable<ServerEvent["gap"]>): void {
     const event = this.#events.findLast((each) => each.id === id);
     if (event !== undefined)

@@ -8,8 +8,9 @@ import { ReplicationMarks } from "./replication";
 import type { ServerEvents } from "./server-events";
 import type { Upset } from "./upset";
 
+/** The number of disruptions kept of each kind. */
 const UPSETS_MAX = 20;
-/** The status of an active console's node is at most this old. */
+/** The interval of status probes: while the console is active, a node's status is at most this old. */
 const PROBE_MS = 1500;
 /** Sentinels announce a promotion up to this long after it. */
 const ANNOUNCE_MS = 3000;
@@ -19,27 +20,31 @@ const ALWAYS = Number.POSITIVE_INFINITY;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 /**
- * Finds the upsets of one node. Tracking tells when keys may have gone unreported, and the node's status tells why, up to a probe later. Times are
- * monotonic milliseconds.
+ * Detects the disruptions of one node. An interruption of tracking shows when keys may have disappeared without a
+ * report. The node's status shows why, up to one probe later. Times are monotonic milliseconds.
  */
 export class ServerWatch {
-  /** Oldest first. */
+  /** The recent disruptions, in the order of their last update. */
   upsets: readonly Upset[] = [];
   readonly #watch: NodeWatch;
   readonly #failures: Failures;
   readonly #events: ServerEvents;
   readonly #clockSteps = new ClockSteps();
+  /** The status at the previous comparison. */
   #before: Checked | null = null;
   readonly #marks = new ReplicationMarks();
   #interruption: Interruption | null = null;
   /** The latest interruption while nothing explains it, and until when the node was unreachable after it. */
   #unexplained: { readonly upset: Upset; until: number } | null = null;
-  /** A restart or failover that may have kept the keys, until the node has been read again. */
+  /**
+   * A restart or failover that may have kept the keys. `#checkRestart` examines it once the node has been read again.
+   */
   #unchecked: Upset | null = null;
   /** The latest Sentinel failover, and the time in which there may have been two masters. */
   #failover: { readonly event: string; readonly replacedAt: number; readonly from: number; until: number } | null =
     null;
   #epochOffsetMs = 0;
+  /** The earliest time that the disruptions added or changed since the last `observe` affect; infinite without any. */
   #revisedFrom = ALWAYS;
 
   constructor(watch: NodeWatch, events: ServerEvents, failures: Failures) {
@@ -48,7 +53,13 @@ export class ServerWatch {
     this.#events = events;
   }
 
-  /** @param epochOffsetMs see `ViewContext` @returns the earliest time at which a key may have gone for a reason that is only known now */
+  /**
+   * Updates the disruptions from the node's status and its latest interruption.
+   *
+   * @param epochOffsetMs the wall clock minus the monotonic clock
+   * @returns the earliest time at which a key may have disappeared for a reason that is only known now; infinite if
+   * nothing new is known
+   */
   observe(now: number, epochOffsetMs: number): number {
     const status = this.#watch.column.master.status();
     this.#epochOffsetMs = epochOffsetMs;
@@ -72,7 +83,7 @@ export class ServerWatch {
     const { kind, at, unread, prefixes } = interruption;
     const upset = { ...this.#create(kind, at, at), unread, prefixes };
     const counted = this.upsets.find((each) => each.kind === kind && each.unread === null && at - each.to < PROBE_MS);
-    // A reply on another connection can overtake the message.
+    // The probe uses another connection, so it can show a flush before the tracking message arrives.
     if (counted !== undefined) this.#revise({ ...counted, to: at, unread, prefixes }, counted);
     else {
       this.#put(upset);
@@ -94,7 +105,7 @@ export class ServerWatch {
       const old = before.status;
       if (hasGrown(old.flushes, status.flushes) || hasGrown(old.counters?.flushes, counters?.flushes))
         this.#noteFlush(before.checkedAt, now);
-      // Tracking reports such a flush itself.
+      // While tracking is on, it reports a possible flush itself.
       else if (hasGrown(old.possibleFlushes, status.possibleFlushes) && !this.#watch.isFollowing)
         this.#revise(this.#create("flush", before.checkedAt, now));
       if (hasGrown(old.counters?.evictedKeys, counters?.evictedKeys)) this.#noteEvictions(before.checkedAt, now);
@@ -103,7 +114,10 @@ export class ServerWatch {
     this.#followShards(status, checkedAt, now);
   }
 
-  /** A Redis Cluster names a new primary before a probe shows how much that one had received. */
+  /**
+   * Adds to recent failovers which writes a shard's new primary had received. A Redis Cluster names the new primary
+   * before a probe shows that.
+   */
   #followShards({ shards = [] }: MasterStatus, checkedAt: number, now: number): void {
     for (const { replication, covers } of shards) {
       if (replication === undefined) continue;
@@ -147,7 +161,10 @@ export class ServerWatch {
     this.#events.noteGap(event, { from: toEpoch(from), until: toEpoch(failover.until) });
   }
 
-  /** A holder may release before the node is read again. If nothing was deleted by then, a missing key was not loaded. */
+  /**
+   * Checks whether a restart or failover lost the keys. A holder may release before the node is read again, so a
+   * missing key counts as lost only if the new server has deleted nothing by then.
+   */
   async #checkRestart(): Promise<void> {
     const restart = this.#unchecked;
     const { asOf, master } = this.#watch.column;
@@ -165,7 +182,7 @@ export class ServerWatch {
     else if (!isCounted) this.#confirm("flush", this.#create("flush", checkedAt, now), NEVER);
   }
 
-  /** Until the next probe, the evictions are taken to go on. */
+  /** Starts or extends a period of evictions, which is assumed to last until the next probe. */
   #noteEvictions(checkedAt: number, now: number): void {
     const last = this.upsets.findLast(({ kind, to }) => kind === "eviction" && to >= checkedAt);
     const event = this.#addEvent("eviction", now);
@@ -179,6 +196,7 @@ export class ServerWatch {
       : null;
   }
 
+  /** Assigns a cause to a disruption, and records its server event. */
   #confirm(kind: "restart" | "failover" | "flush", upset: Upset, keptUntil: number): Upset {
     const isTotal = kind !== "failover" && keptUntil === NEVER && this.#before?.status.shards === undefined;
     const confirmed = { ...upset, kind, keptUntil, isTotal, event: this.#addEvent(kind, upset.to) };
@@ -195,12 +213,15 @@ export class ServerWatch {
     return { kind, node: this.#watch.column.master.id, from, to, event: null, keptUntil: ALWAYS, unread: null };
   }
 
+  /** Stores a disruption, and makes `observe` report that key losses since its start may have a new explanation. */
   #revise(upset: Upset, replaced?: Upset): void {
     this.#put(upset, replaced);
     this.#revisedFrom = Math.min(this.#revisedFrom, upset.from - PROBE_MS);
   }
 
-  /** Each kind has its own bound, so that the flushes of another database do not push out a restart. */
+  /**
+   * Stores a disruption. Each kind has its own bound, so that flushes of another database do not push out a restart.
+   */
   #put(upset: Upset, replaced?: Upset): void {
     const alike = this.upsets.filter(({ kind, event }) => kind === upset.kind && !event === !upset.event);
     const oldest = alike.length < UPSETS_MAX ? undefined : alike[0];

@@ -1,11 +1,14 @@
 import type { ServerEvent } from "@/lib/contract";
 
-/** Something on one node that may have taken keys away. Times are monotonic milliseconds. */
+/**
+ * An occurrence on one node that may have removed keys: a restart, failover, flush, eviction, clock jump or gap in
+ * tracking. Times are monotonic milliseconds.
+ */
 export interface Upset {
   /** `gap`: changes were not reported, for an unknown reason. `clock`: the server's clock jumped forward. */
   readonly kind: ServerEvent["kind"] | "gap" | "clock";
   readonly node: string;
-  /** It happened between these two. */
+  /** The disruption happened between `from` and `to`. */
   readonly from: number;
   readonly to: number;
   /** The ID of its server event. Null for a gap, a jump of the clock, and a flush that may have been of another database. */
@@ -14,10 +17,16 @@ export interface Upset {
   readonly isTotal?: boolean;
   /** Keys that were written before this time may have survived. */
   readonly keptUntil: number;
-  /** See `Interruption`. Null on a polled node, where any key may have been released just before. */
+  /**
+   * The stored keys whose reported changes were still unread, with the time of each one's last report. Those may have
+   * been released just before. Null without an interruption of tracking, as on a polled node, where any key may have
+   * been.
+   */
   readonly unread: ReadonlyMap<string, number> | null;
+  /** The tracked prefixes, if tracking was narrowed to them. */
   readonly prefixes?: readonly string[] | undefined;
   /** In a Redis Cluster: whether a key is on the shard concerned. */
   readonly covers?: ((resource: string) => boolean) | undefined;
+  /** For `clock`: how far the server's clock jumped. */
   readonly stepMs?: number;
 }

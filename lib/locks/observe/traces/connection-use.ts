@@ -7,14 +7,17 @@ import { RecentMap } from "../../common/recent-map";
 const CONNECTIONS_MAX = 20_000;
 const CLIENTS_MAX = 2000;
 const CONNECTIONS_PER_CLIENT_MAX = 128;
-/** No decision looks further back. */
+/** How long the last use of a connection is remembered. No decision looks further back. */
 const USE_KEPT_MS = 60_000;
 
 export class ConnectionUse {
   readonly #uses = new Map<string, { at: number }>();
   readonly #byClient = new RecentMap<Map<string, number>>(CLIENTS_MAX);
 
-  /** Pools ping the idle connections that they then close, so `PING` is no use. */
+  /**
+   * Records a command as a use of its connection. `PING` does not count, since pools ping the idle connections that
+   * they then close.
+   */
   noteCall({ name, address }: Call, at: number): void {
     if (name === "ping") return;
     const known = this.#uses.get(address);

@@ -18,17 +18,21 @@ const NEWEST_KEPT = 2000;
 const FREE_MS = 5000;
 /** A polled server may take this long to list a new key. */
 const UNLISTED_MS = 60_000;
-/** While fewer keys are followed, there is room for those that only behave like locks. */
+/** While fewer keys are followed, the trace also follows keys whose names and values do not suggest a lock. */
 const SPARE_ROOM = 2000;
 const SUBSCRIPTION = /^s?(un)?subscribe$/;
 
 /** Which keys the later parts want followed, and where their events go. */
 export interface KeyInterest {
-  /** When the key expires that the mirror had before this time; null without one. */
+  /** The expiry time of the key that the mirror had before `at`; null if it had none. */
   findExpiry(resource: string, at: number): number | null;
   isListed(resource: string): boolean;
   isConfirmed(resource: string): boolean;
-  /** Whether a command takes a key that may be a lock. @param hasRoom also one whose name and value do not suggest that */
+  /**
+   * Whether a command acquires a key that may be a lock.
+   *
+   * @param hasRoom if true, keys whose names and values do not suggest a lock count too
+   */
   mayAcquire(resource: string, use: KeyUse, hasRoom: boolean): boolean;
   /** Whether a hold of this name was recorded. */
   hasHolds(resource: string): boolean;
@@ -59,7 +63,7 @@ export class ServerKeys {
     return this.#keys.get(resource);
   }
 
-  /** Drops a call at once unless it concerns a lock. */
+  /** Applies a traced command to the keys that it uses. Keys that cannot be locks are ignored. */
   add(call: Call, at: number): void {
     this.readUntil = at;
     this.showsScripts ||= call.inner.length > 0;
@@ -89,7 +93,11 @@ export class ServerKeys {
     }
   }
 
-  /** Continues from a state of the key that no command explains. @param expiresAt null without a key */
+  /**
+   * Restarts the inference for a key from a state that no command explains.
+   *
+   * @param expiresAt null if the key is absent
+   */
   reset(resource: string, expiresAt: number | null, at: number): void {
     const key = this.#keys.get(resource);
     if (key !== undefined) this.#report(resource, key, at, key.reset(expiresAt, at));

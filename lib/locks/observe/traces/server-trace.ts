@@ -12,9 +12,12 @@ const RETRY_MS: Readonly<Record<WatchEnd["kind"], number>> = {
 };
 /** Each pause is twice as long as the one before, up to this time. A trace that lasts this long resets that. */
 const PAUSE_MS_MAX = 2 * 60_000;
-/** CLIENT LIST takes a server up to 4 µs for each client. A pause of this much for each keeps it under 1 % of its time. */
+/**
+ * The pause after `CLIENT LIST`, per client. The command takes up to 4 µs for each, so it uses under 1 % of the
+ * server's time.
+ */
 const LIST_PAUSE_MS_PER_CLIENT = 0.4;
-/** Long client names make a list large. */
+/** The pause after `CLIENT LIST`, per byte of its reply. Long client names make a list large. */
 const LIST_PAUSE_MS_PER_BYTE = 0.001;
 const TIMEOUT_READ_EVERY_MS = 10_000;
 
@@ -26,6 +29,7 @@ export interface ClientSnapshot {
   readonly hasTracedAddresses: boolean;
   /** When the console's own connection to the server was last found replaced. */
   readonly reconnectedAt: number;
+  /** The server's `timeout` setting, after which it closes idle connections; 0 if it is off or unknown. */
   readonly timeoutMs: number;
   /** The list before this one. */
   readonly previous: Pick<ClientSnapshot, "clients" | "sentAt"> | null;
@@ -53,7 +57,9 @@ export class ServerTrace {
   #listedAt = Number.NEGATIVE_INFINITY;
   #timeout = { ms: 0, readAt: Number.NEGATIVE_INFINITY };
   #reconnectedAt = Number.NEGATIVE_INFINITY;
-  /** Of a connection that sent INFO, as the console's own does. */
+  /**
+   * The traced address of a connection that sent `INFO`, as the console's own does. It is looked up in the client list.
+   */
   #probeAddress = "";
   #hasTracedAddresses = false;
 
@@ -74,7 +80,11 @@ export class ServerTrace {
     this.server = server;
   }
 
-  /** Of two traces that run at once, only the first is followed. @param beforeEnd its keys can still be read then */
+  /**
+   * Creates the listener for a trace. Of two traces that run at once, only the first is followed.
+   *
+   * @param beforeEnd called when the trace ends, while `keys` can still be read
+   */
   listen(beforeEnd?: () => void): CallListener {
     let keys: ServerKeys | null = null;
     const started = (): void => {

@@ -10,7 +10,7 @@ import type { KeyInterest, ServerKeys } from "./server-keys";
 import { ServerTrace } from "./server-trace";
 import type { TracedKey } from "./traced-key";
 
-/** An action waits this long for the trace to reach its reading, and checks at the second interval. */
+/** How long an action waits for the trace to reach its reading, and how often it checks. */
 const CATCH_UP_MS_MAX = 500;
 const CATCH_UP_STEP_MS = 1;
 
@@ -40,7 +40,10 @@ export class ServerTraces {
     this.#createInterest = createInterest;
   }
 
-  /** Follows restarts, failovers and new shards. A replica has only the connection of its primary. */
+  /**
+   * Updates the traces after restarts, failovers and new shards. Replicas are not traced, since they see only the
+   * connection of their primary.
+   */
   update(): void {
     const before = this.all;
     this.all = this.#masters.flatMap((master, index) =>
@@ -86,7 +89,11 @@ export class ServerTraces {
     this.findKey(node, resource)?.keys.reset(resource, earliestEnd(reading), this.#clock.now());
   }
 
-  /** A trace lags. @returns whether the trace of a key has shown every command until now */
+  /**
+   * Waits briefly for the trace of a key, which lags behind the server.
+   *
+   * @returns whether it has shown every command until now
+   */
   async catchUp(node: string, resource: string): Promise<boolean> {
     const clock = this.#clock;
     const now = clock.now();
@@ -113,7 +120,9 @@ export class ServerTraces {
     return this.all.find((trace) => trace.node === node && trace.server.id === serverId);
   }
 
-  /** Where a key has moved to another shard, the one that saw it last. */
+  /**
+   * Finds the running trace that follows a key. If the key has moved between shards, it is the trace that saw it last.
+   */
   findKey(node: string, resource: string): FoundKey | undefined {
     let found: FoundKey | undefined;
     for (const trace of this.all) {

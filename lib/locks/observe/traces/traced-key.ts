@@ -1,5 +1,5 @@
 // Infers the effect of each traced command on one key, and reports it as events. Times are monotonic milliseconds,
-// except in the model.
+// except in the `KeyModel`, which simulates the key on the server's clock.
 
 import { setBounded } from "@/lib/contract";
 import {
@@ -20,7 +20,10 @@ import type { KeyEvent } from "./key-events";
 import { type ThreadWait, ThreadWaits } from "./thread-waits";
 
 const REMEMBERED_MAX = 32;
-/** So many renewals can arrive between a reading and the trace's catching up. */
+/**
+ * The number of earlier expiry times kept, since renewals can arrive between a reading and the trace catching up with
+ * it.
+ */
 const EXPIRIES_MAX = 8;
 /** A server reads its clock once for many commands, so an attempt this close to an expiry may have had either result. */
 const EXPIRY_ERROR_MS = 25;
@@ -80,6 +83,10 @@ export class TracedKey {
   #expiredAt = Number.NEGATIVE_INFINITY;
   #refusedNearExpiry: readonly KeyUse[] = [];
   #isKnownAbsent = false;
+  /**
+   * When a command last deleted the key that the model had. `#removedAt` also counts unconditional deletes of a key
+   * that the model lacked.
+   */
   #deletedAt = Number.NEGATIVE_INFINITY;
   /** When a command last deleted it, did something unknown to it, counted in it, or set its value. */
   #removedAt = Number.NEGATIVE_INFINITY;
@@ -149,7 +156,7 @@ export class TracedKey {
     return this.#countedAt > since ? "counted" : null;
   }
 
-  /** Continues from a state that no command explains. @param expiresAt null without a key */
+  /** Restarts the model from a state that no command explains. @param expiresAt null if the key is absent */
   reset(expiresAt: number | null, at: number): KeyEvent[] {
     const first = expiresAt === null ? null : { values: [], expiresAt: expiresAt + this.#offsetMs };
     this.#model = new KeyModel(first, REMEMBERED_MAX);
@@ -159,7 +166,11 @@ export class TracedKey {
     return first === null ? [{ kind: "gap" }] : [{ kind: "gap" }, { kind: "found", values: [] }];
   }
 
-  /** No command marks an expiry. @param readUntil the trace has shown every command until then */
+  /**
+   * Reports the key's expiry once it has passed, since no command marks it.
+   *
+   * @param readUntil the trace has shown every command until this time
+   */
   expire(readUntil: number): KeyEvent[] {
     const { expiresAt } = this;
     if (this.#existsSince === null || expiresAt === null || readUntil <= expiresAt + EXPIRY_ERROR_MS) return [];
@@ -171,7 +182,12 @@ export class TracedKey {
     this.#roles.retries?.forgetOld(now);
   }
 
-  /** @param use dated by the server's clock @param at the same moment on the console's */
+  /**
+   * Applies one command's use of the key, and returns its events.
+   *
+   * @param use dated by the server's clock
+   * @param at the same moment on the console's clock
+   */
   add(use: KeyUse, at: number): KeyEvent[] {
     this.#offsetMs = use.at - at;
     this.usedAt = at;
@@ -262,7 +278,7 @@ export class TracedKey {
     for (const rival of rivals) events.push(describeRace(rival));
   }
 
-  /** The expiry times are on the server's clock. */
+  /** Reports a change of the expiry. `before` and `after` are expiry times on the server's clock. */
   #reportTtl(use: KeyUse, before: number, after: number, events: KeyEvent[]): void {
     if (this.#expiries.push(before) > EXPIRIES_MAX) this.#expiries.shift();
     const rewritten = use.effects.find(({ kind }) => kind === "update")?.value;
