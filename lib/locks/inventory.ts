@@ -35,21 +35,28 @@ import { PageFeed, type PageView, pageOf } from "./query/page";
 /** How long the start waits for the first scans. */
 const FIRST_READING_MS_MAX = 2000;
 
-/** The entrance to lib/locks, for one cluster. Its methods answer about all locks, and its fields about the rest. */
+/**
+ * The public interface of lib/locks, for one cluster. Its methods start and stop the loop, and list locks, issues,
+ * families and clients. Its fields expose other parts of the module, such as the lookup of a single lock.
+ */
 export class Inventory {
   readonly lookup: LockLookup;
   readonly names: KnownNames;
   readonly keys: KeyHistory;
+  /** Exchanges records with the database and the audit log. */
   readonly record: RecordExchange;
   readonly freshness: CatchUp;
   readonly shared: SharedWork;
   readonly scheduler: Parts["scheduler"];
+  /** How complete and how current the list of locks is. */
   readonly progress: Parts["progress"];
   readonly clients: Parts["clients"];
   readonly tracing: Pick<Parts["tracing"], "describe" | "listen">;
   readonly serverEvents: Pick<Parts["serverEvents"], "list" | "onLoss">;
+  /** How late the timers of this process have been. */
   readonly ownDelay: Pick<Parts["delay"], "gap" | "recentMs">;
   readonly values: Pick<LockStore["holds"]["values"], "find">;
+  /** What traces have concluded about each lock. */
   readonly conclusions: LockStore["conclusions"];
   readonly traces: Pick<LockStore["traces"], "listBlocking">;
   /** The family of a name, or the present family of a stored pattern. */
@@ -110,7 +117,11 @@ export class Inventory {
     this.#loop.stop();
   }
 
-  /** Calls back with each difference. @returns unsubscribes */
+  /**
+   * Calls the listener with each published batch of changes to the locks.
+   *
+   * @returns a function that unsubscribes
+   */
   subscribe(listener: (difference: LockDifference) => void): () => void {
     this.freshness.noteRequest();
     return this.#parts.publisher.subscribe(listener);
@@ -142,13 +153,13 @@ export class Inventory {
     return { readAt: context.readAt, locks, total, scan: this.progress.scan() };
   }
 
-  /** The rows of one page; call `next` after each difference. */
+  /** Creates a feed of changes for one page of the list. Call its `next` whenever `subscribe` reports changes. */
   follow(view: PageView): PageFeed {
     const context = (): ViewContext => this.#prepareList(view, this.freshness.context());
     return new PageFeed(this.#parts.store, view, { context, scan: () => this.progress.scan() });
   }
 
-  /** Those of these locks that are listed, as they were last read. */
+  /** The given locks as they were last read, without those that are not listed. */
   findListed(resources: readonly string[], reader?: Reader): LockState[] {
     const { store } = this.#parts;
     const context = this.freshness.context();
@@ -192,7 +203,10 @@ export class Inventory {
     return this.#parts.options.waitsForStatus ? this.#decideClients(isWanted) : this.freshness.catchUpOnClients();
   }
 
-  /** Right after the start, some locks still wait for their second reading. */
+  /**
+   * For a CLI command: polls until the wanted clients have a status. It catches up on the locks first, since right
+   * after the start some still wait for their second reading.
+   */
   async #decideClients(isWanted: (client: Client) => boolean): Promise<void> {
     await this.freshness.freshen();
     await this.clients.decide(isWanted);

@@ -1,29 +1,34 @@
 import TinyQueue from "tinyqueue";
 
-/** Something that time alone changes. */
+/** An entry of `DueHeap`: a result that becomes outdated at a known time, even if no event occurs. */
 export interface Due {
   /** Monotonic milliseconds; infinite = never. */
   readonly nextChangeAt: number;
-  /** False as soon as another one has taken its place. */
+  /** False once a newer entry has replaced this one. */
   readonly isCurrent: boolean;
 }
 
-/** Replaced entries are removed when there may be as many as current ones, from this number of entries on. */
+/** Replaced entries are removed when the heap exceeds twice the number of current entries by this margin. */
 const SWEPT_MIN = 1024;
 
-/** What time changes, the next one first. */
+/** A priority queue of entries, ordered by `nextChangeAt`. Replaced entries are removed lazily. */
 export class DueHeap<Entry extends Due> {
   #heap = new TinyQueue<Entry>([], byTime);
   #sweptAbove = SWEPT_MIN;
 
-  /** One that nothing but an event can change is not kept. */
+  /** Ignores an entry that is never due. */
   add(entry: Entry): void {
     if (!Number.isFinite(entry.nextChangeAt)) return;
     this.#heap.push(entry);
     if (this.#heap.length > this.#sweptAbove) this.#sweep();
   }
 
-  /** Call when an entry ends without a successor, so that it is not kept until its time. @param left at most so many are current */
+  /**
+   * Removes outdated entries if there are many. Call it when an entry ends without a replacement, so that the entry
+   * does not stay in memory until it is due.
+   *
+   * @param left an upper bound on the number of current entries
+   */
   shrinkTo(left: number): void {
     if (this.#heap.length > 2 * left + SWEPT_MIN) this.#sweep();
   }

@@ -1,6 +1,6 @@
 import type { Clock } from "@/lib/engine/core";
 
-/** The parts of the loop. Without one that is `isVital`, locks may be missing or outdated. */
+/** The parts of the loop that can fail separately. While one with `isVital` fails, locks may be missing or outdated. */
 const PARTS = {
   reading: { task: "reading keys", isVital: true },
   assessment: { task: "assessing locks", isVital: true },
@@ -14,7 +14,7 @@ const PARTS = {
 
 export type FailureArea = keyof typeof PARTS;
 
-/** Failed work is tried again well within this time, so a failure that has not recurred by then is over. */
+/** How long a failure counts as current. Failed work is retried well within this time, so a lasting failure recurs. */
 const LASTS_MS = 10_000;
 const LOG_EVERY_MS = 60_000;
 
@@ -47,7 +47,7 @@ export class Failures {
     }
   }
 
-  /** Never rejects. */
+  /** Waits for the work and records its failure, if any. Never rejects. */
   async settle(part: FailureArea, work: Promise<unknown>): Promise<void> {
     await work.catch((error) => this.note(part, error));
   }
@@ -57,7 +57,10 @@ export class Failures {
     return this.#listCurrent().some((part) => PARTS[part].isVital);
   }
 
-  /** Leaves out the error's text, which may name a key that the reader must not see. */
+  /**
+   * A message about the current failures; undefined if there are none. It leaves out the error's text, which may name a
+   * key that the reader must not see.
+   */
   describe(): string | undefined {
     const tasks = this.#listCurrent().map((part) => PARTS[part].task);
     if (tasks.length === 0) return undefined;

@@ -3,7 +3,7 @@ import type { Clock } from "@/lib/engine/core";
 import { sleep } from "./timing";
 
 /**
- * Work that can wait for an operator.
+ * The classes of work that yield to urgent requests.
  *
  * - changes: reading and assessing the locks that have changed
  * - background: lists and streams, polls of clients and waiters, statistics and discovery
@@ -19,7 +19,7 @@ const HOLD_MS_MAX = 3000;
 /** Other work keeps this share of the time, however many urgent requests a script sends. */
 const OTHER_SHARE_MIN = 0.25;
 
-/** Beyond this number, work goes on without waiting. The API then refuses what exceeds its own limits. */
+/** With this many callers queued, `waitForTurn` no longer waits. The API then refuses what exceeds its own limits. */
 const WAITERS_MAX = 5000;
 
 /** The kind of all work that is not a request. */
@@ -31,14 +31,17 @@ interface Waiter {
 }
 
 /**
- * Decides what waits while the process is short of CPU. Urgent requests never wait. Other work waits until they have ended, and then
- * goes on one piece for each turn of the event loop, with the two priorities taking turns. Node.js accepts only one connection in a
- * turn, and an action needs dozens of turns, so both depend on short ones.
+ * Decides what waits while the process is short of CPU. Urgent requests never wait. Other work waits until they have
+ * ended, and then resumes one caller per turn of the event loop, alternating between the two priorities. This keeps the
+ * turns short, which matters because Node.js accepts only one connection per turn, and an action needs dozens of turns.
  */
 export class Scheduler {
   readonly #clock: Clock;
   readonly #isShortOfCpu: () => boolean;
-  /** A queue for each kind of work, in the order of their next turns, so that a hundred scripts do not delay one page. */
+  /**
+   * For each priority, one queue per kind of work. The queues are served round-robin, so that a hundred API requests of
+   * one kind do not delay a page's request of another.
+   */
   readonly #queues: Readonly<Record<Priority, Map<string, Waiter[]>>> = { changes: new Map(), background: new Map() };
   #lastServed: Priority = "background";
   #waiters = 0;
@@ -54,7 +57,11 @@ export class Scheduler {
     this.#isShortOfCpu = isShortOfCpu;
   }
 
-  /** Call it before a piece of work. With enough CPU, it does not wait. @param kind of a request: equal ones share a queue */
+  /**
+   * Call it before a piece of work. With enough CPU, it does not wait.
+   *
+   * @param kind the kind of request; requests of one kind share a queue
+   */
   async waitForTurn(priority: Priority, kind: string = OWN_WORK): Promise<void> {
     if (this.#isShortOfCpu() && this.#waiters < WAITERS_MAX) await this.#enqueue(priority, kind);
   }

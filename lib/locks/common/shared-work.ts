@@ -3,17 +3,18 @@ import { sleep } from "./timing";
 
 /** The longest pause between two runs for concurrent callers. */
 const PAUSE_MS = 500;
-/** Each run is charged this many times its duration, and at least one pause. */
+/** Rate limit: each run uses up a time budget of this many times its duration, and at least `PAUSE_MS`. */
 const CHARGE_FACTOR = 10;
-/** There is no pause until the charges are this far ahead of the clock. */
+/** The size of that budget, which refills as time passes. Runs follow without a pause until it is used up. */
 const BURST_MS = 10_000;
-/** From this many keys on, those without a caller are forgotten. */
+/** Once this many different requests are known, those without a waiting caller are forgotten. */
 const KEYS_MAX = 500;
 
 /**
- * Runs `work` once at a time. Each call gets a run that begins after it, so a caller sees its own earlier action.
+ * Wraps `work` so that its runs never overlap and concurrent calls share one. Each call gets a run that begins after
+ * the call, so a caller sees its own earlier action.
  *
- * @param wait precedes each run. All calls until its end share that run.
+ * @param wait awaited before each run. All calls made until it resolves share that run.
  */
 export function shareRuns<Result>(work: () => Promise<Result>, wait?: () => Promise<void>): () => Promise<Result> {
   let running: Promise<Result> | null = null;

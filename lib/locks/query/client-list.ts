@@ -61,6 +61,7 @@ function summarize({ view, info, statusReason, waits, omittedWaits }: Client, he
   };
 }
 
+/** Sort key: clients that hold or wait come first, worst status first. Idle clients follow, best status first. */
 function rank({ status, holds, waits }: ClientSummary): number {
   const place = WORST_FIRST.indexOf(status);
   return holds + waits > 0 ? place : 2 * WORST_FIRST.length - place;

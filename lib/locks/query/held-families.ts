@@ -17,24 +17,24 @@ export interface HeldFamily
       FamilySummary,
       "family" | "held" | "problems" | "worst" | "status" | "severity" | "oldestSince" | "isAgeLowerBound"
     > {
-  /** The median of its normal holds, which stuck ones do not change. */
+  /** The median duration of the family's normal holds, which excludes stuck ones; null without a baseline. */
   readonly normalMs: number | null;
   readonly oldestResource: string | undefined;
-  /** Those with the worst issues first, then the oldest. */
+  /** The names of some of its locks: those with the worst issues first, then the oldest. */
   readonly resources: readonly string[];
 }
 
 /** Groups the confirmed locks by family. */
 export class HeldFamilies {
   readonly #store: LockStore;
-  /** A family of short locks is free most of the time. */
+  /** The last known library and purpose of each family, since a family of short locks is free most of the time. */
   readonly #traits = new RecentMap<Traits>(REMEMBERED_MAX);
 
   constructor(store: LockStore) {
     this.#store = store;
   }
 
-  /** Also the families that were held at an earlier call, with a count of 0. */
+  /** One summary for each family. Families that were held only at an earlier call are included, with a count of 0. */
   summarize(nodes: readonly string[], context: ViewContext): HeldFamily[] {
     const { rows, holds } = this.#store;
     this.#store.assessFreeLocks(nodes, context);

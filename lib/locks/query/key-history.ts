@@ -20,14 +20,20 @@ interface KeyHistorySetup {
 /** What a force-expire or a revoke needs to know about the past of a lock's keys. */
 export class KeyHistory {
   readonly #setup: KeyHistorySetup;
-  /** A command is meant to watch keys only from its start, and a console always. Monotonic milliseconds. */
+  /**
+   * The monotonic time from which this process is expected to have watched keys: the start of a CLI command, or
+   * negative infinity for a console server. `readKeyFate` reports a gap since an earlier time as `unwatched`.
+   */
   watchesFrom = Number.POSITIVE_INFINITY;
 
   constructor(setup: KeyHistorySetup) {
     this.#setup = setup;
   }
 
-  /** The monotonic time of some age. The own clock is read first, so that a pause of the process can only make that time earlier. */
+  /**
+   * Converts an age to a monotonic time. The clock is read before the age is measured, so that a pause of the process
+   * can only make the result earlier.
+   */
   dateBack(measureAgeMs: () => number): number {
     return this.#setup.clock.now() - measureAgeMs();
   }
@@ -51,7 +57,10 @@ export class KeyHistory {
     return this.#setup.traces.catchUp(node, resource);
   }
 
-  /** The count of a reentrant lock that its holder keeps entering and leaving without a release; null for any other lock. */
+  /**
+   * The state of a reentrant lock's count, if it keeps rising and falling without reaching zero; otherwise null.
+   * `isAtRest` means that the count is at its lowest recent level.
+   */
   findCyclingCount(node: string, resource: string): { readonly changedAt: number; readonly isAtRest: boolean } | null {
     const { holders, clock } = this.#setup;
     const count = holders.findCyclingCount(node, resource);
@@ -65,7 +74,11 @@ export class KeyHistory {
     return Math.max(0, earliestEnd(key) - this.#setup.clock.now());
   }
 
-  /** What the keys of one lock have in common where each node has another owner for it, also by unreachable nodes. */
+  /**
+   * Some libraries write a different owner on each node for one lock. This returns the part that those owners share
+   * (`Recognition.group`) for the key with this fingerprint, even if its node is now unreachable; null if there is
+   * none.
+   */
   lastKnownGroup(resource: string, fingerprint: string): string | null {
     const { store, mirror } = this.#setup;
     const shown = store.statesOf(resource).map(({ key }) => key);
@@ -74,9 +87,10 @@ export class KeyHistory {
   }
 
   /**
-   * How long a token's holder may still rely on the lock, whatever became of its keys, milliseconds; null if its past is not known.
+   * How long a token's holder may still rely on the lock, whatever became of its keys, in milliseconds; null if the
+   * lock's past is not known.
    *
-   * @param fingerprint also that of one node, where each has another owner for the lock
+   * @param fingerprint the lock's fingerprint, or that of one node if the library writes a different owner on each
    */
   promisedForMs(resource: string, fingerprint: string): number | null {
     const { store, clock } = this.#setup;

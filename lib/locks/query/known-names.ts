@@ -30,7 +30,10 @@ export class KnownNames {
     return this.#store.holds.table.listConfirmed();
   }
 
-  /** Whether only its cycles confirm a lock, or would if it were held. */
+  /**
+   * Whether the proof `cycles` is what confirms this lock. For a name that is not listed: whether that proof would
+   * confirm it if it were held.
+   */
   isConfirmedByCycles(resource: string): boolean {
     const { rows, holds } = this.#store;
     const row = rows.all.get(resource);
@@ -44,9 +47,10 @@ export class KnownNames {
   }
 
   /**
-   * Which keys someone may see. The present rules decide, also for what was recorded before them.
+   * Creates a filter for the keys that a reader may see. The current rules apply, also to older records.
    *
-   * @param unlisted what a name counts as that is not listed now. Records are of confirmed locks.
+   * @param unlisted how to treat a name that is not listed now. The default suits stored records, which are about
+   * confirmed locks.
    */
   createKeyFilter(reader: Reader, unlisted: KeyStanding = "confirmed"): KeyFilter {
     return (resource) => this.maySee(reader, resource, this.#store.rows.all.get(resource)?.certainty ?? unlisted);

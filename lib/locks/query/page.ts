@@ -33,10 +33,10 @@ interface Rows {
 }
 
 /**
- * The page of the published locks that a query names, as of `context`.
+ * Returns the page of published locks that a query asks for, as of `context`.
  *
- * A lock that is there from the first page to the last is on exactly one of them, whatever becomes of it meanwhile. An offset names a
- * place, whatever stands there.
+ * When paging by cursor, a lock that stays listed throughout appears on exactly one page, even if its sort key changes.
+ * An offset gives no such guarantee: it is a position in the current list.
  *
  * @throws AppError invalid_request for a cursor of another query, or of an order that is no longer kept
  */
@@ -61,7 +61,10 @@ function countExcluded({ rows }: LockStore, listing: Listing, context: ViewConte
   });
 }
 
-/** Where no lock ever changes its place, the last resource of a page tells any console where the next one begins. */
+/**
+ * Pages through an order in which no lock ever changes its position. The cursor holds the last name of the page, so any
+ * console can continue from it.
+ */
 function steadyPage(rows: readonly LockRow[], query: LocksQuery, order: Order): Rows {
   const { cursor, offset = 0, limit } = query;
   const after = cursor === undefined ? null : readLastName(cursor, rows, query);
@@ -71,7 +74,7 @@ function steadyPage(rows: readonly LockRow[], query: LocksQuery, order: Order): 
   if (last === undefined || start + page.length >= rows.length) return { page, nextCursor: null };
   const whole = cursorOf(order.name, hashListing(query), last);
   if (whole.length <= CURSOR_MAX) return { page, nextCursor: whole };
-  // Half of a number would sort elsewhere.
+  // Drop trailing digits, since a truncated number would sort at a different position.
   const prefix = last.slice(0, CURSOR_NAME_MAX).replace(/\d+$/, "");
   return { page, nextCursor: cursorOf(order.name, hashListing(query), prefix, hashName(last)) };
 }
@@ -79,7 +82,7 @@ function steadyPage(rows: readonly LockRow[], query: LocksQuery, order: Order): 
 /** The name after which a page begins. A cursor has only the beginning and the hash of a very long one. */
 function readLastName(cursor: string, rows: readonly LockRow[], query: LocksQuery): string {
   const [sort, listing, name, nameHash] = listIn(cursor);
-  // Before 0.7, the cursor of an unfiltered list had the name in both places.
+  // Also accept the older cursor of an unfiltered list, which has the name in place of the listing's hash.
   const isSameList = listing === hashListing(query) || (isWhole(query) && listing === name);
   if (sort !== query.sort || !isSameList || typeof name !== "string")
     throw cursorRefused("it belongs to another query");
@@ -94,7 +97,10 @@ function hashName(resource: string): string {
   return hash("sha256", Buffer.from(resource, "utf16le"));
 }
 
-/** Every other order is kept from page to page, by this console. */
+/**
+ * Pages through an order in which locks can move. This console stores the order in `KeptOrders`, and the cursor holds
+ * its ID and a position in it.
+ */
 function keptPage(store: LockStore, rows: readonly LockRow[], query: LocksQuery, context: ViewContext): Rows {
   const { cursor, offset = 0, limit } = query;
   const { keptOrders } = store.rows;
@@ -106,7 +112,7 @@ function keptPage(store: LockStore, rows: readonly LockRow[], query: LocksQuery,
   }
   const [id, from] = listIn(cursor);
   const order = typeof id === "string" ? keptOrders.follow(id, listing, rows, context.now) : undefined;
-  // From a place that is none, such as one far below 0, the search below would not end.
+  // With an invalid position, such as a large negative number, the loop below would not end.
   if (order === undefined || typeof from !== "number" || !Number.isInteger(from) || from < 0) {
     const minutes = IDLE_MS_MAX / 60_000;
     throw cursorRefused(
@@ -139,6 +145,7 @@ function cursorRefused(why: string): AppError {
   });
 }
 
+/** Decodes a cursor into its parts; empty if it is malformed. */
 function listIn(cursor: string): readonly unknown[] {
   try {
     const parsed: unknown = JSON.parse(Buffer.from(cursor, "base64url").toString("utf8"));
@@ -148,7 +155,10 @@ function listIn(cursor: string): readonly unknown[] {
   }
 }
 
-/** Rows that have left the page are followed until so many times as many as it has were shown: a page may keep them in place. */
+/**
+ * A feed tracks up to this many pages' worth of rows, including rows that have left its page, since the browser may
+ * still show those.
+ */
 const REMEMBERED_PAGES = 2;
 
 /** What a page shows of the list. */
@@ -162,18 +172,18 @@ export interface PageView extends Listing {
 type Difference = StreamEvents["locks"];
 
 /**
- * The rows of one page as they were sent, and so what has changed since.
+ * Remembers which rows of one page were sent to the browser, and computes what has changed since.
  *
- * There is no queue: a page that reads slowly gets all changes since its last read in one difference. So its cost is bounded by the rows that
- * it shows.
+ * There is no queue: a slow reader gets all changes since its last read in one difference. So the cost is bounded by
+ * the number of rows shown.
  */
 export class PageFeed {
   readonly #store: LockStore;
   readonly #view: PageView;
   readonly #source: { context(): ViewContext; scan(): Scan };
-  /** Version of each lock as it was sent; those that left the page first. */
+  /** The version last sent of each lock, by name. Locks that have left the page come first, and are forgotten first. */
   readonly #sent = new Map<string, number>();
-  /** The rows of the last page. */
+  /** The names that were on the page or watched at the last update. */
   #shown: ReadonlySet<string> = new Set();
   #sentPage = "";
   #sentScan = "";
@@ -267,6 +277,7 @@ export class PageFeed {
   }
 }
 
+/** The sum of a page's `counts`. */
 function allOf({ counts }: PageNow): number {
   return Object.values(counts).reduce((sum, count) => sum + count, 0);
 }

@@ -13,24 +13,34 @@ export interface Command {
 /** One command of one connection. */
 export interface Call extends Command {
   readonly address: string;
-  /** Milliseconds since the start of the trace, and the same moment as the server's Unix time. */
+  /**
+   * When the server ran it, in milliseconds since the start of the trace. `serverAt` is the same moment in Unix time.
+   */
   readonly at: number;
   readonly serverAt: number;
-  /** The same number for all calls of one transaction, and another one for every other call. */
+  /** A transaction ID: the calls from MULTI to EXEC share one, and every other call has its own. */
   readonly unit: number;
-  /** What it ran, if it is a script. */
+  /** The commands that a script ran; empty for any other call. */
   readonly inner: Command[];
   /** It ran more commands than `inner` has. */
   isTruncated: boolean;
 }
 
-/** Kvrocks prints a namespace in place of the database, and only the commands that its user may see. */
+/**
+ * Matches the time, database and client address that begin a line. Kvrocks prints a namespace in place of the database,
+ * and only the commands that its user may see.
+ */
 const HEADER = /^\+?([\d.]+) \[(\S+) (.{1,200}?)\] $/;
 const INNER_BYTES_MAX = 512 * 1024;
-/** The server buffers what the console has not read. A short stall is no backlog, so the bytes count too. */
+/**
+ * The reader has fallen behind once more than `LATE_BYTES_MAX` in a row arrive later than this. Delay alone is not
+ * enough, since a short stall leaves little for the server to buffer.
+ */
 const LATE_MS = 1000;
 const LATE_BYTES_MAX = 2 ** 20;
-/** Clocks drift and step, so their difference is that of the last two such periods. */
+/**
+ * The offset to the server's clock is measured over the last two periods of this length, since clocks drift and jump.
+ */
 const OFFSET_PERIOD_MS = 30_000;
 const NAME_LENGTH_MAX = 200;
 /** The SHA-1 of each script with which a console reads keys. */
@@ -61,7 +71,7 @@ export function unescapeBytes(printed: string): Bytes {
   );
 }
 
-/** For text that is kept: a substring would keep its whole chunk of input in memory. */
+/** Copies a string that will be stored. A substring would keep its whole chunk of input in memory. */
 export function copy(text: Bytes): Bytes {
   return Buffer.from(text, "latin1").toString("latin1");
 }
@@ -75,7 +85,7 @@ export class CallReader {
   readonly #database: number;
   readonly #isDragonfly: boolean;
   readonly #onCall: (call: Call) => void;
-  /** Some servers do not print the commands of a script. */
+  /** True once the server has printed a command from inside a script. Some servers never do. */
   showsScripts = false;
   /** Kvrocks prints the commands of a script as those of its client, without the call. */
   hidesScriptCalls = false;
@@ -83,7 +93,7 @@ export class CallReader {
   readonly names = new Map<string, string>();
   /** The size of the lines so far, without those of consoles. */
   applicationBytes = 0;
-  /** Of this console's connections. Other consoles are known by their name and their scripts. */
+  /** The addresses of this console's connections. Other consoles are recognized by their name and their scripts. */
   ownAddresses: Pick<ReadonlySet<string>, "has"> = new Set();
   #isConsoleCall = false;
   #script: Call | null = null;
@@ -113,7 +123,12 @@ export class CallReader {
     return this.#lateBytes > LATE_BYTES_MAX;
   }
 
-  /** @param receivedAt since the start of the trace. Only the first dates the calls, since lines can arrive late. */
+  /**
+   * Parses one line, and reports each call that is now complete.
+   *
+   * @param receivedAt milliseconds since the start of the trace. Only that of the first line sets the calls' `at`,
+   * since later lines can arrive late.
+   */
   add({ head, words, bytes }: MonitorLine, receivedAt: number): void {
     // Upstash sends bulk strings, whose length is on a line of its own.
     if (head.startsWith("$")) return;
@@ -151,7 +166,7 @@ export class CallReader {
     else this.#onCall(call);
   }
 
-  /** A time of the server on the clock of `receivedAt`, as the quickest of the recent lines show it. */
+  /** Converts a server time to the clock of `receivedAt`, using the offset of the least delayed recent line. */
   toOwnTime(serverAt: number): number {
     return serverAt - Math.max(this.#offset.current, this.#offset.previous);
   }
@@ -186,7 +201,7 @@ export class CallReader {
     return 1000 * Number(seconds) + Number(microseconds) / 1000;
   }
 
-  /** The last script has no more commands. */
+  /** Reports the pending script call, if any. Call it when no more of the script's commands can follow. */
   end(): void {
     if (this.#script !== null) this.#onCall(this.#script);
     this.#script = null;

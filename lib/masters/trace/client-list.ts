@@ -36,7 +36,7 @@ export class ClientList {
     return this.#clients.size;
   }
 
-  /** Of the application's connections. */
+  /** The addresses of all connections except those of consoles. */
   listAddresses(): Iterable<string> {
     return [...this.#clients.keys()].filter((address) => !this.#consoleAddresses.has(address));
   }
@@ -72,7 +72,7 @@ function parseClient(line: string): ListedClient {
   };
 }
 
-/** No value contains a space. */
+/** The value of `name=` in a line of CLIENT LIST, where no value contains a space; empty if the field is missing. */
 function readField(line: string, name: string): string {
   const at = line.startsWith(`${name}=`) ? 0 : line.indexOf(` ${name}=`) + 1 || line.length;
   const end = line.indexOf(" ", at);

@@ -2,6 +2,7 @@
 
 import type { Command } from "./calls";
 
+/** What one command does to one key, as far as its arguments show. */
 export interface Effect {
   readonly key: string;
   /**
@@ -34,9 +35,9 @@ export interface Effect {
   readonly ttlMs?: number;
   /** The options NX, XX, GT and LT of an expiry, in lower case. */
   readonly ttlConditions?: readonly string[];
-  /** The server does not act on this value. */
+  /** The command does nothing if the key has this value (IFNE). */
   readonly unless?: string;
-  /** The server acts only on this value; `true` if it compares a digest. */
+  /** The command acts only if the key has this value (as with IFEQ); `true` if it compares a digest (IFDEQ). */
   readonly only?: string | true;
   /** The lock is this field of a hash. */
   readonly field?: string;
@@ -75,7 +76,10 @@ const expireIn =
     ttlConditions: ["nx", "xx", "gt", "lt"].filter((name) => readOption(options, name) !== undefined),
   });
 
-/** By names, separated by spaces. Any other command is an unknown write to its first argument. */
+/**
+ * The parser for each command. A key lists command names, separated by spaces. Any other command counts as an unknown
+ * write to its first argument.
+ */
 const TABLE: Readonly<Record<string, Parse>> = {
   set([key = "", value, ...options], now) {
     const only = readCondition(options);

@@ -10,37 +10,39 @@ export interface Snapshot {
   readonly expiresAt: number;
 }
 
-/** The time for which the key had one holder, or one group of them. */
+/** One hold as the model infers it: a period in which the key had one holder, or one group of shared holders. */
 export interface Tenure {
   readonly from: number;
   /** Its expiry, or when it was deleted. */
   until: number;
   isDeleted: boolean;
-  /** The next hold began without a deletion of this one. */
+  /** The next hold began although this one was not deleted: it expired or was overwritten. */
   isLapsed: boolean;
+  /** The previous hold has `isLapsed` set. */
   readonly followsLapse: boolean;
   readonly values: Set<string>;
   /** The connections that acquired or renewed it. */
   readonly addresses: Set<string>;
 }
 
+/** The inferred outcome of one use of the key, and the hold that it concerns. */
 export interface Step {
   /** `missed`: a release or renewal came when the key was gone or had another holder. */
   readonly kind: "acquired" | "refused" | "renewed" | "deleted" | "missed";
   readonly use: KeyUse;
   readonly tenure: Tenure;
-  /** The value was read first. */
+  /** The client read or compared the key's value before it acted. */
   readonly isChecked: boolean;
-  /** The last refusal of its connection, which an earlier replay returned, was part of this renewal. */
+  /** The connection's last refusal, which an earlier `replay` returned, was part of this renewal and does not count. */
   readonly withdrawsRefusal?: boolean;
 }
 
-/** Of the holds so far. */
+/** Totals over the holds replayed so far. */
 export interface HoldTotals {
   readonly count: number;
   readonly heldMs: number;
   readonly expired: number;
-  /** Those that ended with neither a deletion nor an expiry. */
+  /** The number of holds that ended with neither a deletion nor an expiry. */
   readonly displaced: number;
 }
 
@@ -48,7 +50,7 @@ export interface HoldTotals {
 const EXPIRY_ERROR_MS = 25;
 /** The commands of one renewal follow each other within this time. */
 const RENEWAL_MS_MAX = 1000;
-/** Such a value names its holder although it may be too short for a token. */
+/** Matches `host:pid`, a value that identifies its holder although it may be too short for a token. */
 const HOST_AND_PID = /^[\w.-]+:\d+$/;
 const NEVER = Number.POSITIVE_INFINITY;
 /** The values, scripts and connections that the model remembers, of each kind. */
@@ -77,7 +79,10 @@ export function findOutcomes(uses: readonly KeyUse[], last: Snapshot | null): Re
   return outcomes;
 }
 
-/** Some libraries append metadata to the token that they compare. This proves nothing, since one name may also begin with another. */
+/**
+ * Whether the value begins with one of the tokens, since some libraries append metadata to the token that they compare.
+ * A match is no proof, because one name may also begin with another.
+ */
 function isAmong(value: string, tokens: readonly string[]): boolean {
   return tokens.some(
     (token) =>
@@ -102,25 +107,27 @@ export class KeyModel {
   lateTtls = 0;
   /** A write had an effect that the model cannot infer. */
   hasUnknownWrite = false;
-  /** From an unknown write until the traffic shows the state of the key again. */
+  /** True from an unknown write until the traffic shows the state of the key again. */
   #isUnsure = false;
   #earlier: HoldTotals = { count: 0, heldMs: 0, expired: 0, displaced: 0 };
   #steps: Step[] = [];
   #outcomes: ReadonlyMap<Effect, boolean> = new Map();
   /** Scripts that have acquired the key. */
   readonly #acquiring = new Set<string>();
-  /** By value: its latest tenure, or null if it was only offered. */
+  /** The latest hold of each value; null if the value was only attempted, or its hold was forgotten. */
   readonly #byValue = new Map<string, Tenure | null>();
   /** Connections whose last use read the value. */
   readonly #comparing = new Set<string>();
-  /** By connection: the unit of its last use, if that was a refused attempt without a TTL. */
+  /** By connection: the `unit` of its last use, if that was a refused attempt without a TTL. */
   readonly #refusedIn = new Map<string, number>();
   /** By connection: its last refused attempt with a TTL and a value that may name it. */
   readonly #attempts = new Map<string, { readonly use: KeyUse; readonly value: string }>();
   /** False until the traffic has shown a change of holder: the key may have changed between its reading and the start. */
   #isAnchored = false;
+  /** The `unit` of the latest acquire. Setting a TTL in the same transaction or script is not a renewal. */
   #acquiredIn: number | null = null;
   #lacksTtl = false;
+  /** The hold that a fair lock's release last created for the next waiter. */
   #handedOver: Tenure | null = null;
   readonly #rememberedMax: number;
 
@@ -130,7 +137,7 @@ export class KeyModel {
     if (first !== null) this.#open(0, first.expiresAt, first.values);
   }
 
-  /** Continues with the next uses. */
+  /** Applies the next uses to the model and returns their steps. @param outcomes the result of `findOutcomes` */
   replay(uses: readonly KeyUse[], outcomes: ReadonlyMap<Effect, boolean>): Step[] {
     this.#outcomes = outcomes;
     for (const use of uses) this.#apply(use);
@@ -151,7 +158,10 @@ export class KeyModel {
     };
   }
 
-  /** Frees a hold whose late commands are of no interest. Its values stay known, so that those are not taken for refusals. */
+  /**
+   * Drops the references to a hold whose late releases and renewals no longer matter. Its values stay known, so that
+   * such commands are not mistaken for refusals.
+   */
   forget(tenure: Tenure): void {
     for (const value of tenure.values) if (this.#byValue.get(value) === tenure) this.#byValue.set(value, null);
   }
@@ -262,7 +272,10 @@ export class KeyModel {
     }
   }
 
-  /** Some leaders renew by trying to acquire, reading their own value, and setting the TTL. That attempt is no refusal. */
+  /**
+   * Records a renewal. Some leader elections renew by trying to acquire, reading their own value, and setting the TTL.
+   * The refusal of that attempt is withdrawn.
+   */
   #noteRenewal(step: Step): void {
     const { use, tenure, isChecked } = step;
     const attempt = isChecked && use.script === null ? this.#attempts.get(use.address) : undefined;
@@ -309,7 +322,10 @@ export class KeyModel {
     if (use.script !== null || (isOwn && kind === "write")) note(isOwn && !isClaim ? "renewed" : "acquired", tenure);
   }
 
-  /** A script that changed nothing was refused, or came too late. */
+  /**
+   * Interprets a script whose commands produced no step: a refused attempt, a late release or renewal, or a check by
+   * the holder.
+   */
   #applyLook(use: KeyUse, tokens: readonly string[]): void {
     const held = this.#findHeld(use.at);
     // Some clients use one token for all attempts, so an earlier hold does not make an attempt a late renewal.
@@ -348,10 +364,14 @@ export class KeyModel {
     return last?.isDeleted === false && at < last.until ? last : undefined;
   }
 
+  /**
+   * The hold at a time when the key is known to have existed. Starts one with an unknown holder if the model has none.
+   */
   #assumeHeld(at: number): Tenure {
     return (this.#isNearExpiry(at) ? this.latest : this.#findHeld(at)) ?? this.#open(at, NEVER, []);
   }
 
+  /** Ends the latest hold and starts a new one. */
   #open(from: number, until: number, values: readonly string[]): Tenure {
     const before = this.latest;
     const isDisplaced = this.#findHeld(from) !== undefined && !this.#isNearExpiry(from);
@@ -377,7 +397,7 @@ export class KeyModel {
     return tenure;
   }
 
-  /** A script is one step for each holder, however many commands it takes. */
+  /** Records a step. The commands of one script are merged, so that it does not repeat a step for the same hold. */
   #note(step: Step): void {
     const { kind, use, tenure } = step;
     const last = this.#steps.at(-1);

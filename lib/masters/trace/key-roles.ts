@@ -6,7 +6,10 @@ import { Retries } from "./retries";
 import { setBounded } from "./set-bounded";
 
 const CONNECTIONS_MAX = 1000;
-/** A refused client's `EXPIRE` follows within this time, possibly over another connection of its pool. */
+/**
+ * The longest delay between a refused `SETNX` and the `EXPIRE` that its client sends anyway, possibly over another
+ * connection of its pool.
+ */
 export const SECOND_COMMAND_MS = 1000;
 
 export type Role = "holder" | "waiter" | "other";
@@ -22,7 +25,12 @@ export class KeyRoles {
   /** The connections whose acquire or renewal of the latest hold was accepted. */
   #holders: { readonly tenure: Tenure; readonly addresses: Map<string, true> } | null = null;
 
-  /** @returns false if the step is not what it seems: a holder's own attempt, or a refused client's `EXPIRE` */
+  /**
+   * Updates the roles with one step.
+   *
+   * @returns false if the step must be ignored: a refusal of the holder's own attempt, or a renewal that may be a
+   * refused client's `EXPIRE`
+   */
   add({ kind, use, tenure, withdrawsRefusal }: Step, at: number): boolean {
     const { address } = use;
     if (withdrawsRefusal && this.#refused?.delete(address)) this.retries?.noteAcquire(address, null);

@@ -8,16 +8,21 @@ import { estimateBytes, hasEffect, isWrite, type KeyUse, mayBeToken, shorten } f
 import { findMistakes, type Mistake } from "./mistakes";
 import { type Span, StepTotals } from "./step-totals";
 
+/** One connection that used the key during the trace. */
 export interface KeyUser {
   readonly address: string;
-  /** At the end of the trace. */
+  /** Its role at the end of the trace. */
   readonly role: Role;
   readonly commands: number;
   readonly refused: Span;
 }
 
+/** The summary of a timed trace for one key. */
 export interface KeyStory {
-  /** The latest ones. `until` is when the hold ended that a step began or renewed, at most the end of the trace. */
+  /**
+   * The latest steps. For an acquire or a renewal, `until` is when that hold ended, or the end of the trace if that
+   * came first.
+   */
   readonly steps: readonly {
     readonly at: number;
     readonly address: string;
@@ -39,24 +44,24 @@ export interface KeyStory {
   readonly expiries: number;
   /** The key changed in a way that the steps do not explain. */
   readonly isUncertain: boolean;
-  /** Of all connections, listed or not. */
+  /** The refusals of all connections, including those that `clients` omits. */
   readonly refused: Span;
 }
 
-/** What the trace knows apart from the uses. It learns both while it runs. */
+/** What a replay needs besides the key's uses. These are functions, since their answers change while the trace runs. */
 export interface TraceContext {
   /** The key before a use at this time; undefined if it was not read. */
   readBefore(at: number): KeyReading | undefined;
-  /** If so, a script without commands did not run, as after NOSCRIPT. */
+  /** Whether MONITOR prints the commands of scripts. If so, a script without any did not run, as after NOSCRIPT. */
   showsScripts(): boolean;
 }
 
-/** Half of the pending uses are replayed at this size. The other half shows which attempts succeeded. */
+/** When the pending uses reach this size, the older half is replayed. The rest shows which attempts succeeded. */
 const PENDING_BYTES_MAX = 2 ** 20;
 /** An estimate for the entries that the model and the totals keep. */
 const MODEL_BYTES = 2 ** 19;
 const UNKNOWN_KEY: Snapshot = { values: [], expiresAt: Number.POSITIVE_INFINITY };
-/** A TTL is read shortly after the trace. */
+/** Two expiry times this close count as equal. The margin is needed because the TTL is read shortly after the trace. */
 const SAME_EXPIRY_MS = 50;
 const ROLE_ORDER = ["holder", "waiter", "other"];
 
@@ -143,7 +148,12 @@ export class KeyTrace {
     };
   }
 
-  /** @param last the key at the time `at`, after all pending uses */
+  /**
+   * Replays the oldest pending uses.
+   *
+   * @param share the fraction of them to replay
+   * @param last the key at the time `at`, after all pending uses
+   */
   #replayShare(share: number, last: Snapshot | null, at: number): Replay {
     const uses = this.#pending.filter(({ script }) => !(script?.isOpaque && this.#context.showsScripts()));
     if (this.#replay === undefined) {
@@ -172,7 +182,7 @@ function toSnapshot({ type, value, elements, remainingMs }: KeyReading, at: numb
   return { values: values.map(escapeBytes).map(shorten), expiresAt: at + (remainingMs ?? Number.POSITIVE_INFINITY) };
 }
 
-/** Whether a key that was not read existed before its first attempt. */
+/** Guesses whether a key that was not read existed at the start of the trace: `UNKNOWN_KEY` if so, otherwise null. */
 function guessStart(uses: readonly KeyUse[], last: Snapshot | null, durationMs: number): Snapshot | null {
   const [use] = uses;
   const created = use?.effects.find(({ kind }) => kind === "create");

@@ -6,6 +6,7 @@ import { COMPARE_AND_SWAP, RELEASE_BY_RECIPE } from "../lua/scripts.generated";
 import { type Call, copy, isScript, READING_SCRIPTS, unescapeBytes } from "./calls";
 import { type Effect, listEffects } from "./commands";
 
+/** What one call (a command or a script) did to one key. */
 export interface KeyUse extends Pick<Call, "address" | "at" | "unit"> {
   readonly key: string;
   readonly effects: readonly Effect[];
@@ -20,20 +21,26 @@ interface ScriptInput {
   readonly hasWritten: boolean;
   /** Arguments that may be tokens. */
   readonly tokens: readonly string[];
-  /** One of several arguments is a number, as a TTL is. */
+  /** The script has several arguments, and one is a number that may be a TTL. */
   readonly hasTtl: boolean;
   /** Its keys show that it is a release, although it has a TTL. */
   readonly isUnlock: boolean;
-  /** Set if it got just a value and a TTL, in either unit, and only asked whether its keys exist: it would have written a string. */
+  /**
+   * The string and TTL that the script would presumably have written. Set if these were its only two arguments and it
+   * ran nothing but EXISTS. The TTL may be in seconds or milliseconds.
+   */
   readonly offer: { readonly value: string; readonly ttl: number } | null;
   /** MONITOR printed none of its commands. */
   readonly isOpaque: boolean;
 }
 
 export const NUMBER = /^-?[\d.]{1,16}$/;
-/** A smaller number is more often a count. */
+/** The smallest script argument that is taken for a TTL. A smaller number is more often a count. */
 const TTL_MIN = 10;
-/** No lock script has more. Each key gets a copy of the tokens, and the model compares each of its effects with the others. */
+/**
+ * Limits on a script's tokens and on its effects per key, which no lock script exceeds. They bound the cost: each key
+ * gets a copy of the tokens, and the model compares each effect with the others.
+ */
 const TOKENS_MAX = 32;
 const EFFECTS_MAX = 100;
 const VALUE_LENGTH_MAX = 256;
@@ -79,7 +86,7 @@ export function listKeyUses(call: Call): KeyUse[] {
   return Array.from(byKey, ([key, effects]) => ({ key, address, at, unit, effects, script }));
 }
 
-/** Equal values stay equal, and both ends still show the format. */
+/** Replaces the middle of a long value with a hash. Equal values stay equal, and both ends still show the format. */
 export function shorten(value: string): string {
   return value.length <= VALUE_LENGTH_MAX
     ? value

@@ -14,13 +14,13 @@ export type Mistake =
   | { readonly kind: "saturated"; readonly refusals: number; readonly holds: number; readonly busyShare: number }
   | { readonly kind: "data_key"; readonly content: string };
 
-/** A client reserves the key in which its result will be stored. */
+/** Matches values with which a client reserves a key for its result. Finding data in that key later is no mistake. */
 const PLACEHOLDER = /^$|pending|processing|progress|started|loading/i;
 const SATURATED_SHARE = 0.8;
 const REFUSALS_MIN = 10;
 const REFUSALS_PER_HOLD_MIN = 5;
 
-/** @param reading after the trace */
+/** @param reading the key as read after the trace; null if it could not be read */
 export function findMistakes(
   model: KeyModel,
   totals: StepTotals,
@@ -50,7 +50,9 @@ function findSaturation(
     : null;
 }
 
-/** The key is not what the refused clients would have written. */
+/**
+ * Detects a lock name that collides with data: the key holds something unlike what the refused clients tried to write.
+ */
 function findData({ lastRefusal, isLock }: StepTotals, { type, value, remainingMs }: KeyReading): Mistake | null {
   const use = lastRefusal?.use;
   if (use === undefined || isLock || type === "none" || type === "unknown") return null;
@@ -70,7 +72,10 @@ function findData({ lastRefusal, isLock }: StepTotals, { type, value, remainingM
   return isCount && differs ? { kind: "data_key", content: "a number" } : null;
 }
 
-/** Random bytes are not: several libraries use them as tokens. */
+/**
+ * Whether a value is a document (JSON, markup or serialized PHP), or null because it was not read. Random bytes do not
+ * count, since several libraries use them as tokens.
+ */
 function isStructured(value: string | null): boolean {
   return value === null || (isDocument(value, null) && /^(\{\s*["}]|\[.*\]$|<[!?a-z]{2}|[aO]:\d+:)/s.test(value));
 }

@@ -5,12 +5,18 @@ import type { Master } from "../master";
 import { isRefusal } from "../refusal";
 import { withConnection } from "./own-connection";
 
-/** The documented ACLs grant this channel. */
+/**
+ * The channel that a trace subscribes to, so that the server's buffer limit for subscribers applies to it. The
+ * documented ACLs grant this channel.
+ */
 export const LIMITING_CHANNEL = "__redis__:invalidate";
 
 const MEGABYTE = 2 ** 20;
 const DEFAULT_LIMIT_BYTES = 32 * MEGABYTE;
-/** The limit must fit this many times into the free memory. A cache is always full, so there it must be a small part of what can be evicted. */
+/**
+ * The buffer limit is safe if it fits `FITS_INTO_FREE` times into the free memory. A cache is always full, so the limit
+ * is also safe if it fits `FITS_INTO_CACHE` times into the memory that can be evicted.
+ */
 const FITS_INTO_FREE = 2;
 const FITS_INTO_CACHE = 20;
 /** These evict only keys with a TTL. INFO counts such keys but not their bytes, so nearly all keys must have one. */
@@ -28,7 +34,7 @@ export interface MonitorBuffer {
   readonly risk: string | null;
 }
 
-/** Null if the server cannot be reached. */
+/** Checks whether MONITOR's output buffer could fill the server's memory; null if the server cannot be reached. */
 export function checkMonitorBuffer(master: Master, createClient: ClientFactory): Promise<MonitorBuffer | null> {
   return withConnection(master, createClient, async ({ send }, socket) => {
     if (socket === null) return null;

@@ -10,7 +10,10 @@ export interface MonitorLine {
 }
 
 const HEAD_LENGTH_MAX = 300;
-/** A line has room for a large script. Each later word keeps only its start, so that the keys and options after a large value are still read. */
+/**
+ * The text kept of one line, which is enough for a large script. Beyond it, each word keeps only its first
+ * `WORD_LENGTH_MIN` characters, so that the keys and options after a large value are still read.
+ */
 const LINE_LENGTH_MAX = 256 * 1024;
 const WORD_LENGTH_MIN = 1024;
 const WORDS_MAX = 20_000;

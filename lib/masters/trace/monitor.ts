@@ -7,7 +7,7 @@ export interface MonitorLimits {
   readonly durationMs: number;
   readonly maxBytes: number;
   readonly signal: AbortSignal;
-  /** Ends the trace as its duration would. It is asked whenever lines arrive. */
+  /** Called whenever lines arrive. If it returns true, the trace ends as if its duration had passed. */
   readonly isDone?: (() => boolean) | undefined;
 }
 

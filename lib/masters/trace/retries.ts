@@ -2,15 +2,15 @@
 
 import { setBounded } from "./set-bounded";
 
-/** A client waits once it was refused this often, with pauses of at most this length. */
+/** A client counts as waiting after this many refusals that are at most `PAUSE_MS_MAX` apart. */
 const ATTEMPTS_MIN = 3;
 const PAUSE_MS_MAX = 10_000;
-/** It has given up after this many of its longest pauses, and no sooner than this. */
+/** A client has given up after a silence of this many times its longest pause, and of at least `SILENCE_MS_MIN`. */
 const PAUSES_MISSED = 2.5;
 const SILENCE_MS_MIN = 2000;
 const CALLS_MAX = 1000;
 
-/** One call of a lock library, or several in a row. */
+/** The refused attempts of one acquire call of a lock library, or of several successive calls on one connection. */
 export interface Retry {
   readonly token: string | null;
   readonly since: number;
@@ -18,11 +18,17 @@ export interface Retry {
   lastAt: number;
   attempts: number;
   longestPauseMs: number;
-  /** A later call on its connection continues it. Another attempt with its own token shows that both run at once. */
+  /**
+   * A later call on the same connection has taken over this wait, so this one is not counted. Another attempt with this
+   * token clears the flag, since it shows that both calls run at once.
+   */
   isContinued: boolean;
 }
 
-/** Counts concurrent waits: successive calls on one connection are one, and so is one token on several connections. */
+/**
+ * Tracks the waiters for one key. Successive calls on one connection count as one waiter, and so does one token on
+ * several connections.
+ */
 export class Retries {
   /** By token, or by address where the value is no token. */
   readonly #calls = new Map<string, Retry>();

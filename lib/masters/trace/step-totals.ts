@@ -15,6 +15,7 @@ export interface Span {
 interface UserTotals {
   commands: number;
   refused: Span;
+  /** The connection had a step other than a deletion, so it competes for the lock. */
   hasContended: boolean;
 }
 
@@ -24,20 +25,24 @@ const ROLE_RANKS = { holder: 2, waiter: 1, other: 0 };
 const NEVER: Span = { count: 0, from: Number.POSITIVE_INFINITY, until: Number.NEGATIVE_INFINITY };
 
 export class StepTotals {
-  /** Without missed releases and renewals. */
+  /** The latest steps, without those of kind `missed`. `count` is the number of all such steps. */
   latest: Step[] = [];
   count = 0;
-  /** By address. */
+  /** The totals of each connection, by address. */
   users = new Map<string, UserTotals>();
+  /** Some connections were dropped from `users` because of its limit. */
   hasMoreUsers = false;
   refused = NEVER;
   lastRefusal: Step | undefined;
   /** Holds during which a client was refused. */
   refusingHolds = 0;
+  /** The number of holds that ended without a deletion, and whose holder later tried to release or renew them. */
   lateHolders = 0;
   hasChangedHands = false;
   hasPlainDelete = false;
+  /** The key was acquired, or renewed after a comparison, so it does not hold data. */
   isLock = false;
+  /** Some deletion looked like the release of a lock. */
   isReleased = false;
   readonly roles = new KeyRoles();
   readonly deletes = new UncheckedDeleteFinder();

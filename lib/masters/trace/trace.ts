@@ -12,9 +12,9 @@ import type { ServerAccess } from "./traced-server";
 import { Traffic } from "./traffic";
 
 export interface TraceRequest extends MonitorLimits {
-  /** The key, as just read on this node. Without it, every key that clients try to take. */
+  /** The key to trace, as just read on this node. Without it, the trace covers every key that clients try to take. */
   readonly reading?: KeyReading;
-  /** Who else gets the calls of a server. */
+  /** Returns an additional listener for the calls on a server, if there is one. */
   listen?(serverId: string): CallListener | undefined;
 }
 
@@ -22,7 +22,7 @@ export interface TracedKey extends KeyStory {
   readonly resource: string;
   /** The field of a hash that clients try to set. */
   readonly field: string | null;
-  /** After the trace; null if it could not be read. Secret. */
+  /** The key as read after the trace; null if it could not be read. Its value is secret. */
   readonly reading: KeyReading | null;
   readonly clients: readonly (KeyUser & { readonly name: string | null })[];
 }
@@ -38,11 +38,14 @@ export type TraceAnswer =
       readonly notes: readonly string[];
       /** Why a stalled console could have filled a server's memory. */
       readonly risks: readonly string[];
+      /** A server's MONITOR does not show script calls, so refused attempts may be missing. */
       readonly missesScripts: boolean;
     }
   | MonitorFailure;
 
-/** Replies on two connections can overtake each other. */
+/**
+ * The margin for deciding whether a reading came before a command. Replies on two connections can overtake each other.
+ */
 const ORDER_ERROR_MS = 20;
 
 /** Finds the connections that use a key, or that try to take any. @param servers one, or the shards of a Redis Cluster */

@@ -11,11 +11,11 @@ import { type CallListener, readCalls } from "./read-calls";
 
 /** The cost of MONITOR for a server grows with its output. The application's commands may have this size, which is about 8,000 small ones a second. */
 const BYTES_PER_SECOND_MAX = 2 ** 20;
-/** So much more is allowed in a burst. */
+/** The bytes by which a burst may exceed that rate. */
 const BURST_BYTES = 4 * BYTES_PER_SECOND_MAX;
 /** A line of MONITOR is about this much longer than its request. */
 const LINE_HEADER_BYTES = 30;
-/** INFO gives the rates of about this time. */
+/** The approximate period over which INFO averages its `instantaneous_*` rates. */
 const RATE_PERIOD_MS = 2000;
 /** The console's scripts run several commands for each name, so each byte that it sends adds up to this much to the estimate. */
 const OWN_BYTE_WEIGHT = 20;
@@ -43,10 +43,11 @@ export interface TracedServer {
   watch(listener: CallListener, signal: AbortSignal): Promise<WatchEnd>;
   /** Null without a reply. */
   listClients(): Promise<ClientList | "refused" | null>;
-  /** After which idle time it closes a connection; 0 if never or unknown. */
+  /** The idle time after which the server closes a connection; 0 if it never does, or the setting is unknown. */
   readTimeoutMs(): Promise<number>;
 }
 
+/** How to reach one server: a factory for new connections, and the console's existing ones. */
 export interface ServerAccess {
   readonly id: string;
   readonly createClient: ClientFactory;
@@ -120,7 +121,10 @@ async function watch(
   return { kind: "paused", reason: excessBytes > BURST_BYTES ? TOO_BUSY : "the console fell behind the server" };
 }
 
-/** INFO includes the console's own commands, so a high rate is read again while those are counted. */
+/**
+ * Whether the application's traffic exceeds the budget for a continuous trace. INFO includes the console's own
+ * commands, so a high rate is measured again, and an estimate of the console's share is subtracted.
+ */
 async function isTooBusy(master: Master, { reads, own }: ServerAccess, signal: AbortSignal): Promise<boolean> {
   if ((await estimateRate(master, reads)) <= BYTES_PER_SECOND_MAX) return false;
   const sentBefore = own.sentBytes;

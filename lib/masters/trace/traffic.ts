@@ -6,17 +6,23 @@ import { affectsAllKeys } from "./commands";
 import { KeyTrace, type TraceContext } from "./key-story";
 import { copyUse, hasEffect, hasOnlyLooked, type KeyUse, listKeyUses, NUMBER } from "./key-uses";
 
-/** Keys that are followed at a time, and those with the most attempts that are read afterwards. */
+/** The most keys that one trace follows at a time. */
 const FOLLOWED_MAX = 10_000;
+/**
+ * The most keys that are read and reported after a trace. Those with the most attempts beyond their releases are
+ * chosen.
+ */
 const READ_MAX = 200;
-/** For all keys together. One key needs only a few MiB, however busy it is. */
+/** The memory limit for all keys together. One key needs only a few MiB, however busy it is. */
 const MEMORY_BYTES_MAX = 40 * 2 ** 20;
 
 interface Followed {
   readonly trace: KeyTrace;
   attempts: number;
   releases: number;
+  /** A command such as INCR or DECR was used on the key. */
   isCounted: boolean;
+  /** A client tried to create the key with a value that is not a number. */
   offersText: boolean;
 }
 

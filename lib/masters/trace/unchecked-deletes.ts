@@ -1,14 +1,22 @@
-// Finds plain deletions that did not come from the holder. A pool releases over any of its connections, so another connection needs a second sign.
+// Finds deletions that did not compare the token and did not come from the holder. A pool releases over any of its
+// connections, so a deletion from another connection is reported only with further evidence.
 
 import type { Step } from "./key-model";
 
-/** Why a deletion probably did not come from the holder. */
+/**
+ * Why a deletion probably did not come from the holder.
+ *
+ * - expired: it followed a hold that had ended without a release
+ * - refused: it followed a refusal on the same connection
+ * - other: it came from another connection, and either the holder then missed its key or other releases compare the
+ * token
+ */
 type Suspicion = "expired" | "refused" | "other";
 
 export interface UncheckedDeletes {
   readonly kind: "unchecked_delete";
   readonly count: number;
-  /** The latest ones, in milliseconds since the start of the trace. */
+  /** The times of the latest such deletions, in milliseconds since the start of the trace. */
   readonly moments: readonly number[];
   readonly after: Suspicion;
 }
@@ -23,7 +31,7 @@ interface Turn extends Step {
 const UNSURE_START_MS = 50;
 const AT_ONCE_MS = 5;
 const CLEAN_UP_MS_MAX = 150;
-/** Of the pause between two attempts. */
+/** A cleanup follows the last refusal within this share of the client's pause between two attempts. */
 const CLEAN_UP_SHARE_MAX = 0.1;
 
 /** A deletion is judged with at least this many steps on either side, if the trace has them. */
@@ -47,7 +55,7 @@ export class UncheckedDeleteFinder {
     this.#window = this.#window.slice(-2 * CONTEXT_STEPS);
   }
 
-  /** Returns all that was found up to this time. */
+  /** Judges the deletions up to this time that were not judged yet, and returns all findings so far. */
   judge(until: number = Number.POSITIVE_INFINITY): UncheckedDeletes | null {
     const found = findUncheckedDeletes(this.#window, this.#judgedUntil, until);
     this.#judgedUntil = Math.max(this.#judgedUntil, until);
@@ -118,7 +126,10 @@ function linkByConnection(steps: readonly Step[]): Turn[] {
   });
 }
 
-/** A `finally` block follows the last refusal at once. A holder's release follows its work, whenever others are refused. */
+/**
+ * Whether a deletion looks like a refused client's cleanup. A `finally` block runs right after the last refusal,
+ * whereas a holder releases when its work ends, regardless of when others were refused.
+ */
 function isCleanUp({ use, before: refusal, next }: Turn): boolean {
   if (refusal?.kind !== "refused") return false;
   const { tenure, before: earlier } = refusal;
@@ -131,6 +142,7 @@ function isCleanUp({ use, before: refusal, next }: Turn): boolean {
   return hasGivenUp && delayMs <= CLEAN_UP_SHARE_MAX * pauseMs;
 }
 
+/** Whether the hold's connections are known, and the step came from none of them. */
 function isOthers({ tenure, use }: Step): boolean {
   return tenure.addresses.size > 0 && !tenure.addresses.has(use.address);
 }

@@ -6,7 +6,10 @@ import type { Namesake, NamesakeReader } from "../key-search/namesake-reader";
 
 const PLACES_MAX = 5;
 
-/** The hint that other clients may lock the same resource under another key; undefined if none is seen to. */
+/**
+ * A warning that other clients may be locking the same resource under another key prefix or in another database;
+ * undefined if no such key was found.
+ */
 export async function describeAlsoHeld(
   lock: LockState,
   person: Pick<Person, "role" | "patterns" | "clusters">,
@@ -34,7 +37,10 @@ function mayBeHeldLock({ resource, holder, certainty, resemblance, noExpiry, lay
   return resemblance === "token" && !noExpiry && !isNamedLikeData(resource, layout?.id);
 }
 
-/** Stricter than the list of locks, since the name without its prefix is usually the data that the lock protects. */
+/**
+ * Decides whether a key with a similar name is a lock. The test is stricter than that for the list of locks, since the
+ * name without its prefix is usually the data that the lock protects.
+ */
 function classify(
   { resource, content, hasExpiry }: Namesake,
   rules: LockRules | undefined,

@@ -20,7 +20,7 @@ import { nextChanceOf, obstaclesOf } from "./obstacles";
 import { describeQueued, waitersOf } from "./waiters";
 
 export interface DetailSources extends Pick<Sources, "masters" | "layouts"> {
-  /** What this console holds under a name. */
+  /** The console's own hold of this lock, if it has one. */
   readonly ownedByConsole: (resource: string) => LockDetail["ownedByConsole"];
 }
 
@@ -34,7 +34,7 @@ export async function detailOf(
   const { resource, verdict, hold, nodes } = assessed.facts;
   const { usual, length } = hold;
   const topology = readTopology(masters);
-  // A node that did not reply would only delay the page.
+  // Look for fair queues only on nodes that reported no key. A node that did not reply would delay the page.
   const keyless = masters.filter(({ id }) => nodes().some(({ node, reading }) => node === id && reading === "free"));
   const queues =
     verdict.kind === "free" ? await readFairQueues(resource, { masters: keyless, layouts }, context.readAt) : [];
@@ -94,7 +94,10 @@ function listSharers(facts: LockFacts, context: ViewContext): LockDetail["sharer
   }));
 }
 
-/** A revoke keeps each key's TTL. A node without a key may have just lost it, so it counts like the latest one. Null = no end known. */
+/**
+ * The longest time for which the holder of a revoked lock may still rely on it; null if no end is known. A revoke keeps
+ * each key's TTL. A node without a key may have just lost it, so it is counted with the longest TTL of the other nodes.
+ */
 function boundOldHolderMs({ nodes }: LockState): number | null {
   const endless = Number.POSITIVE_INFINITY;
   const keysMs = nodes.map(({ reading, type, remainingMs }) =>

@@ -4,7 +4,7 @@ import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
 import { isOverYear } from "../../diagnose/assess/limits";
 import { CHECK_UNIT } from "../../diagnose/assess/phrases";
 
-/** What no other field says of a lock: how its client differs from the rest. */
+/** Caveats for a lock's page that no other field covers, such as unusual behavior of its client library. */
 export function hintsOf(lock: LockState, layouts: Layouts): string[] {
   const hints: string[] = [];
   const layoutId = lock.layout?.id ?? "";
@@ -48,7 +48,7 @@ export function hintsOf(lock: LockState, layouts: Layouts): string[] {
   return hints;
 }
 
-/** What is left out for a shared lock, and why. */
+/** Hints that explain which statistics a shared lock lacks, and why. */
 export function describeSharing(facts: LockFacts): string[] {
   if (facts.purpose !== "shared") return [];
   const hints = ["Hold counts, hold times, saturation and overlaps assume one holder, so a shared lock has none."];
@@ -57,7 +57,7 @@ export function describeSharing(facts: LockFacts): string[] {
   return hints;
 }
 
-/** Keys that outlived a force-expire, under a lock that another client holds by now. */
+/** Hints about force-expired tokens that remain on some nodes while another client holds the lock. */
 export function describeForcedLeftovers(
   { verdict, holder, nodes }: LockState,
   wasForced: (fingerprint: string) => boolean,

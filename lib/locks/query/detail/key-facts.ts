@@ -21,7 +21,10 @@ import { hasRhythm, isRenewedByHolder } from "../../diagnose/assess/holder-state
 import { findBaseline } from "../../diagnose/assess/limits";
 import { measureStatedAgeMs } from "../../diagnose/assess/stated-age";
 
-/** Names and addresses come only from here, where they are already limited to what the reader may see. */
+/**
+ * The fields of the detail that are already limited to what the reader may see. Take names and addresses only from
+ * these, never from `LockFacts`.
+ */
 type Visible = Pick<LockDetail, "holder" | "waiters" | "refusals" | "trace" | "sharers" | "looksLikeData">;
 
 const ADDRESSES_MAX = 3;
@@ -58,7 +61,7 @@ export function describeKeyFacts(facts: LockFacts, visible: Visible): KeyFacts {
   };
 }
 
-/** Null if a client holds the key, or data occupies its name. */
+/** Three of the facts for a lock that has no known holder; null if a client holds the key, or the key holds data. */
 function describeMissingHolder(facts: LockFacts): Record<"held" | "holder" | "renewed", KeyFact> | null {
   const { verdict, isRevoked, key } = facts;
   if (isRevoked) return { held: known("No: an operator revoked it"), holder: known("Revoked"), renewed: known("No") };

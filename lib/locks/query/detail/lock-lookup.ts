@@ -62,7 +62,10 @@ interface LookupSetup {
 /** Reads single locks by name, whether they are listed or not. */
 export class LockLookup {
   readonly #setup: LookupSetup;
-  /** A command has polled the holders and waiters of all locks, and the loop keeps them current from then on. */
+  /**
+   * Set once a CLI command has polled the holders and waiters of all locks. The loop then keeps them current, so
+   * `detail` need not poll.
+   */
   hasPolledAll = false;
 
   constructor(setup: LookupSetup) {
@@ -70,11 +73,12 @@ export class LockLookup {
   }
 
   /**
-   * One lock as it is on every node now; also when it is free.
+   * Reads one lock from every node and returns its detail, even if it is free.
    *
-   * @param stored its holds in the database, for the timeline
-   * @param shownTo see `nameHolder`; a command conceals no key, since its user has the nodes' passwords
-   * @param asker who wants the lock explained, which is worth looking for its name in other databases
+   * @param stored the lock's holds from the database, for the timeline
+   * @param shownTo whose permissions decide whether holder names and addresses are shown. A CLI command passes this
+   * without `reader`, so that no key is concealed: its user has the nodes' passwords.
+   * @param asker if set, similar names and other databases are also searched, with this person's permissions
    */
   async detail(
     resource: string,
@@ -164,7 +168,7 @@ export class LockLookup {
     return { ...described, facts: describeKeyFacts(facts, described) };
   }
 
-  /** Adds what is known of a key's past, and decides no status. */
+  /** Adds the key's recent holds, sampled readings and last trace to its facts. The status is not assessed again. */
   #addPast(assessed: AssessedLock, holds: readonly HoldRecord[], context: ViewContext, reader?: Reader): LockFacts {
     const { store, possible } = this.#setup;
     const followed = this.#follow(assessed, holds, reader);
@@ -178,7 +182,10 @@ export class LockLookup {
     };
   }
 
-  /** Null for a key that the mirror follows, and unless a person has opened it who may see any key of this name. */
+  /**
+   * Starts or continues sampling an unlisted key in `OpenedKeys`, and returns what the samples show. Returns null for a
+   * listed key or a known lock, and unless the reader may see any key of this name.
+   */
   #follow({ facts, states }: AssessedLock, holds: readonly HoldRecord[], reader?: Reader): Followed | null {
     const { store, opened, freshness } = this.#setup;
     const { resource, key, certainty } = facts;
@@ -253,7 +260,11 @@ export class LockLookup {
     return store.neighbors.read(lock, options.masters, now);
   }
 
-  /** The keys of a lock whose idle time is being sampled, if tracking proves them current. A page that read them each second would hide its waiters. */
+  /**
+   * The mirror's copy of a lock's keys, if `AccessWatch` is sampling their idle time and tracking proves the copy
+   * current; otherwise null. Reading the keys would reset that idle time, so an open page would hide the lock's
+   * waiters.
+   */
   async #findUntouched(resource: string): Promise<readonly NodeKeyState[] | null> {
     const { options, mirror, store } = this.#setup;
     if (!store.accesses.isSampled(resource)) return null;
@@ -265,7 +276,10 @@ export class LockLookup {
     return mirror.columns.map((column) => column.stateOf(resource, column.master.status().roundTripMs));
   }
 
-  /** A command that reads one lock runs no loop, which would do this. */
+  /**
+   * Resumes a hold that was loaded from the database, if its token is still on a node. The loop normally does this, but
+   * a CLI command that reads one lock runs no loop.
+   */
   #resumeStoredHold(resource: string, states: readonly NodeKeyState[]): void {
     const { store, freshness } = this.#setup;
     const last = store.holds.list(resource).at(-1);
@@ -280,7 +294,10 @@ export class LockLookup {
     return names.createKeyFilter(reader, states.every(({ key }) => key === null) ? "possible" : "data")(resource);
   }
 
-  /** Shows only that the name is taken, and until when. A store without a past judges it, so that no earlier reading shows either. */
+  /**
+   * The detail for a reader who may not see the key: it shows only that the name is taken, and until when. A new, empty
+   * store assesses the key, so that nothing from earlier readings is revealed.
+   */
   async #conceal(resource: string, states: readonly NodeKeyState[]): Promise<LockDetail> {
     const { options, freshness } = this.#setup;
     const store = new LockStore({ isShared: options.isShared, listsEverything: false, maxTtlMs: null });

@@ -6,7 +6,7 @@ import type { FairQueue } from "../../diagnose/waits/fair-queues";
 
 type Obstacle = Omit<LockDetail["obstacles"][number], "node">;
 
-/** What of a node's state decides whether it would grant a lock. */
+/** The fields of a node's status that decide whether it would grant a lock. */
 export type NodeState = Pick<
   MasterStatus,
   | "state"
@@ -39,7 +39,7 @@ export function obstaclesOf(
 
 /** When a majority of nodes could grant the lock, if nothing else happens. */
 export function nextChanceOf(obstacles: LockDetail["obstacles"], queue?: FairQueue): LockDetail["nextChance"] {
-  // Its clients may lock on that one server, so free nodes do not help them.
+  // A fair queue decides alone: its clients may lock on that one server, so other free nodes do not help them.
   const queued = obstacles.find(({ node }) => node === queue?.node);
   if (queued !== undefined) return { inMs: queued.freeInMs, text: queued.reason };
   const n = obstacles.length;
@@ -57,7 +57,7 @@ export function nextChanceOf(obstacles: LockDetail["obstacles"], queue?: FairQue
   return { inMs: null, text: `${text} Wait time unknown on ${stuck.join(", ")}.` };
 }
 
-/** What bars the node whatever the key is; null when nothing does. */
+/** Why the node would refuse any lock, whatever its key; null if there is no such reason. */
 function ofNode({ quarantined }: Reading, node: NodeState | undefined): Obstacle | null {
   const barred = (reason: string, freeInMs: number | null = null): Obstacle => ({
     canAcquire: false,
@@ -87,7 +87,7 @@ function ofQueue(queue: FairQueue): Obstacle {
 }
 
 function ofReading(reading: Reading, isData: boolean): Obstacle {
-  // How long still is in `freeInMs`; a number in a sentence would be wrong a second later.
+  // The remaining time goes in `freeInMs`, since a number in the text would be wrong a second later.
   const end = reading.remainingMs === null ? " (no TTL)" : "";
   switch (reading.reading) {
     case "free":

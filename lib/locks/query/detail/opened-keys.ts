@@ -18,19 +18,19 @@ interface OpenedKeysSetup extends Pick<Sources, "clock" | "masters" | "layouts" 
 /** What the readings of an opened key add to its detail. */
 export interface Followed {
   readonly facts: Pick<LockFacts, "heldMs" | "unreadMs" | "isSampled">;
-  /** Without its family and what is normal, which only the main store knows. */
+  /** The sampled facts of the hold. The family and the baseline are omitted, since only the main store knows them. */
   readonly hold: Partial<LockFacts["hold"]>;
   /** Oldest first, with Unix times. */
   readonly holds: readonly HoldRecord[];
 }
 
 /**
- * Reads the keys that someone has opened and that are not listed, once a second for ten minutes. Each has a store of
- * its own and bypasses the mirror, so that it lists, confirms and teaches nothing.
+ * Samples unlisted keys whose page someone has opened, once a second for ten minutes. Each key has its own `LockStore`
+ * and bypasses the mirror, so that sampling never lists or confirms a key, or affects families and baselines.
  */
 export class OpenedKeys {
   readonly #setup: OpenedKeysSetup;
-  /** The one that was opened last comes last. */
+  /** The sampled keys by name, least recently opened first. */
   readonly #keys = new Map<string, { readonly store: LockStore; readonly until: number }>();
   #readDueAt = Number.NEGATIVE_INFINITY;
 
@@ -42,7 +42,7 @@ export class OpenedKeys {
     return this.#keys.has(resource);
   }
 
-  /** Starts or extends the ten minutes. @param states the key as it was just read */
+  /** Starts sampling a key, or restarts its ten minutes. @param states the key as it was just read */
   open(resource: string, states: readonly NodeKeyState[]): Followed {
     const { isShared } = this.#setup;
     const context = this.#context();

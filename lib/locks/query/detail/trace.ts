@@ -9,7 +9,7 @@ const RETRYING = "Clients that keep retrying. Those that wait without sending co
 const NONE_RETRYING = "No client was seen to wait. One that waits without sending commands would not appear.";
 const TRACED = "Connections that were refused during the last trace. They may have given up since.";
 
-/** Long enough for the holder's next renewal, as far as the limit allows. */
+/** A trace duration that is long enough to see the holder's next renewal, up to `TRACE_MS_MAX`. */
 export function suggestTraceMs(hold: HoldRecord | undefined): number {
   if (hold === undefined || hold.renewals === 0) return TRACE_MS_DEFAULT;
   const [last, before] = hold.renewedAt.toReversed();
@@ -17,13 +17,17 @@ export function suggestTraceMs(hold: HoldRecord | undefined): number {
   return Math.min(TRACE_MS_MAX, Math.max(TRACE_MS_DEFAULT, 1000 * Math.round((everyMs + MARGIN_MS) / 1000)));
 }
 
-/** A key that was just found may be renewed at any interval, and one that is not listed has no recorded renewals. */
+/**
+ * Whether to suggest the longest trace, because neither the holder nor its renewal interval is known. A key that was
+ * just found may be renewed at any interval, and an unlisted key has no recorded renewals.
+ */
 export function needsLongestTrace(facts: LockFacts): boolean {
   const { hold, holder, connection, isSampled = false } = facts;
   const isRhythmUnknown = isSampled || (hold.firstSeenAt !== null && !hold.isStartExact && hold.renewals === 0);
   return holder === null && connection === undefined && isRhythmUnknown && mayRenewSoon(facts);
 }
 
+/** The results of the lock's latest trace; null if there is none. */
 export function describeTrace(
   { resource, trace }: LockFacts,
   found: Conclusions,
@@ -49,7 +53,10 @@ export function describeTrace(
   };
 }
 
-/** What a library or a client says of the present comes before a trace. */
+/**
+ * Adds the waiters that traces found. The count from the last timed trace is used only if no queue or client reports a
+ * waiter now.
+ */
 export function addTracedWaiters(
   known: LockDetail["waiters"],
   { trace, waiting, isWaitingTraced }: LockFacts,

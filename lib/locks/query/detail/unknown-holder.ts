@@ -3,7 +3,11 @@ import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
 import { findHolderState } from "../../diagnose/assess/holder-state";
 import { mayRenewSoon } from "../../diagnose/assess/holder-steps";
 
-/** What can still be found out about a holder that no trace has seen. @param nodes undefined where a command cannot know */
+/**
+ * Explains how to find the holder of a lock whose client and connection are unknown; undefined for any other lock.
+ *
+ * @param nodes the state of "Identify holders" on each node; undefined where a CLI command cannot know it
+ */
 export function describeUnknownHolder(
   facts: LockFacts,
   nodes: readonly (Identification | undefined)[],

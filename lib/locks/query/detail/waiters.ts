@@ -19,9 +19,9 @@ const CLIENTS_MAX = 1000;
 const NOBODY = { visible: false, count: null, atMost: false, order: null } as const;
 
 /**
- * Who waits for a lock, where its client leaves a trace of them.
+ * Reads a lock's waiters, if its client library records them in Redis.
  *
- * A waiter of a lock on N masters waits on each of them, so it is the largest number of any node that counts.
+ * A client that waits for a lock on several masters waits on each of them, so the count is the largest of any node.
  */
 export async function waitersOf(
   { resource, layout, holder }: Pick<LockState, "resource" | "layout" | "holder">,
@@ -44,7 +44,7 @@ export async function waitersOf(
   return probe.isComplete ? { ...NOBODY, visible: true, count: 0, note: probe.note } : hidden(NOT_VISIBLE);
 }
 
-/** The waiters for a name without a key. */
+/** The waiters in the fair queue of a lock that has no key. */
 export function describeQueued({ waiters }: FairQueue): Waiters {
   const note = "From the fair lock queue, where a dead waiter stays until it times out.";
   return { ...NOBODY, visible: true, count: waiters, note };
@@ -64,7 +64,7 @@ export function addWaitingClients(
   return { ...queued, note: holder.status === "unknown" ? NOT_ASKED : NONE_REPORTED, clients };
 }
 
-/** Whether everyone in it waits for this lock, and not possibly for another. */
+/** Whether the source counts only waiters for this lock, and none for other locks. */
 function isOwn(source: WaiterSource): boolean {
   return source.kind === "subscribers" ? source.isShared !== true : source.kind !== "blocked_clients";
 }
@@ -96,7 +96,7 @@ async function readSource(
   return longest(answers.filter((answer) => answer.kind === "waiters").map((answer) => without(answer, holder)));
 }
 
-/** Some clients keep the holder in the queue as well. */
+/** Removes the holder from a node's list of waiters. Some libraries keep the holder in the queue as well. */
 function without({ kind, count, entries, scores, missingGrant }: Seen, holder: string | undefined): Seen {
   const isOther = (entries ?? []).map((entry) => fingerprintOf(entry) !== holder);
   const others = entries?.filter((_, index) => isOther[index]) ?? null;

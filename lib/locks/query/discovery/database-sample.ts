@@ -6,7 +6,7 @@ import type { Sample } from "./groups";
 import { PAGE_KEYS, pause, SAMPLE_KEYS, SAMPLE_MS_MAX, sampleOf } from "./node-sample";
 
 const DATABASES_MAX = 16;
-/** Only so many of the names that differ in an ID are read, which leaves room for one lock in a large cache. */
+/** The most keys read among names that differ only in an ID, so that a large cache does not fill the sample. */
 const ALIKE_MAX = 50;
 
 interface SampledDatabase {

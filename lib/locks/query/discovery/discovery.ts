@@ -13,7 +13,7 @@ const GROUPS_MAX = 200;
 
 export interface DiscoveryOptions extends Pick<Sources, "masters" | "clock" | "wallClock" | "layouts"> {
   readonly rules?: LockRules;
-  /** As the operator set them; null when not set. */
+  /** The key patterns that the operator configured; null if there are none. */
   readonly patternsSet: readonly string[] | null;
   /** The console reads the keys that fit one of these. */
   readonly patternsRead: readonly string[];
@@ -99,7 +99,10 @@ export class Discovery {
     };
   }
 
-  /** Reads keys that are or may be locks on one node from the others that were not read completely. */
+  /**
+   * Looks up the possible locks from all samples on each node whose sample is incomplete and lacks them, so that their
+   * values can be compared across nodes.
+   */
   async #compare(nodes: readonly NodeSample[]): Promise<readonly Sample[]> {
     const { clock, layouts } = this.#options;
     const wanted = new Set<string>();

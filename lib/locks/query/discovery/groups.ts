@@ -36,7 +36,7 @@ interface GroupContext {
   /** The families that the loop has learned. */
   readonly familyOf?: FamilyOf | undefined;
   readonly rules?: LockRules | undefined;
-  /** A replica has its primary's values, which confirms nothing. */
+  /** Whether a node is a copy of another, such as a replica. An equal value there does not confirm a lock. */
   readonly isCopy?: (node: string) => boolean;
   readonly isConfigured?: (key: string) => boolean;
 }
@@ -112,8 +112,9 @@ export function patternsLine(groups: readonly Group[], present: readonly string[
 }
 
 /**
- * The keys of each pattern. The sample has families of its own, because the loop stores what it learns, and the name of a data key can be a secret.
- * Each certainty learns apart, so that a cache does not take in the few locks under its prefix.
+ * Groups keys by name pattern. The sample learns its own families instead of adding to those of the loop, because the
+ * loop stores what it learns, and the name of a data key can be a secret. Confirmed locks, possible locks and data are
+ * learned separately, so that a cache's family does not absorb the few locks under its prefix.
  */
 function groupByFamily(
   certainties: ReadonlyMap<string, Group["certainty"]>,
@@ -132,7 +133,7 @@ function decodeName(key: string): string {
   return bytes === null ? key : Array.from(bytes, (byte) => String.fromCharCode(Math.min(byte, 0x7f))).join("");
 }
 
-/** A character that a list of patterns cannot contain becomes `?`. */
+/** Converts a family to a glob pattern. A character that a list of patterns cannot contain becomes `?`. */
 function toPattern(family: string): string {
   if (!hasWord(family)) return EVERY_KEY;
   return family
@@ -185,7 +186,7 @@ function applyCertainty(byFormat: Judgement, certainty: Group["certainty"], rule
   };
 }
 
-/** By its value on any node, otherwise by how many nodes have the same value. */
+/** Recognizes a key's layout by its value on any node, or else by how many nodes have the same value. */
 function recognitionOf(samples: readonly Sample[], layouts: Layouts): Recognition | null {
   let shape: Recognition | null = null;
   for (const { sighting } of samples) {
@@ -202,6 +203,7 @@ function recognitionOf(samples: readonly Sample[], layouts: Layouts): Recognitio
   });
 }
 
+/** Decides whether a group looks like locks from the layouts recognized for its keys, or else from its pattern. */
 function judge(pattern: string, recognised: readonly (Recognition | null)[]): Judgement {
   const known = recognised.filter((recognition) => recognition !== null);
   const ranked = [...groupedBy(known, ({ id }) => id).values()].sort((a, b) => b.length - a.length);

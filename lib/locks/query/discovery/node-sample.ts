@@ -18,7 +18,7 @@ const ATTEMPTS_MAX = 3;
 /** Some of the keys of one node. */
 export interface NodeSample {
   readonly master: Master;
-  /** Without the helper keys of lock clients, which count as sampled. */
+  /** The keys that were read, without the helper keys of lock libraries. `summary.sampled` counts those too. */
   readonly samples: readonly Sample[];
   readonly summary: DiscoveryAnswer["nodes"][number];
 }
@@ -81,7 +81,7 @@ export function sampleOf({ id }: Master, reading: KeyReading): Sample {
   return { node: id, sighting: asSighting(reading) };
 }
 
-/** Leaves the node half of the time for other clients. */
+/** Sleeps as long as the last request took, so that sampling uses at most half of the node's time. */
 export function pause(clock: Clock, tookMs: number): Promise<void> {
   return new Promise((resolve) => clock.schedule(Math.max(1, tookMs), resolve));
 }

@@ -15,10 +15,11 @@ const positionSchema = z.object({
   cursor: z.string().regex(/^\d{1,40}$/),
   /** Without INFO: the next database number to try. */
   nextDatabase: count.nullable(),
-  /** Estimated. */
+  /** An estimate of the keys scanned so far. */
   scannedKeys: count,
   totalKeys: count.nullable(),
 });
+/** How far the search has come on one server. */
 export type Position = z.infer<typeof positionSchema>;
 
 const stateSchema = z.object({

@@ -8,7 +8,10 @@ const KEYS_MAX = 5000;
 const SCAN_COUNT = 500;
 const LIMIT_GAP = "the scan reached its limit";
 
-/** Scans for matching keys that do not look like locks. `gap` says why there may be more; `hasFailed`, that a node could not be sampled. */
+/**
+ * Scans for keys that match a pattern and do not look like locks. In the result, `gap` says why there may be more, and
+ * `hasFailed` is true if a node could not be sampled.
+ */
 export async function findDataKeys(
   { masters, layouts }: { readonly masters: readonly Master[]; readonly layouts: Layouts },
   pattern: string,

@@ -6,12 +6,15 @@ import type { Sources } from "../../observe/sources";
 
 /** What lock libraries put before a name by default. `:1:` is that of Django's cache. */
 const PREFIXES = ["redlock:", "lock:", "locks:", "lock.", "mutex:", "medusa_lock:", ":1:"];
-/** Twice the idle time up to which `AccessWatch` suspects a waiter, so that no console takes these reads for one. */
+/**
+ * How long a lookup is cached. It is twice the idle time up to which `AccessWatch` suspects a waiter, so that no
+ * console mistakes these reads for a waiter's retries.
+ */
 const CACHE_MS = 10_000;
-/** A page gets later replies with its next request. A command asks only once. */
+/** How long to wait for the nodes. A page gets late replies with its next request, but a CLI command asks only once. */
 const PAGE_WAIT_MS = 250;
 const COMMAND_WAIT_MS = 1500;
-/** Each refusal is an entry in the server's ACL log. */
+/** How long to skip a node's other databases after a refusal, since each refusal adds an entry to its ACL log. */
 const REFUSED_MS = 10 * 60_000;
 const DATABASES_MAX = 16;
 const LOOKUPS_MAX = 500;
@@ -20,7 +23,7 @@ const RUNNING_PER_NODE_MAX = 4;
 /** A key with a lock's name in another database, or with another prefix. */
 export interface Namesake {
   readonly node: string;
-  /** Null for the console's own. */
+  /** Null for the database that the console reads. */
   readonly database: number | null;
   readonly resource: string;
   readonly content: ReturnType<typeof contentOf>;
@@ -35,7 +38,10 @@ interface Lookup {
 
 type Options = Pick<Sources, "masters" | "layouts" | "clock" | "waitsForStatus">;
 
-/** Reads a lock's namesakes by name, without a scan. What cannot be read in time is left out. */
+/**
+ * Looks up a lock's name with other common prefixes and in other databases, without a scan. Keys that cannot be read in
+ * time are left out.
+ */
 export class NamesakeReader {
   readonly #options: Options;
   readonly #lookups = new RecentMap<Lookup>(LOOKUPS_MAX);
@@ -46,7 +52,7 @@ export class NamesakeReader {
     this.#options = options;
   }
 
-  /** @param nodes those that respond */
+  /** @param nodes the nodes that are responding; no others are asked */
   async read(resource: string, nodes: readonly string[]): Promise<readonly Namesake[]> {
     const { masters, clock, waitsForStatus } = this.#options;
     let lookup = this.#lookups.get(resource);

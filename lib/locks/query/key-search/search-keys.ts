@@ -21,7 +21,7 @@ const GAPS_MAX = 50;
 interface KeySearchRequest extends KeySearchQuery {
   readonly signal: AbortSignal;
   readonly mayReadOtherDatabases: boolean;
-  /** Other names affect neither the results nor their limits. */
+  /** Whether the user may see a name. Names that are not permitted affect neither the results nor their limits. */
   isPermitted(resource: string): boolean;
 }
 
@@ -106,7 +106,10 @@ export async function searchKeys(masters: readonly Master[], request: KeySearchR
   return { keys, complete: gaps.length === 0, gaps, nextCursor, progress: estimateProgress(positions) };
 }
 
-/** The text is literal, except for letter case, which people misremember, and Unicode normalization, which nobody can see in a log. */
+/**
+ * Builds the glob for SCAN, and a filter for the names that it returns. The text matches literally, except that letter
+ * case and Unicode normalization are ignored: people misremember the first and cannot see the second in a log.
+ */
 function createMatcher(text: string): { readonly glob: string | Buffer; accepts(name: string): boolean } {
   const toGlob = (literal: string): string =>
     `*${escapeGlob(literal).replace(/[a-z]/gi, (letter) => `[${letter.toLowerCase()}${letter.toUpperCase()}]`)}*`;
@@ -140,7 +143,7 @@ function explainDatabase({ address, sentinelName }: Master, database: number): s
   );
 }
 
-/** That of the slowest server, since they are scanned in parallel. */
+/** The progress of the slowest server from 0 to 1, since all are scanned in parallel; null if a size is unknown. */
 function estimateProgress(unfinished: readonly Position[]): number | null {
   let progress = 1;
   for (const { scannedKeys, totalKeys } of unfinished) {

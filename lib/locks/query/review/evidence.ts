@@ -1,3 +1,5 @@
+// Rates how likely the possible locks of one name pattern are to be real locks, and lists the evidence for the review.
+
 import {
   countOf,
   formatDuration,
@@ -13,25 +15,28 @@ import { hasLockWord } from "@/lib/masters/layouts";
 const EXAMPLES_MAX = 3;
 /** Locks mostly have TTLs up to this. Sessions and idempotency keys have many minutes or hours. */
 const SHORT_TTL_MS = 60_000;
-/** A name that is taken again within its TTL and within this time after an expiry was waited for. */
+/** If a key is taken again this soon after it expired, and within one TTL, a client was probably waiting for it. */
 const SOON_MS_MAX = 30_000;
 const REPEATS_MIN = 2;
-/** A timer's intervals differ by less than this share, plus the error of two readings. */
+/**
+ * Renewals count as regular if their intervals differ by at most this share, plus up to `JITTER_MS` of reading error.
+ */
 const JITTER_SHARE = 0.1;
 const JITTER_MS = 500;
 const [ZERO, ONE, TWO] = ["0", "1", "2"].map((count) => fingerprintOf(count));
 
-/** What is known of one possible lock. Its value is not. */
+/** The facts about one possible lock. They do not include its value. */
 export interface Candidate {
   readonly resource: string;
   readonly isToken: boolean;
   /** The library whose format its value has. */
   readonly library: string | null;
-  /** That format is rare outside locks. */
+  /** Its value has a token format that is rare outside lock libraries. */
   readonly hasLibraryToken: boolean;
+  /** Its name suggests application data. */
   readonly isData: boolean;
   readonly noExpiry: boolean;
-  /** Of its current hold. */
+  /** The signs of trouble in its current hold. */
   readonly signs: readonly ReviewSign[];
   /** Oldest first. */
   readonly holds: readonly HoldRecord[];
@@ -56,9 +61,13 @@ const WEIGHTS: Readonly<Record<ReviewGroup["evidence"][number]["kind"], number>>
 const LIKELY_SCORE = 50;
 const DATA_SCORE = -1000;
 
-/** The evidence for the possible locks of one pattern, and its rank. @param dataShare of all its names, not only of the candidates */
+/**
+ * The evidence for the possible locks of one pattern, and a score to sort patterns by.
+ *
+ * @param dataShare the share of the pattern's names that suggest data, among all its names and not only the candidates
+ */
 export function ratePattern(candidates: readonly Candidate[], dataShare: number): Rated {
-  // Sessions are renewed, and cache entries are read, expire and return.
+  // Ignore the behavior of data and counters: sessions are renewed too, and cache entries expire and return.
   const named = candidates.filter((each) => !each.isData && !isCounter(each));
   const counters = candidates.filter(isCounter);
   const signed = named.map((each) => ({
@@ -118,13 +127,16 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
   };
 }
 
-/** A lock may have the constant value 1, but does not count down to 0 or up to 2. */
+/** Whether the key had the value 0, or both 1 and 2. A lock may have the constant value 1, but does not count. */
 function isCounter({ holds }: Candidate): boolean {
   const had = (value: string | undefined): boolean => holds.some(({ fingerprint }) => fingerprint === value);
   return had(ZERO) || (had(ONE) && had(TWO));
 }
 
-/** A cooldown or a rate limit expires and returns as well, but has no token. */
+/**
+ * Whether a key repeatedly expired and was soon taken again. It must hold a token, since a cooldown or a rate limit
+ * also expires and returns.
+ */
 export function keepsExpiring({ holds, isToken }: Pick<Candidate, "holds" | "isToken">): boolean {
   const retaken = holds.filter(({ end, endedAt, ttlMs }, index) => {
     const gapMs = (holds[index + 1]?.startedAt ?? Number.POSITIVE_INFINITY) - (endedAt ?? 0);

@@ -22,7 +22,9 @@ import type { LockRules } from "../../recognize/rules";
 import { type Candidate, keepsExpiring, ratePattern } from "./evidence";
 
 const GROUPS_MAX = 100;
-/** Names whose holds are examined, of each pattern. As many more may have a sign. */
+/**
+ * The most listed locks of one pattern whose holds are examined. The limit is doubled for locks with a `ReviewSign`.
+ */
 const EXAMINED_MAX = 50;
 /** A name that is free stays in the review for this time. */
 const RECENT_MS = 15 * 60_000;
@@ -32,7 +34,9 @@ const RECENT_NAMES_MAX = 20;
 type Shape = Pick<Candidate, "resource" | "isToken" | "library" | "hasLibraryToken" | "isData">;
 
 interface Group {
+  /** The number of listed keys. */
   keys: number;
+  /** The number of names that are free now but were held recently. */
   recent: number;
   dataNames: number;
   readonly candidates: Candidate[];
@@ -43,7 +47,10 @@ export class PossibleLocks {
   readonly #rows: LockRows;
   readonly #holds: Holds;
   readonly #rules: LockRules | undefined;
-  /** By pattern, so that a stream of one-time names does not push out a lock that is taken once a minute. */
+  /**
+   * The possible locks that recently left the list, by pattern and then by name. Each pattern has its own limit, so
+   * that a stream of one-time names does not evict a lock that is taken once a minute.
+   */
   readonly #recent = new RecentMap<Map<string, Shape & { readonly goneAt: number }>>(RECENT_PATTERNS_MAX);
 
   constructor(store: LockStore, rules: LockRules | undefined) {
@@ -53,10 +60,10 @@ export class PossibleLocks {
     store.onGone = (row, now) => this.#noteGone(row, now);
   }
 
-  /** A lock has left the list. */
+  /** Remembers a possible lock that has left the list. */
   #noteGone(row: LockRow, now: number): void {
     const { resource, confirmedBy, verdict } = row;
-    // Keys on a minority are what a failed attempt leaves, also of a lock that its masters confirm.
+    // Skip keys without a quorum: a failed attempt leaves those, even for a lock that a quorum would confirm.
     if (confirmedBy !== null || verdict === "leftover" || verdict === "split") return;
     if (isDataName(row) && !hasLockWord(resource)) return;
     const pattern = this.#suggest(resource);
@@ -86,7 +93,10 @@ export class PossibleLocks {
     return suggestPattern(resource, this.#holds.families.find(resource));
   }
 
-  /** The possible locks of a group, in parts that have one pattern, and that the reader may see or not as a whole. */
+  /**
+   * Splits a group's possible locks into batches. The rows of a batch have one pattern, and the reader may see either
+   * all of them or none.
+   */
   #split(group: RowGroup, reader: Reader): (readonly LockRow[])[] {
     const { first } = group;
     if (first.confirmedBy !== null || first.verdict === "free") return [];
