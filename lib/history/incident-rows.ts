@@ -4,23 +4,23 @@ import type { Transaction } from "kysely";
 import type { DoubleHolder } from "@/lib/contract";
 import { addRows, type Tables } from "@/lib/database";
 
-/** All reports of an incident date it within this time. */
+/** The most by which two reports of one incident can differ in their time `at`. */
 export const SAME_INCIDENT_MS = 60_000;
 
-/** Positive if `a` knows more: it saw activity of the old holder, or else it is the later report. */
+/** Positive if `a` is the better report of an incident: only it saw activity of the old holder, or else it is later. */
 export function compareReports(a: DoubleHolder, b: DoubleHolder): number {
   const activity = Number(a.oldHolderActiveAt !== undefined) - Number(b.oldHolderActiveAt !== undefined);
   return activity || (a.updatedAt ?? 0) - (b.updatedAt ?? 0);
 }
 
-/** Adds incidents, and replaces the stored reports that know less. Needs `lockHolds`. */
+/** Adds incidents, and replaces each stored report unless it is better (`compareReports`). Call `lockHolds` first. */
 export async function writeIncidents(
   transaction: Transaction<Tables>,
   rows: readonly Tables["double_holders"][],
 ): Promise<void> {
   await addRows(transaction, "double_holders", rows);
   for (const { cluster, id, at, incident } of rows) {
-    // The time selects the index: PostgreSQL has only a hash of the ID in one.
+    // The time range lets the query use an index: PostgreSQL indexes only a hash of the ID.
     const stored = await transaction
       .selectFrom("double_holders")
       .select(["at", "incident"])

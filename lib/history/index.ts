@@ -1,4 +1,4 @@
-// lib/history: `audit` is the log of operators' actions, `recording` writes the state of nodes and locks, `holds` stores holds and their statistics, and `past` reads what happened.
+// lib/history: the audit log and the recorded history of nodes, locks and holds. README.md lists the folders and terms.
 
 export { ActionRecord } from "./audit/action-record";
 export type { AuditLog, Spooling } from "./audit/audit-log";

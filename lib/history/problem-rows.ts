@@ -1,8 +1,9 @@
 import type { ClientIdentity, Evidence, LockState, LockStatusKind, Severity } from "@/lib/contract";
 
+/** The state of a lock during an issue, as a row of `problem_holds` records it. */
 export interface RecordedState extends Pick<LockState, "verdict" | "status"> {
   readonly severity: Severity;
-  /** The row has no assessment, so its status and severity are those that earlier versions showed. */
+  /** True for a row of an earlier version, which has no status or severity. Both are derived as that version did. */
   readonly isInferred: boolean;
   readonly evidence: Evidence["kind"][];
   readonly client?: ClientIdentity | undefined;

@@ -2,7 +2,7 @@ import { type Expression, type ExpressionBuilder, type SqlBool, sql } from "kyse
 import type { Tables } from "@/lib/database";
 import type { AuditFilter } from "./audit-log";
 
-/** Chooses entries of the record. */
+/** Selects entries of the audit log, without paging. */
 export type ActionFilter = Omit<AuditFilter, "cursor" | "limit">;
 
 type Build = ExpressionBuilder<Tables, "actions">;
@@ -21,22 +21,25 @@ export function fitting(build: Build, ownRows: Expression<SqlBool>, filter: Acti
   return build.and(conditions);
 }
 
-/** An action, or the beginning of one up to a dot. */
+/** Matches an action by its full name, or by a prefix that ends before a dot: `lock` matches `lock.revoked`. */
 function isAction(build: Build, action: string): Expression<SqlBool> {
   return build.or([build("action", "=", action), isLike("action", `${escaped(action)}.%`)]);
 }
 
-/** Not by `<` and `>`: their order of punctuation depends on the language of a PostgreSQL database. */
+/**
+ * A LIKE condition. Prefixes are not matched with `<` and `>`, because the order of punctuation depends on the
+ * collation of a PostgreSQL database.
+ */
 function isLike(column: string, pattern: string): Expression<SqlBool> {
   return sql<SqlBool>`${sql.ref(column)} LIKE ${pattern} ESCAPE '\\'`;
 }
 
-/** As text in a pattern of LIKE. */
+/** Escapes the wildcards of LIKE, so that the text matches literally. */
 function escaped(text: string): string {
   return text.replaceAll(/[\\%_]/g, "\\$&");
 }
 
-/** `ann` also finds `ann (operator)`. */
+/** Matches the entries of an actor: `ann` also finds `ann (operator)`. */
 function isBy(build: Build, actor: string): Expression<SqlBool> {
   return build.or([build("person", "=", actor), isLike("person", `${escaped(actor)} (%`)]);
 }

@@ -12,6 +12,7 @@ import { takeOverFile, unreadableIn } from "./old-record";
 /** A completed action waits this long for the database before its entry goes to the data folder. */
 const SLOW_WRITE_MS = 1000;
 
+/** The spool that takes entries while the database fails or is slow. */
 interface Fallback {
   readonly clock: Clock;
   readonly spool: AuditSpool;
@@ -26,8 +27,8 @@ interface Batch {
 }
 
 /**
- * The record of operators' actions in the store. Entries that arrive during a write share the next one: otherwise a hundred simultaneous actions
- * would wait for two hundred commits.
+ * The audit log in the database. Entries that arrive during a write are batched into the next one: otherwise a hundred
+ * simultaneous actions would wait for two hundred commits.
  */
 export class ActionRecord implements AuditLog {
   readonly #store: Store;
@@ -36,7 +37,7 @@ export class ActionRecord implements AuditLog {
   /** Entries that were sent to PostgreSQL, which may commit them even though the write fails. */
   readonly #sent = new WeakSet<AuditEntry>();
   #queue: Promise<unknown> = Promise.resolve();
-  /** Collects entries until it is written. */
+  /** The batch that collects new entries until its write begins. */
   #next: Batch | null = null;
 
   private constructor(store: Store, hasOldRecord: boolean, fallback?: Fallback) {
@@ -46,7 +47,8 @@ export class ActionRecord implements AuditLog {
   }
 
   /**
-   * @param oldRecord file of earlier versions. Its entries are taken over; the file stays as it is. Null for a cluster that never had one.
+   * @param oldRecord path of the `audit.jsonl` of earlier versions, whose entries are imported. The file is not
+   * changed. Null for a cluster that never had one.
    * @throws WriteFailure
    */
   static async open(store: Store, oldRecord: string | null, fallback?: Fallback): Promise<ActionRecord> {
@@ -175,7 +177,7 @@ function succeedsWithin(clock: Clock, work: Promise<void>, timeoutMs: number): P
   });
 }
 
-/** Only a write shows whether the next one can succeed. */
+/** Writes a dummy value, because only a write shows whether the database accepts writes. */
 function tryWriting(transaction: Transaction<Tables>): Promise<void> {
   return writeValue(transaction, { name: "last check", value: randomUUID() });
 }

@@ -2,7 +2,7 @@ import type * as z from "zod";
 import type { AuditEntry, auditQuerySchema } from "@/lib/contract";
 import type { UnreadableLines } from "./entries-in";
 
-/** With a cursor only entries older than the one with this id; none when there is no such entry. */
+/** A query of the audit log. `cursor` is an entry's ID: only older entries match, and none if the ID is unknown. */
 export type AuditFilter = z.infer<typeof auditQuerySchema>;
 
 /**
@@ -20,7 +20,7 @@ export interface AuditLog {
   append(entry: AuditEntry, spooling?: Spooling): Promise<void>;
   /** The newest matching entries, newest first. */
   list(filter: AuditFilter): Promise<readonly AuditEntry[]>;
-  /** Lines that cannot be parsed and are not listed; null when there are none. */
+  /** The lines of an imported `audit.jsonl` that cannot be parsed and are not listed; null when there are none. */
   unreadable(): Promise<UnreadableLines | null>;
   /** Why nothing can be written now, in a sentence for the operator; null when it can. */
   problem(): Promise<string | null>;

@@ -1,3 +1,5 @@
+// Parses `audit.jsonl`, the file in which earlier versions kept the audit log as one JSON entry per line.
+
 import * as z from "zod";
 import { type AuditEntry, auditEntrySchema } from "@/lib/contract";
 
@@ -27,12 +29,12 @@ function isInSeconds(at: number): boolean {
   return at > 10 ** 9 && at < 10 ** 11;
 }
 
-/** Lines of a record that cannot be parsed: how many, where the first of them begins in the file, and with what. */
+/** The lines that cannot be parsed: their number, and the byte offset and leading characters of the first one. */
 export const unreadableSchema = z.object({ lines: z.number(), firstByte: z.number(), begins: z.string() });
 export type UnreadableLines = z.infer<typeof unreadableSchema>;
 
 /**
- * The entries of a part of a record, oldest first.
+ * Parses a part of the file into its entries, oldest first.
  *
  * @param bytes whole lines
  * @param offset where they begin in the file
@@ -60,7 +62,7 @@ export function entriesIn(
   return { entries, unreadable };
 }
 
-/** The sum of both, with the first line of `before`. */
+/** Adds up two counts of unreadable lines. The earlier count supplies the first line. */
 export function added(before: UnreadableLines | null, more: UnreadableLines | null): UnreadableLines | null {
   if (before === null || more === null) return before ?? more;
   return { ...before, lines: before.lines + more.lines };

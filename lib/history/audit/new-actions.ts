@@ -3,20 +3,21 @@ import type { Store } from "@/lib/database";
 import { entryOf } from "@/lib/database";
 import type { Clock } from "@/lib/engine/core";
 
-/** Pause between two readings, milliseconds. */
+/** The pause between two polls. */
 const PAUSE_MS = 1000;
-/** PostgreSQL numbers a row before its transaction ends, so rows can appear below the highest number for this time, milliseconds. */
+/** How long a row may still appear below the highest `seq`. PostgreSQL numbers a row before its transaction commits. */
 const LATE_MS = 10_000;
-/** Entries of one reading. */
+/** The most entries that one poll reads. */
 const ENTRIES_MAX = 1000;
 
 /**
  * Reports outcomes that others write into the store: consoles that share a database, and the command line.
  *
- * It reads the newest rows every second. `LISTEN` of PostgreSQL would need a connection of its own, and does not work through a connection pool.
+ * It polls the newest rows every second. PostgreSQL's `LISTEN` would need a connection of its own, and does not work
+ * through a connection pool.
  *
  * @param onAction gets each outcome once, with its cluster
- * @param ended ends it
+ * @param ended stops the polling
  */
 export function followActions(
   store: Store,
@@ -36,7 +37,10 @@ export function followActions(
   begin();
 }
 
-/** Rows above a number that rises behind the newest one. */
+/**
+ * Reads each new outcome of other processes once. Its cursor `#from` stays `LATE_MS` behind the highest `seq`, so that
+ * rows that commit late are still found.
+ */
 class NewActions {
   readonly #store: Store;
   /** The highest number at each reading of the last `LATE_MS`, oldest first. */
@@ -56,7 +60,7 @@ class NewActions {
       .selectFrom("actions")
       .select(({ fn }) => fn.max("seq").as("seq"))
       .executeTakeFirstOrThrow();
-    // What was there at the start is read from the record.
+    // Entries that exist at the first poll are not reported: readers get them from the audit log.
     this.#from ??= highest ?? 0;
     if ((highest ?? 0) <= this.#from) return [];
     const rows = await database
@@ -75,7 +79,11 @@ class NewActions {
     return added.map((row) => ({ entry: entryOf(row), cluster: row.cluster }));
   }
 
-  /** @param read everything up to this number counts as read, because there were too many rows to wait for late ones */
+  /**
+   * Moves the cursor to the highest `seq` that was seen more than `LATE_MS` ago.
+   *
+   * @param read the cursor moves at least to this `seq`, because there were too many rows to wait for late ones
+   */
   #rise(now: number, highest: number, read: number): void {
     this.#highest.push({ at: now, seq: highest });
     let from = Math.max(this.#from ?? 0, read);

@@ -7,7 +7,7 @@ import { added, entriesIn, unreadableSchema } from "./entries-in";
 const CHUNK_BYTES = 1024 * 1024;
 const LINE_END = 0x0a;
 
-/** How far a file was taken over. */
+/** How many bytes of the file have been imported, and which of their lines could not be parsed. */
 const progressSchema = z.object({ bytes: z.number(), unreadable: unreadableSchema.nullable() });
 type Progress = z.infer<typeof progressSchema>;
 
@@ -15,8 +15,8 @@ const NAME = "old record";
 const NOTHING: Progress = { bytes: 0, unreadable: null };
 
 /**
- * Adds the entries of a record that earlier versions wrote, from where it was read last: an earlier version may have been used again. The file is
- * not changed.
+ * Imports the `audit.jsonl` of earlier versions into the database. It continues where the last import ended, because an
+ * earlier version may have appended entries since. The file is not changed.
  *
  * @throws WriteFailure
  */
@@ -33,7 +33,7 @@ export async function takeOverFile(store: Store, path: string): Promise<void> {
   }
 }
 
-/** Lines of the old record that cannot be parsed. */
+/** The lines of the imported file that could not be parsed; null when there are none. */
 export async function unreadableIn(store: Store): Promise<Progress["unreadable"]> {
   return (await progressOf(store)).unreadable;
 }

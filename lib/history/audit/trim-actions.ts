@@ -4,7 +4,7 @@ import { groupedBy } from "@/lib/contract";
 import { addEntries, type Store } from "@/lib/database";
 import { deleteAndRecord } from "../recording/delete-rows";
 
-/** The part of the entries that one check deletes. */
+/** The fraction of the entries that one call of `deleteOldestActions` deletes. */
 const DELETED_SHARE = 0.1;
 /** Entries per statement. */
 const AT_ONCE = 5000;
@@ -62,7 +62,7 @@ async function deleteActions(store: Store, numbers: readonly number[], now: numb
   return deleted;
 }
 
-/** In parts, because no index has the cluster. */
+/** Counts the entries that match `isCounted`. It reads the table in chunks, because no index covers the cluster. */
 async function countActions({ database }: Store, isCounted: RawBuilder<SqlBool>): Promise<number> {
   for (let [sum, after] = [0, -1]; ; ) {
     const { rows } = await sql<{ total: number; latest: number | null }>`

@@ -8,9 +8,9 @@ import { figuresSchema } from "./figures";
 import { holdRowSchema, lockHolds, writeHolds } from "./hold-rows";
 import { writeSlices } from "./stats-rows";
 
-/** Per transaction, which may only take a few seconds. */
+/** Entries (see `countEntries`) per transaction, which must finish within a few seconds. */
 const ENTRIES_PER_WRITE = 500;
-/** They take about as much memory as the other figures of a pattern. */
+/** This many busy locks count as one entry: they take about as much memory as the other figures of a pattern. */
 const BUSY_LOCKS_PER_ENTRY = 16;
 const number = z.number();
 
@@ -25,11 +25,11 @@ export const batchSchema = z.object({
 });
 export type Batch = z.infer<typeof batchSchema>;
 
-/** Stored beside the statistics: who counts, and what has been written. */
+/** The stored state that says which console writes the statistics, and which times they cover. */
 export interface Writer extends CountedTime {
-  /** Null if any console may take over. */
+  /** The ID of the writing `HoldRecorder`; null if any console may take over. */
   readonly id: string | null;
-  /** Of its last batch. */
+  /** The sequence number of the last batch that it wrote. */
   readonly number: number;
 }
 
@@ -37,6 +37,7 @@ export function encodeBatch({ from, until, slices, holds }: Batch): z.input<type
   return { from, until, holds, slices: slices.map((slice) => ({ ...slice, figures: [...slice.figures] })) };
 }
 
+/** The approximate size of a batch, in entries: one for each hold, each slice and each pattern of a slice. */
 export function countEntries({ slices, holds }: Batch): number {
   const all = slices.flatMap(({ figures }) => [...figures.values()]);
   return all.reduce(
@@ -54,11 +55,12 @@ export function selectNextWrite<Each extends Batch>(batches: readonly Each[]): E
   });
 }
 
+/** Calls `lockHolds`, and returns the stored `Writer`. */
 export async function lockWriter(transaction: Transaction<Tables>, cluster: string): Promise<Writer> {
   return JSON.parse(await lockHolds(transaction, cluster)) ?? { id: null, number: 0, until: 0 };
 }
 
-/** Needs `lockWriter`. @param writer is stored, with the time of the batches added */
+/** Writes batches, and stores `writer` with their periods marked as counted. Call `lockWriter` first. */
 export async function writeBatches(
   transaction: Transaction<Tables>,
   cluster: string,
@@ -82,7 +84,8 @@ export async function importBatches(store: Store, batches: readonly Batch[]): Pr
       const { cluster } = store.owner;
       const writer = await lockWriter(transaction, cluster);
       const missing = next.filter(({ until }) => !isCounted(writer, until));
-      // A writer that was overtaken must continue by time, not by the number of its last batch.
+      // If this import goes past the writer's last time, its ID is cleared, so that it skips written batches by their
+      // time instead of their number.
       const id = missing.some(({ until }) => until > writer.until) ? null : writer.id;
       await writeBatches(transaction, cluster, missing, { ...writer, id });
     });

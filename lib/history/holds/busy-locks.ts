@@ -5,21 +5,25 @@ import * as z from "zod";
 
 /** The end of a hold is reported up to about this much later. */
 export const END_DELAY_MS = 3000;
+/** The most locks that `sumBusyLocks` returns. */
 const PENDING_MAX = 256;
-/** A stored step keeps the leading locks, and some that are still in use: one that becomes busy late must be able to catch up. */
+/** A stored step keeps this many of the busiest locks. */
 const LEADING_MAX = 4;
+/** It also keeps this many others, preferably ones in use, so that a lock that becomes busy late can catch up. */
 const RISING_MAX = 2;
 const SATURATED_ABOVE = 0.8;
 const SATURATED_HOLDS_MIN = 3;
-/** A lock that changes hands less often is taken for a leader's. */
+/** A lock with a longer average hold is assumed to elect a leader, and is not saturated. */
 const SATURATED_HOLD_MS_MAX = 5 * 60_000;
 
-/** A checksum of a lock's name, the time held, the ended holds without an intent, and the longest hold. This is a stored format. */
+/** A lock's `Usage` as `[CRC-32 of its name, heldMs, holds, longestMs]`. This is a stored format. */
 export const busyLockSchema = z.tuple([z.number(), z.number(), z.number(), z.number()]);
 export type BusyLock = z.infer<typeof busyLockSchema>;
 
+/** How much one lock was used in some period. */
 export interface Usage {
   heldMs: number;
+  /** The holds that ended, except exempt and rewritten ones. */
   holds: number;
   longestMs: number;
 }
@@ -41,7 +45,12 @@ export function sumBusyLocks(locks: readonly BusyLock[]): BusyLock[] {
   return [...sums.values()].sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(0, PENDING_MAX);
 }
 
-/** @param all busiest first @param added the part of it that is new */
+/**
+ * The locks that a stored step keeps.
+ *
+ * @param all the step's locks, busiest first
+ * @param added the usage that this write adds, which shows the locks in use
+ */
 export function selectStoredLocks(all: readonly BusyLock[], added: readonly BusyLock[]): BusyLock[] {
   const inUse = new Set(added.map(([id]) => id));
   const isIdle = ([id]: BusyLock): number => Number(!inUse.has(id));
@@ -50,8 +59,9 @@ export function selectStoredLocks(all: readonly BusyLock[], added: readonly Busy
 }
 
 /**
- * The lock that was held longest over several steps. Of many equally busy locks each step keeps different ones, so a lock that is missing from a full
- * step counts like the last leading one, if that was taken repeatedly.
+ * The usage of the lock that was held longest over several steps. Of many equally busy locks, each step keeps different
+ * ones. So a lock that is missing from a full step is credited with the usage of that step's last leading lock, if that
+ * lock was acquired more than once.
  */
 export function findBusiest(steps: readonly (readonly BusyLock[])[]): Usage {
   const base = { heldMs: 0, holds: 0 };
@@ -66,7 +76,12 @@ export function findBusiest(steps: readonly (readonly BusyLock[])[]): Usage {
   return { heldMs: base.heldMs + heldMs, holds: base.holds + holds, longestMs };
 }
 
-/** The observed time without its last seconds, whose holds are still to be reported if the lock is in use. @param quietMs since the last counted use */
+/**
+ * The observed time whose holds have been reported. While a lock is in use, the last seconds are left out, because
+ * their holds are still to be reported.
+ *
+ * @param quietMs the time since the last counted use
+ */
 export function findReportedMs(observedMs: number, quietMs: number): number {
   return quietMs < 0 || quietMs > 2 * END_DELAY_MS
     ? observedMs
@@ -77,7 +92,7 @@ export function findBusyShare({ heldMs }: Usage, observedMs: number): number {
   return Math.min(1, Number((heldMs / observedMs).toPrecision(3)));
 }
 
-/** Held nearly all the time, by changing holders. */
+/** Whether a lock was held nearly all the time, in many holds rather than one long one. */
 export function isSaturated({ heldMs, holds, longestMs }: Usage, observedMs: number): boolean {
   if (longestMs > heldMs / 2) return false;
   return (

@@ -2,16 +2,17 @@ import { append, groupedBy, type HoldChanges, type HoldList, type HoldRecord, is
 import { END_DELAY_MS, findBusyShare, findReportedMs, isSaturated, type Usage } from "./busy-locks";
 
 const MINUTE_MS = 60_000;
-/** A stored hold is reported every minute while it lasts. */
+/** An ongoing stored hold is reported every minute. One that is unreported for this long is no longer counted. */
 const UNREPORTED_MS_MAX = 75_000;
-/** Bounds the rows that one hold changes. */
+/** How far back a hold's time is counted. This bounds the rows that one hold changes. */
 const BACKDATED_MS_MAX = 60 * MINUTE_MS;
 /** A larger difference between the clock and the observed time is a sleep or a clock step. */
 const BREAK_MS = 5000;
+/** The longest duration assumed for a short hold that could not be timed. */
 const UNTIMED_MS_MAX = 250;
-/** Of one pattern in one call. */
+/** About how many locks of one pattern have their inferred holds counted in one call of `add`. */
 const INFERRED_LOCKS_MAX = 64;
-/** A lock is blocked, not saturated, while one hold lasts this long and so many times the average. */
+/** A lock is blocked, not saturated, while its current hold exceeds both this and `BLOCKED_FACTOR` average holds. */
 const BLOCKED_MS = 10_000;
 const BLOCKED_FACTOR = 10;
 const RECENT_MINUTES = 6;
@@ -36,9 +37,9 @@ type Lock = Pick<Portion, "resource" | "pattern"> & Partial<Pick<HoldRecord, "cl
 
 /** Divides the time for which locks are held among the observed minutes. All times are Unix times. */
 export class BusyMeter {
-  /** By resource, until their ends are reported, which can be after the next hold has begun. */
+  /** Ongoing holds by resource. Each stays until its end is reported, which can be after the next hold has begun. */
   readonly #lasting = new Map<string, LastingHold[]>();
-  /** By minute and resource. */
+  /** The usage in the last `RECENT_MINUTES`, by minute and resource. */
   readonly #recent = new Map<number, Map<string, RecentUse>>();
   /** The latest period of unbroken observation. */
   #from = 0;
@@ -98,7 +99,10 @@ export class BusyMeter {
     return portions;
   }
 
-  /** Over the shortest recent period in which the lock was saturated, of at least a minute if that much was observed. */
+  /**
+   * A lock's usage over the shortest recent period in which it was saturated; undefined if there is none. The period is
+   * at least a minute, if that much was observed.
+   */
   findSaturation(resource: string): HoldList["saturation"] {
     const usage: Usage = { heldMs: 0, holds: 0, longestMs: 0 };
     const current = this.#lasting.get(resource)?.find(({ hold }) => hold.end === null)?.hold;
@@ -128,7 +132,7 @@ export class BusyMeter {
     return all.splice(index, 1)[0]?.countedUntil;
   }
 
-  /** A short hold that could not be timed counts like the lock's others. */
+  /** Estimates the duration of a short hold that could not be timed, as the lock's recent average. */
   #guessMs({ resource }: Lock): number {
     const usage = [...this.#recent.values()].findLast((locks) => locks.has(resource))?.get(resource);
     return usage?.holds ? Math.min(UNTIMED_MS_MAX, usage.heldMs / usage.holds) : 0;
@@ -162,7 +166,7 @@ function selectBusiest(inferred: HoldChanges["inferred"]): HoldChanges["inferred
   return [...groupedBy(inferred, ({ pattern }) => pattern).values()].flatMap((holds) => {
     const times = new Map<string, number>();
     for (const { resource, heldMs } of holds) times.set(resource, (times.get(resource) ?? 0) + (heldMs ?? 1));
-    // Half of each second keeps a lock, so that every saturated one is found.
+    // A lock that was held for 500 ms in this call (about a second) is always kept, so no saturated one is missed.
     const leastMs = Math.min(500, new Float64Array(times.values()).sort().at(-INFERRED_LOCKS_MAX) ?? 0);
     return holds.filter(({ resource }) => (times.get(resource) ?? 0) >= leastMs);
   });

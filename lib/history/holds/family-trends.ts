@@ -27,8 +27,9 @@ type FamilyTrend = Pick<
 
 interface Trends {
   readonly byFamily: ReadonlyMap<string, FamilyTrend>;
-  /** That of a family of which no hold has ended. */
+  /** The trend of a family without any ended hold. */
   readonly quiet: FamilyTrend;
+  /** False if the statistics could not be read in the last minute, so that the trends come from memory alone. */
   readonly isStored: boolean;
 }
 
@@ -41,9 +42,9 @@ interface Loaded {
 export class FamilyTrends {
   readonly #store: Store;
   readonly #familyOf: FamilyOf;
-  /** By second and pattern. */
+  /** The number of acquires in the last minute, by second and pattern. */
   readonly #acquires = new Map<number, Map<string, number>>();
-  /** By pattern. The statistics tell this time only to the minute. */
+  /** The time of the first acquire seen for each pattern. The statistics have it only to the minute. */
   readonly #firstAcquires = new Map<string, number>();
   /** The families that had holds before the last minutes, and so were counted throughout them. */
   #established: ReadonlySet<string> = new Set();
@@ -59,7 +60,7 @@ export class FamilyTrends {
     this.#familyOf = familyOf;
   }
 
-  /** Call it about once a second. */
+  /** Counts the acquires since the last call. Call it about once a second. */
   add(acquires: Iterable<{ readonly pattern: string; readonly at: number }>, now: number): void {
     if (now - this.#countedUntil > PAUSE_MS_MAX) {
       this.#countedSince = null;
@@ -77,7 +78,7 @@ export class FamilyTrends {
     for (const second of this.#acquires.keys()) if (Math.abs(now - second) > MINUTE_MS) this.#acquires.delete(second);
   }
 
-  /** Waits only briefly for the database. */
+  /** The trend of each family. It waits at most `READ_MS_MAX` for the database. */
   async read(now: number): Promise<Trends> {
     if (isDue(this.#minutes, now, MINUTES_EVERY_MS) && this.#loading === null) {
       this.#loading = this.#load(now).finally(() => {
@@ -169,7 +170,7 @@ export class FamilyTrends {
     return { byFamily: new Map(families.map((name) => [name, toTrend(name)])), quiet: toTrend(null), isStored: true };
   }
 
-  /** @param entries the minutes of one family */
+  /** When a new family's holds began to be counted. @param entries the minutes of that family */
   #findCountStart(entries: readonly { readonly at: number; readonly pattern: string }[]): number {
     return entries.reduce((start, { at, pattern }) => {
       const firstAt = this.#firstAcquires.get(pattern) ?? at;
@@ -177,7 +178,10 @@ export class FamilyTrends {
     }, Number.POSITIVE_INFINITY);
   }
 
-  /** The rate is null for a family with too few holds, whose average over the minutes says more. */
+  /**
+   * Each family's recent acquires, from memory. `rate` is per second, and null for a family with too few holds, whose
+   * average over the stored minutes says more.
+   */
   #measureRates(
     now: number,
   ): Map<string, { readonly rate: number | null; readonly inMinute: number; readonly lastAt: number }> {

@@ -2,9 +2,9 @@ import * as z from "zod";
 import type { HoldRecord, InferredHold, KeyFilter, PatternStats } from "@/lib/contract";
 import { busyLockSchema } from "./busy-locks";
 
-/** Each doubling of a duration has this many ranges, so each is 9 % wide. */
+/** Buckets ("ranges") of the duration histogram for each doubling of the duration, so each is 9% wide. */
 const RANGES_PER_DOUBLING = 8;
-/** The leading entries are kept, so a rare one may be missing or too low. */
+/** Only the top holders and TTLs are kept, so a rare one may be missing or undercounted. */
 const HOLDERS_MAX = 10;
 const TTLS_MAX = 3;
 const EXAMPLES_MAX = 10;
@@ -20,22 +20,23 @@ type Example = z.infer<typeof exampleSchema>;
 export const figuresSchema = z.object({
   holds: number,
   expired: number,
-  /** Those of `holds` that are only known from tracking messages. */
+  /** How many of `holds` are known only from tracking messages. */
   inferred: number.default(0),
   /** Short holds may be missing, as in everything that earlier versions stored. */
   isPartial: z.boolean().default(true),
   /** Holds that were read, but are not stored one by one. */
   skipped: number,
-  /** Null where waiters are unknown. */
+  /** The total time that clients waited; null where waiters are unknown. */
   waitMs: number.nullable(),
   /** The sum of the durations in `durations`. */
   heldMs: number,
-  /** By the index of a range: see `findRangeEndMs`. */
+  /** A histogram of hold durations: the number of holds by bucket index (see `findRangeEndMs`). */
   durations: z.record(z.string(), number),
+  /** Pairs of a TTL in milliseconds and its number of holds. */
   ttls: z.array(z.tuple([number, number])),
   /** A name, its holds, and their total time, which earlier versions did not store. */
   holders: z.array(z.tuple([z.string(), number, number.optional()])),
-  /** Only meaningful within one step, so `addFigures` leaves it out. */
+  /** The usage of the busiest locks. It is meaningful only within one step, so `addFigures` leaves it out. */
   busy: z.array(busyLockSchema).default(() => []),
   /** The Unix time up to which `busy` has counted a lock as held. */
   busyUntil: number.default(0),
@@ -60,7 +61,7 @@ export function createFigures(): Figures {
   };
 }
 
-/** Without the schema, which is too slow for thousands of rows. */
+/** Parses stored figures without `figuresSchema`, which is too slow for thousands of rows. */
 export function decodeFigures(text: string): Figures {
   return { inferred: 0, isPartial: true, busy: [], busyUntil: 0, ...JSON.parse(text) };
 }
@@ -72,7 +73,7 @@ export function addHold(figures: Figures, hold: HoldRecord, isStored: boolean): 
   if (!isStored) figures.skipped += 1;
   if (ttlMs !== null && hold.isStartExact && !hold.isTtlLowerBound) addCount(figures.ttls, ttlMs, 1);
   const holder = hold.client?.name ?? hold.label;
-  // Its time is added while it lasts: see `BusyMeter`.
+  // The holder's time is added separately, while the hold lasts: see `BusyMeter`.
   if (holder !== null) addHolder(figures, holder, 1, 0);
   const examples: Example[] = resource.length <= EXAMPLE_NAME_MAX ? [[resource, startedAt, heldMs]] : [];
   if (end === "expired") {
@@ -84,7 +85,7 @@ export function addHold(figures: Figures, hold: HoldRecord, isStored: boolean): 
   figures.longest.push(...examples);
 }
 
-/** An estimate is no example: it would blame one lock, which has no record of it. */
+/** Counts an inferred hold. It is not kept as an example, which would point to a lock that has no record of it. */
 export function addInferredHold(figures: Figures, { heldMs }: InferredHold): void {
   figures.holds += 1;
   figures.inferred += 1;
@@ -127,15 +128,17 @@ export function addFigures(figures: Figures, other: Figures, examplesMax: number
   return figures;
 }
 
-/** Pairs of a range's index and its holds, shortest first. */
+/** The duration histogram as pairs of a bucket index and its number of holds, shortest first. */
 export function listDurations({ durations }: Figures): Counts<number> {
   return Object.entries(durations).map(([range, count]) => [Number(range), count]);
 }
 
+/** The index of the histogram bucket for a duration. */
 export function findRange(ms: number): number {
   return Math.ceil(RANGES_PER_DOUBLING * Math.log2(Math.max(1, ms)));
 }
 
+/** The upper bound of a histogram bucket. */
 export function findRangeEndMs(range: number): number {
   return Math.round(2 ** (range / RANGES_PER_DOUBLING));
 }
@@ -166,7 +169,10 @@ function addCount<Key>(counts: Counts<Key>, key: Key, count: number): void {
   else if (counts.length < 10 * HOLDERS_MAX) counts.push([key, count]);
 }
 
-/** The figures by pattern that a reader may see. A pattern can spell out most of a name, so it goes with the last of its examples. */
+/**
+ * The figures by pattern that a reader may see. A pattern can reveal most of a name, so it is hidden when all of its
+ * examples are.
+ */
 export function selectVisibleFigures(all: ReadonlyMap<string, Figures>, maySee: KeyFilter): Map<string, Figures> {
   const visible = new Map<string, Figures>();
   const isVisible = ([resource]: Example): boolean => maySee(resource);

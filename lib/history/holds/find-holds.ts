@@ -5,7 +5,7 @@ import { type Deletion, isDatabaseFailure, type Store, type Tables } from "@/lib
 import { describeDeletion, readDeleted, toGap } from "../past/deleted";
 import { decodeHold } from "./hold-rows";
 
-/** No index has the holder or a part of a name, so only the latest rows are searched, this many in one query. */
+/** No index covers the holder or a part of a name, so a search reads only this many of the latest rows. */
 const SEARCHED_MAX = 300_000;
 const CHUNK_ROWS = 5000;
 const FOUND_MAX = 200;
@@ -17,7 +17,7 @@ interface Found {
   readonly gaps: readonly string[];
   /** The times whose holds were deleted. */
   readonly deleted: HoldList["gaps"];
-  /** What a search without a start lacks as a matter of course. */
+  /** Deletions that are expected and so are not `gaps`: holds past the retention period, in a search without `from`. */
   readonly notes: readonly string[];
   /** Set if the search stopped early: holds that ended by then were not searched. */
   readonly searchedAfter?: number;
@@ -29,6 +29,7 @@ interface Search {
   readonly to?: number | undefined;
   readonly searchedMax?: number;
   readonly condition: Expression<SqlBool>;
+  /** Ranks a row that meets `condition`; null rejects it. */
   rate(row: Tables["holds"]): "best" | "other" | null;
 }
 
@@ -40,7 +41,7 @@ export function findHoldsBy(
   searchedMax: number = SEARCHED_MAX,
 ): Promise<Found> {
   const marks = [...fingerprints, clientId, process].filter((mark) => mark !== null);
-  // The text of a row also names its waiters.
+  // `details` also names a hold's waiters, so each match of the SQL condition is checked again.
   const isOwn = ({ fingerprint, client, label }: HoldRecord): boolean =>
     fingerprints.includes(fingerprint ?? "") || client?.id === clientId || (process !== null && label === process);
   const tests = marks.map((mark) => sql`details LIKE ${`%"${mark}"%`}`);
@@ -51,7 +52,11 @@ export function findHoldsBy(
   });
 }
 
-/** The stored holds of the locks whose names contain a text. Job 42 comes before job 142. @param fits sees every name, so it decides */
+/**
+ * The stored holds of the locks whose names contain `part`. Whole words come first: for "42", job 42 before job 142.
+ *
+ * @param fits decides which names match; the SQL condition only narrows the candidates
+ */
 export function findHoldsNamed(
   store: Store,
   part: string,
@@ -93,7 +98,7 @@ async function search(store: Store, asked: Search): Promise<Found> {
         if (hold.kind === "hold") found[rating].push(hold);
       }
       searched += chunkRows;
-      // SQLite runs in this thread.
+      // SQLite blocks this thread, so other work gets a turn between queries.
       await yieldTurn();
     }
     deleted = await readDeleted(store, { from, to }, ({ what }) => what === "holds");
@@ -109,7 +114,8 @@ async function search(store: Store, asked: Search): Promise<Found> {
   const holds = [...found.best, ...found.other];
   const isCut = found.best.length > FOUND_MAX;
   const searchedAfter = isCut ? holds[FOUND_MAX]?.seenAt : upper > from ? upper : undefined;
-  // Otherwise no search would be complete once a console has outlived its retention period.
+  // Holds past the retention period are a note, not a gap. Otherwise no search would be complete once a console has run
+  // for longer than that period.
   const expiredUntil = deleted.find(({ cause }) => cause === "age")?.until ?? -1;
   const isExpected = ({ until }: Deletion): boolean => asked.from === undefined && until <= expiredUntil && until < to;
   const notes = deleted.filter(isExpected).map((each) => describeDeletion(each));

@@ -9,18 +9,21 @@ import { addRows, lockValue, type Store, type Tables } from "@/lib/database";
 /** Two consoles date the start of one hold within this time, unless one of them found it later. */
 const START_TOLERANCE_MS = 2000;
 const LOCKS_PER_QUERY = 50;
-/** For baselines and series, the latest holds of each pattern are read at the start. */
+/** The most patterns whose latest holds a starting console reads, for its baselines and series. */
 const PATTERNS_READ_MAX = 400;
 const HOLDS_PER_PATTERN = 100;
-/** Holds that lasted were written at most this long before the last one. */
+/** A hold that was ongoing when the console stopped was written at most this long before the newest row. */
 const LASTING_WITHIN_MS = 3 * 60_000;
 const LASTING_MAX = 2500;
-/** A lost lock is an issue for up to an hour, in which a busy pattern has many later holds. */
+/**
+ * How far back lost holds are read. A lost lock is an issue for up to an hour, by when it may no longer be among the
+ * latest holds of its pattern.
+ */
 const LOST_WITHIN_MS = 60 * 60_000;
 
 const DEFAULTS = new Map(Object.entries(createHold("", null, 0)).map(([name, value]) => [name, JSON.stringify(value)]));
 
-/** A later finding can turn an end into one with a higher rank. */
+/** Ranks the ways in which a hold can end. Later evidence can replace an end with one of a higher rank. */
 const END_RANKS = { unknown: 0, released: 1, expired: 1, lost: 2, force_expired: 3, revoked: 3 } as const;
 
 export const holdRowSchema = z.object({
@@ -33,7 +36,10 @@ export const holdRowSchema = z.object({
 });
 type HoldRow = z.infer<typeof holdRowSchema>;
 
-/** `details` has the other fields that differ from those of `createHold`, with times counted from the start. */
+/**
+ * Makes a hold's row. `details` has the remaining fields that differ from the defaults of `createHold`, with times
+ * relative to the hold's start.
+ */
 export function encodeHold(hold: HoldRecord): HoldRow {
   const { resource, pattern, startedAt: _, seenAt: __, ...rest } = shiftHold(hold, -hold.startedAt);
   const details = Object.entries(rest).filter(([name, value]) => JSON.stringify(value) !== DEFAULTS.get(name));
@@ -52,17 +58,24 @@ export function decodeHold({ resource, pattern, started_at, until, details }: Ho
   return shiftHold(hold, started_at);
 }
 
-/** A name may be too long for an index, and a number keeps the index small. */
+/** A 48-bit hash of a name, for the index. The name itself may be too long, and a number keeps the index small. */
 function hashResource(resource: string): number {
   return hash("sha1", Buffer.from(resource, "utf16le"), "buffer").readUIntBE(0, 6);
 }
 
-/** Makes the consoles take turns until the end of the transaction. @returns the value of the row */
+/**
+ * Locks the cluster's `holds` row in `store_values` until the transaction ends, so that consoles write in turn.
+ *
+ * @returns the row's value: the `Writer` as JSON
+ */
 export function lockHolds(transaction: Transaction<Tables>, cluster: string): Promise<string> {
   return lockValue(transaction, `holds ${cluster}`);
 }
 
-/** Adds holds, or replaces what any console has stored of them, unless that knows more. Needs `lockHolds`. */
+/**
+ * Adds holds, and replaces any console's stored version of each unless that has more information. Call `lockHolds`
+ * first.
+ */
 export async function writeHolds(
   transaction: Transaction<Tables>,
   cluster: string,
@@ -81,7 +94,10 @@ export async function writeHolds(
   }
 }
 
-/** The stored holds that may be versions of these. It is one query, since actions wait for the transaction, and each query for the event loop. */
+/**
+ * The stored holds that may be versions of `rows`. It uses one query, because actions wait for the transaction, and
+ * each query waits for the event loop.
+ */
 function readNear(transaction: Transaction<Tables>, cluster: string, rows: readonly HoldRow[]): Promise<HoldRow[]> {
   const queries = rows.map(({ resource_hash, started_at, until }) => {
     const near = transaction
@@ -109,7 +125,7 @@ function planWrite(row: HoldRow, near: readonly HoldRow[]): HoldWrite | null {
   return same.some((other) => knowsMore(other, hold)) ? null : { row, starts: same.map(({ startedAt }) => startedAt) };
 }
 
-/** At most two statements, since thousands of lasting holds are written again every minute. */
+/** Replaces rows in at most two statements, since thousands of ongoing holds are written again every minute. */
 async function applyWrites(
   transaction: Transaction<Tables>,
   cluster: string,
@@ -131,7 +147,10 @@ async function applyWrites(
   await addRows(transaction, "holds", rows);
 }
 
-/** Versions of a hold arrive in any order: from two queues, other consoles and files. */
+/**
+ * Whether the stored version of a hold has more information than the new one. Versions arrive in any order: from two
+ * queues, other consoles and spool files.
+ */
 function knowsMore(stored: HoldRecord, hold: HoldRecord): boolean {
   const lead = END_RANKS[stored.end ?? "unknown"] - END_RANKS[hold.end ?? "unknown"];
   if (lead !== 0) return lead > 0;
@@ -169,7 +188,10 @@ export async function readHoldsOf(
   return [...within, ...before].filter((row) => row.resource === resource).map(decodeHold);
 }
 
-/** What a console continues from: the holds that lasted when the last one stopped, those lost recently, and the latest of each pattern. Oldest first. */
+/**
+ * The holds that a starting console loads, oldest first: those that were ongoing when the last console stopped, those
+ * lost recently, and the latest of each pattern.
+ */
 export async function readRecentHolds({ database, ownRows }: Store): Promise<HoldRecord[]> {
   const holds = database.selectFrom("holds").where(ownRows("started_at"));
   const latest = holds.selectAll().orderBy("until", "desc");

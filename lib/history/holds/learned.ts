@@ -41,7 +41,12 @@ export class LearnedSync {
     this.#syncedAt = now;
   }
 
-  /** Does what is due. @throws if the database fails; a later call then tries again */
+  /**
+   * Writes and reads the row if that is due: soon after a new name was learned, and otherwise every `SYNC_EVERY_MS`.
+   *
+   * @param isLast writes unsaved knowledge now, before the console stops
+   * @throws if the database fails; a later call then tries again
+   */
   async sync(now: number, isLast = false): Promise<void> {
     if (!isLast && now - this.#checkedAt < CHECK_EVERY_MS) return;
     this.#checkedAt = now;
@@ -72,7 +77,9 @@ export class LearnedSync {
   }
 }
 
-/** Commands and other consoles need these soon. */
+/**
+ * The learned families and confirmed names. A new one is written early, because commands and other consoles need it.
+ */
 function listNames({ families, cycled = [] }: Learned): string[] {
   return [...families, ...cycled.map(({ name }) => name)];
 }

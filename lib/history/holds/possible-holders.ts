@@ -1,5 +1,6 @@
-// The holds of possible locks are not stored, because their names may be secrets such as session IDs. So that a command can name their connections
-// as the console does, one row of `store_values` has the current ones, under a hash of name and holder.
+// A possible lock is a key that is not yet confirmed as a lock. Its holds are not stored, because its name may be a
+// secret such as a session ID. So that a CLI command can still show the holder's connection, one row of `store_values`
+// has the current connections, each under a hash of the name and the holder.
 
 import { hash } from "node:crypto";
 import * as z from "zod";
@@ -9,7 +10,7 @@ import { readValue, type Store, writeValue } from "@/lib/database";
 const HOLDERS_MAX = 500;
 /** An unchanged row is written again at this interval. One that has missed two writes is from a console that has stopped. */
 const REFRESH_MS = 30_000;
-/** Two readings of one expiry differ by less. */
+/** The most by which two readings of the same expiry time differ. */
 const EXPIRY_ERROR_MS = 1000;
 
 const rowSchema = z.object({

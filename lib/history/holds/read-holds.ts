@@ -87,6 +87,7 @@ export async function readHolds(
   }
 }
 
+/** The parts of a range in which no console recorded holds. */
 export async function findGaps(store: Store, range: Range, now: number): Promise<HoldList["gaps"]> {
   const gaps: HoldList["gaps"] = [];
   let { from } = range;

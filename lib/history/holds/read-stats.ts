@@ -18,9 +18,11 @@ import { findBusiest, findBusyShare, findReportedMs, isSaturated, sumBusyLocks }
 import { type Figures, findHoldMs, findRangeEndMs, listDurations, selectVisibleFigures, sumFigures } from "./figures";
 import { type FamilyFilter, MINUTES_KEPT_MS, readSteps, type Slice, STEPS_MS } from "./stats-rows";
 
-/** The shortest step is chosen that gives at most this many. */
+/** The shortest step length is chosen that divides the range into at most this many steps. */
 const STEPS_MAX = 75;
-/** Starting and stopping take a moment, and the latest seconds are not written yet. */
+/**
+ * Less unobserved time gets no note: starting and stopping take a moment, and the latest seconds are not written yet.
+ */
 const UNOBSERVED_MS_MIN = 20_000;
 
 type Entry = { readonly at: number; readonly figures: Figures };
@@ -29,7 +31,7 @@ type Entry = { readonly at: number; readonly figures: Figures };
 export async function readStats(
   store: Store,
   range: Range & {
-    /** It begins with its first observed step. */
+    /** Starts the result at the first observed step instead of at `from`. */
     readonly isTrimmed?: boolean;
   },
   now: number,
@@ -128,7 +130,10 @@ function summarize(
   };
 }
 
-/** A step that has figures but no busy locks, as earlier versions wrote it, was not measured. */
+/**
+ * The share of time for which a family's busiest lock was held, and whether it was saturated. Steps with figures but no
+ * busy locks, as earlier versions wrote them, are left out.
+ */
 function measureBusiest(
   byStep: ReadonlyMap<number, readonly Entry[]>,
   steps: readonly Slice[],
@@ -178,7 +183,7 @@ export async function findRecordStart({ database, ownRows }: Store): Promise<num
   return Number.isFinite(longer) ? (minute < longer + STEPS_MS[1] ? minute : longer) : null;
 }
 
-/** What the stored holds of a pattern lack in a range. */
+/** Whether a family's stored holds in a range are incomplete, with notes that say why. */
 export async function readCoverage(
   store: Store,
   range: Range,

@@ -4,7 +4,7 @@ import { findHoldMs, sumFigures } from "./figures";
 import { readSteps, STEPS_MS } from "./stats-rows";
 
 const TREND_MS = 7 * 24 * 60 * 60_000;
-/** Strongest first. */
+/** Groups of characters that separate the parts of a name. The first group that occurs in a name is used. */
 const SEPARATORS: readonly string[] = [":/|#", ".", "-_"];
 
 /** The hold times of a lock's family over the last seven days. */
@@ -18,7 +18,7 @@ export async function readHoldTrend(
   const from = now - TREND_MS;
   const old = await store.database
     .selectFrom("hold_times")
-    // Of several consoles the longer times: each may have missed some holds.
+    // With rows from several consoles, the longest times count: each may have missed some holds.
     .select(({ fn }) => ["at", fn.sum<number>("holds").as("holds"), fn.max("p50").as("p50"), fn.max("p99").as("p99")])
     .where(store.ownRows())
     .where("name", "=", oldName ?? "")

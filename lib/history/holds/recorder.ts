@@ -10,26 +10,28 @@ import { encodeHold } from "./hold-rows";
 import { addSlice, createSlice, type Slice } from "./stats-rows";
 import { HoldTotals } from "./totals";
 
-/** Another console takes over when the one that counts has not written for this long. */
+/** Another console becomes the writer when the current one has not written for this long. */
 const TAKE_OVER_MS = 15_000;
-/** During an outage, later batches are added to one another by the minute. The oldest go when they hold too many patterns and holds. */
+/** Once this many batches are queued, as during a database outage, new batches of one minute are merged. */
 const BATCHES_APART_MAX = 60;
+/** The most queued entries (see `countEntries`). Beyond it, the oldest batches are dropped. */
 const PENDING_MAX = 50_000;
 
 interface Families {
   readonly familyOf: FamilyOf;
-  /** Whether its short holds cannot be counted now. */
+  /** Whether the pattern's short holds cannot be counted now. */
   isPartial(pattern: string): boolean;
 }
 
+/** The default, which has learned nothing: a family is a name with its IDs masked. */
 const BY_FORM: Families = { familyOf: maskIds, isPartial: () => false };
 
-/** What one call of `add` brought. */
+/** The batch of one call of `add`, with its sequence number. */
 type NumberedBatch = Batch & { readonly number: number };
 
 /**
- * Writes the statistics of the holds, and the ordinary holds. Of several consoles on one database only one does: the others keep what they have
- * observed until that one has written the same time, and take over when it stops.
+ * Writes the hold statistics and the ordinary holds. Of several consoles on one database, only one is the writer. The
+ * others keep their batches until the writer has covered the same time, and take over when it stops.
  */
 export class HoldRecorder {
   readonly totals: HoldTotals;
@@ -114,7 +116,7 @@ export class HoldRecorder {
     return flushed;
   }
 
-  /** @returns whether this console is the one that counts */
+  /** Writes the next batches if this console is or becomes the writer. @returns whether it is the writer */
   async #write(isLast: boolean): Promise<boolean> {
     const batches = selectNextWrite(this.#pending);
     const last = batches.at(-1) as NumberedBatch;

@@ -11,10 +11,10 @@ const MINUTE_MS = 60_000;
 export const STEPS_MS = [MINUTE_MS, 10 * MINUTE_MS, 30 * MINUTE_MS, 180 * MINUTE_MS] as const;
 /** The shortest steps are deleted after this time. */
 export const MINUTES_KEPT_MS = 26 * 60 * MINUTE_MS;
-/** In place of a pattern, for the row that says how a step was observed. */
+/** The `pattern` of the row that holds a step's `Coverage`. */
 const COVERAGE = "";
 const EXAMPLES_PER_ROW = 3;
-/** Of one family, within the limit of parameters in a query. */
+/** The most stored patterns read for one family, to stay within the limit on query parameters. */
 const MERGED_PATTERNS_MAX = 20_000;
 
 /** How long a console was reading the nodes, and for how much of that it polled one of them. */
@@ -23,7 +23,7 @@ export interface Coverage {
   polledMs: number;
 }
 
-/** What was observed in a short time that begins at `at`. */
+/** The figures by pattern, and the coverage, of one minute or one stored step that begins at `at`. */
 export interface Slice extends Coverage {
   readonly at: number;
   readonly figures: Map<string, Figures>;

@@ -2,7 +2,7 @@ import { type FamilyOf, OTHER_PATTERNS, setBounded } from "@/lib/contract";
 import { addFigures, createFigures, type Figures } from "./figures";
 
 const LABELS_MAX = 50;
-/** Single names leave room for families. */
+/** The most labels that are single names, so that the rest of `LABELS_MAX` remains for families. */
 const NAMES_MAX = 40;
 const CANDIDATES_MAX = 1000;
 
@@ -10,7 +10,7 @@ const CANDIDATES_MAX = 1000;
 export class HoldTotals {
   readonly byLabel = new Map<string, Figures>();
   readonly #familyOf: FamilyOf;
-  /** The holds of families without a label. */
+  /** The number of holds of each family that has no label yet. */
   readonly #candidates = new Map<string, number>();
 
   constructor(familyOf: FamilyOf) {
@@ -23,7 +23,10 @@ export class HoldTotals {
     this.byLabel.set(label, addFigures(this.byLabel.get(label) ?? createFigures(), figures, 1));
   }
 
-  /** A name that was used once may be a slug or a secret. */
+  /**
+   * Decides whether a family gets its own label. A name that was used only once gets none, since it may be a slug or a
+   * secret.
+   */
   #admit(family: string, addedHolds: number): boolean {
     const holds = (this.#candidates.get(family) ?? 0) + addedHolds;
     setBounded(this.#candidates, family, holds, CANDIDATES_MAX);

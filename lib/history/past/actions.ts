@@ -7,7 +7,7 @@ import { DESCRIBED_ACTIONS, describeSubject } from "./action-subject";
 /** Actions that are listed one by one. */
 const ACTIONS_MAX = 500;
 
-/** The actions that fit, newest first. Of many, the oldest are counted by step. */
+/** The matching actions, newest first. Those beyond `ACTIONS_MAX` are only counted, per period of `stepMs`. */
 export async function actionEvents(
   store: Store,
   filter: ActionFilter,
@@ -71,6 +71,7 @@ function isLastEntry({ eb, or, and, not, exists, selectFrom }: ExpressionBuilder
   return or([eb("phase", "=", "outcome"), and([eb("phase", "=", "intent"), not(exists(outcome))])]);
 }
 
+/** A subquery that counts an action's resources other than its target. */
 function furtherResources({ selectFrom }: ExpressionBuilder<Tables, "actions">) {
   return selectFrom("action_resources")
     .select(({ fn }) => fn.countAll<number>().as("count"))
@@ -83,7 +84,7 @@ export interface Freed {
   readonly actor: string;
   readonly reason: string | null;
   readonly resources: readonly string[];
-  /** Those whose last force-expire or revoke in the range was this one, and was only partially applied. */
+  /** The resources whose last force-expire or revoke in the range is in this group, and was only partially applied. */
   readonly partial: readonly string[];
 }
 

@@ -5,13 +5,14 @@ import { consoleOfRun } from "../recording/history-rows";
 /** A time in which a console was measuring. */
 export type Run = Omit<Tables["runs"], "cluster">;
 
-/** What a console measured: it stays the same until the next entry of this console. */
+/** A value that one console measured. It applies until that console's next entry. */
 export interface Seen<Value> {
   readonly console: string;
   readonly at: number;
   readonly value: Value;
 }
 
+/** One point of a timeline: the value applies from `at` until the next point. */
 export interface Since<Value> {
   readonly at: number;
   /** Null where no console was running. */
@@ -19,13 +20,15 @@ export interface Since<Value> {
 }
 
 /**
- * What all consoles together knew at each time of a range.
+ * Merges the measurements of all consoles into one timeline of a range.
  *
- * A console that does not reach a node cannot tell whether others do. So where several were running, the best of their values counts.
- * One console that measured a time twice, because its clock stepped back, saw both values, so the worst counts.
+ * A console that does not reach a node cannot tell whether others do. So where several were running, the best of their
+ * values counts. One console that measured a time twice, because its clock stepped back, saw both values, so the worst
+ * counts.
  *
  * @param seen oldest first
- * @param best, worst of at least one value
+ * @param best picks the best of one or more values
+ * @param worst picks the worst of one or more values
  */
 export function combined<Value>(
   runs: readonly Run[],

@@ -4,7 +4,10 @@ const WINDOW_MS = 8 * 60 * 60 * 1000;
 /** With less recent data than this, the console has just started, and what came before matters more. */
 const RECENT_MS_MIN = 10 * 60 * 1000;
 
-/** Where the History page starts: at the first data of the last 8 hours, or just after a long pause, of the 8 hours before it. Null without data. */
+/**
+ * The default start of the History page: the first data of the last 8 hours. Just after a long pause, it is the first
+ * data of the 8 hours before that pause. Null without data.
+ */
 export async function findDefaultStart(store: Store, now: number): Promise<number | null> {
   const recent = await findFirstData(store, now - WINDOW_MS);
   if (recent !== null && now - recent >= RECENT_MS_MIN) return recent;

@@ -1,4 +1,4 @@
-// What an answer lacks because rows were deleted.
+// Reads and describes the periods that trimming has deleted, so that a result can say what it is missing.
 
 import { type FamilyOf, type HoldList, maskIds } from "@/lib/contract";
 import { type Deletion, joinDeletions, omitPattern, readDeletions, type Store } from "@/lib/database";
@@ -15,7 +15,10 @@ const CAUSES: Readonly<Record<Deletion["cause"], string>> = {
   unknown: "may have been deleted by an earlier version",
 };
 
-/** The deletions within a range, oldest first and without names. Call it after reading the rows, which may be deleted meanwhile. */
+/**
+ * The deletions within a range, oldest first and without their patterns. Call it after reading the rows, which may be
+ * deleted meanwhile.
+ */
 export async function readDeleted(
   { database, owner, inheritsUntil }: Store,
   { from, to }: Range,

@@ -4,7 +4,7 @@ import { compareReports, SAME_INCIDENT_MS } from "../incident-rows";
 import { groupReports } from "./group-reports";
 import type { Range } from "./timelines";
 
-/** Of each kind of incidents. */
+/** The most incidents of each kind that are returned. */
 export const INCIDENTS_MAX = 200;
 
 /** Locks that two clients held at the same time, newest first, each by its best report. @param recent what this process has in memory */
@@ -43,7 +43,10 @@ function isAlike(a: DoubleHolder, b: DoubleHolder): boolean {
   );
 }
 
-/** Versions without `updatedAt` gave each report of an incident its own ID. */
+/**
+ * Whether two reports of one console are about different incidents. IDs decide that only if a report has `updatedAt`:
+ * versions without it gave each report of an incident its own ID.
+ */
 function isDistinct(a: DoubleHolder, b: DoubleHolder): boolean {
   return a.id !== b.id && (a.updatedAt ?? b.updatedAt) !== undefined;
 }

@@ -22,13 +22,14 @@ const SEARCH_WORDS: Readonly<Record<ServerEvent["kind"], string>> = {
   eviction: "evictions evicted",
 };
 
-/** An event that is no action, with what it can be found by. */
+/** An event other than an action, with the resources and words that a search matches it by. */
 interface Found {
   readonly event: HistoryEvent;
   readonly resources: readonly string[];
   readonly words: string;
 }
 
+/** What `readHistory` has already read about the range. */
 interface Known {
   readonly lanes: Omit<History, "events" | "summary">;
   readonly stuck: readonly Stuck[];
@@ -102,7 +103,11 @@ function fitsWords(q: string): (text: string) => boolean {
   };
 }
 
-/** The number of events that are too many to be listed. @param events newest first */
+/**
+ * One `more` event that stands for the events beyond the list's limit; none if there are none.
+ *
+ * @param events newest first
+ */
 function counted(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const [latest, oldest] = [events[0], events.at(-1)];
   if (latest === undefined || oldest === undefined) return [];

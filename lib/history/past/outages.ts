@@ -48,7 +48,7 @@ export function nodeFailuresIn({ nodes }: Pick<History, "nodes">) {
   );
 }
 
-/** Neighbouring entries that fit, each lasting until the next one. */
+/** The periods in which consecutive entries satisfy `fits`. Each entry lasts until the next one. */
 function periodsOf<Entry extends { readonly at: number }>(entries: readonly Entry[], fits: (entry: Entry) => boolean) {
   const periods: (Period & { until: number | null; readonly entries: Entry[]; next?: Entry })[] = [];
   let open: (typeof periods)[number] | null = null;

@@ -15,10 +15,10 @@ import { stuckIn } from "./stuck";
 import { listSummaryItems, summaryOf } from "./summary";
 import { lanesIn, type Range } from "./timelines";
 
-/** Entries of `locks`, at most about so many. */
+/** The approximate maximum number of entries in `History.locks`. */
 const STEPS_MAX = 1440;
 
-/** What to read. The fields of `ActionFilter` and `kind` choose events only. */
+/** A query of the history. `kind` and the fields of `ActionFilter` filter only the events. */
 export interface HistoryAsked extends Omit<ActionFilter, keyof Range>, Range {
   readonly kind?: HistoryKind;
   /** Time zone of the summary. */

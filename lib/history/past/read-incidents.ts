@@ -4,7 +4,7 @@ import { doubleHoldersIn, INCIDENTS_MAX } from "./double-holders";
 import { outagesIn } from "./outages";
 import { lanesIn } from "./timelines";
 
-/** What this console has found since it started, epoch milliseconds. */
+/** The double holders that this console has in memory. `since` is its start, in epoch milliseconds. */
 interface FoundHere {
   readonly since: number;
   list(): readonly DoubleHolder[];

@@ -43,7 +43,7 @@ export async function readMoment(store: Store, at: number, now: number): Promise
         since: last === undefined || last.at === range.from ? null : last.at,
       };
     }),
-    // Each console has its own rows.
+    // Keeps one row per lock, since each console writes its own.
     locks: [...new Map(locks.map((lock) => [lock.resource, lock])).values()]
       .map(decodeProblem)
       .map(({ isInferred: _, ...lock }) => ({ ...lock, fingerprint: lock.fingerprint || null })),

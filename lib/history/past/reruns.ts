@@ -5,7 +5,7 @@ import { decodeHold } from "../holds/hold-rows";
 import { INCIDENTS_MAX } from "./double-holders";
 import type { Range } from "./timelines";
 
-/** The latest reruns in a range, newest first. */
+/** The latest reruns in a range, newest first. A rerun is a job that began again after its first hold had expired. */
 export async function readReruns(store: Store, { from, to }: Range, familyOf: FamilyOf): Promise<Rerun[]> {
   const rows = await store.database
     .selectFrom("holds")

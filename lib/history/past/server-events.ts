@@ -3,7 +3,7 @@ import type { Store } from "@/lib/database";
 import { groupReports, type Report } from "./group-reports";
 import type { Range } from "./timelines";
 
-/** Of each kind, so that frequent flushes do not hide a restart. */
+/** The most reports read for each kind of event, so that frequent flushes do not hide a restart. */
 const REPORTS_MAX = 500;
 /** Two consoles notice one event within this time. */
 const SAME_EVENT_MS = 15_000;
@@ -27,7 +27,7 @@ export async function readServerEvents(
       .limit(REPORTS_MAX)
       .execute();
     const reports = rows.map(({ console, event }) => ({ console, event: JSON.parse(event) as ServerEvent }));
-    // Evictions go on while a console restarts.
+    // One period of evictions can outlast a console's restart, so its reports from one console may be joined.
     events.push(...groupReports(reports, { isAlike, isDistinct: () => kind !== "eviction" }).map(mergeReports));
   }
   return events

@@ -7,15 +7,16 @@ import type { Range, runsIn } from "./timelines";
 const HOLDS_MAX = 5000;
 /** Locks that began to look stuck within this time are one event, milliseconds. */
 const TOGETHER_MS = 30_000;
-/** Signs that follow from an outage appear until so long after it, milliseconds. */
+/** How long after an outage its effects can still make a lock look stuck. */
 const AFTER_OUTAGE_MS = 30_000;
-/** A problem is seen again after this time at most, milliseconds. */
+/** The longest time that a running console takes to record an ongoing problem again. */
 const SEEN_MS_MAX = 30_000;
 
+/** One history event about locks that were stuck or had an unusual TTL, with their names. */
 export interface Stuck {
   readonly event: Extract<HistoryEvent, { readonly kind: "stuck" | "ttl" }>;
   readonly resources: readonly string[];
-  /** Those that had not recovered at the end of the range. */
+  /** The resources that had not recovered at the end of the range. */
   readonly unresolved: readonly string[];
 }
 
@@ -81,7 +82,10 @@ export async function stuckIn(
   ].toSorted((a, b) => b.event.at - a.event.at);
 }
 
-/** One hold has several rows when several consoles saw it, or when its severity changed or the console was restarted meanwhile. */
+/**
+ * Merges the rows of each hold, oldest hold first. A hold has several rows when several consoles saw it, or when its
+ * severity changed or the console was restarted meanwhile.
+ */
 function joined(holds: readonly Hold[], runs: readonly Run[]): readonly Hold[] {
   const isWatched = (from: number, to: number) => runs.some(({ since, until }) => since < to && until > from);
   const byLock = groupedBy(holds, (hold) => JSON.stringify([hold.resource, hold.fingerprint, findAbsence(hold)]));
@@ -100,7 +104,10 @@ function joined(holds: readonly Hold[], runs: readonly Run[]): readonly Hold[] {
   return found.toSorted((a, b) => a.from - b.from);
 }
 
-/** A holder that was paused and then died has an event for each. */
+/**
+ * The evidence that the holder is disconnected or unresponsive, if any. Holds are grouped by it, so a holder that was
+ * paused and then died has an event for each.
+ */
 function findAbsence({ evidence }: Hold): string | undefined {
   return evidence.find((kind) => kind === "holder_disconnected" || kind === "holder_unresponsive");
 }
@@ -109,7 +116,7 @@ function findWorstSeverity(holds: readonly Hold[]): Hold["severity"] {
   return holds.some(({ severity }) => severity === "critical") ? "critical" : "warning";
 }
 
-/** Holds of one family that began to look stuck at about the same time. @param holds oldest first */
+/** Groups the holds of one family that began to look stuck at about the same time. @param holds oldest first */
 function together(holds: readonly Hold[]): readonly (readonly Hold[])[] {
   const groups: Hold[][] = [];
   const latest = new Map<string, Hold[]>();

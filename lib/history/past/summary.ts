@@ -21,7 +21,7 @@ import type { Range } from "./timelines";
 const NAMED_MAX = 3;
 const NAME_LENGTH_MAX = 100;
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** Of shorter periods the length is given too, since both ends may be the same minute, milliseconds. */
+/** A shorter period is written with its duration, since both ends may be in the same minute. */
 const SHORT_MS = 10 * 60 * 1000;
 
 const OVERLAP_NOTE = " (also expected if the force-expired holder was dead)";
@@ -50,7 +50,7 @@ export function summaryOf(range: Range, happened: Happened, timeZone: string): s
   return [new Words(range, timeZone).heading(), ...listSummaryItems(range, happened, timeZone)].join(" ");
 }
 
-/** Incidents come first, because a page shows only the first few. */
+/** The sentences of the summary, without its heading. Incidents come first, because a page shows only the first few. */
 export function listSummaryItems(range: Range, happened: Happened, timeZone: string): string[] {
   const words = new Words(range, timeZone);
   const { outages, freed, doubleHolders, serverEvents, gaps, deleted = [] } = happened;
@@ -67,7 +67,7 @@ export function listSummaryItems(range: Range, happened: Happened, timeZone: str
     ...holderSentences(possible, "possible overlap", words),
     ...serverSentences(losses, words),
     ...nodeSentences(happened.nodeFailures, words, range),
-    // The outage of a single server is that of its node.
+    // With a single server, the outage sentence already reports the node's downtime.
     ...(outages.some(({ n }) => n === 1) ? [] : earlierNodeSentences(happened.nodeFailures)),
     ...stuckSentences(happened.stuck),
     ...requestSentences(happened.releaseRequests),
@@ -186,7 +186,7 @@ function requestSentences(byActor: readonly ReleaseRequests[]): readonly string[
   return [`${countOf(total("requests"), "release request")} by ${actors} (${total("released")} confirmed released).`];
 }
 
-/** One huge name must not bury the other facts. The events have it in full. */
+/** Truncates a lock's name, so that a long one does not hide the other facts. The events have it in full. */
 function shortenName(resource: string): string {
   const characters = [...readableKey(resource)];
   return characters.slice(0, NAME_LENGTH_MAX).join("") + (characters.length > NAME_LENGTH_MAX ? "…" : "");
@@ -220,7 +220,7 @@ function holderSentences(incidents: readonly DoubleHolder[], noun: string, words
     return `${shortenName(resource)} ${own.length === 1 ? `at ${last}` : `(last at ${last})`}`;
   });
   const number = incidents.length === 1 ? `one ${noun}` : countOf(incidents.length, noun);
-  // Only a few of these are kept per minute.
+  // Only a few `outlasted_ttl` incidents are kept per minute, so the count is a lower bound.
   const isSample = incidents.some(({ cause }) => cause.kind === "outlasted_ttl");
   return [`${isSample ? `At least ${number}` : capitalize(number)}: ${listNames(names)}${note}.`];
 }
@@ -232,7 +232,7 @@ function gapSentences(gaps: Happened["gaps"], words: Words): readonly string[] {
   return [`No data for ${periods}.`];
 }
 
-/** Times in one zone, with the day where the hour is not enough. */
+/** Formats times and periods in one time zone, with the date where the time alone is ambiguous. */
 class Words {
   readonly #range: Range;
   readonly #day: Intl.DateTimeFormat;

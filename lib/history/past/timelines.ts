@@ -10,16 +10,22 @@ export interface Range {
   readonly to: number;
 }
 
-/** A console that runs has measured this long ago at most, milliseconds. */
+/** The maximum age of a running console's last stored measurement. */
 const AGE_MS_MAX = 2 * BUCKET_MS;
 /** With more changes than this, only the worst value of each step is kept: a node may fail and return every second. */
 const CHANGES_MAX = 2000;
 
-/** States of a node, best first. Those that are not listed come between: the node answers, but may not vote. */
+/**
+ * The best states of a node, best first. Unlisted states, in which the node answers but may not vote, rank between
+ * these and `WORST_STATE`.
+ */
 const BEST_STATES = ["admitted", "degraded"];
 const WORST_STATE = "unreachable";
 
-/** The consoles that were running in a range, each with its last measurement in it. */
+/**
+ * The runs that overlap a range. `lastAt` is a run's last measurement, at most `to`, and `until` is the time up to
+ * which its measurements apply.
+ */
 export async function runsIn(
   { database, ownRows }: Store,
   { from, to }: Range,
@@ -48,7 +54,7 @@ export async function runsIn(
     .filter(({ until }) => until >= from);
 }
 
-/** The quorum and the states of the nodes in a range, as the consoles saw them that were running. */
+/** The timelines of the quorum and of each node's state in a range, merged from all runs, and those runs. */
 export async function lanesIn(store: Store, range: Range, now: number) {
   const runs = await runsIn(store, range, now);
   return { runs, quorum: await quorumIn(store, runs, range), nodes: await nodesIn(store, runs, range) };

@@ -80,8 +80,8 @@ export class AuditSpool {
   }
 
   /**
-   * Reports the outcomes that other processes add from now on. It never waits for the database: a deleted key that is not explained within
-   * seconds counts as released.
+   * Reports the outcomes that other processes spool from now on. It reads their files and never waits for the database,
+   * because a deleted key counts as released unless an action explains it within seconds.
    */
   follow(onAction: (entry: AuditEntry, cluster: SpoolCluster) => void, ended: AbortSignal): void {
     const since = this.#options.wallClock();

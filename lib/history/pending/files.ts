@@ -2,14 +2,17 @@ import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, relative } from "node:path";
 import { errorCode, inheritOwner, OWNER_ONLY, type StorePlace } from "@/lib/database";
 
-/** Where rows wait for the database. Several processes may share the folder. */
+/** The data folder in which rows wait, and the database (`place`) that they are for. Processes may share the folder. */
 export interface PendingOptions {
   readonly dataDir: string;
   readonly place: StorePlace;
   readonly warn: (message: string) => void;
 }
 
-/** Without credentials. Keeps a process with other settings from moving rows into the wrong database. */
+/**
+ * A name for the database, without credentials. Spool files are marked with it, so that a process with other settings
+ * does not import them into the wrong database.
+ */
 export function identifyDatabase(place: StorePlace): string {
   if (place.kind === "file") return "console.db";
   if (!URL.canParse(place.url)) return "postgres";

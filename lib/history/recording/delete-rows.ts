@@ -3,7 +3,7 @@ import { type RawBuilder, sql, type Transaction } from "kysely";
 import { addDeletions, type Deletion, lockDeletions, type Store, type Tables } from "@/lib/database";
 import { lockHolds } from "../holds/hold-rows";
 
-/** Rows per transaction. An action's audit entry waits for its end. */
+/** Rows deleted per transaction. Limited, because an action's audit entry must wait for the transaction to end. */
 export const DELETED_AT_ONCE = 2000;
 
 interface OldRows {
@@ -13,28 +13,32 @@ interface OldRows {
   /** The column that says when a row began, if that is another one. */
   readonly start?: "since" | "started_at";
   readonly before: number;
-  /** Of `hold_stats`. */
+  /** For `hold_stats`: only rows with this step length, in milliseconds. */
   readonly step?: number;
   readonly condition?: RawBuilder<unknown>;
 }
 
-/** Deletes rows and records that, in one transaction. */
+/** Runs `remove` and stores the periods that it reports as deleted, in one transaction. */
 export async function deleteAndRecord(
   store: Store,
   remove: (transaction: Transaction<Tables>) => Promise<readonly Deletion[]>,
 ): Promise<void> {
   const { cluster } = store.owner;
   await store.write(async (transaction) => {
-    // Writers replace rows in another order, which could deadlock.
+    // Excludes the writers of holds: they lock rows in another order, which could deadlock.
     await lockHolds(transaction, cluster);
     await lockDeletions(transaction, cluster);
     await addDeletions(transaction, cluster, await remove(transaction));
   });
-  // SQLite runs in this thread.
+  // SQLite blocks this thread, so other work gets a turn between transactions.
   await yieldTurn();
 }
 
-/** Deletes the oldest rows first, in parts. @param cause null if other rows have the same information */
+/**
+ * Deletes old rows in chunks, oldest first.
+ *
+ * @param cause null records no deletion, for rows whose information other rows still have
+ */
 export async function deleteOldRows(store: Store, old: OldRows, cause: Deletion["cause"] | null): Promise<void> {
   const { table, before, step, condition = sql`TRUE` } = old;
   const [time, start] = [sql.ref(old.time), sql.ref(old.start ?? old.time)];

@@ -6,7 +6,7 @@ import { addRows, isCausedByRow } from "@/lib/database";
 import { holdRowSchema, lockHolds, writeHolds } from "../holds/hold-rows";
 import { writeIncidents } from "../incident-rows";
 
-/** The audit entry of an action waits for the transaction under way. */
+/** Kept small, because an action's audit entry must wait for the current transaction to end. */
 const ROWS_PER_TRANSACTION = 25;
 const [number, text] = [z.number(), z.string()];
 
@@ -47,7 +47,9 @@ export const historyRowSchema = z.discriminatedUnion("kind", [
 export type HistoryRow = z.infer<typeof historyRowSchema>;
 type Row<Kind> = Extract<HistoryRow, { kind: Kind }>;
 
-/** A run says that all changes during it are known, so it is written after them. */
+/**
+ * The order in which rows are written. A `run` row says that all changes in its period are stored, so it follows them.
+ */
 const WRITE_ORDER: readonly HistoryRow["kind"][] = [
   "quorum",
   "node",
@@ -59,11 +61,15 @@ const WRITE_ORDER: readonly HistoryRow["kind"][] = [
   "counts",
 ];
 
-/** Each run has its own name in the column `console`: after the clock has stepped back, two runs of one console cover the same times. */
+/**
+ * The value of the column `console` for the rows of one run. Each run has its own, because two runs of one console
+ * cover the same times after the clock has stepped back.
+ */
 function nameRun(console: string, since: number | undefined): string {
   return since === undefined ? console : `${console}#${since}`;
 }
 
+/** The console in a name that `nameRun` made. */
 export function consoleOfRun(name: string): string {
   return name.replace(/#\d+$/, "");
 }

@@ -16,20 +16,21 @@ export interface Measurement {
   /** Milliseconds since 1970. */
   readonly at: number;
   readonly nodes: readonly { readonly node: string; readonly state: string }[];
+  /** The number of nodes that can vote, out of all `n`. */
   readonly voting: number;
   readonly n: number;
   /** Locks by verdict. */
   readonly counts: Readonly<Record<LockState["verdict"], number>>;
   /** Locks that need attention. */
   readonly problems: number;
-  /** The lasting conditions of the worst ones, and those that have ended since the last measurement. */
+  /** The ongoing conditions of the worst locks, and the conditions that have ended since the last measurement. */
   readonly periods: readonly IssuePeriod[];
   readonly doubleHolders: readonly DoubleHolder[];
 }
 
-/** Length of a bucket of counts, milliseconds. */
+/** The period that one row of `lock_counts` covers. */
 export const BUCKET_MS = 10_000;
-/** After a longer time without a measurement nothing is known of it, milliseconds. */
+/** A longer pause between two measurements ends the run, and leaves a gap in the history. */
 const PAUSE_MS_MAX = 3 * BUCKET_MS;
 /** Rows that may wait for the database. */
 const PENDING_ROWS_MAX = 20_000;
@@ -48,7 +49,7 @@ export class Measurements {
   #knownEvents = new Map<string, { readonly id: string; readonly revision: number; readonly state: string }>();
   /** Unwritten rows by their key in the database, oldest first. */
   readonly #pending = new Map<string, HistoryRow>();
-  /** The first and the last measurement without a pause. */
+  /** The current run: the times of its first and latest measurement. Null between runs. */
   #run: { readonly since: number; readonly until: number } | null = null;
 
   constructor(store: Store) {
@@ -61,7 +62,8 @@ export class Measurements {
 
   /** Queues the rows of a measurement, without using the database. */
   observe({ at, nodes, voting, n, counts, problems, periods, doubleHolders }: Measurement): void {
-    // Changes alone fill the queue. Dropping one would extend the state before it, so the history gets a gap instead.
+    // Samples are dropped first, so a full queue holds only changes. Dropping a change would extend the state before
+    // it, so the history gets a gap instead.
     const isFull = this.#pending.size > PENDING_ROWS_MAX;
     if (isFull || !this.#continuesRun(at)) this.#beginAnew();
     if (isFull) {
@@ -94,7 +96,7 @@ export class Measurements {
     this.#dropSamples();
   }
 
-  /** Queues those that are new or revised. */
+  /** Queues the incidents that are new or revised. */
   addIncidents(incidents: readonly DoubleHolder[]): void {
     if (this.#pending.size > PENDING_ROWS_MAX) return;
     for (const each of incidents.filter((incident) => !this.#knownIncidents.has(incident))) {
@@ -105,13 +107,13 @@ export class Measurements {
     this.#dropSamples();
   }
 
-  /** Queues those that are new or have changed. An event has one row, however long it lasts. */
+  /** Queues the events that are new or have changed. An event has one row, however long it lasts. */
   addServerEvents(events: readonly ServerEvent[]): void {
     if (this.#pending.size > PENDING_ROWS_MAX) return;
     const known = this.#knownEvents;
     this.#knownEvents = new Map();
     for (const event of events) {
-      // Only the length counts: both times move with the wall clock.
+      // An event's duration is compared instead of its start and end, which both move with the wall clock.
       const state = [
         event.kind,
         event.nodes,
@@ -140,13 +142,18 @@ export class Measurements {
     for (const [key, row] of written) if (this.#pending.get(key) === row) this.#pending.delete(key);
   }
 
-  /** The console stops now: until then it would have noticed a change. @throws WriteFailure */
+  /**
+   * Extends the run to `at`, when the console stops, and writes the queue. The console would have noticed any change
+   * until then.
+   *
+   * @throws WriteFailure
+   */
   end(at: number): Promise<void> {
     if (this.#continuesRun(at)) this.#extendRun(at);
     return this.flush();
   }
 
-  /** Nothing was observed from this time until the next measurement. */
+  /** Ends the run at `at`, because nothing is observed from then until the next measurement. */
   interrupt(at: number): void {
     if (this.#continuesRun(at)) this.#extendRun(at);
     this.#beginAnew();
@@ -165,6 +172,7 @@ export class Measurements {
     this.#queue(this.#run.since, { kind: "run", ...this.#run, run: this.#run.since });
   }
 
+  /** Shortens an overfull queue by dropping counts, then problems, then holds, each oldest first. */
   #dropSamples(): void {
     for (const kind of ["counts", "problem", "hold"]) {
       for (const [key, row] of this.#pending) {
@@ -176,7 +184,7 @@ export class Measurements {
     }
   }
 
-  /** After a pause, as when the machine was asleep, or a step of the clock, everything is written again. */
+  /** Ends the run, as after a sleep or a clock step. The next measurement writes the quorum and every node again. */
   #beginAnew(): void {
     this.#run = null;
     this.#nodeStates.clear();

@@ -5,7 +5,10 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 /** Retention runs every hour, so a longer time between two readings means that the machine slept. */
 const AWAKE_MS_MAX = 2 * 60 * 60 * 1000;
 
-/** Deleting cannot be undone, so retention ignores a step of the clock until it has lasted for a day. */
+/**
+ * Detects forward steps of the wall clock. Deleting cannot be undone, so retention ignores a step until it has lasted
+ * for a day.
+ */
 export class RetentionClock {
   readonly #clocks: Clocks;
   #readAt: number;
@@ -19,7 +22,10 @@ export class RetentionClock {
     this.#readings = [{ at: 0, offsetMs: clocks.wallClock() }];
   }
 
-  /** A long pause before the start looks the same as a clock that is ahead. Call it before this process has recorded anything. */
+  /**
+   * Treats more than a day since the last stored run as a clock step, because a long pause looks the same as a clock
+   * that is ahead. Call it before this process has recorded anything.
+   */
   async notePause({ database, owner }: Store): Promise<void> {
     const { until } = await database
       .selectFrom("runs")
@@ -30,7 +36,7 @@ export class RetentionClock {
     if (until !== null && this.#clocks.wallClock() - until > DAY_MS) this.#readings.push({ at, offsetMs: until - at });
   }
 
-  /** How far the wall clock may be ahead. */
+  /** How far the wall clock may be ahead, in milliseconds. */
   measureLead(): number {
     const at = this.#measureAwake();
     const offsetMs = this.#clocks.wallClock() - at;
@@ -38,7 +44,10 @@ export class RetentionClock {
     return Math.round(offsetMs - Math.min(...this.#readings.map((reading) => reading.offsetMs)));
   }
 
-  /** A sleep counts as a step: its length comes from the hardware clock, which may be wrong too. */
+  /**
+   * The time for which this process has been awake, in milliseconds. A long sleep is left out and so counts as a clock
+   * step: its length comes from the hardware clock, which may be wrong too.
+   */
   #measureAwake(): number {
     const now = this.#clocks.clock.now();
     this.#awakeMs += Math.min(now - this.#readAt, AWAKE_MS_MAX);

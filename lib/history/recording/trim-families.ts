@@ -6,17 +6,20 @@ import { maskIds } from "@/lib/contract";
 import type { Store, Tables } from "@/lib/database";
 import { DELETED_AT_ONCE, deleteAndRecord } from "./delete-rows";
 
-/** A family or a name with no more stored holds is quiet. A week of an hourly job fits. */
+/** A family or a name with at most this many stored holds is called quiet. A week of an hourly job fits. */
 const QUIET_HOLDS_MAX = 200;
-/** Among more names than this, it is usual that each has few holds. */
+/** The most names that are checked for being quiet at once. Among more names, it is normal that each has few holds. */
 const NAMES_MAX = 100;
-/** In one busy family, so that its quiet names cannot displace other families. */
+/** The most holds of quiet names that one busy family keeps, so that they cannot displace other families. */
 const SPARED_HOLDS_MAX = 5000;
 const COUNTED_AT_ONCE = 20_000;
-/** Roughly, a row's numbers and index entries. It only decides when the size is measured again. */
+/** The approximate size of a row's numbers and index entries. It only decides when the size is measured again. */
 const ROW_OVERHEAD_BYTES = 200;
 
-/** `encodeHold` leaves out fields that have their default. Quotes in users' text are escaped and cannot match. */
+/**
+ * Fields whose presence in `details` marks a hold with a problem: `encodeHold` leaves out fields that have their
+ * default. Quotes in users' text are escaped and cannot match.
+ */
 const PROBLEM_FIELDS = ["conditions", "actions", "loss", "lostBy", "releasedAt", "holderLostAt", "rerunAfterMs"];
 const HAS_PROBLEM = sql<SqlBool>`(${sql.join(
   PROBLEM_FIELDS.map((field) => sql`details LIKE ${`%"${field}":%`}`),
@@ -28,19 +31,26 @@ const HAS_PROBLEM = sql<SqlBool>`(${sql.join(
 type Scope = "ordinary" | "any";
 type Name = Pick<Tables["holds"], "resource" | "resource_hash">;
 
+/** The progress of trimming one family. */
 interface Family {
   readonly store: Store;
   readonly pattern: string;
   /** Holds that ended by then have been deleted or spared. */
   after: number;
-  /** The number of later ones. */
+  /** The number of holds that ended later than `after`. */
   remaining: number;
+  /** The number of holds that are kept because their names are quiet. */
   spared: number;
-  /** By the hash of a name. */
+  /** Whether each name checked so far is quiet, by its `resource_hash`. */
   readonly isQuiet: Map<number, boolean>;
 }
 
-/** @param stores the clusters that share a limit @param measureExcess bytes above it */
+/**
+ * Deletes holds until the store fits its size limit, or no family has enough holds left.
+ *
+ * @param stores the clusters that share the limit
+ * @param measureExcess returns the bytes above the limit
+ */
 export async function trimFamilies(
   stores: readonly Store[],
   scope: Scope,
@@ -48,7 +58,7 @@ export async function trimFamilies(
 ): Promise<void> {
   let excess = await measureExcess();
   if (excess <= 0) return;
-  // Going further would take a transaction for each rare name.
+  // The holds that each family keeps. Keeping fewer would take a transaction for each rare name.
   const kept = scope === "ordinary" ? QUIET_HOLDS_MAX : QUIET_HOLDS_MAX / 10;
   const families = (await Promise.all(stores.map(countFamilies))).flat().filter(({ remaining }) => remaining > kept);
   for (let freed = 0; excess > 0; ) {
@@ -68,7 +78,10 @@ export async function trimFamilies(
   }
 }
 
-/** Reads the index in parts. Holds that ended in the same millisecond as the last of a part are not counted. */
+/**
+ * Counts the holds of each family, reading the index in chunks. Holds beyond a chunk that ended in the same millisecond
+ * as its last one are missed.
+ */
 async function countFamilies(store: Store): Promise<Family[]> {
   const counts = new Map<string, number>();
   for (let last: { pattern: string; latest: number } | undefined = { pattern: "", latest: -1 }; last !== undefined; ) {
@@ -87,7 +100,7 @@ async function countFamilies(store: Store): Promise<Family[]> {
   }));
 }
 
-/** A family that is too large for one statement keeps its estimate. */
+/** Counts a family's remaining holds again. A family that is too large for one statement keeps its estimate. */
 async function recount({ store, pattern, after, remaining }: Family): Promise<number> {
   const total = (await countPart(store, pattern, after)).find((count) => count.pattern === pattern)?.total ?? 0;
   return total < COUNTED_AT_ONCE ? total : remaining;
@@ -105,7 +118,11 @@ async function countPart({ database, owner }: Store, pattern: string, after: num
   return rows;
 }
 
-/** @returns about the bytes of the holds that it went through. Another console may have deleted them first. */
+/**
+ * Deletes a family's next `count` holds, oldest first, except those that `scope` spares.
+ *
+ * @returns the approximate bytes of the holds examined. Another console may have deleted them first.
+ */
 async function deleteOldest(family: Family, count: number, scope: Scope): Promise<number> {
   const { store, pattern, after } = family;
   const isRemaining = sql<SqlBool>`cluster = ${store.owner.cluster} AND pattern = ${pattern} AND until > ${after}`;
@@ -144,7 +161,10 @@ async function deleteOldest(family: Family, count: number, scope: Scope): Promis
   );
 }
 
-/** A nightly job can share its family with busy locks. Among many names, only those without an ID count. @returns their hashes */
+/**
+ * The hashes of the quiet names among `rows`: a nightly job can share its family with busy locks. Among more than
+ * `NAMES_MAX` names, only those without an ID are checked.
+ */
 async function findQuietNames(family: Family, rows: readonly Name[]): Promise<number[]> {
   const { store, isQuiet } = family;
   const names = [...new Map(rows.map((row) => [row.resource_hash, row.resource]))];

@@ -10,7 +10,7 @@ import { trimFamilies } from "./trim-families";
 export interface StoreLimits {
   /** Measurements are kept for so long, milliseconds. */
   readonly retentionMs: number;
-  /** Of the file of SQLite, or of the rows of this cluster in PostgreSQL; null = no limit. */
+  /** Size limit of the SQLite file, or of this cluster's PostgreSQL rows; null for no limit. */
   readonly maxBytes: number | null;
 }
 
@@ -18,7 +18,7 @@ export interface StoreLimits {
 const KEPT_MS = 60 * 60 * 1000;
 /** How much of a table of PostgreSQL is read to estimate its size. */
 const SAMPLE_BYTES = 16 * 1024 * 1024;
-/** Those that grow. The index of the actions' resources is not counted. */
+/** The tables that count toward the size limit in PostgreSQL. `action_resources` is not counted. */
 const TABLES = [
   "actions",
   "notes",
@@ -67,7 +67,7 @@ export async function trimStore(store: Store, now: number, { retentionMs, maxByt
 }
 
 async function deleteExpired(store: Store, now: number, retentionMs: number): Promise<void> {
-  // From now on, nothing has to be inferred about deletions.
+  // Stores what earlier versions deleted, which can only be inferred before more rows are deleted.
   await store.write((transaction) => lockDeletions(transaction, store.owner.cluster));
   await deleteHolds(store, now - retentionMs, "age");
   await deleteMeasurements(store, now - retentionMs, "age");
@@ -86,7 +86,7 @@ async function deleteMeasurements(store: Store, before: number, cause: Deletion[
     await deleteOldRows(store, { table, time: "at", before }, cause);
   await deleteOldRows(store, { table: "problem_holds", time: "until", start: "since", before }, cause);
   await deleteOldRows(store, { table: "server_events", time: "until", before }, cause);
-  // The last row before the limit says how it was at the limit, as seen by its console.
+  // Each console's last row before the cutoff is kept, because it gives the state at the cutoff.
   for (const [table, nodes] of [
     ["quorum", sql``],
     ["node_states", sql`AND later.node = ${sql.ref("node_states.node")}`],
