@@ -41,6 +41,6 @@ export { Redlock, Redlock as default, type RedlockSettings } from "@/lib/engine/
 /** node-redlock's name of the signal that `using` passes to its function. */
 export type RedlockAbortSignal = LockSignal;
 
-/** As in node-redlock, where these five are all there are. */
+/** The engine's settings. The five that node-redlock has are required, as in its type, and the others are optional. */
 export type Settings = Partial<EngineSettings> &
   Pick<EngineSettings, "driftFactor" | "retryCount" | "retryDelay" | "retryJitter" | "automaticExtensionThreshold">;

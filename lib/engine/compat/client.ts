@@ -22,14 +22,27 @@ import {
   voteToError,
 } from "./results";
 
+/** The settings of node-redlock 5. Pass them to the constructor as defaults, or to a single call. */
 export interface Settings {
+  /** The fraction of a lock's duration that is subtracted for clock drift. Default 0.01. */
   readonly driftFactor: number;
+  /** The number of retries after the first attempt; -1 for no limit. Default 10. */
   readonly retryCount: number;
+  /** The average pause between attempts, in milliseconds. Default 200. */
   readonly retryDelay: number;
+  /** The most that is randomly added to or subtracted from `retryDelay`, in milliseconds. Default 100. */
   readonly retryJitter: number;
+  /**
+   * The remaining validity at which `using` extends the lock, in milliseconds. It is clamped to between a third and
+   * half of the duration, and must be at least 100 less than the duration. Default 500.
+   */
   readonly automaticExtensionThreshold: number;
 }
 
+/**
+ * The signal that `using` passes to its routine. It aborts when the lock is lost or its release is requested, and
+ * `error` gives the reason.
+ */
 export type RedlockAbortSignal = AbortSignal & { error?: Error };
 
 type Routine<Result> = (signal: RedlockAbortSignal) => Promise<Result>;
@@ -59,12 +72,15 @@ export interface Backend {
   readonly wallClock: () => number;
 }
 
+/** An acquired lock, as in node-redlock 5. */
 export class Lock {
   readonly redlock: CompatClient;
   readonly resources: string[];
+  /** The random token that proves ownership. It is the value of the lock's keys. */
   readonly value: string;
+  /** The votes of each attempt of the acquire or extend that returned this lock, oldest first, up to the last 1,000. */
   readonly attempts: Attempts;
-  /** Unix time in milliseconds; 0 after `release` or a successful `extend`. */
+  /** When the lock's validity ends, as Unix time in milliseconds; 0 after `release` or a successful `extend`. */
   expiration: number;
 
   constructor(redlock: CompatClient, resources: string[], value: string, attempts: Attempts, expiration: number) {
@@ -75,10 +91,17 @@ export class Lock {
     this.expiration = expiration;
   }
 
+  /** Releases the lock. @throws ExecutionError unless a quorum still had the lock */
   release(): Promise<ExecutionResult> {
     return this.redlock.release(this);
   }
 
+  /**
+   * Extends the lock to `duration` milliseconds from now.
+   *
+   * @returns a new lock that replaces this one
+   * @throws ExecutionError if the lock has expired, or no quorum extended it
+   */
   extend(duration: number): Promise<Lock> {
     return this.redlock.extend(this, duration);
   }
@@ -87,9 +110,14 @@ export class Lock {
 /** The engine's handles of the locks acquired in this process. The extensions of a lock share one entry. */
 const handles = new WeakMap<Lock, { readonly handle: EngineLock; isReleased: boolean }>();
 
-/** The engine decides each attempt. Retries happen here, because node-redlock reports the votes of every attempt as they arrive. */
+/**
+ * The methods of node-redlock 5. The engine decides each attempt, but retries happen in this class, because
+ * node-redlock reports the votes of every attempt as they arrive.
+ */
 export class CompatClient extends EventEmitter {
+  /** The clients that were passed to the constructor. */
   readonly clients: Set<Client>;
+  /** The constructor's settings, completed with the defaults. */
   readonly settings: Settings;
   readonly #engine: Backend["engine"];
   readonly #clock: Backend["clock"];
@@ -121,6 +149,11 @@ export class CompatClient extends EventEmitter {
     });
   }
 
+  /**
+   * Locks all `resources` for `duration` milliseconds, which must be an integer.
+   *
+   * @throws ExecutionError if no attempt acquired the lock
+   */
   async acquire(resources: string[], duration: number, settings?: AcquireSettings): Promise<Lock> {
     checkDuration(duration);
     const merged = mergeSettings(this.settings, settings);
@@ -145,7 +178,12 @@ export class CompatClient extends EventEmitter {
     return lock;
   }
 
-  /** @returns a new lock that replaces `existing` */
+  /**
+   * Extends a lock to `duration` milliseconds from now.
+   *
+   * @returns a new lock that replaces `existing`
+   * @throws ExecutionError if the lock has expired, or no quorum extended it
+   */
   async extend(existing: Lock, duration: number, settings?: Partial<Settings>): Promise<Lock> {
     checkDuration(duration);
     if (existing.expiration < this.#wallClock()) throw new ExecutionError(ALREADY_EXPIRED, []);
@@ -166,7 +204,7 @@ export class CompatClient extends EventEmitter {
     return lock;
   }
 
-  /** @throws ExecutionError unless a quorum still had the lock */
+  /** Releases a lock. @throws ExecutionError unless a quorum still had the lock */
   async release(lock: Lock, settings?: Partial<Settings>): Promise<ExecutionResult> {
     const entry = handles.get(lock);
     const validUntil = entry?.handle.expiration ?? lock.expiration;
@@ -184,13 +222,19 @@ export class CompatClient extends EventEmitter {
     return { attempts };
   }
 
-  /** Runs `routine` under a lock that is extended automatically. The error of a failed release replaces the routine's result or error. */
+  /**
+   * Acquires a lock for `duration` milliseconds, extends it while `routine` runs, and then releases it. The error of a
+   * failed release replaces the routine's result or error.
+   */
   using<Result>(
     resources: string[],
     duration: number,
     settings: AcquireSettings,
     routine?: Routine<Result>,
   ): Promise<Result>;
+  /**
+   * Runs `routine` under a lock of `duration` milliseconds that is extended automatically, with the client's settings.
+   */
   using<Result>(resources: string[], duration: number, routine: Routine<Result>): Promise<Result>;
   async using<Result>(
     resources: string[],
@@ -216,7 +260,7 @@ export class CompatClient extends EventEmitter {
     }
   }
 
-  /** The last known state of each node, as in the main entry. */
+  /** The last known state of each node. node-redlock has no such method. */
   status(): readonly NodeStatus[] {
     return this.#engine.status();
   }

@@ -16,7 +16,10 @@ class Engine extends MainRedlock {
   }
 }
 
-/** node-redlock's class, over Redis. */
+/**
+ * A replacement for the `Redlock` class of node-redlock 5, with the same methods, results and errors. Pass one client
+ * per independent master. It emits `error` for each node that votes against an operation.
+ */
 export class Redlock extends CompatClient {
   constructor(
     clients: ConstructorParameters<typeof MainRedlock>[0],

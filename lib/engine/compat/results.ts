@@ -7,23 +7,32 @@ export type Client = Redis | Cluster;
 export type Vote = AcquireVote | ExtendVote | ReleaseVote;
 export type Attempts = readonly Promise<ExecutionStats>[];
 
+/** One client's vote. The type exists for code written for node-redlock; no call returns it. */
 export type ClientExecutionResult =
   | { client: Client; vote: "for"; value: number }
   | { client: Client; vote: "against"; error: Error };
 
+/** The votes of one attempt. */
 export type ExecutionStats = {
+  /** The number of clients. */
   readonly membershipSize: number;
+  /** The number of votes in favor that an operation needs. */
   readonly quorumSize: number;
   readonly votesFor: Set<Client>;
+  /** The clients whose node refused or failed, each with the reason. */
   readonly votesAgainst: Map<Client, Error>;
 };
 
+/** The result of a release. `attempts` has the votes of each attempt, oldest first. */
 export type ExecutionResult = { attempts: Attempts };
 
 export const NO_QUORUM = "The operation was unable to achieve a quorum during its retry window.";
 export const ALREADY_EXPIRED = "Cannot extend an already-expired lock.";
 
-/** The vote of one node. Unlike in the main entry, no call rejects with it. */
+/**
+ * One node's refusal: another token holds a resource there, or the lock is gone. It appears in `error` events and in
+ * `votesAgainst`. Unlike in `redlock-console`, no call rejects with it.
+ */
 export class ResourceLockedError extends Error {
   // A field is enumerable, so the message appears in JSON.
   override readonly message: string;
@@ -35,8 +44,10 @@ export class ResourceLockedError extends Error {
   }
 }
 
+/** An acquire, extend or release did not reach a quorum, or the lock to extend had already expired. */
 export class ExecutionError extends Error {
   override readonly message: string;
+  /** The votes of each attempt, oldest first, up to the last 1,000. */
   readonly attempts: Attempts;
   override name = "ExecutionError";
 

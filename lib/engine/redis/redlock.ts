@@ -12,7 +12,10 @@ const CHANNELS = {
   release: channel("redlock:release"),
 };
 
-/** The third argument of node-redlock's constructor. */
+/**
+ * The third argument of node-redlock's constructor. The scripts cannot be replaced: a function throws a TypeError, and
+ * other values are ignored.
+ */
 export interface ScriptSettings {
   readonly acquireScript?: unknown;
   readonly extendScript?: unknown;
@@ -20,15 +23,16 @@ export interface ScriptSettings {
 }
 
 /**
- * Redlock for applications. The names are those of node-redlock 5, so that its users only have to change the import.
+ * A client that acquires locks on a quorum of independent Redis masters. Its method and setting names are those of
+ * node-redlock 5.
  *
  * ```ts
  * const redlock = new Redlock([new Redis(6379), new Redis(6380), "redis://127.0.0.1:6381"]);
  * await redlock.using(["orders:42"], 10_000, async (signal) => { … });
  * ```
  *
- * The given clients are not used for locks. Each is duplicated with options that are safe for locks (`client-options.ts`), with the same address,
- * database, TLS, login and key prefix.
+ * The given clients are not used for locks. Each is duplicated with options that are safe for locks, and with the same
+ * address, database, TLS, login and key prefix.
  */
 export class Redlock extends RedlockClient {
   /** The given ioredis clients. */

@@ -1,12 +1,18 @@
 import type { Settings } from "@/lib/engine/core";
 import type { GuardMode } from "./guard/guard";
 
+/** The second argument of `new Redlock()`: settings for the client, and defaults for its calls. */
 export interface RedlockSettings extends Partial<Settings> {
   /**
-   * The restart guard: a master that may have lost votes has none until every lock it may have forgotten has ended. Default off, since the first use
-   * of masters without a marker waits for a quarantine, unless `bootstrap` is called. Every client must use the same list of masters.
+   * The restart guard: a master that may have lost locks cannot vote until all of them have expired (its quarantine).
+   * Default off, because new masters also start in quarantine unless you call `bootstrap`. Every client must use the
+   * same list of masters.
    *
-   * `maxTtlMs` is the longest ttl of any client. When given, a longer one is refused; otherwise a longer one makes quarantines longer.
+   * `mode`: "full" checks the master in every vote. "connection" checks once per connection, which is cheaper, but
+   * unsafe behind a proxy that can switch servers. "off" disables the guard.
+   *
+   * `maxTtlMs`: the longest TTL that any client uses, in milliseconds. If it is set, a longer TTL is refused. Otherwise
+   * 60,000 is assumed, and a longer TTL makes quarantines longer.
    */
   readonly guard?: { readonly mode: GuardMode; readonly maxTtlMs?: number };
   /** Whether requests of the same turn of the event loop are sent to a node together. Default true. */

@@ -4,6 +4,7 @@ import type { SimulatedServer } from "./simulated-server";
 import { realNetworkClock } from "./test-clock";
 import { createWorld, readWallClock, TestRedlock, type TestRedlockOptions, type World } from "./test-redlock";
 
+/** The settings of `redlock-console/compat`, with the number of simulated masters and the kind of time. */
 export type CompatTestRedlockOptions = Partial<Settings> & Pick<TestRedlockOptions, "masters" | "time">;
 
 /** As `createTestRedlock`, with the locks, results and error classes of `redlock-console/compat`. */
@@ -21,9 +22,9 @@ class Engine extends TestRedlock {
   }
 }
 
-/** See `createCompatTestRedlock`. TypeScript accepts it as the `Redlock` of `redlock-console/compat`. */
+/** The client that `createCompatTestRedlock` returns. It is assignable to the `Redlock` of `redlock-console/compat`. */
 export class CompatTestRedlock extends CompatClient {
-  /** They also stand for the clients, in `clients` and in the votes of an attempt. */
+  /** The simulated masters. They also take the place of Redis clients in `clients` and in the votes of an attempt. */
   readonly masters: readonly SimulatedServer[];
   readonly #world: World;
 
@@ -42,7 +43,7 @@ export class CompatTestRedlock extends CompatClient {
     return new CompatTestRedlock(this.#world, settings);
   }
 
-  /** Moves manual time on by `ms`. Resolves when everything that is due until then has happened. */
+  /** Advances manual time by `ms`, and resolves when everything due has happened. Throws without `time: "manual"`. */
   advance(ms: number): Promise<void> {
     const { manual } = this.#world;
     if (manual === null) throw new TypeError('advance needs createCompatTestRedlock({ time: "manual" })');

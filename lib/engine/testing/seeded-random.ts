@@ -12,6 +12,7 @@ export class SeededRandom implements Random {
     this.#state = this.#seed;
   }
 
+  /** The next number, at least 0 and less than 1. */
   fraction(): number {
     this.#state = (this.#state + 0x6d2b79f5) >>> 0;
     let mixed = this.#state;
@@ -20,6 +21,7 @@ export class SeededRandom implements Random {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   }
 
+  /** The next lock token: 40 hexadecimal digits, made from the seed and a counter. */
   token() {
     this.#tokens += 1;
     const words = [this.#seed, this.#tokens].map((word) => word.toString(16).padStart(8, "0"));

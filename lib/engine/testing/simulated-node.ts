@@ -45,8 +45,9 @@ interface Link {
 /** One client's connection to a simulated server. Like TCP it keeps the order in both directions. */
 export class SimulatedNode implements LockNode {
   readonly id: NodeId;
-  /** Requests sent, by verb. */
+  /** The number of requests sent, by operation. */
   readonly sent = { acquire: 0, extend: 0, heal: 0, release: 0, raiseFence: 0 };
+  /** Delivers the notifications that a lock was handed to one of this client's waiters. */
   readonly handOver: SimulatedHandOver;
   readonly #server: SimulatedServer;
   readonly #link: Link;
@@ -60,7 +61,7 @@ export class SimulatedNode implements LockNode {
   #inbox: Entry[] = [];
   /** The server does not know the script of the first request, and waits for it. The others wait too, or a release would overtake its acquire. */
   #isLoading = false;
-  /** The client has closed it for good. */
+  /** True once the client has closed the connection permanently. Requests then vote `unreachable`. */
   isClosed = false;
   /** Releases to be sent again when the server is back, and when their keys have expired. */
   #unconfirmed: { readonly request: ReleaseRequest; readonly until: number }[] = [];
@@ -114,12 +115,12 @@ export class SimulatedNode implements LockNode {
     return this.#send((store) => store.restoreFence(request), request);
   }
 
-  /** Adds `ms` to the delay in each direction. */
+  /** Sets an extra delay of `ms` in each direction, replacing the previous one. */
   delay(ms: number): void {
     this.#extraMs = ms;
   }
 
-  /** Until `deliver` or `reset` nothing passes in either direction, and neither side notices. */
+  /** Holds back all traffic in both directions until `deliver`, without either side noticing. `reset` discards it. */
   hold(): void {
     this.#held ??= [];
   }
@@ -145,7 +146,7 @@ export class SimulatedNode implements LockNode {
     }
   }
 
-  /** The server is back: unconfirmed releases are sent first. */
+  /** Sends the unconfirmed releases again, unless their keys have expired. The server calls it when it restarts. */
   resume(): void {
     const unconfirmed = this.#unconfirmed;
     this.#unconfirmed = [];

@@ -6,17 +6,20 @@ import type { SimulatedClock } from "./test-clock";
 export interface SimulatedServerOptions {
   readonly id: NodeId;
   readonly clock: SimulatedClock;
-  /** As for `SimulatedStore`. */
+  /** Turns a token into the fingerprint by which a refusal names the holder. */
   readonly fingerprint: (token: string) => Fingerprint;
-  /** Speed of this server's clock relative to `clock`, for example 1.003. */
+  /** Speed of this server's clock relative to `clock`, for example 1.003. Default 1. */
   readonly clockRate?: number;
-  /** Restart guard: a server that restarts empty does not vote for this long, milliseconds. 0 = none. */
+  /**
+   * Simulates the restart guard: milliseconds without a vote after the server has lost its keys. Default 0, no guard.
+   */
   readonly quarantineMs?: number;
 }
 
 /** One Redis master in memory, with the faults of a real one. */
 export class SimulatedServer {
   readonly id: NodeId;
+  /** The server's keys, which a test can read and change. */
   readonly store: SimulatedStore;
   readonly #clock: SimulatedClock;
   readonly #quarantineMs: number;
@@ -37,8 +40,10 @@ export class SimulatedServer {
   }
 
   /**
-   * @param clientClock clock of the client process, if that can be paused separately
-   * @param roundTripMs from a request to its reply
+   * Opens a client's connection to this server.
+   *
+   * @param clientClock the client process's clock, if it can be paused separately. Default: the `clock` option.
+   * @param roundTripMs the time from a request to its reply. Default 1.
    */
   connect({
     clientClock = this.#clock,
@@ -61,6 +66,7 @@ export class SimulatedServer {
     return this.#state;
   }
 
+  /** Whether the lock scripts are cached. If not, the next request needs a second round trip to load them. */
   get knowsScripts(): boolean {
     return this.#knowsScripts;
   }
@@ -70,24 +76,26 @@ export class SimulatedServer {
     if (this.#state === "up") this.#state = "hung";
   }
 
+  /** Ends `hang`, and executes the waiting requests. */
   wake(): void {
     if (this.#state !== "hung") return;
     this.#state = "up";
     for (const connection of this.#connections) connection.serve();
   }
 
-  /** Connections close, requests that were not executed never are, and replies on their way are lost. */
+  /** Takes the server down until `start`. Connections close, and waiting requests and replies in transit are lost. */
   stop(): void {
     this.#state = "down";
     for (const connection of this.#connections) connection.reset();
     for (const callback of this.#onStop) callback();
   }
 
+  /** Calls `callback` at every `stop`. */
   onStop(callback: () => void): void {
     this.#onStop.push(callback);
   }
 
-  /** Restarts with its keys, or empty: then it has lost its votes. */
+  /** Restarts a stopped server with its keys, or without them if `isEmpty` is true (default false). */
   start({ isEmpty = false }: { readonly isEmpty?: boolean } = {}): void {
     if (this.#state !== "down") return;
     this.#state = "up";
@@ -102,15 +110,17 @@ export class SimulatedServer {
     if (this.#quarantineMs > 0) this.store.quarantine(this.#quarantineMs);
   }
 
-  /** Sets the server's clock forward or back, so that keys expire earlier or later than requested. */
+  /** Moves the server's clock forward by `ms`, or back if negative, so that keys expire earlier or later. */
   stepClock(ms: number): void {
     this.#steppedMs += ms;
   }
 
+  /** Empties the script cache, as SCRIPT FLUSH does. */
   forgetScripts(): void {
     this.#knowsScripts = false;
   }
 
+  /** Caches the lock scripts, as SCRIPT LOAD does. */
   learnScripts(): void {
     this.#knowsScripts = true;
   }

@@ -25,6 +25,7 @@ import { type NextWaiter, SimulatedQueues } from "./simulated-queues";
 export interface SimulatedKey {
   /** Null when the key is not a string. */
   readonly value: string | null;
+  /** The Redis type, such as `string` or `hash`. */
   readonly type: string;
   /** On the server's clock, milliseconds; null = never. */
   readonly expiresAt: number | null;
@@ -36,23 +37,24 @@ export class SimulatedStore {
   readonly #now: () => number;
   readonly #fingerprint: (token: string) => Fingerprint;
   #fences = new SimulatedFences();
+  /** The queues of waiters for fair locks. */
   readonly queues = new SimulatedQueues();
   /** Called when a key was handed to a waiter. */
   onHandOver: (waiter: string, round: number) => void = () => {};
 
-  /** On the server's own clock. */
+  /** When the quarantine ends, on the server's own clock. */
   #quarantinedUntil = Number.NEGATIVE_INFINITY;
 
   /**
-   * @param now the server's own clock
-   * @param fingerprint `fingerprintOf` of lib/engine/redis, which this module may not import
+   * @param now the server's own clock, in milliseconds
+   * @param fingerprint turns a token into the fingerprint by which a refusal names the holder
    */
   constructor(now: () => number, fingerprint: (token: string) => Fingerprint) {
     this.#now = now;
     this.#fingerprint = fingerprint;
   }
 
-  /** The server's own clock. */
+  /** The time on the server's own clock, in milliseconds. */
   now(): number {
     return this.#now();
   }
@@ -80,13 +82,14 @@ export class SimulatedStore {
     this.#keys.delete(resource);
   }
 
-  /** Also deletes the fence counters. */
+  /** Deletes all keys, queues and fence counters. */
   clear(): void {
     this.#keys.clear();
     this.queues.clear();
     this.#fences = new SimulatedFences();
   }
 
+  /** Makes the server vote `quarantined` for the next `ms`, as the restart guard does. Releases still work. */
   quarantine(ms: number): void {
     this.#quarantinedUntil = this.#now() + ms;
   }

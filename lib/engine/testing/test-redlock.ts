@@ -19,10 +19,11 @@ import type { SimulatedNode } from "./simulated-node";
 import { SimulatedServer } from "./simulated-server";
 import { realClock, realNetworkClock, TestClock } from "./test-clock";
 
+/** The engine's settings, with the number of simulated masters and the kind of time. */
 export interface TestRedlockOptions extends Partial<Settings> {
   /** Number of simulated masters. Default 3. */
   readonly masters?: number;
-  /** `manual`: the time stands still until the test calls `clock.advance`. Default `real`. */
+  /** With `manual`, time stands still until the test calls `redlock.advance`. Default `real`. */
   readonly time?: "real" | "manual";
 }
 
@@ -74,11 +75,14 @@ export function readWallClock({ manual }: World): number {
   return manual === null ? Date.now() : MANUAL_START_MS + manual.now();
 }
 
-/** See `createTestRedlock`. TypeScript accepts it as a `Redlock`. */
+/** The client that `createTestRedlock` returns. It is assignable to `Redlock`. */
 export class TestRedlock extends RedlockClient {
-  /** `stop()` takes a master down, `start()` brings it back with its keys, or empty with `{ isEmpty: true }`. */
+  /**
+   * The simulated masters. `stop()` takes one down, and `start()` brings it back with its keys, or without them with `{
+   * isEmpty: true }`.
+   */
   readonly masters: readonly SimulatedServer[];
-  /** No ioredis client is involved. */
+  /** Always empty, because the simulation uses no Redis clients. */
   readonly clients: ReadonlySet<never> = new Set<never>();
   readonly #world: World;
 
@@ -100,14 +104,17 @@ export class TestRedlock extends RedlockClient {
     return new TestRedlock(this.#world, settings);
   }
 
-  /** Moves manual time on by `ms`. Resolves when everything that is due until then has happened. */
+  /** Advances manual time by `ms`, and resolves when everything due has happened. Throws without `time: "manual"`. */
   advance(ms: number): Promise<void> {
     const { manual } = this.#world;
     if (manual === null) throw new TypeError('advance needs createTestRedlock({ time: "manual" })');
     return manual.advance(ms);
   }
 
-  /** A test that awaits `shutdown()` with a lock still held cannot advance the time. */
+  /**
+   * In manual time, the grace period also ends after a second of real time: a test that awaits `shutdown()` with a lock
+   * still held cannot advance the clock.
+   */
   protected override scheduleGraceEnd(graceMs: number, end: () => void): () => void {
     const cancel = super.scheduleGraceEnd(graceMs, end);
     if (this.#world.manual === null) return cancel;

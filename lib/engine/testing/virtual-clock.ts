@@ -29,7 +29,10 @@ export class VirtualClock implements Clock {
   readonly #timers: Timer[] = [];
   readonly #afterReactions: AfterReactions;
 
-  /** @param afterReactions the default works in every runtime; one made for a certain runtime can be faster */
+  /**
+   * @param afterReactions waits for promise callbacks after each timer. The default works in every runtime; one made
+   * for a certain runtime can be faster.
+   */
   constructor(afterReactions: AfterReactions = afterManyTurns) {
     this.#afterReactions = afterReactions;
   }
@@ -60,7 +63,7 @@ export class VirtualClock implements Clock {
     };
   }
 
-  /** Timers that wait. */
+  /** The number of timers that have not run yet. */
   get pending(): number {
     return this.#timers.length;
   }
@@ -78,9 +81,9 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Advances until `promise` has settled.
+   * Advances until `promise` has settled, and returns its result.
    *
-   * @throws Error when no timer is left, or after `limitMs` of virtual time
+   * @throws Error when no timer is left, or after `limitMs` of virtual time (default one hour)
    */
   async until<Value>(promise: Promise<Value>, limitMs = 3_600_000): Promise<Value> {
     let isSettled = false;
@@ -144,7 +147,7 @@ async function afterManyTurns(next: () => void): Promise<void> {
   next();
 }
 
-/** The clock of one process that can be paused. Time continues, and its timers and replies wait. */
+/** The clock of a process that can be paused. During a pause time continues, but its timers and replies wait. */
 export class PausableClock implements Clock {
   readonly #clock: Clock;
   #held: (() => void)[] | null = null;
@@ -172,10 +175,12 @@ export class PausableClock implements Clock {
     };
   }
 
+  /** Holds back the timers that become due, until `resume`. */
   pause(): void {
     this.#held ??= [];
   }
 
+  /** Ends the pause, and schedules the timers that were held back, in order. */
   resume(): void {
     const held = this.#held ?? [];
     this.#held = null;
