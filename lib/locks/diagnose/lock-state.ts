@@ -95,8 +95,9 @@ function describeFormerHolder({ holds, now }: LockFacts): LockState["formerHolde
 }
 
 /**
- * Adds the address of the connection and the name in a confirmed lock's value, for a reader who may see them. Without a reader the lock goes to
- * alerts, logs or the database.
+ * Adds the holder's private details for a reader who may see them: the address, name and library of its connection, and
+ * the name in a confirmed lock's value. Without a reader nothing is added, since the lock then goes to alerts, logs or
+ * the database.
  */
 export function nameHolder<Lock extends LockState>(
   lock: Lock,
@@ -113,7 +114,10 @@ export function nameHolder<Lock extends LockState>(
   return { ...lock, holder: label === null ? named : { ...named, label, shortLabel: undefined, isValue: true } };
 }
 
-/** Includes waiters that have only just been reported, those of a trace, and those of a lock without a holder. */
+/**
+ * The waiters to show for a lock; null if unknown. Where `facts.waiting` has none, it falls back on the clients' latest
+ * reports, and then on the last trace. That covers new waiters and locks without a holder.
+ */
 export function countWaiting(
   { resource, waiting, holder, trace }: Pick<LockFacts, "resource" | "waiting" | "holder" | "trace">,
   { clients }: ViewContext,

@@ -60,11 +60,16 @@ import { Traces } from "./waits/traces";
 import { isStillWaiting, WaitGraph } from "./waits/wait-graph";
 
 const REVIEW_EVERY_MS = 1000;
-/** So many lost locks are assessed for each list of issues. The others keep the assessment of the loop. */
+/**
+ * The number of lost locks that one call of `assessFreeLocks` assesses again. The others keep their last assessment.
+ */
 const LOST_ASSESSED_MAX = 12;
-/** Of a large loss, so many locks are assessed without delay, so that its issue does not look small. */
+/**
+ * While the loop is behind, lost locks are assessed at once until this many free locks have rows, so that the issue of
+ * a large loss does not look small. The rest are assessed later.
+ */
 const LOST_AT_ONCE = 1000;
-/** A sample of the waiters stands for the time since the last one, up to this. */
+/** The longest time that one sample of the waiters accounts for. A sample covers the time since the previous one. */
 const SAMPLE_MS_MAX = 2000;
 
 /** What the locks are judged by. */
@@ -76,7 +81,7 @@ export interface LockStoreOptions extends Declarations {
   readonly isRetired?: IsRetired;
 }
 
-/** What a reading changed. */
+/** The result of `LockStore.judge`: what a reading changed, or why it was not stored yet. */
 export type Judgement =
   | { readonly kind: "same" | "changed" | "removed" }
   /** The trace has not reached the reading yet, and will tell a renewal from a new hold. */
@@ -113,13 +118,15 @@ export class LockStore {
   readonly #failures: Failures | undefined;
   readonly #confirmations: Confirmations;
   readonly #placements = new Placements();
-  /** By resource, until the incidents have taken them. */
+  /** Overlaps of two holders on different masters, by resource, until `takeRivals` passes them to the incident log. */
   readonly #rivals = new Map<string, Overlap>();
   readonly #baselines: BaselineCheck;
-  /** The free locks that the last request has assessed. */
+  /**
+   * The resources that the last `assessFreeLocks` selected. The next call assesses them again to remove ended issues.
+   */
   #requested: readonly string[] = [];
   #freeStates: readonly NodeKeyState[] = [];
-  /** Requests that share a moment share the locks that were made for it. */
+  /** The results of `published`, cached by context, so that requests with the same context build each lock once. */
   readonly #published = new WeakMap<ViewContext, Map<LockRow, LockState>>();
   #reviewedAt = Number.NEGATIVE_INFINITY;
   #keylessAt = Number.NEGATIVE_INFINITY;
@@ -139,9 +146,9 @@ export class LockStore {
   }
 
   /**
-   * Stores a reading of a resource.
+   * Stores a reading of a resource: counts the votes, updates the hold, assesses the lock and replaces its row.
    *
-   * @param confirmed the finding of the previous reading, or true if none is needed
+   * @param confirmed the `finding` of the previous, unconfirmed reading; true to store without a second reading
    */
   judge(
     resource: string,
@@ -184,7 +191,7 @@ export class LockStore {
     this.holds.noteAssessment(resource, summarizeForHold(facts, row));
     this.neighbors.noteLock(row);
     this.queues.noteLock(row);
-    // A recalled rival already has its incident.
+    // An overlap that comes only from `recallRenewedOverlap` already has its incident.
     const rivals = facts.rivals && this.#findRivals(resource, claims, context);
     if (rivals && facts.certainty === "confirmed") this.#rivals.set(resource, rivals);
     this.#placements.observe(facts.hold.family, before, row);
@@ -279,7 +286,7 @@ export class LockStore {
     this.#keylessAt = context.now;
   }
 
-  /** As `assessFreeLocks`, but once a second for all requests. */
+  /** Calls `assessFreeLocks`, unless it ran within the last second. */
   updateKeyless(nodes: readonly string[], context: ViewContext): void {
     if (context.now - this.#keylessAt >= REVIEW_EVERY_MS) this.assessFreeLocks(nodes, context);
   }
@@ -295,7 +302,10 @@ export class LockStore {
     else this.rows.put(row, !this.rows.find(resource)?.isShownLike(row));
   }
 
-  /** Adds the known waiters of this moment to the holds. A fair waiter is both in the queue and in its client's report. */
+  /**
+   * Records the current waiters in the holds. A waiter of a fair lock is both in the queue and in its client's report,
+   * and is counted once.
+   */
   sampleWaiters({ now, clients, holders }: ViewContext): void {
     const forMs = Math.max(0, Math.min(SAMPLE_MS_MAX, now - this.#sampledAt));
     this.#sampledAt = now;
@@ -343,7 +353,9 @@ export class LockStore {
     return this.rows.all.get(resource)?.states ?? [];
   }
 
-  /** A lock that cannot be assessed has the status "unknown", so that it can still be listed and acted on. */
+  /**
+   * Assesses a lock. If that fails, it gets the status `possibly_held`, so that it can still be listed and acted on.
+   */
   #assess(facts: LockFacts): Assessment {
     const assessment = facts.hold === NO_HOLD_FACTS ? undefined : this.#attempt(() => assess(facts));
     return (
@@ -359,6 +371,7 @@ export class LockStore {
     return this.#failures === undefined ? work() : this.#failures.attempt("assessment", work);
   }
 
+  /** Counts the nodes' votes in a reading, and looks for the proof that the key is a lock. */
   #count(resource: string, states: readonly NodeKeyState[], context: ViewContext, claims?: readonly Claim[]): Counted {
     const before = this.rows.all.get(resource);
     const holds = this.holds.listStates(resource);
@@ -485,7 +498,10 @@ export class LockStore {
     return { facts, uneven };
   }
 
-  /** The keys count only where the reports do not cover the second token. */
+  /**
+   * The overlap of two holders on different masters, if any. The clients' reports take precedence: an overlap that is
+   * inferred from the keys counts only if the reports do not cover the second token.
+   */
   #findRivals(resource: string, claims: readonly Claim[], { clients }: ViewContext): Overlap | null {
     const reported = this.lists.findOverlap(resource);
     if (reported !== null || claims.length < 2) return reported;
@@ -542,13 +558,19 @@ export class LockStore {
   }
 }
 
-/** One waiter can be in a queue, in its client's report and in a trace, so the counts are not added up. */
+/**
+ * Merges two measurements of the same waiters by taking the maximum. One waiter can be in a queue, in its client's
+ * report and in a trace, so a sum would count it twice.
+ */
 function combineWaiting(one: Waiting | null | undefined, other: Waiting | null | undefined): Waiting | null {
   if (!one || !other) return one ?? other ?? null;
   return { count: Math.max(one.count, other.count), longestMs: Math.max(one.longestMs, other.longestMs) };
 }
 
-/** A client that is refused a scheduled task or a unique job skips it, however often it tries. */
+/**
+ * The waiters that a trace shows, for a mutex or a leader's lock only. A client that is refused a scheduled task or a
+ * unique job skips it, and so is not waiting, however often it tries.
+ */
 function findTracedWaiting({ refusals, purpose }: HoldRecord): Waiting | null {
   return purpose === "mutex" || purpose === "leader" ? (refusals?.waiting ?? null) : null;
 }
@@ -567,13 +589,18 @@ function mayBeHeld({ kind }: Verdict): boolean {
   return kind === "held" || kind === "at_risk" || kind === "possibly_held";
 }
 
-/** The nodes are not read at one instant, so a new verdict is in doubt while a reachable node lacks the token. */
+/**
+ * Whether a second reading must confirm a new verdict, because only some of the reachable nodes have the token. The
+ * nodes are not read at one instant, so an acquire or a release may be under way.
+ */
 function isInDoubt({ verdict: { kind, votes }, states, before }: Counted): boolean {
   if (before?.verdict === kind && before.votes === votes) return false;
   return votes > 0 && votes < states.filter(({ silent }) => silent === null).length;
 }
 
-/** The audit log decides what the readings leave open. */
+/**
+ * Adds the claims from the audit log to those from the readings. An audited claim replaces only an inconclusive one.
+ */
 function mergeClaims(read: readonly Claim[], audited: readonly Claim[]): readonly Claim[] {
   let claims = read;
   for (const claim of audited) {

@@ -29,7 +29,10 @@ interface Entry extends Pick<Lock, "fingerprint" | "firstSeenAt"> {
   read?: Promise<void>;
 }
 
-/** Reads the neighboring keys of the locks that someone opens or that have an issue. */
+/**
+ * Reads and caches neighbors: the keys in which a library describes a lock's job or holder. Only the locks that someone
+ * opens or that have an issue are read.
+ */
 export class Neighbors {
   readonly #entries = new RecentMap<Entry>(KEPT_MAX);
   readonly #pending = new Set<string>();
@@ -39,12 +42,13 @@ export class Neighbors {
     return this.#findEntry(resource, fingerprint, firstSeenAt)?.facts;
   }
 
+  /** Queues a lock for `poll` if it has an issue and its neighbor is not known yet. */
   noteLock({ resource, fingerprint, firstSeenAt, recognition, assessment }: LockRow): void {
     if (assessment.issue === null || this.#pending.size >= PENDING_MAX || !findNeighbor(recognition?.id)) return;
     if (this.find(resource, fingerprint, firstSeenAt) === undefined) this.#pending.add(resource);
   }
 
-  /** Reads a few of the noted locks. */
+  /** Reads the neighbors of a few queued locks. */
   async poll(rows: ReadonlyMap<string, LockRow>, masters: readonly Master[], now: number): Promise<void> {
     if (this.#isPolling || this.#pending.size === 0) return;
     const reads: Promise<void>[] = [];
@@ -75,7 +79,7 @@ export class Neighbors {
     return entry.read;
   }
 
-  /** A later hold can have the same value. */
+  /** The entry of this hold. `firstSeenAt` is compared too, since a later hold can have the same value. */
   #findEntry(resource: string, fingerprint: string | null, firstSeenAt: number | null): Entry | undefined {
     const entry = this.#entries.get(resource);
     return entry?.fingerprint === fingerprint && entry.firstSeenAt === firstSeenAt ? entry : undefined;

@@ -30,7 +30,7 @@ import { type AdviceRow, type Situation, toSituation } from "./situation";
 import { describeAgeDoubt } from "./stated-age";
 import { adviseWithSteps, CHECK_NAME, describeNormalUse } from "./without-issue";
 
-/** None of these has a step that stops or removes anything. */
+/** The advice for a key that may be data, by the sign of that. No step stops or removes anything. */
 const ADVICE_FOR_DATA: Readonly<Record<DataSign, SafeAdvice>> = {
   hidden: investigate("This key is not a lock that you have permission to inspect. Ask an operator to open it."),
   rule: none("A rule marks this key as not a lock."),
@@ -45,7 +45,7 @@ const ADVICE_FOR_DATA: Readonly<Record<DataSign, SafeAdvice>> = {
   ),
 };
 
-/** What comes before the state of the key: data, the risk of two holders, and nodes that cannot tell. */
+/** The rows that take precedence: the key may be data, two clients may hold it, or the nodes cannot tell its state. */
 const FIRST: readonly AdviceRow[] = [
   ...Object.entries(ADVICE_FOR_DATA).map(
     ([sign, advice]): AdviceRow => ({ when: ({ dataSign }) => dataSign === sign, advise: () => advice }),
@@ -75,7 +75,7 @@ const FIRST: readonly AdviceRow[] = [
     advise: ({ facts }) => wait(`Too few nodes are available to tell who holds the lock. ${adviseOnRestoring(facts)}`),
   },
   {
-    // One reading must not contradict an issue that took a console longer to see.
+    // A CLI command has only one reading, and must not contradict an issue that a console found by watching longer.
     when: (situation) => situation.issue?.severity !== "critical" && hasUnseenEvidence(situation),
     advise: ({ facts }) =>
       investigate(
@@ -84,7 +84,7 @@ const FIRST: readonly AdviceRow[] = [
   },
 ];
 
-/** Earlier holds, and locks that nobody holds. */
+/** The rows about earlier holds, and about locks that are free or revoked. */
 const PAST: readonly AdviceRow[] = [
   {
     when: ({ facts }) => facts.fairQueue !== undefined,
@@ -288,6 +288,7 @@ function adviseOnWorst(situation: Situation): SafeAdvice {
   return condition === undefined ? adviseWithSteps(facts, false) : adviseOn(condition.kind)(situation);
 }
 
+/** Prefixes a caveat if the hold may be in normal use, or if only its cycles suggest that the key is a lock. */
 function addDoubt(advice: SafeAdvice, { facts, worst }: Situation): SafeAdvice {
   const doubt =
     worst?.severity === null
@@ -298,6 +299,7 @@ function addDoubt(advice: SafeAdvice, { facts, worst }: Situation): SafeAdvice {
   return { ...advice, reason: `${doubt} ${advice.reason}`, summary };
 }
 
+/** Whether a console has recorded a kind of evidence for this hold that the current assessment lacks. */
 function hasUnseenEvidence({ facts, assessment }: Situation): boolean {
   const { recordedEvidence = [], verdict } = facts;
   return recordedEvidence.some((kind) => !listEvidenceKinds(assessment, verdict.votes).includes(kind));
@@ -307,7 +309,10 @@ function isUnverified({ holder, nodes }: LockFacts): boolean {
   return holder?.client.status === "unknown" && nodes().some(({ reading }) => reading === "unknown");
 }
 
-/** A holder's token that is missing from a node may have no quorum left, which only the outage hides from other clients. */
+/**
+ * The step of restoring unreachable nodes. It adds a warning if a holder may rely on the lock but a readable node has
+ * no key: the holder may have lost its quorum, and then only the outage keeps other clients out.
+ */
 function adviseOnRestoring(facts: LockFacts): string {
   const empty = facts.nodes().flatMap(({ node, reading }) => (reading === "free" ? node : []));
   if (empty.length === 0 || !measureHolderValidityMs(facts)) return "Restore the nodes first.";

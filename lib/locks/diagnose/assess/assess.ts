@@ -25,7 +25,7 @@ import { findHolderState, hasMissedRenewal } from "./holder-state";
 
 const NEVER = Number.POSITIVE_INFINITY;
 const NO_CONDITIONS: readonly Condition[] = [];
-/** Shared, since nearly all of a hundred thousand locks get it. */
+/** The assessment of a held lock without conditions. Nearly all locks get it, so they share one object. */
 const HEALTHY: Assessment = { status: "held", conditions: NO_CONDITIONS, issue: null, reassessAt: NEVER };
 
 /** The issues in which one holder keeps its lock for too long. */
@@ -76,7 +76,7 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
     if (typeof worsensInMs === "number") dueInMs = Math.min(dueInMs, worsensInMs);
     const rated = limitRating(typeof rating === "function" ? rating(facts, found) : rating, facts);
     const before = facts.previous?.conditions.find(({ kind }) => kind === condition.kind);
-    // A fact that turns into an issue begins then.
+    // `since` starts again when a condition without a severity gets one.
     const since =
       before === undefined || (before.severity === null && rated.severity !== null) ? facts.now : before.since;
     return {
@@ -93,8 +93,9 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
 }
 
 /**
- * An outage explains only what began during it. A condition that was raised before it stays as it was, and neither
- * ends nor gets worse, unless the console can see that it is over.
+ * Returns a condition that was raised before the current outage, marked as unconfirmed; undefined if it is not kept. An
+ * outage explains only what began during it, so an earlier condition neither ends nor gets worse, unless the console
+ * can see that it is over.
  */
 function recallFromBeforeOutage(row: ConditionRow, facts: LockFacts, isDetected: boolean): Condition | undefined {
   const before = findRaised(facts, row.kind);
@@ -106,13 +107,19 @@ function recallFromBeforeOutage(row: ConditionRow, facts: LockFacts, isDetected:
     : undefined;
 }
 
-/** A cache's version key can have the cycles of a lock, so those alone justify no alert. */
+/**
+ * Caps the rating at "suspect" and "warning" for a lock that only its cycles confirm. A cache's version key can have
+ * the same cycles, so those alone justify no alert.
+ */
 function limitRating(rating: Rating, { confirmedBy }: LockFacts): Rating {
   if (confirmedBy !== "cycles") return rating;
   return { status: rating.status === "stuck" ? "suspect" : rating.status, severity: rating.severity && "warning" };
 }
 
-/** An issue has the kind of its first condition, and only the kinds of critical conditions alert. */
+/**
+ * Sorts an unfinished force-expire and the critical conditions first. An issue has the kind of its first condition, and
+ * only the kinds of critical conditions alert.
+ */
 function rank({ kind, severity }: Condition): number {
   return kind === "force_expire_unfinished" || severity === "critical" ? 0 : 1;
 }
@@ -127,7 +134,9 @@ function findExplanation(row: ConditionRow, facts: LockFacts, found: Found): Exp
   return row.explainedBy?.find((why) => EXPLAINS[why](facts)) ?? null;
 }
 
-/** A purpose explains a condition only while the lock behaves accordingly. */
+/**
+ * Whether the lock's purpose makes a condition normal. That holds only while the lock behaves as its purpose implies.
+ */
 function isNormalForPurpose(
   { kind, isOfSeries }: ConditionRow,
   { purpose, holder, hold, rule }: LockFacts,
@@ -223,7 +232,7 @@ function findGroupKey(
   return `${isForceExpireUnfinished ? "unfinished " : ""}${kind}\0${family}\0${clientId ?? holderProcess ?? ""}`;
 }
 
-/** The conditions that its purpose does not explain. */
+/** The conditions to show: all except those that the lock's purpose or a manual acquire explains. */
 export function listShownConditions({ conditions }: Assessment): readonly Condition[] {
   return conditions.filter(({ explainedBy }) => explainedBy !== "purpose" && explainedBy !== "manual");
 }

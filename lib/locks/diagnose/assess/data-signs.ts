@@ -5,7 +5,10 @@ import type { LockFacts } from "./facts";
 /** Why a key is not treated as a lock, the strongest reason first. */
 export type DataSign = "hidden" | "rule" | "trace" | "helper" | "value" | "name";
 
-/** Null for a name without a key, a confirmed lock, and a key that may as well be a lock. */
+/**
+ * The strongest sign that a key is not a lock; null if there is no key, or no sign. The value and the name count as
+ * signs only for an unconfirmed key.
+ */
 export function findDataSign({
   resource,
   key,

@@ -1,4 +1,4 @@
-// What the page, `why` and an alert say about one lock, the strongest fact first.
+// Writes the diagnosis of one lock for its page, the `why` command and alerts: a headline, and facts by importance.
 
 import {
   atLeast,
@@ -25,15 +25,18 @@ import { describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "./owner-advi
 import { describeImpact } from "./phrases";
 import { measureStatedAgeMs } from "./stated-age";
 
-/** Servers report their uptime in whole seconds, at different moments. */
+/** The tolerance for comparing uptimes, which servers report in whole seconds and at different moments. */
 const UPTIME_ERROR_MS = 2000;
-/** Where the start of a hold is unknown, an earlier restart is not mentioned. */
+/** How far back restarts are mentioned, at least, when the start of the hold is unknown. */
 const RECENT_RESTART_MS = 3_600_000;
 
 /** A sentence that can be a headline, without its full stop, and the sentences that support it. */
 type Statement = readonly [main: string, ...support: (string | null)[]];
 
-/** The conditions that have running times or no evidence. The evidence of a listed lock omits such times, or its row would change each second. */
+/**
+ * The wording of the conditions that need elapsed times or have no evidence text. The others use their evidence, which
+ * omits elapsed times because a listed lock's row would then change each second.
+ */
 const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: string | null) => Statement>> = {
   force_expire_unfinished: () => ["A force-expired token remains on some nodes"],
   two_holders: ({ rivals }, evidence) => [`Two clients ${rivals?.second.client ? "" : "may "}hold it`, evidence],
@@ -76,15 +79,18 @@ const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: str
       : [`Held on only ${verdict.votes} of ${nodeCount} nodes`, "One more node failure could admit another client."],
 };
 
-/** Two holders do the most harm. A missing TTL is mostly an issue only because of another condition. */
+/**
+ * The order of conditions in a diagnosis: lowest first, 0 by default. Two holders do the most harm. A missing TTL is
+ * mostly an issue only because of another condition.
+ */
 const RANKS: Partial<Record<ConditionKind, number>> = { two_holders: -2, connection_closed: -1, no_expiry: 1 };
 const ABOUT_AGE: readonly ConditionKind[] = ["held_long", "stated_age", "renewed_long"];
-/** Without an issue, the six facts of a key say all that these would. */
+/** The conditions that are omitted for a lock without an issue, since `describeKeyFacts` already says the same. */
 const IN_KEY_FACTS: readonly ConditionKind[] = [...ABOUT_AGE, "no_expiry", "stopped_renewing"];
-/** These already say who waits. */
+/** The conditions whose sentence already mentions the waiters. */
 const ABOUT_WAITERS: readonly ConditionKind[] = ["queue_stalled", "clients_refused", "deadlock"];
 
-/** @param count of the clients that are known to wait now, also if that is no condition yet */
+/** @param count the number of clients that are known to wait now, even if their wait is not a condition yet */
 export function diagnose(
   facts: LockFacts,
   assessment: Assessment,
@@ -109,7 +115,7 @@ export function diagnose(
   };
 }
 
-/** Conditions of equal rank keep the order of the assessment. */
+/** The position of a condition in the diagnosis, lowest first. Equal ranks keep the order of the assessment. */
 function rank(condition: Condition): number {
   if (condition.severity === null || condition.explainedBy !== null) return 3;
   return findRow(condition).followsNodes ? 2 : (RANKS[condition.kind] ?? 0);
@@ -159,7 +165,10 @@ function describeAge(facts: LockFacts): string {
     : `Not seen free for ${age}`;
 }
 
-/** An age or a wait alone does not tell a holder that has gone from one that hangs. */
+/**
+ * A sentence on the holder's connection or renewals, for the headline. An age or a wait alone does not distinguish a
+ * holder that is gone from one that hangs.
+ */
 function describeHolderState(facts: LockFacts, conditions: readonly Condition[]): string | null {
   const state = summarizeHolder(findHolderState(facts), facts.purpose);
   if (state === "late")
@@ -194,7 +203,10 @@ function describeNeighbor({ neighbor, readAt, showsAddresses }: LockFacts): stri
   return [`The job${name} started${when}${holder === null ? "" : ` on ${holder}`}, according to its queue.`];
 }
 
-/** The uptime also tells a command, which has not watched the servers. */
+/**
+ * A sentence for each node that lacks the key and may have restarted during the hold. It uses the uptimes, so it also
+ * works for a CLI command, which has not watched the servers.
+ */
 function describeRestarts(facts: LockFacts): string[] {
   const { hold, heldMs, holder, verdict, findUptimeMs } = facts;
   if (!isHeld(facts) || verdict.margin === null) return [];

@@ -53,7 +53,9 @@ function isBlocking(situation: Situation): boolean {
   return has(conditions, "queue_stalled", "deadlock") || (has(conditions, "clients_refused") && isOverdue(situation));
 }
 
-/** A revoke only ends renewals: a lock that nobody renews is not free any sooner. */
+/**
+ * Whether a revoke is allowed and would free a blocking lock sooner. It only ends renewals, so the lock must have some.
+ */
 function wouldRevokeHelp(situation: Situation): boolean {
   const { facts } = situation;
   return isBlocking(situation) && listActions(facts).revoke.allowed && expectsRenewal(findHolderState(facts));

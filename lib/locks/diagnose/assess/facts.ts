@@ -52,26 +52,27 @@ export interface LockFacts {
   readonly wrongServer?: string | null | undefined;
   /** The current hold, and what is usual for its name. */
   readonly hold: ResourceFacts;
-  /** Those that are in memory, oldest first. */
+  /** The lock's holds that are in memory, oldest first. */
   readonly holds: readonly HoldState[];
   /** A hold was dropped from memory while its holder may still rely on it. */
   readonly mayLackHolder?: boolean;
+  /** A hold whose keys are gone while its holder may still rely on it. */
   readonly lost: (LostHold & { readonly client: HolderClient | null }) | null;
-  /** Null unless its earlier holds show something. */
+  /** What repeats in its earlier holds, such as expiries or crashes; null if nothing does. */
   readonly series: SeriesFacts | null;
   /** Set for a leader's lock that is free. */
   readonly vacancy: Vacancy | null;
-  /** Two holders that both have their keys now. */
+  /** The overlap of two holders that both have their keys now, on different masters. */
   readonly rivals?: Overlap | null;
-  /** Set for one lock of the family. */
+  /** Two clients of its family list masters whose quorums need not intersect. Set for only one lock of the family. */
   readonly listConflict?: ListConflict | null;
   /** A token that never had a quorum here is renewed, or its client reports it as held. */
   readonly isMinorityInUse?: boolean;
-  /** As its holder or a rule declares it, or else its layout. */
+  /** What the lock is for, as its holder or a rule declares it, or else as its layout implies. */
   readonly purpose: Purpose;
   /** An operator holds it in a console. */
   readonly isManual: boolean;
-  /** Null unless the lock is or may be held by a client. */
+  /** How long the current hold has certainly lasted; null unless a client holds the lock, or may hold it. */
   readonly heldMs: number | null;
   /** The wall clock, epoch milliseconds. Only for comparison with the times that clients state. */
   readonly readAt: number;
@@ -85,31 +86,36 @@ export interface LockFacts {
   readonly holder: HolderFacts | null;
   /** Clients that were seen to wait behind this holder. */
   readonly waiting: Waiting | null;
-  /** Only a trace shows them. They may be standbys. */
+  /**
+   * No queue or client report shows a waiter, so any in `waiting` come from a trace. Those may be a leader's standbys.
+   */
   readonly isWaitingTraced?: boolean;
-  /** Of a holder that does not report itself. */
+  /** The holder's connection, as a trace found it. Only set for a holder that does not report itself. */
   readonly connection?: RecordedConnection | undefined;
   readonly refusals?: Refusals | null | undefined;
   /** When the count of a reentrant lock last changed. Only set if it rises and falls without reaching zero. */
   readonly countChangedAt?: number | undefined;
   /** Texts may name the connection's host and the neighbor's job. Only set for one lock's detail or alert. */
   readonly showsAddresses?: boolean;
-  /** Only for display. */
+  /** What the library's key beside the lock says about the job. Only for display. */
   readonly neighbor?: NeighborFacts | undefined;
   readonly deadlock: Deadlock | null;
   /** The queue that blocks a name without a key. Only read for the detail of one lock. */
   readonly fairQueue?: FairQueue | undefined;
-  /** A force-expire failed to wake its waiters, and none has acquired since. Also only for the detail. */
+  /** A force-expire failed to wake the lock's waiters, and none has acquired since. Only set for one lock's detail. */
   readonly hasSleepers?: boolean;
-  /** The stored holds and those in memory, oldest first, with Unix times. This and the next five are also only for the detail. */
+  /**
+   * The stored holds and those in memory, oldest first, with Unix times. This field and the next five are only set for
+   * one lock's detail.
+   */
   readonly recentHolds?: readonly HoldRecord[];
-  /** The review of possible locks has this sign for it. */
+  /** The key is unconfirmed and keeps expiring: the review of possible locks gives it the sign `expiring`. */
   readonly keepsExpiring?: boolean;
   /** A trace has concluded that the application uses the lock wrongly, and no later one says otherwise. */
   readonly hasTracedMistake?: boolean;
   /** A lock with this name is held in another database, or with another prefix. */
   readonly isAlsoHeld?: boolean;
-  /** For a command: the evidence of the issue that a console has recorded for the current hold. */
+  /** For a CLI command: the evidence of the issue that a console has recorded for the current hold. */
   readonly recordedEvidence?: readonly Evidence["kind"][] | undefined;
   /** It is not listed, and only read at intervals since someone opened it. */
   readonly isSampled?: boolean;
@@ -119,7 +125,7 @@ export interface LockFacts {
   readonly trace: Traced | null;
   /** A trace found data under this name, and the key still holds no token. */
   readonly isData: boolean;
-  /** See `AccessWatch`. */
+  /** Some client keeps accessing the key without changing it, as `AccessWatch` infers from its idle time. */
   readonly isAccessed: boolean;
   /** A token that an operator took away was written again. */
   readonly hasReturned: boolean;
@@ -177,16 +183,16 @@ export interface LockIssue {
   /** The same for all locks with one cause. Alerts are stored under its hash. */
   readonly groupKey: string;
   readonly since: number;
-  /** If a node has failed, the lock belongs to that node's issue instead. */
+  /** A node failure can cause all its conditions. If a node has failed, the lock joins that node's issue instead. */
   readonly followsNodes: boolean;
   readonly isForceExpireUnfinished: boolean;
-  /** See `Condition`. */
+  /** The issue rests on conditions from before an outage, which keeps the console from checking them now. */
   readonly isUnconfirmed: boolean;
   /** It is about closed connections, whatever the family. */
   readonly isOfConnection: boolean;
   /** Null unless the issue is about the current holder. */
   readonly holderState: HolderSummary | null;
-  /** For an issue about earlier holds. */
+  /** For an issue about earlier holds: when it last occurred, and until when it stays an issue. */
   readonly past: Occurrence | null;
   /** For the kind `lost`: who lost the lock on which nodes, and when the issue ends. */
   readonly loss: {
@@ -220,14 +226,15 @@ export function measureValueAgeMs({ heldMs, hold, now }: LockFacts): number | nu
   return heldMs === null || hold.maybeRetakenAt === undefined ? heldMs : now - (hold.firstSeenAt ?? now);
 }
 
-/** Where the start of a hold is unknown, a trace of this age counts as one of it. */
+/** If the start of a hold is unknown, a trace that ended within this time counts as a trace of that hold. */
 const RECENT_TRACE_MS = 5 * 60_000;
 
-/** Whether a trace has run during this hold, so that the advice moves on. */
+/** Whether a trace has run during this hold. The advice then stops suggesting one. */
 export function wasTraced({ trace, tracedAt, hold, now }: LockFacts): boolean {
   return trace !== null || (tracedAt !== undefined && tracedAt >= (hold.firstSeenAt ?? now - RECENT_TRACE_MS));
 }
 
+/** Whether a holder that reports itself is disconnected or unresponsive. */
 export function isSilent({ holder }: Pick<LockFacts, "holder">): boolean {
   return holder?.client.status === "disconnected" || holder?.client.status === "unresponsive";
 }

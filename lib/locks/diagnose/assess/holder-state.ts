@@ -5,7 +5,7 @@ import { findDataSign } from "./data-signs";
 import { isHeld, type LockFacts } from "./facts";
 import { UNPROVEN_MS } from "./limits";
 
-/** Renewals may slow down to this share of the TTL, but to no more than this time. */
+/** The longest pause that slower renewals can explain: this share of the TTL, up to `SLOW_RENEWAL_MS_MAX`. */
 const SLOW_RENEWAL_SHARE = 1 / 3;
 const SLOW_RENEWAL_MS_MAX = 10 * 60_000;
 
@@ -25,7 +25,10 @@ export function findHolderState(facts: LockFacts): HolderState | null {
   return { connection: CONNECTIONS[status], renewal: findRenewalState(facts) };
 }
 
-/** Whether the interval between renewals can be told. A single one is too short if the console read its start late. */
+/**
+ * Whether enough renewals were seen to know their interval. A single interval is measured too short if the console read
+ * its start late.
+ */
 export function hasRhythm({ hold }: LockFacts): boolean {
   return hold.renewals > 2;
 }
@@ -58,7 +61,7 @@ export function detectStoppedRenewal(facts: LockFacts): boolean | number {
   return detectUnrenewedFor(facts, findNormalPauseMs(facts));
 }
 
-/** The same for a pause that not even slower renewals explain. */
+/** Like `detectStoppedRenewal`, for a pause that is too long even for a holder that now renews more slowly. */
 export function detectLongPause(facts: LockFacts): boolean | number {
   return detectUnrenewedFor(facts, findSlowRenewalMs(facts));
 }

@@ -1,4 +1,4 @@
-// What to do about a holder. One that has gone leaves a lock to remove, and one that hangs leaves a process to stop.
+// The steps of advice about a holder: how to find it, then remove its lock if it is gone, or stop it if it hangs.
 
 import {
   describeHolderSearch,
@@ -15,20 +15,22 @@ import { type LockFacts, wasTraced } from "./facts";
 import { findHolderState } from "./holder-state";
 import { describeRemoval, nameHolder, nameHost, processExited, type Step } from "./phrases";
 
-/** With a longer TTL, a force-expire saves time after the holder was stopped. */
+/** Above this TTL, the advice adds a force-expire after the holder is stopped, since the expiry would take too long. */
 const SHORT_TTL_MS = 60_000;
 const JAVA_LAYOUT = /^(redisson|shedlock|spring)/;
 const JAVA_CLIENT = /lettuce|jedis|redisson/i;
-/** The holder may be a whole server, and a child that outlives it goes on without the lock. */
+/**
+ * The step that stops a holder. The process may be a whole server, and a surviving child would work without the lock.
+ */
 const STOP = "stop the whole process with its children, which interrupts all its other work.";
 const LOOK_AT_VALUE =
   "look at the key's value, which may name it (under Value on the lock's page, or with show --value).";
 const NOT_FOUND = "Finding nothing does not prove that it has exited";
 
-/** jstack omits virtual threads. */
+/** The command for a JVM's thread dump. It prefers jcmd, because jstack omits virtual threads. */
 export const THREAD_DUMP = "`jcmd PID Thread.dump_to_file FILE` (before Java 21, `jstack PID`)";
 
-/** From finding the holder to a free lock. */
+/** The operator's steps, in order, from finding the holder to freeing the lock. */
 export function listHolderSteps(facts: LockFacts): (string | Step)[] {
   const { holder, connection, purpose, hold } = facts;
   const { firstStep: look, ifItHangs } = PURPOSES[purpose];
@@ -53,7 +55,7 @@ export function listHolderSteps(facts: LockFacts): (string | Step)[] {
           },
         ]
       : [];
-  // Its process is a console.
+  // The holder's process is a console, which must not be stopped.
   if (facts.isManual) return ["Ask the operator who acquired it in the console to release it.", ...request];
   const steps = request.length > 0 ? [`Find the process: ${nameHolder(facts)}.`, ...request] : [describeSearch(facts)];
   const stop: Step =
@@ -105,7 +107,10 @@ export function describeSearch(facts: LockFacts): string | Step {
   return { text: `${find} trace the lock to see who renews it (admin role), or ${inLogs}`, buttons: ["find_holder"] };
 }
 
-/** A bare token names nobody, and a layout's label already has what its value says. */
+/**
+ * Whether the key's value may reveal more about the holder. A random token names nobody, and a layout's label already
+ * shows what the value says.
+ */
 function mayNameHolder({ key, layout }: LockFacts): boolean {
   return key !== null && !key.clientTag && !layout?.holderLabel && !isRandomTokenLayout(layout?.id ?? "");
 }
@@ -129,7 +134,7 @@ export function mayRenewSoon(facts: LockFacts): boolean {
   return now - (hold.rhythm?.lateAt ?? hold.maybeRetakenAt ?? hold.firstSeenAt ?? now) < TRACE_MS_MAX;
 }
 
-/** A JVM has many threads, and only one of them holds the lock. Empty for other holders. */
+/** The step for finding a Java holder's thread, since only one of a JVM's threads holds the lock. Empty for others. */
 export function describeThreadDump({ layout, connection, showsAddresses }: LockFacts): string {
   if (!JAVA_LAYOUT.test(layout?.id ?? "") && !(showsAddresses && JAVA_CLIENT.test(connection?.library ?? "")))
     return "";

@@ -1,14 +1,17 @@
-// When a hold departs from what is usual for its name.
+// The limits beyond which a hold's age or TTL is unusual for its lock.
 
 import type { ResourceFacts } from "../../holds/baselines/baselines";
 import type { Normal } from "../../holds/baselines/normal-holds";
 import { LONG_TTL_FACTOR, LONG_TTL_MARGIN_MS } from "../../holds/baselines/usual-ttls";
 
 const YEAR_MS = 366 * 24 * 60 * 60_000;
-/** A slow acquire spreads the expiries of one token by less than these. An extension that misses a node spreads them by a third of the TTL. */
+/**
+ * A token's expiry times are uneven if they differ between nodes by more than this time and `UNEVEN_SHARE` of the TTL.
+ * A slow acquire causes less. An extension that misses a node causes a third of the TTL.
+ */
 export const UNEVEN_MS = 250;
 const UNEVEN_SHARE = 0.05;
-/** How soon to look again while unread changes could disprove a condition. */
+/** The shortest delay before a lock is assessed again while unread changes could disprove a condition. */
 export const UNPROVEN_MS = 250;
 
 export function findBaseline({ usual }: ResourceFacts): Normal | null {
@@ -20,12 +23,12 @@ export function hasBaseline(hold: ResourceFacts): boolean {
   return hold.expected !== undefined || hold.usual.normal !== null;
 }
 
-/** When a hold is overdue; null if it never is. */
+/** The age at which a hold is overdue; null if it never is. */
 export function findHoldLimitMs({ expected, limits }: ResourceFacts): number | null {
   return expected?.holdMs ?? (Number.isFinite(limits.unusualMs) ? limits.unusualMs : null);
 }
 
-/** When a hold is stuck by its length alone; null if it never is. */
+/** The age at which a hold is stuck by its length alone; null if it never is. */
 export function findStuckLimitMs({ expected, limits }: ResourceFacts): number | null {
   return expected?.holdMs ?? (Number.isFinite(limits.stuckMs) ? limits.stuckMs : null);
 }
@@ -35,7 +38,7 @@ export function hasLongTtl({ renewals, fullMs, length }: ResourceFacts): boolean
   return fullMs >= LONG_TTL_FACTOR * length.baselineMs && fullMs - length.baselineMs >= LONG_TTL_MARGIN_MS;
 }
 
-/** As when a timestamp is passed as the TTL. */
+/** Whether a finite TTL exceeds a year, as it does when a client passes a timestamp as the TTL. */
 export function isOverYear(ttlMs: number | null): boolean {
   return ttlMs !== null && Number.isFinite(ttlMs) && ttlMs > YEAR_MS;
 }

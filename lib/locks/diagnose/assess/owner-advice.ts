@@ -40,7 +40,10 @@ export function adviseOnDeadlock(facts: LockFacts): SafeAdvice {
   );
 }
 
-/** For a lock that is held for too long, where the writes to its key have another cause than a holder that keeps renewing it. */
+/**
+ * Advice for an overdue lock whose key is written by something other than plain renewals: nested acquires, refused
+ * clients that extend the TTL, or possibly new holds with the same value. Null if none of these applies.
+ */
 export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
   if (facts.countChangedAt !== undefined)
     return investigate(

@@ -35,7 +35,9 @@ export function listExpirySteps(facts: LockFacts): string[] {
   return [`Its ${holds} expired without a release, so the work may outlast the TTL. ${COMPARE_TTL}`];
 }
 
-/** For a free lock that has recorded holds, which show that its name is the right one. */
+/**
+ * Advice for a free lock with recorded holds. Those show that the name is right, so the advice does not question it.
+ */
 export function adviseOnEndedHolds(facts: LockFacts): SafeAdvice {
   const newestFirst = listEndedHolds(facts)
     .map((hold) => toApiHold(hold, false))
@@ -47,7 +49,9 @@ export function adviseOnEndedHolds(facts: LockFacts): SafeAdvice {
   return none(`${free} If a job ran twice, its holds may have followed each other. ${text} ${nextStep}`);
 }
 
-/** What to change in the application although the lock is fine at this moment. Each rules out an all-clear. */
+/**
+ * What to change in the application although the lock is fine now. With any such step, the advice is to investigate.
+ */
 export function listApplicationSteps({ hasTracedMistake, isAlsoHeld }: LockFacts): string[] {
   const steps: string[] = [];
   if (isAlsoHeld)

@@ -1,4 +1,5 @@
-// The building blocks of advice. An issue shows the same steps for one lock or many, so a removal names no number.
+// Types and helpers for building advice. An issue shows the same steps for one lock or many, so a step that removes
+// locks does not say how many.
 
 import {
   type Advice,
@@ -19,7 +20,7 @@ import type { LockFacts } from "./facts";
 /** Waiting this long for a key to expire is quicker and safer than any action. */
 export const EXPIRES_SOON_MS = 10_000;
 
-/** A destructive action cannot be advised without a check. */
+/** Advice in which a revoke or force-expire always has a `check`, which the operator must make first. */
 export type SafeAdvice = Advice &
   ({ readonly action: Exclude<Advice["action"], "revoke" | "force_expire"> } | { readonly check: string });
 
@@ -59,7 +60,10 @@ export function investigate(summary: string, ...steps: readonly (string | Step)[
   return steps.reduce<SafeAdvice>(addStep, { action: "investigate", reason: summary, check: null });
 }
 
-/** Adds what the diagnosis already says. Only `reason` gets it, because that is also read without the diagnosis. */
+/**
+ * Prefixes the advice's `reason` with a fact that the diagnosis also states. `summary` does not get it, because only
+ * `reason` is also read without the diagnosis.
+ */
 export function restate(fact: string, advice: SafeAdvice): SafeAdvice {
   return { ...advice, reason: `${fact} ${advice.reason}`, summary: advice.summary ?? advice.reason };
 }
@@ -137,7 +141,7 @@ export function nameHost({ connection, showsAddresses }: LockFacts): string {
   return `${hostOf(connection.address)}${connection.name === null ? "" : ` (${withoutCode(connection.name)})`}`;
 }
 
-/** For text that a client chose: between backticks, it would be shown as a command to run. */
+/** Escapes text that a client chose, and replaces its backticks, which would make it appear as a command to run. */
 export function withoutCode(text: string): string {
   return escapeInvisible(text).replaceAll("`", "'");
 }
@@ -148,7 +152,7 @@ export function hasLastingKey({ nodes }: LockFacts): boolean {
   );
 }
 
-/** For a condition of the nodes, not of the holder. */
+/** Advice for a condition that the nodes cause, not the holder. */
 export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvice {
   const nodes = facts.nodes();
   const read = nodes.filter(({ reading }) => reading !== "unknown");
@@ -180,7 +184,7 @@ export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvi
   return investigate("The nodes do not all report the same key and TTL.", "Check them and the client's connections.");
 }
 
-/** Without the time, which would be wrong a second later. */
+/** Says who is first in a fair lock's queue. It omits the timeout, which would be wrong a second later. */
 export function describeFairQueue({ key, dead }: FairQueue): string {
   const head =
     dead === 0 ? "a connected waiter, which acquires next" : `${countOf(dead, "waiter")} with no known connection`;

@@ -12,9 +12,9 @@ export interface Situation extends Pick<Assessment, "conditions" | "issue"> {
   readonly isFree: boolean;
   /** The conditions that have a severity and no explanation. */
   readonly raised: readonly Condition[];
-  /** The worst of them about earlier holds, unless one about the current hold comes first. */
+  /** The worst raised condition about earlier holds; undefined if one about the current hold takes precedence. */
   readonly series: Condition | undefined;
-  /** The worst of them about the current hold; otherwise the missing TTL of a key that may be an orphan. */
+  /** The worst raised condition about the current hold; otherwise `no_expiry`, if the key may have been abandoned. */
   readonly worst: Condition | undefined;
 }
 

@@ -4,7 +4,10 @@ import { PURPOSES } from "@/lib/contract";
 import { isHeld, type LockFacts } from "./facts";
 import { findHoldLimitMs, hasBaseline } from "./limits";
 
-/** The age according to the lock's value; null unless the console missed the start, and the value is older than its watch. */
+/**
+ * The hold's age according to the start time in the lock's value. Null unless the console missed the start, and that
+ * age is greater than the observed one.
+ */
 export function measureStatedAgeMs(facts: LockFacts): number | null {
   const { layout, hold, heldMs, readAt } = facts;
   if (layout?.statedStart === undefined || hold.isStartExact || !isHeld(facts)) return null;

@@ -1,4 +1,5 @@
-// Advice for a held key that has no issue. The thresholds of issues keep alerts quiet, so their silence is no all-clear.
+// Advice for a held key that has no issue. The thresholds for issues are high to avoid needless alerts, so a lock
+// without an issue is not necessarily healthy.
 
 import { PURPOSES } from "@/lib/contract";
 import { isSilent, type LockFacts, measureValueAgeMs } from "./facts";
@@ -10,7 +11,7 @@ import { listExpirySteps } from "./past-advice";
 import { investigate, type SafeAdvice } from "./phrases";
 import { describeAgeDoubt } from "./stated-age";
 
-/** A hold is far beyond its baseline at this multiple of the longest normal one, and at this age at the earliest. */
+/** A hold is far beyond its baseline above this multiple of the longest normal hold, and above `FAR_BEYOND_MS_MIN`. */
 const FAR_BEYOND_FACTOR = 3;
 const FAR_BEYOND_MS_MIN = 30_000;
 
@@ -51,7 +52,10 @@ export function describeNormalUse(facts: LockFacts): string | null {
   return `Its age is within ${hold.expected === undefined ? "what is normal for this lock" : "the hold time of its rule"}.`;
 }
 
-/** What to establish first, then the steps for the holder's state, which end with the removal that the layout allows. */
+/**
+ * The general advice for a held key: what to verify first, then the steps for the holder's state, which end with the
+ * removal that the layout allows.
+ */
 export function adviseWithSteps(facts: LockFacts, hasCondition: boolean): SafeAdvice {
   const concern = describeConcern(facts);
   const isConfirmed = facts.certainty === "confirmed";

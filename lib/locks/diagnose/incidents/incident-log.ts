@@ -5,22 +5,29 @@ import { RecentMap } from "../../common/recent-map";
 import type { Overlap } from "../../holds/overlaps";
 import { describeOverlap } from "./report";
 
-/** Incidents that stay listed. Those of a burst stay beyond that number, until the alerts and the history have read them. */
+/**
+ * The number of incidents that stay listed. Up to `BURST_MAX` stay if they are from the last `BURST_MS`, so that the
+ * alerts and the history can read all of a burst.
+ */
 const INCIDENTS_MAX = 200;
 const BURST_MS = 60_000;
 const BURST_MAX = 5000;
 /** Work that outlasts its TTL tends to do so every time, so only this many cases per pattern and minute become incidents. */
 const OUTLASTED_PER_MINUTE_MAX = { doubtful: 3, observed: 60 };
 const OUTLASTED_PATTERNS_MAX = 1000;
-/** A client that released a lost lock in time reports that within this time. Its lock is looked at again when the second hold settles. */
+/**
+ * How long an unproven overlap waits for the first holder to report that it had released in time. The lock is checked
+ * again when the second hold settles.
+ */
 const REPORT_MS = 2000;
 
 interface Entry {
   incident: DoubleHolder;
-  /** When the hold in the report was first seen, and when the latest that is counted was. */
+  /** The `firstSeenAt` of the second hold that the incident describes. */
   reportedAt: number;
+  /** The `firstSeenAt` of the latest hold that is counted in the incident's `successors`. */
   countedUntil: number;
-  /** Kept, so that a step of the wall clock does not move the incident. */
+  /** The clock offset when the incident was created, kept so that a step of the wall clock does not move it. */
   readonly epochOffsetMs: number;
 }
 
@@ -28,9 +35,9 @@ interface Entry {
 export class IncidentLog {
   /** When the console started, Unix time. */
   readonly since: number;
-  /** By the first hold, oldest first. */
+  /** The incidents by the key of their first hold, oldest first. */
   readonly #entries = new Map<string, Entry>();
-  /** The first holds that have had their turn to become an incident. */
+  /** The first holds already considered for an incident: each once as a possible overlap, and once as a proven one. */
   readonly #considered = new RecentMap<true>(8 * BURST_MAX);
   /** The times of the latest incidents with the cause `outlasted_ttl`, by pattern. */
   readonly #outlastedAt = new RecentMap<readonly number[]>(OUTLASTED_PATTERNS_MAX);
@@ -53,10 +60,16 @@ export class IncidentLog {
     return () => this.#listeners.delete(listener);
   }
 
+  /** Whether a listed incident describes exactly this pair of holds. */
   readonly has = (first: HoldRecord, second: HoldRecord): boolean =>
     this.#entries.get(toKey(first))?.reportedAt === second.firstSeenAt;
 
-  /** @param now monotonic milliseconds @param epochOffsetMs see `ViewContext` */
+  /**
+   * Creates the incident of an overlap, unless it is left out, or updates the existing one.
+   *
+   * @param now monotonic milliseconds
+   * @param epochOffsetMs see `ViewContext`
+   */
   note(overlap: Overlap, now: number, epochOffsetMs: number): void {
     const { first, second } = overlap;
     const key = toKey(first);

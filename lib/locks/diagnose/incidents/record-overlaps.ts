@@ -11,7 +11,7 @@ interface OverlapSources {
   readonly patterns: Patterns;
   readonly rules: LockRules | undefined;
   readonly failures: Failures;
-  /** Null when nobody reads them. */
+  /** Null if this process keeps no incidents. */
   readonly incidents: IncidentLog | null;
 }
 

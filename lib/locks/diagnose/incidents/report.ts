@@ -88,7 +88,7 @@ function describeCause(overlap: Overlap): DoubleHolder["cause"] {
   return { kind, text: [describeLoss(loss, byOperator), ...activity].join(" "), nextStep: `${check} ${cure}` };
 }
 
-/** For an overlap in which both holders kept their keys. */
+/** Describes an overlap in which both holders kept their keys, on different masters. */
 export function describeRivals({ first, second }: Overlap): string {
   const [one, other] = [nameFormerHolder(first) ?? "another holder", nameFormerHolder(second)];
   return other === null

@@ -8,7 +8,10 @@ const SHOWN_MS = 60_000;
 /** An action that may have left clients blocked is shown until one of them acquires or they time out, but at most this long. */
 const BLOCKED_MS_MAX = 3_600_000;
 const ACTIONS_MAX = 20;
-/** A client that acquired longer before the action was recorded did not need it: the action only removed leftover keys. */
+/**
+ * How long after a waiter's acquire an action may be recorded. A client that acquired earlier than that did not need
+ * the action, which then only removed leftover keys.
+ */
 const RECORD_LATE_MS = 5000;
 
 /** What followed an action on one lock. */

@@ -30,7 +30,7 @@ import { listNodeIssues, type NodeIssue } from "./node-issues";
 interface Group
   extends Omit<NodeIssue, "severity">,
     Pick<Cause, "severity" | "forceExpireUnfinished" | "locksListedSeparately"> {
-  /** Of the locks' names; null where the cause is about nodes or processes. */
+  /** The family pattern of the locks' names; null if the cause is about nodes or processes. */
   readonly pattern: string | null;
   readonly parts: Pick<RowGroup, "first" | "rows">[];
   /** The samples of its parts. What holds for all of these holds for all its locks. */
@@ -42,7 +42,7 @@ interface Group
 /** An issue without its advice and texts, which are too costly to compute for thousands. */
 export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
   readonly locks: readonly Pick<LockRow, "resource" | "fingerprint">[];
-  /** So many of the locks, at the end, are only warnings. */
+  /** The number of locks that are only warnings. They are at the end of `locks`. */
   readonly warnings: number;
   readonly lacksConnections: boolean;
   /** An outage keeps the console from checking any of its locks. */
@@ -54,6 +54,7 @@ export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
   adviseOperator(resource: string): Advice;
 }
 
+/** What `listIssues` needs besides the rows: the time, the ages of issues, and functions that inspect a lock. */
 export interface Grouping {
   /** Monotonic milliseconds. */
   readonly now: number;
@@ -65,7 +66,10 @@ export interface Grouping {
   findLostVotes(nodes: readonly string[], itemsMax: number): Cause["lostVotes"];
 }
 
-/** Kinds whose advice is that of one lock, which is listed first: the one whose action comes first here. */
+/**
+ * The kinds of issue that take their advice from one lock, each with its actions in order of preference. The lock whose
+ * advised action comes first is chosen, and is listed first.
+ */
 const LEADING_ACTIONS: Partial<Record<Cause["kind"], readonly Advice["action"][]>> = {
   // One lock is enough, so the least disruptive step wins.
   deadlock: ["wait", "request_release", "revoke"],
@@ -126,7 +130,9 @@ export function listIssues(
   });
 }
 
-/** The critical locks come first. Only those that an issue names are sorted further. */
+/**
+ * All locks of a group, the critical ones first. Only the first `NAMED_MAX`, which an issue names, are fully sorted.
+ */
 function listLocks({ parts, sample }: Group): LockRow[] {
   const locks = joinRows(parts);
   for (const [place, lock] of selectFirst(sample, NAMED_MAX, BY_ATTENTION).entries()) {
@@ -261,7 +267,7 @@ function compareHarm(a: LockRow, b: LockRow, now: number): number {
 
 function findCommonHolderState(locks: readonly LockRow[]): Cause["holderState"] {
   const state = locks[0]?.assessment.issue?.holderState;
-  // The released field has no value for it.
+  // `Cause.holderState` is a released API field, and has no value for "late".
   if (state === "late") return undefined;
   return state && locks.every(({ assessment }) => assessment.issue?.holderState === state) ? state : undefined;
 }
@@ -299,13 +305,19 @@ function sumWaiting(all: readonly (Waiting | null)[]): Waiting | null {
   return { count, longestMs: known.reduce((longestMs, waiting) => Math.max(longestMs, waiting.longestMs), 0) };
 }
 
-/** A common family or a missing TTL is no evidence: one job may have crashed while the next is running. */
+/**
+ * Whether the same evidence covers all locks of a group, so that one check justifies an action on all of them. A common
+ * family or a missing TTL is not enough: one job may have crashed while the next is running.
+ */
 function sharesEvidence({ kind, sample, forceExpireUnfinished }: Group, hasOneHolder: boolean): boolean {
   if (forceExpireUnfinished || kind === "split" || kind === "leftover") return true;
   return hasOneHolder && kind !== "lost" && sample.every(({ assessment }) => has(assessment.conditions, ...ABANDONED));
 }
 
-/** Anything but `investigate` must hold for every lock, since operators act on the whole group. */
+/**
+ * The advice for a group: that of its worst lock, or a request to open each lock. Any action but `investigate` must be
+ * right for every lock, since operators act on the whole group.
+ */
 function adviseGroup(
   sample: readonly LockRow[],
   locks: readonly LockRow[],
@@ -366,7 +378,10 @@ function quote(name: string): string {
   return `"${name.split('"')[0]}"`;
 }
 
-/** An outage blocks everybody. Waiters count by their order of magnitude, so that issues do not swap places with each one that comes or goes. */
+/**
+ * Rates an issue's impact for sorting; higher is more urgent. An outage is highest, since it blocks everybody. Waiters
+ * count by their order of magnitude, so that issues do not swap places with each one that comes or goes.
+ */
 function rateImpact({ kind, severity, sample }: Group): number {
   if (kind === "no_quorum") return Number.MAX_SAFE_INTEGER;
   // Two holders do more harm than any wait.

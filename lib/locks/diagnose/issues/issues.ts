@@ -16,7 +16,7 @@ const CAUSES_MAX = 50;
 
 export type CausesNow = ReturnType<Causes["at"]>;
 
-/** What needs attention, by its cause. */
+/** Computes the cluster's current issues from the lock store. The API calls an issue a `Cause`. */
 export class Causes {
   readonly #store: LockStore;
   readonly #ages = new IssueAges();

@@ -22,8 +22,9 @@ export interface NodeIssue
 const FAILURE_STAGES: readonly Trouble[] = ["down", "loading", "quarantined"];
 
 /**
- * Failed nodes are one cause, which keeps its ID while they recover. Without a quorum it includes every unavailable or drained node.
- * Other nodes share a cause when their problem is the same.
+ * Groups the nodes that have a problem into issues. Failed nodes form one issue, which keeps its ID while they recover.
+ * Without a quorum it includes every unavailable or drained node. Other nodes share an issue if their problem is the
+ * same.
  */
 export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
   const { canLose } = assessAvailability(cluster);

@@ -3,11 +3,15 @@ import { Rotation } from "./rotation";
 import type { LockRow } from "./row";
 import type { RowGroup } from "./row-groups";
 
-/** One check takes so many groups and so many single locks, and so many locks of the groups in which one was outdated. */
+/** How many groups one check tests by their first row, and how many further locks it tests one by one. */
 const PROBED_MAX = 100;
+/** How many locks one check tests from the groups in which an outdated lock was found. */
 const SUSPECTED_MAX = 2000;
 
-/** Baselines change without a change of the lock, and mostly for a whole group. So a group is examined once one of its locks shows a change. */
+/**
+ * Finds the rows whose assessment rests on an outdated baseline. A baseline changes without a change of the lock, and
+ * mostly for a whole group. So a few locks are tested each time, and a whole group once one of its locks is outdated.
+ */
 export class BaselineCheck {
   readonly #rows: LockRows;
   readonly #groups: Rotation;

@@ -5,7 +5,7 @@ import { Rotation } from "./rotation";
 import type { LockRow } from "./row";
 import { joinRows } from "./row-groups";
 
-/** Unchanged locks of one group that a poll compares anyway. */
+/** How many locks of a group that seems unchanged a poll still compares with the clients' reports. */
 const COMPARED_MAX = 200;
 
 /** Selects rows for the client registry by their groups, so that a poll does not visit every lock. */

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { getHeapStatistics } from "node:v8";
 import type { LockRow } from "./row";
 
-/** All orders together keep names alive that take at most a sixteenth of the heap. */
+/** Memory limit for the resource names of all orders together: a sixteenth of the heap. */
 const BYTES_MAX = getHeapStatistics().heap_size_limit / 16;
 const ORDER_BYTES = 800;
 const NAME_BYTES = 32;
@@ -11,30 +11,39 @@ export const IDLE_MS_MAX = 10 * 60_000;
 
 /** The resources of a list in the order in which its pages bring them. */
 interface KeptOrder {
-  /** Filter and sort. */
+  /** Identifies the list's filter and sort order. */
   readonly listing: string;
-  /** Rows before the first page. */
+  /** The number of rows before the first page. */
   readonly offset: number;
   resources: readonly string[];
   bytes: number;
-  /** `first_page`: nobody has asked for more. `followed`: the order is fixed. `completed`: locks that came to fit since were added. */
+  /**
+   * - `first_page`: only the first page was requested.
+   * - `followed`: a second page was requested, which fixed the order.
+   * - `completed`: the locks that began to match the filter since then were appended.
+   */
   stage: "first_page" | "followed" | "completed";
   usedAt: number;
 }
 
 /**
- * The orders of lists whose first page was read and which have more.
+ * Keeps the row order of each list that is read page by page, so that no lock is skipped between pages.
  *
- * Verdicts, holders and remaining times change between two pages, and with them the place of a lock: one that moves to the front would be
- * on no page. So the second page fixes the order of all locks that the first did not have. Most programs never ask for it, and cost only
- * the names of their first page.
+ * Verdicts, holders and remaining times change between two pages, and with them a lock's position: one that moves to
+ * the front would be on no page. So the request for the second page fixes the order of all remaining locks. Most
+ * programs never ask for it, and then only the names of their first page are kept.
  */
 export class KeptOrders {
   /** The least recently used first. */
   readonly #orders = new Map<string, KeptOrder>();
   #bytes = 0;
 
-  /** @param now monotonic milliseconds @returns the name of the order */
+  /**
+   * Starts an order with the first page of a list.
+   *
+   * @param now monotonic milliseconds
+   * @returns the ID of the order
+   */
   add(listing: string, offset: number, page: readonly LockRow[], now: number): string {
     const id = randomUUID();
     const order: KeptOrder = { listing, offset, resources: [], bytes: ORDER_BYTES, stage: "first_page", usedAt: now };
@@ -44,7 +53,11 @@ export class KeptOrders {
     return id;
   }
 
-  /** An order for one more page; undefined when it was removed, or belongs to another list. @param rows the list now */
+  /**
+   * Returns an order for reading its next page; undefined if it was removed or belongs to another list.
+   *
+   * @param rows the current rows of the list
+   */
   follow(id: string, listing: string, rows: readonly LockRow[], now: number): KeptOrder | undefined {
     this.expire(now);
     const order = this.#orders.get(id);
@@ -60,9 +73,10 @@ export class KeptOrders {
   }
 
   /**
-   * Adds the locks that fit now and did not before. Once: where locks come all the time the pages would never end.
+   * Appends the locks that have begun to match the filter. It does so only once for each order, since the pages would
+   * never end if new locks kept appearing.
    *
-   * @returns whether there are any
+   * @returns whether any were appended
    */
   complete(order: KeptOrder, rows: readonly LockRow[]): boolean {
     if (order.stage === "completed") return false;
@@ -90,7 +104,10 @@ export class KeptOrders {
     return added.length;
   }
 
-  /** Programs that read nothing but first pages, again and again, must not take the order from one that reads on. */
+  /**
+   * Evicts orders until the rest fit in `BYTES_MAX`. Those that are being paged through go last, so that programs that
+   * keep requesting first pages cannot evict them.
+   */
   #makeRoom(inUse: KeptOrder): void {
     for (const stage of ["completed", "first_page", "followed"]) {
       for (const [id, order] of this.#orders) {

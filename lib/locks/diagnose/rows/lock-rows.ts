@@ -23,7 +23,9 @@ import { KeptOrders } from "./kept-orders";
 import type { LockRow, Moment } from "./row";
 import { joinRows, RowGroups } from "./row-groups";
 
-/** Lists that are kept up to date; the least recently used is removed first. Each costs one pointer for each lock in it. */
+/**
+ * How many sorted lists are cached; the least recently used goes first. Each costs one pointer for each of its locks.
+ */
 const LISTS_MAX = 24;
 
 /** What a list is filtered and sorted by. */
@@ -32,7 +34,7 @@ export interface Listing
     LocksQuery,
     "q" | "exclude" | "family" | "pattern" | "include" | "verdict" | "certainty" | "layout" | "node" | "sort"
   > {
-  /** Whom it is for; left out for the console's own use. */
+  /** The user who gets the list; omitted for the console's own use. */
   readonly reader?: Reader | undefined;
 }
 
@@ -47,7 +49,7 @@ type Counters = Pick<
  * requested: a page of a hundred thousand locks is not filtered and sorted again while little changes.
  */
 export class LockRows {
-  /** Of lists that are read page by page. */
+  /** The row orders of the lists that are being read page by page. */
   readonly keptOrders = new KeptOrders();
   readonly groups = new RowGroups();
   readonly #rows = new Map<string, LockRow>();
@@ -76,7 +78,7 @@ export class LockRows {
     return this.#keyless.size;
   }
 
-  /** Puts the row of a reading in the place of the one its resource has. @param isChanged in a way that is sent to pages */
+  /** Adds a row, or replaces the row of its resource. @param isChanged whether pages must be sent the change */
   put(row: LockRow, isChanged: boolean): void {
     const before = this.find(row.resource);
     if (isChanged) this.#changes += 1;
@@ -99,7 +101,7 @@ export class LockRows {
     this.#due.shrinkTo(this.#rows.size + this.#keyless.size);
   }
 
-  /** Also a row without keys. */
+  /** The row of a resource. Unlike `all`, it also finds a free lock that has an issue. */
   find(resource: string): LockRow | undefined {
     return this.#rows.get(resource) ?? this.#keyless.get(resource);
   }
@@ -150,7 +152,7 @@ export class LockRows {
     return this.#kept(JSON.stringify([reader.role, reader.patterns]), make).rows;
   }
 
-  /** Locks that fit, in order, as of `context`. */
+  /** The rows that match a listing's filter, in its order, at the time of `context`. */
   list(listing: Listing, context: ViewContext): readonly LockRow[] {
     const order = orderOf(listing.sort);
     const listAll = (): readonly LockRow[] => this.#whole(order, includesFree(listing)).rows;
@@ -173,7 +175,7 @@ export class LockRows {
     return this.#rows.size + (includesFree(listing) ? this.#keyless.size : 0) - this.#listHidden(listing.reader).length;
   }
 
-  /** Finds the row of a resource where it fits, as of `context`. */
+  /** Returns a function that finds a resource's row, if that matches the listing's filter at the time of `context`. */
   finder(listing: Listing, context: ViewContext): (resource: string) => LockRow | undefined {
     const fits = filterOf(listing, this.#families);
     return (resource) => {
@@ -228,7 +230,7 @@ export function encodeListing({
   return JSON.stringify([q, exclude, family, pattern, include, verdict, certainty, layout, node, sort]);
 }
 
-/** Nothing is filtered out. */
+/** Whether a listing has no filter. */
 export function isWhole({ q, exclude, family, pattern, verdict, certainty, layout, node }: Listing): boolean {
   return (
     !q &&
@@ -261,7 +263,7 @@ function filterOf(listing: Listing, families: Families): (row: LockRow, at: Mome
     fits(row, at);
 }
 
-/** The first place in sorted rows at which `isBehind` holds; it must hold for all that follow. */
+/** Binary search for the index of the first row that passes `isBehind`. All later rows must pass it too. */
 export function firstPlace(rows: readonly LockRow[], isBehind: (row: LockRow) => boolean): number {
   let [low, high] = [0, rows.length];
   while (low < high) {
@@ -273,7 +275,7 @@ export function firstPlace(rows: readonly LockRow[], isBehind: (row: LockRow) =>
   return low;
 }
 
-/** With fewer changes a list is always updated, never built again. */
+/** A sorted list with fewer pending changes than this is always updated, never rebuilt. */
 const CHANGES_MIN = 1000;
 
 /** The rows that fit a filter, sorted. Changes are merged when the rows are read. */
@@ -291,12 +293,12 @@ class SortedRows {
     this.#rows = rows;
   }
 
-  /** So many rows were added that building the list again is cheaper. */
+  /** Whether so many rows were added that rebuilding the list is cheaper than merging them. */
   get isWornOut(): boolean {
     return this.#added.length > CHANGES_MIN + this.#rows.length / 2;
   }
 
-  /** A row is new, or no longer current. */
+  /** Queues the insertion of a new row, or the removal of one that is no longer current. */
   note(row: LockRow): void {
     if (this.#fits(row)) (row.isCurrent ? this.#added : this.#gone).push(row);
     // A list that nobody reads must not keep the rows of a flush alive.

@@ -1,7 +1,7 @@
 import type { ViewContext } from "../../observe/context";
 import type { LockFacts } from "../assess/facts";
 
-/** A console that starts has connected, and has scanned a small server, within this time. */
+/** The time that a starting console needs to connect and to scan a small server. */
 const STARTING_MS = 5000;
 
 /** Whether the current hold is known to have begun before this console's start. An unknown start alone does not show that. */

@@ -1,12 +1,15 @@
 import type { LockRows } from "./lock-rows";
 import type { LockRow } from "./row";
 
-/** A batch ends after so many locks that do not match. This bounds the processor time. */
+/** How many locks that do not match one batch may skip. This bounds the processor time. */
 const SKIPPED_MAX = 500;
 
 type Round = Iterable<Pick<LockRow, "resource">>;
 
-/** Goes through some locks in batches. Rounds start at most every `everyMs`. */
+/**
+ * Visits a list of locks round-robin, one batch per call. A round is one pass through the list, and rounds start at
+ * least `everyMs` apart.
+ */
 export class Rotation {
   readonly #rows: LockRows;
   readonly #batchSize: number;
@@ -20,7 +23,7 @@ export class Rotation {
     this.#everyMs = everyMs;
   }
 
-  /** @param list is called when a round starts @returns the present rows of the next locks that match */
+  /** Returns the current rows of the next batch of matching locks. @param list is called when a round starts */
   take(now: number, list: () => Round, matches: (row: LockRow) => boolean = () => true): LockRow[] {
     const batch = new Set<LockRow>();
     for (let skipped = 0, hasStarted = false; batch.size < this.#batchSize && skipped < SKIPPED_MAX; ) {

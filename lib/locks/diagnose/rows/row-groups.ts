@@ -1,7 +1,7 @@
 import type { LockRow } from "./row";
 import { encodeTraits, selectSample } from "./traits";
 
-/** After a change, the sample of at most this many rows is selected again. */
+/** The most rows in one block of a group. Each block caches its sample, so a change resamples only that many rows. */
 const BLOCK_ROWS = 200;
 
 interface Block {
@@ -34,7 +34,7 @@ export class RowGroup {
     return this.#rows;
   }
 
-  /** The few rows that decide what is said about all of them. */
+  /** A few rows from which issues and families can be described as if all were read. `selectSample` chooses them. */
   get sample(): readonly LockRow[] {
     this.#sample ??= selectSample(this.blocks.flatMap((block) => (block.sample ??= selectSample(block.rows))));
     return this.#sample;
@@ -102,10 +102,10 @@ export class RowGroups {
   }
 }
 
-/** More arguments than this do not fit on the stack. */
+/** The most arrays that are spread into one call of `concat`. More could overflow the stack. */
 const ARGUMENTS_MAX = 20_000;
 
-/** `concat` copies whole arrays, and is many times faster than `flat`. */
+/** Concatenates the rows of several parts. `concat` copies whole arrays, and is many times faster than `flat`. */
 export function joinRows(parts: readonly Pick<RowGroup, "rows">[]): LockRow[] {
   const arrays = parts.map(({ rows }) => rows);
   return arrays.length > ARGUMENTS_MAX ? arrays.flat() : ([] as LockRow[]).concat(...arrays);

@@ -32,7 +32,7 @@ import { predatesConsole } from "./predates-console";
 /** The time of a list, monotonic milliseconds. */
 export type Moment = Pick<ViewContext, "now">;
 
-/** Shared by all rows. */
+/** One evidence object for each kind, shared by all rows to save memory. */
 const EVIDENCE = Object.fromEntries(EVIDENCE_KINDS.map((kind) => [kind, { kind }])) as Record<
   Evidence["kind"],
   Pick<Evidence, "kind">
@@ -53,7 +53,7 @@ interface RowSource extends Pick<LockRow, "states" | "assessment" | "claims" | "
  */
 export class LockRow implements Searched<Moment>, Proof {
   readonly resource: string;
-  /** As it was known when the row was made; `Families.find` gives the present one. */
+  /** The lock's family when the row was made; `Families.find` gives the current one. */
   readonly family: string;
   readonly states: readonly NodeKeyState[];
   readonly recognition: Recognition | null;
@@ -74,19 +74,23 @@ export class LockRow implements Searched<Moment>, Proof {
   readonly waiting: Waiting | null;
   /** The count that lists show, see `countWaiting`; null if unknown. */
   readonly shownWaiters: number | null;
-  /** See `hashLimits`. */
+  /**
+   * The result of `hashLimits` when the row was made. A different result means that the lock must be assessed again.
+   */
   readonly expectation: number;
   readonly claims: readonly Claim[];
-  /** When the expiries of its token were read to lie apart; null when they do not. */
+  /** The period during which its token's expiry times were seen to differ between the nodes; null if they do not. */
   readonly uneven: Period | null;
   readonly lostVotes: LostVotes | null;
   /** Grows with every change that is sent to pages. */
   version = 0;
   /** False as soon as another row has taken its place. */
   isCurrent = true;
-  /** Something other than its keys has changed, such as a rule or its waiters. */
+  /**
+   * Set when it must be assessed again because something other than its keys changed, such as a rule or its waiters.
+   */
   isOutdated = false;
-  /** End of the last key on any node: unlike the remaining time it is the same on the next page. */
+  /** When the last key on any node expires. Unlike the remaining time, it stays the same from one page to the next. */
   readonly endAt: number;
   /** When time alone changes its assessment, other than by the expiry of a key. */
   readonly nextChangeAt: number;
@@ -94,12 +98,14 @@ export class LockRow implements Searched<Moment>, Proof {
   readonly at: number;
   /** `endAt` on the nodes that are reachable. */
   readonly #heardEndAt: number;
+  /** The result of `summarizeActivity`, which changes with the reported waiters and with what the holder reports. */
   readonly #activity: number;
   readonly #isRenewing: boolean;
   readonly #predatesConsole: boolean;
   readonly #formerHolders: number;
+  /** The states of the nodes, as the bits of `membershipOf`. */
   readonly #membership: number;
-  /** Whose the token is, as far as this process knows itself. */
+  /** The name of the token's client, if this process issued the token itself; otherwise null. */
   readonly #owner: string | null;
   #evidence: readonly Pick<Evidence, "kind">[] | null = null;
 
@@ -214,7 +220,9 @@ export class LockRow implements Searched<Moment>, Proof {
     return holderProcess || null;
   }
 
-  /** Only for operators: see `nameHolder`. */
+  /**
+   * The holder's name from a confirmed lock's value. It is private: `nameHolder` in lock-state.ts decides who sees it.
+   */
   get holderName(): string | null {
     return this.confirmedBy === null ? null : findHolderName(this.states, this.fingerprint);
   }
@@ -234,7 +242,10 @@ export class LockRow implements Searched<Moment>, Proof {
     );
   }
 
-  /** On any node: a token may have only a minority, and Redisson's RedLock has another client on each. */
+  /**
+   * Whether the key on any node belongs to this holder. All nodes are checked, since a token may have only a minority,
+   * and Redisson's RedLock has another client on each.
+   */
   hasKeyOf({ fingerprints, clientId, process }: HolderMarks): boolean {
     return this.states.some(
       ({ key }) =>
@@ -264,7 +275,7 @@ export class LockRow implements Searched<Moment>, Proof {
     );
   }
 
-  /** Whether a page would show both alike but for the countdown. */
+  /** Whether a page would show the same for both rows, apart from the remaining time. */
   isShownLike(other: LockRow): boolean {
     return (
       this.confirmedBy === other.confirmedBy &&
@@ -287,7 +298,7 @@ export class LockRow implements Searched<Moment>, Proof {
       this.waiting?.count === other.waiting?.count &&
       this.waiting?.longestMs === other.waiting?.longestMs &&
       isAssessedAlike(this.assessment, other.assessment) &&
-      // Without the first bit, which only the verdict rests on.
+      // The lowest bit (a quorum can vote) is ignored: it shows only through the verdict, which is compared above.
       Math.floor(this.#membership / 2) === Math.floor(other.#membership / 2) &&
       this.states.length === other.states.length &&
       this.states.every((state, index) => isReadAlike(state, this.at, other.states[index], other.at))

@@ -1,10 +1,12 @@
-// Families, issues and polls read groups of rows. Whatever they use of a row must be among its traits, or be covered by the sample.
+// Defines how rows are grouped. A row's traits are the values that all rows of its group share, and a group's sample is
+// a few of its rows. Families, issues and polls read only groups, so every field that they use must be a trait, or be
+// covered by `selectSample`.
 
 import { compareNames, FAMILY_LOCKS_MAX, maySeeLock } from "@/lib/contract";
 import { isNamedLikeData, suggestsData } from "@/lib/masters/layouts";
 import type { LockRow } from "./row";
 
-/** Locks that an issue names in lists and alerts. */
+/** The most locks that an issue names in lists and alerts. */
 export const NAMED_MAX = 12;
 
 /** What the rows of one group have in common. */
@@ -55,7 +57,11 @@ const MAXIMA: readonly ((row: LockRow) => number)[] = [
 /** An issue shows each of these only if all its locks have the same. */
 const COMMON: readonly ((row: LockRow) => unknown)[] = [({ holderProcess }) => holderProcess, encodeConnection];
 
-/** Of rows with the same traits. The sample of several samples is also one of all their rows. */
+/**
+ * Selects the rows that represent a group with equal traits: the oldest, and for an issue or lost votes also the first
+ * by name, those that decide `MAXIMA` and `COMMON`, and those with waiters. A sample of several samples is a valid
+ * sample of all their rows.
+ */
 export function selectSample(rows: readonly LockRow[]): readonly LockRow[] {
   const [first] = rows;
   if (first === undefined || rows.length <= NAMED_MAX) return rows;

@@ -8,37 +8,38 @@ import { Rotation } from "../rows/rotation";
 import type { LockRow } from "../rows/row";
 
 const SAMPLE_EVERY_MS = 1900;
-/** Keys that are sampled at a time. Possible locks get half of the places at most. */
+/** The limit on keys that are sampled at a time. Possible locks are added only while fewer than half as many are. */
 const SAMPLED_MAX = 80;
-/** Keys of each certainty that one poll adds to them. */
+/** How many confirmed locks, and how many possible ones, a poll adds to the sampled keys. */
 const BATCH_SIZE = 20;
-/** A key is sampled once it has been held for this time, and again at this interval. */
+/** How long a key must be held before it is sampled. Also the interval between searches for such keys. */
 const HELD_MS = 5000;
-/** Idle times are whole seconds, of a clock that the server advances in steps. */
+/** The error of an idle time. Redis reports whole seconds, from a clock that it advances in steps. */
 const RESOLUTION_MS = 1500;
-/** A client that waits tries again within this time. */
+/** The longest retry interval of a waiter. A key that was idle for longer is no longer sampled. */
 const RETRY_MS = 5000;
-/** Access is repeated when this many samples show it, over this time. */
+/** Access counts as repeated once this many samples show it, over at least `REPEATED_MS`. */
 const SAMPLES_MIN = 4;
 const REPEATED_MS = 14_000;
-/** A key whose idle time was explained by renewals or reads for this long gives its place to another. */
+/** A key is no longer sampled once renewals or the console's own reads have explained its idle time for this long. */
 const UNDECIDED_MS = 30_000;
 /** Redis keeps one object, and so one idle time, for each integer below this. */
 const SHARED_INTEGERS = 10_000;
 
-/** Times are monotonic milliseconds. */
+/** What the idle times of one held key have shown so far. Times are monotonic milliseconds. */
 interface Sampled extends Pick<LockRow, "fingerprint" | "firstSeenAt"> {
   expiresAt: number | null | undefined;
   renewedAt: number;
-  /** Samples that only another client explains. */
+  /** The number of samples with an access that no renewal or console read explains, between `from` and `until`. */
   count: number;
   from: number;
   until: number;
 }
 
 /**
- * Finds keys that some client keeps accessing without changing them, as one does that retries `SET NX`. This is a hint: the holder's own checks
- * look the same, and a waiter that only asks whether the key exists is not found.
+ * Samples the idle times of held keys to find those that some client keeps accessing without changing them, as a waiter
+ * does that retries `SET NX`. This is a hint: the holder's own checks look the same, and a waiter that only asks
+ * whether the key exists is not found.
  */
 export class AccessWatch {
   readonly #rows: LockRows;

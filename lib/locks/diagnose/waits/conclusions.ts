@@ -14,7 +14,10 @@ const RESOURCES_MAX = 1000;
 const PER_RESOURCE_MAX = 20;
 const RUNS_MAX = 50;
 const KEPT_MS = 7 * 24 * 3_600_000;
-/** The console dates the end of a hold by a notification, which comes at about the same time as the traced command. */
+/**
+ * The tolerance for matching a traced end with a recorded one. The console dates the end of a hold by a notification,
+ * which arrives at about the same time as the traced command.
+ */
 const SAME_END_MS = 250;
 const START_ERROR_MS = 25;
 
@@ -25,18 +28,18 @@ interface Run extends Pick<Trace, "steps" | "durationMs"> {
   readonly at: number;
 }
 
-/** For a name that not every reader of the audit log may see. */
+/** Replaces a conclusion's lock name with its hash, for a name that not every reader of the audit log may see. */
 export function concealName(conclusion: StoredConclusion): StoredConclusion {
   return { ...conclusion, resource: "", nameHash: hashName(conclusion.resource) };
 }
 
 /** What traces have concluded about each lock, whoever holds it now. Times are Unix milliseconds. */
 export class Conclusions {
-  /** Oldest first. */
+  /** The conclusions of each lock, oldest first. */
   readonly #byNameHash = new RecentMap<readonly StoredConclusion[]>(RESOURCES_MAX);
-  /** The latest trace of each lock in this process: the audit log gets no addresses. */
+  /** The latest trace of each lock that this process ran. It is kept here because the audit log stores no addresses. */
   readonly runs = new RecentMap<Run>(RUNS_MAX);
-  /** Saves a hash for every assessed key. */
+  /** Whether any trace has found a data key. Until then, `hasFoundData` need not hash the name of each assessed key. */
   #hasAnyData = false;
 
   note({ action, details }: AuditEntry): void {
@@ -89,7 +92,7 @@ export class Conclusions {
   }
 }
 
-/** UTF-8 would lose the unpaired surrogates of a binary name. */
+/** Hashes a name as UTF-16, because UTF-8 would lose the unpaired surrogates of a binary name. */
 function hashName(resource: string): string {
   return hash("sha256", Buffer.from(resource, "utf16le")).slice(0, 16);
 }

@@ -7,14 +7,17 @@ export interface FairQueue {
   readonly node: string;
   readonly key: string;
   readonly waiters: number;
-  /** Those at its head that are not known to be connected. */
+  /** The number of waiters at the head of the queue that are not known to be connected. */
   readonly dead: number;
-  /** When the last of these times out, by the clock of its client; null if unknown, or if there is none. */
+  /**
+   * The time until the last of the `dead` waiters times out, by its client's clock; null if unknown, or without any.
+   */
   readonly clearsInMs: number | null;
 }
 
 /**
- * The queues in which someone waits for a name, the one that clears last first. Not part of the loop, which follows no name without a key.
+ * Reads a lock's fair queues that have waiters, sorted so that the one that clears last comes first. The loop does not
+ * call it, since it follows no name without a key.
  *
  * @param wallNow epoch milliseconds
  */

@@ -16,7 +16,7 @@ interface Queue extends Pick<LockRow, "firstSeenAt"> {
   readonly checkedAt: number;
 }
 
-/** See `Holds.findWaitingSince`. */
+/** Returns when a lock's waiters began to wait, if its hold was resumed with recorded waiters; otherwise `now`. */
 export type FindWaitingSince = (resource: string, now: number) => number;
 
 export interface QueueReader {
@@ -26,7 +26,7 @@ export interface QueueReader {
   countWaiters(lock: LockRow): Promise<number | null>;
 }
 
-/** Finds waiters that do not move, by checking a bounded number of locks per second. */
+/** Measures how long waiters stay behind one hold, by polling the queues of a bounded number of locks at a time. */
 export class QueueWatch {
   readonly #rows: LockRows;
   readonly #findWaitingSince: FindWaitingSince;
@@ -113,7 +113,7 @@ export class QueueWatch {
   }
 }
 
-/** A key that is rewritten keeps this time, but not its fingerprint. */
+/** Compares `firstSeenAt`, which a rewritten key keeps, while its fingerprint changes. */
 function isSameHold(queue: Queue, lock: Pick<LockRow, "firstSeenAt">): boolean {
   return queue.firstSeenAt === lock.firstSeenAt;
 }

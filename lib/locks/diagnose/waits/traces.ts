@@ -5,17 +5,18 @@ import { RecentMap } from "../../common/recent-map";
 const RESOURCES_MAX = 1000;
 /** The console lists a key within this time of a trace that found it. */
 const LISTED_WITHIN_MS = 10_000;
-/** Two traces of one duration differ by less than this factor. */
+/** The tolerance for comparing durations: two traces that were meant to be equally long differ by a smaller factor. */
 const LONGER = 1.1;
 
 const detailsSchema = z.object({ node: z.string(), durationMs: z.number(), findings: z.array(traceFindingSchema) });
 
+/** What one trace found about one lock, with the time, node and duration of that trace. */
 export interface Traced extends TraceFinding {
   /** Its end, monotonic milliseconds. */
   readonly at: number;
   readonly node: string;
   readonly durationMs: number;
-  /** Only the process that traced knows them, since the audit log gets no addresses. */
+  /** The traced clients. Null if the finding comes from the audit log, which stores no addresses. */
   readonly clients: Trace["clients"] | null;
 }
 
@@ -45,7 +46,9 @@ export class Traces {
     this.#byResource.set(traced.resource, { ...traced, confirms });
   }
 
-  /** Those whose waiters a trace of this duration on this node would find again. */
+  /**
+   * The earlier findings of blocked waiters that a trace of this duration on this node would find again if they remain.
+   */
   listBlocking(node: string, durationMs: number): TraceFinding[] {
     return [...this.#byResource.entries()].flatMap(([, traced]) =>
       traced.isBlocking && traced.node === node && traced.durationMs <= durationMs * LONGER
@@ -54,13 +57,16 @@ export class Traces {
     );
   }
 
-  /** A trace confirms a key while it keeps its value. */
+  /** Whether a trace has confirmed the key as a lock. That holds only while the key keeps the traced value. */
   confirms(resource: string, fingerprint: string | null): boolean {
     const traced = this.#byResource.get(resource);
     return traced?.fingerprint === fingerprint && traced.confirms;
   }
 
-  /** Null unless it was this hold that was traced. A value that repeats does not show that by itself. */
+  /**
+   * The latest finding about this hold; null without one. If the value can repeat, an equal fingerprint is not enough:
+   * the hold must also have been seen by about the end of the trace.
+   */
   find(resource: string, fingerprint: string | null, firstSeenAt: number | null): Traced | null {
     const traced = this.#byResource.get(resource);
     if (traced?.fingerprint !== fingerprint) return null;

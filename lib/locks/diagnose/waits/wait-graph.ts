@@ -6,19 +6,26 @@ import type { FindWaitingSince } from "./queues";
 
 /** Every wait of a cycle must have lasted this long behind the same holder. */
 const DEADLOCK_MS = 5000;
-/** A thread that has given up looks like a waiter for up to a TTL, so each must be seen to wait this long after their cycle formed. */
+/**
+ * How long each thread must be seen waiting after the cycle formed. A thread that has given up looks like a waiter for
+ * up to a TTL.
+ */
 const THREAD_DEADLOCK_MS = 45_000;
-/** A cycle that a standby's wait closes is a deadlock only if the same holds form it for this long. */
+/**
+ * How long the same holds must form a cycle that includes a standby's wait before it is a deadlock. A standby is a
+ * client that was already waiting when it acquired its own lock.
+ */
 const STANDBY_MS = 5 * 60_000;
-/** The starts of a hold and a wait are known to about this. */
+/** The tolerance for deciding whether a hold or a wait began first. */
 const ORDER_ERROR_MS = 500;
 /** A client that gives up and tries again within this time has kept waiting. */
 const RETRY_GAP_MS = 2500;
 
 /** The calls of one client that wait behind one holder. Times are monotonic milliseconds. */
 interface Wait {
+  /** When the client began to wait behind this holder. */
   readonly since: number;
-  /** The same, including the time behind earlier holders. */
+  /** When the client began to wait for the lock, including the time behind earlier holders. */
   readonly startedAt: number;
   readonly seenAt: number;
   readonly calls: number;
@@ -32,10 +39,10 @@ export interface DeadlockedThread {
 }
 
 interface AwaitedHold extends Pick<LockRow, "fingerprint" | "firstSeenAt" | "purpose"> {
-  /** Of a client that responds, or of a thread; null for any other holder. */
+  /** The holder's ID, if it is a responsive client or a thread; null for any other holder. */
   readonly ownerId: string | null;
   readonly acquiredAt: number;
-  /** By the ID of the client or thread. */
+  /** The waits behind this hold, by the ID of the waiting client or thread. */
   readonly waits: Map<string, Wait>;
   /** When too few nodes could last be read. Its waiters get time to reconnect after that. */
   readonly unreadAt?: number | undefined;
@@ -50,7 +57,7 @@ export interface Deadlock {
   readonly threads: readonly DeadlockedThread[];
 }
 
-/** The last report of a client that stopped responding does not show that it still waits. */
+/** Whether a reported waiter counts. The last report of a client that stopped responding proves no current wait. */
 export function isStillWaiting({ status = "responsive" }: WaitingClient): boolean {
   return status === "responsive";
 }
@@ -167,7 +174,10 @@ export class WaitGraph {
   }
 }
 
-/** Owners that are only connections or processes form no deadlock, since healthy processes with many threads are often in such a cycle. */
+/**
+ * The hold and waits of a lock whose owner and waiters a trace identifies as threads; otherwise null. Owners that are
+ * known only as connections or processes are left out, since healthy processes with many threads often form a cycle.
+ */
 function observeThreads(row: LockRow, { holders, now }: ViewContext): AwaitedHold | null {
   const { resource, fingerprint, firstSeenAt, purpose } = row;
   const found = holders?.waiters.findThreads(resource);

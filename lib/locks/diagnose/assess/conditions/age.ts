@@ -13,7 +13,7 @@ import { detectStatedAge, measureStatedAgeMs } from "../stated-age";
 import type { ConditionRow } from "./row";
 import { detectHeldFor, isOverdueStuck, measureCertainWaitMs, rateStuck, wasOverdueStuck } from "./stuck";
 
-/** An unidentified holder without a known hold time is suspect after this many renewals and this time. */
+/** `renewed_long` applies after this many renewals, once the hold has also lasted for `ENDLESS_MS`. */
 const ENDLESS_RENEWALS = 10;
 const ENDLESS_MS = 5 * 60_000;
 
@@ -83,8 +83,9 @@ function detectOverdue(facts: LockFacts): boolean | number {
 }
 
 /**
- * A value that may have been in several holds gives at most a warning. It is compared only with a rule, unless its node
- * is polled, where every renewal leaves that doubt.
+ * Whether the hold has reached an age limit, or in how many milliseconds it will. If the lock may have been released
+ * and taken again with the same value, the whole age of that value gives at most a warning. That age is used only with
+ * a rule, or if the node is polled, where no renewal can be told from a new hold.
  */
 function detectAge(facts: LockFacts, limitMs: number | null): boolean | number {
   const { expected, isResetUntracked } = facts.hold;
@@ -113,14 +114,17 @@ function describeOverdue({ hold, layout }: LockFacts): Omit<Evidence, "kind"> {
   return { text, numbers: { longestMs, usualP99Ms: holdMs.p99, usualP50Ms: holdMs.p50, holds } };
 }
 
-/** Clients that have waited for minutes make any hold beyond the longest normal one overdue. */
+/**
+ * The age at which a hold without a rule is overdue. Once clients have waited for minutes, it is the length of the
+ * longest normal hold.
+ */
 function findOverdueMs(facts: LockFacts): number | null {
   const { hold, previous } = facts;
   const isHarmful = measureCertainWaitMs(facts) >= BLOCKING_STUCK_MS || wasOverdueStuck(previous);
   return (isHarmful ? findBaseline(hold)?.longestMs : null) ?? findHoldLimitMs(hold);
 }
 
-/** What the renewals of a holder that does not report itself leave open; empty if nothing. */
+/** A caveat on what the renewals of a holder that does not report itself may mean; empty if there is none. */
 function describeRenewalDoubt(facts: LockFacts): string {
   const { holder, hold, purpose } = facts;
   const { renewal, connection } = findHolderState(facts) ?? {};

@@ -87,7 +87,10 @@ function describeRisk(facts: LockFacts): string {
   return isHeld(facts) ? "A second client holds it now." : "A second client may acquire it and do the same work.";
 }
 
-/** Whether too few nodes are free of a quarantine and of the lost token to grant the lock. */
+/**
+ * Whether a quarantine keeps a second client out: fewer than a quorum of nodes are neither quarantined nor still hold
+ * the lost token.
+ */
 function isKeptOut(facts: LockFacts): boolean {
   const nodes = facts.nodes();
   const open = nodes.filter(

@@ -10,9 +10,9 @@ import { describeRemoval, forceExpire, investigate, nameHolder, restate } from "
 import type { ConditionRow } from "./row";
 import { BLOCKING_MS, CLEARS_SOON_MS, detectHeldFor, HOLDER_ABSENT, rateStuck } from "./stuck";
 
-/** A running client reconnects well within this time. */
+/** How long a holder must be disconnected before a force-expire is advised. A running client reconnects much sooner. */
 const GONE_MS = 10_000;
-/** A holder that has reconnected often releases or renews within this time. */
+/** The delay before a closed connection is a condition. A holder that reconnects often releases or renews within it. */
 const CLOSED_MS = 3000;
 /** Without a baseline or a rule, a hold whose connection closed counts as overdue at this age. */
 const CLOSED_OVERDUE_MS = 5 * 60_000;
@@ -140,14 +140,20 @@ export const STOPPED_RENEWING: ConditionRow = {
     ),
 };
 
-/** A family's baseline is tentative for a name that has too few holds of its own. */
+/**
+ * Detects an age of `CLOSED_OVERDUE_MS` in a hold that has no rule and no baseline of its own. A tentative baseline,
+ * which comes from other names of the family, does not count.
+ */
 function detectOverdueWithoutBaseline(facts: LockFacts): boolean | number {
   const { expected, usual } = facts.hold;
   const isKnown = expected !== undefined || (usual.normal !== null && !usual.isTentative);
   return !isKnown && detectHeldFor(facts, CLOSED_OVERDUE_MS);
 }
 
-/** Pools and proxies close the connections of healthy holders too, so a stuck lock needs a second sign. */
+/**
+ * Rates a closed connection. Pools and proxies close the connections of healthy holders too, so the lock is stuck only
+ * if it blocks clients and is also overdue or no longer renewed.
+ */
 function rateClosedConnection(facts: LockFacts, found: Found): Rating {
   const { now, connection, waiting, refusals, previous } = facts;
   const closedAt = connection?.closedAt ?? now;

@@ -125,7 +125,10 @@ function describeMinority({
   return { kind: "minority", text, numbers: { votes, quorum, of: nodeCount } };
 }
 
-/** Only where every node was read and none of the keys can hold the lock by itself. */
+/**
+ * Advice for keys that have no quorum; null where no specific advice applies. A force-expire is advised only if the
+ * keys block other clients, every node was read, and none of the keys can hold the lock by itself.
+ */
 export function adviseOnMinority({ verdict, layout, nodes, lost, isMinorityInUse }: LockFacts): SafeAdvice | null {
   if (isMinorityInUse && lost === null && (verdict.kind === "split" || verdict.kind === "leftover"))
     return investigate(

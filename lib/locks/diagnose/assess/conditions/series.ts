@@ -14,8 +14,9 @@ import { investigate, restate } from "../phrases";
 import type { ConditionRow } from "./row";
 import { ABANDONED } from "./stuck";
 
-/** A standby takes over within the first time, and a deployment ends within the second. */
+/** How long a leader's lock may be free before a warning, unless it was released. A standby takes over sooner. */
 const NO_LEADER_MS = 60_000;
+/** How long it may be free before that is critical, or after a release a warning. A deployment ends sooner. */
 const NO_LEADER_LONG_MS = 15 * 60_000;
 
 const LEADER_ENDS: Readonly<Record<NonNullable<HoldRecord["end"]>, string>> = {

@@ -5,14 +5,18 @@ import { findStuckLimitMs, hasBaseline, hasLongTtl, UNPROVEN_MS } from "../limit
 
 /** Waiting behind one holder is a warning after this time. */
 export const BLOCKING_MS = 20_000;
-/** A lock that nobody renews clears before anyone could act on an alert if it expires within this time. */
+/** A stuck lock that nobody renews is only a warning if it expires within this time, before anyone could act. */
 export const CLEARS_SOON_MS = 30_000;
 /** An abandoned lock with more time left is critical even without known waiters. */
 const CLEARS_LATE_MS = 10 * 60_000;
 export const HOLDER_ABSENT: readonly ConditionKind[] = ["holder_disconnected", "holder_unresponsive"];
 export const ABANDONED: readonly ConditionKind[] = [...HOLDER_ABSENT, "stopped_renewing"];
 
-/** Without a baseline, the waiters that only a trace shows may be the standbys of a leader, unless only they keep the key from expiring. */
+/**
+ * The longest wait that counts toward a stuck lock. Without a baseline, waiters that only a trace shows count as 0,
+ * since they may be a leader's standbys. They do count if the holder's connection is closed and their attempts keep
+ * extending the TTL.
+ */
 export function measureHarmfulWaitMs(facts: LockFacts): number {
   const { isWaitingTraced, hold, refusals, connection } = facts;
   const isLeft = refusals?.extendsTtl && connection?.status === "closed";
@@ -25,7 +29,10 @@ export function measureCertainWaitMs({ waiting, hold, heldMs }: LockFacts): numb
   return hold.maybeRetakenAt === undefined ? longestMs : Math.min(longestMs, heldMs ?? 0);
 }
 
-/** The limit counts as passed only when no unread change can be an earlier release. */
+/**
+ * Whether the hold has lasted for `limitMs`, or in how many milliseconds to check again. The limit counts as passed
+ * only when no unread change can be an earlier release.
+ */
 export function detectHeldFor(
   { heldMs, unreadMs }: Pick<LockFacts, "heldMs" | "unreadMs">,
   limitMs: number | null,
@@ -34,7 +41,10 @@ export function detectHeldFor(
   return heldMs - unreadMs >= limitMs || Math.max(UNPROVEN_MS, limitMs - heldMs);
 }
 
-/** An outlier alone is a warning. Once it is stuck it stays so, also when its waiters give up or other holders recover. */
+/**
+ * Whether an overdue hold is stuck, not just suspect: it has passed the stuck limit, or it keeps clients waiting. It
+ * then stays stuck, even if its waiters give up or other holders recover.
+ */
 export function isOverdueStuck(facts: LockFacts): boolean {
   const { hold, previous } = facts;
   // Its client may have asked for the long TTL because this job is long.

@@ -13,7 +13,10 @@ import { QUEUE_STALLED } from "./waiters";
 
 /** Some clients set the TTL with a second command, which gets this long to arrive. */
 const SECOND_COMMAND_MS = 5000;
-/** A smaller jump of the TTL is common where a holder extends once for a long job. */
+/**
+ * The factor by which a TTL must jump to be a condition by itself. Smaller jumps are common: a holder may extend once
+ * for a long job.
+ */
 const SUSPECT_JUMP_FACTOR = 50;
 
 export const NO_EXPIRY: ConditionRow = {
@@ -118,7 +121,10 @@ function detectMissingTtl(facts: LockFacts): boolean | number {
   return isExpected && detectHeldFor(facts, SECOND_COMMAND_MS);
 }
 
-/** A lock without a TTL has one status and one alert, whatever shows that it is overdue. */
+/**
+ * Rates a lock without a TTL. It takes the highest severity of the conditions that show it to be overdue, so that the
+ * lock has one status and one alert, whichever of them applies.
+ */
 function rateNoExpiry(facts: LockFacts, found: Found): Rating {
   const severities = [HELD_LONG, STATED_AGE, QUEUE_STALLED]
     .filter(({ kind }) => has(found, kind))
@@ -141,7 +147,7 @@ function lastsOverYear({ certainty, isRevoked, verdict }: LockFacts): boolean {
   );
 }
 
-/** In whole minutes, or the lock's row would change each second. */
+/** Describes a jump of the TTL. The time since then is in whole minutes, or the lock's row would change each second. */
 function describeJump({ now, hold }: LockFacts, { fromMs, toMs }: NonNullable<LockFacts["hold"]["ttlJump"]>): string {
   const minutes = Math.floor((now - (hold.lastRenewedAt ?? now)) / 60_000);
   const age = minutes < 1 ? "less than a minute" : formatDuration(minutes * 60_000);

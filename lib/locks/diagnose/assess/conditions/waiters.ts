@@ -122,7 +122,9 @@ export const ACCESSED: ConditionRow = {
   },
 };
 
-/** Within the hold time of a rule, waiting is normal however long it takes. */
+/**
+ * How long a wait must last to be a condition. It is infinite within the hold time of a rule, where any wait is normal.
+ */
 function findWaitLimitMs(facts: LockFacts, found: Found): number {
   const { hold } = facts;
   // Nobody can release a revoked lock, so its waiters stay blocked until it expires.
@@ -139,8 +141,9 @@ function findWaitLimitMs(facts: LockFacts, found: Found): number {
 }
 
 /**
- * One long hold and many holds by one thread starve the waiters alike. A constant or a process's ID proves nothing,
- * because the workers that share it may be taking turns.
+ * Whether one Redisson thread has been the only owner for too long while others wait. One long hold and many holds by
+ * one thread starve the waiters alike. A constant value or a process's ID proves nothing, because the workers that
+ * share it may be taking turns.
  */
 function isKeptByOneThread(facts: LockFacts): boolean {
   const { hold, layout, waiting, isWaitingTraced } = facts;
@@ -155,7 +158,10 @@ function isCompared({ hold, isManual }: LockFacts): boolean {
   return hold.expected !== undefined || (findBaseline(hold) !== null && !hasLongTtl(hold) && !isManual);
 }
 
-/** The hold before blocked a client for minutes too, and then handed over to it unasked. A hung job does not. */
+/**
+ * Whether the previous hold behaved like a leader's: it also blocked a client for minutes, and was then released
+ * without an operator's action, shortly before this hold began. A hung job does not do that.
+ */
 function followsLeader({ holds }: LockFacts): boolean {
   const [before, current] = holds.flatMap(({ record }) => (record.kind === "hold" ? record : [])).slice(-2);
   if (before?.end !== "released" || current === undefined || before.actions.length > 0) return false;
