@@ -1,12 +1,15 @@
 import type { LockRow } from "../diagnose/rows/row";
 import type { Parts } from "./wiring";
 
-/** Locks that an idle console reads again to learn whether they last. */
+/** The limit on the locks that an idle console reads again to learn whether they are still held. */
 const VERIFIED_MAX = 250;
 /** A lock that stays listed for this time keeps the console active. */
 const LASTING_MS = 400;
 
-/** The console is active while a page is open, a node is in trouble, or a confirmed lock is held for more than a moment. */
+/**
+ * Chooses the idle or active pace. The console is active while a page is open, a node is in trouble, or a confirmed
+ * lock is held for more than a moment.
+ */
 export async function adjustPace({
   options,
   mirror,
@@ -24,7 +27,7 @@ export async function adjustPace({
   const seenBefore = options.clock.now() - LASTING_MS;
   const findLasting = (max: number): readonly LockRow[] => store.rows.findConfirmed(seenBefore, max);
   const unverified = pace.isIdle ? findLasting(VERIFIED_MAX).map(({ resource }) => resource) : [];
-  // A polled node has not reported their release.
+  // These locks may have been released, which a polled node does not report.
   if (unverified.length > 0) await assessor.refresh(unverified, false);
   if (findLasting(1).length > 0) pace.noteActivity();
   else pace.update();

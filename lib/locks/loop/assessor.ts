@@ -8,7 +8,10 @@ import type { Parts } from "./wiring";
 
 /** This many locks are assessed at a time, in a few milliseconds. Requests are answered in between. */
 const SLICE = 100;
-/** Locks on too few nodes are read again while the console is behind: so many in a turn, and each at most at this interval. */
+/**
+ * While the console is behind, locks on too few nodes are read again: at most this many in a turn, and each at most
+ * once in `REREAD_EVERY_MS`.
+ */
 const REREAD_MAX = 500;
 const REREAD_EVERY_MS = 1000;
 
@@ -32,14 +35,18 @@ export class Assessor {
     return Math.max(0, this.#parts.options.clock.now() - this.#busySince);
   }
 
-  /** Something other than its keys has changed for a lock. */
+  /** Queues a lock for assessment because something other than its keys has changed. */
   reassess(resource: string): void {
     const row = this.#parts.store.rows.all.get(resource);
     if (row !== undefined) row.isOutdated = true;
     this.#parts.backlog.add(resource);
   }
 
-  /** Reads locks and publishes them at once. @param isCertain without a second reading, because the console itself has just acted */
+  /**
+   * Reads locks and publishes them at once.
+   *
+   * @param isCertain no second reading is needed, because the console itself has just acted
+   */
   async refresh(resources: readonly string[], isCertain: boolean): Promise<void> {
     const { mirror, reader, publisher } = this.#parts;
     await mirror.reread(resources).catch((error) => reader.noteFailure(error));
@@ -114,7 +121,10 @@ export class Assessor {
     await Promise.all([publisher.resolveDoubts(), progress.lagMs > 0 && this.#rereadMinorities()]);
   }
 
-  /** The change that completes such a lock may wait behind many others, so the nodes are asked directly. */
+  /**
+   * Reads the locks that are on too few nodes directly. The reported change that completes a quorum may wait behind
+   * many others.
+   */
   readonly #rereadMinorities = shareRuns(async (): Promise<void> => {
     const { options, store } = this.#parts;
     const isMinority = ({ verdict }: LockRow): boolean => verdict === "leftover" || verdict === "split";
@@ -124,11 +134,14 @@ export class Assessor {
     if (resources.length > 0) await this.refresh(resources, false);
   });
 
-  /** The store counts a few ended holds each second. After an event that ended many, the rest follows here. */
+  /**
+   * Counts the ended holds that are left after an event that ended many. The store itself counts only a few each
+   * second.
+   */
   async settleHolds(): Promise<void> {
     const { options, store, progress, phase, failures } = this.#parts;
     const { clock } = options;
-    // The list comes first.
+    // A long backlog of assessments gets most of the turn.
     const until = clock.now() + (progress.hasLongBacklog ? TURN_MS / 25 : TURN_MS / 2);
     while (store.holds.isBehind && phase.current === "open" && clock.now() < until) {
       failures.attempt("assessment", () => store.holds.settle(clock.now()));
@@ -136,7 +149,10 @@ export class Assessor {
     }
   }
 
-  /** A trace has confirmed this name or its family. */
+  /**
+   * Reassesses the locks of a family that are unconfirmed, or confirmed only by cycles, after a trace has confirmed
+   * this name or the family.
+   */
   reassessFamily(resource: string): void {
     const { holds, rows } = this.#parts.store;
     const family = holds.familyRecords.open(resource, true);
@@ -145,7 +161,7 @@ export class Assessor {
     for (const row of rows.groups.select(isAffected)) this.reassess(row.resource);
   }
 
-  /** Call it when the rules have changed. */
+  /** Rescans the nodes and reassesses every lock. Call it when the rules have changed. */
   applyRules(): void {
     const { store, mirror, publisher, backlog, failures } = this.#parts;
     const hidden: string[] = [];

@@ -1,14 +1,20 @@
-/** The resources that wait to be assessed: single ones, and all of them after a change of the nodes or the rules. */
+/**
+ * The resources that wait to be assessed: single changed ones, and a *round* over all of them after a change of the
+ * nodes or the rules.
+ */
 export class Backlog {
   readonly #listAll: () => Iterable<string>;
   readonly #countAll: () => number;
   readonly #changed = new Set<string>();
-  /** It is kept, since a new iterator would first step over every deleted entry. */
+  /** The iterator over `#changed`. It is reused, since a new one would first step over every deleted entry. */
   #next = this.#changed.values();
-  /** Iterated, not copied: copying a hundred thousand names would take a tenth of a second. */
+  /**
+   * The round under way, or null. It is an iterator, since copying a hundred thousand names would take a tenth of a
+   * second.
+   */
   #round: Iterator<string> | null = null;
   #roundDone = 0;
-  /** The round under way is finished first, or its last resources might never be reached. */
+  /** Another round was requested. The one under way is finished first, or its last resources might never be reached. */
   #isRoundWanted = false;
 
   constructor(listAll: () => Iterable<string>, countAll: () => number) {
@@ -30,7 +36,7 @@ export class Backlog {
     this.#isRoundWanted = true;
   }
 
-  /** The resource was assessed. */
+  /** Removes a resource from the changed ones, because it is being assessed. */
   drop(resource: string): void {
     this.#changed.delete(resource);
   }

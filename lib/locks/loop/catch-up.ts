@@ -4,7 +4,7 @@ import type { ViewContext } from "../observe/context";
 import type { Freshness } from "../query/freshness";
 import type { Parts } from "./wiring";
 
-/** How long a list, and the start, waits for locks to be assessed. */
+/** The longest time for which a request for the list, or the console's start, waits for locks to be assessed. */
 export const SETTLE_MS_MAX = 1200;
 /** A list checks at this interval whether to go on waiting. */
 const STEP_MS = 100;
@@ -54,7 +54,11 @@ export class CatchUp implements Freshness {
     return context ?? this.context();
   }
 
-  /** Catches up for a moment. @returns whether every change before this monotonic time has been read and assessed */
+  /**
+   * Reads and assesses the pending changes once.
+   *
+   * @returns whether every change before the monotonic time `since` has been read and assessed
+   */
   async catchUpTo(since: number): Promise<boolean> {
     const { mirror, backlog, publisher, poller } = this.#parts;
     this.noteRequest();

@@ -8,7 +8,10 @@ import { TURN_MS } from "../observe/pace";
 import { createQueueReader } from "../query/detail/waiters";
 import type { Parts } from "./wiring";
 
-/** Holders that are asked at a time to verify their locks. The others are asked when they report them. */
+/**
+ * The limit on the holders that are asked at a time to verify their locks. The others are asked when they report their
+ * locks.
+ */
 const NOTICES_MAX = 1000;
 /** Clients are expected to report lost locks for this time after a restart, a flush or a failover. */
 const AFTER_EVENT_MS = 10_000;
@@ -52,13 +55,18 @@ export class ClientPoller {
     return store.neighbors.poll(store.rows.all, options.masters, options.clock.now());
   }
 
-  /** For a request, which waits only a moment. */
+  /**
+   * Polls the clients if that is due, and waits at most `CLIENTS_MS_MAX` for the result, since a request is waiting.
+   */
   async catchUpOnClients(): Promise<void> {
     void this.#parts.failures.settle("clients", this.pollIfDue());
     await waitAtMost(this.#parts.options.clock, CLIENTS_MS_MAX, this.#poll);
   }
 
-  /** For a command, which cannot wait for the next turn. The first poll may have begun before the locks were read. */
+  /**
+   * Reads the queues and connections for a CLI command, which cannot wait for the next turn. The queues are polled
+   * twice, because the first poll may have begun before the locks were read.
+   */
   async catchUpOnWaiters(): Promise<void> {
     await this.#pollQueues();
     await this.#pollQueues();
@@ -85,7 +93,10 @@ export class ClientPoller {
     }
   }
 
-  /** Adds a client's report to its hold. One that began during a failover may have been on the former master only. */
+  /**
+   * Adds a client's report to its hold. A hold that began during a failover may have been on the former master only,
+   * where no reading saw it.
+   */
   noteReport(resource: string, fingerprint: string, report: HoldReport): void {
     const { options, store, serverEvents, view } = this.#parts;
     const startedAt = report.startedAt + view.epochOffsetMs;
@@ -112,7 +123,10 @@ export class ClientPoller {
     return false;
   }
 
-  /** Waits behind short holds come and go between two polls, and the console may be idle meanwhile. */
+  /**
+   * Samples the waiters between regular polls. Waits behind short holds come and go between two polls, and the console
+   * may be idle meanwhile.
+   */
   async #sampleShortWaits(now: number): Promise<void> {
     const { clients, store, view, failures } = this.#parts;
     const count = clients.records.clients.size;

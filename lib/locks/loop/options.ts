@@ -9,7 +9,7 @@ export interface InventoryOptions extends Omit<Sources, "rules" | "scheduler">, 
   readonly scheduler?: Sources["scheduler"];
   /** Gets the overlaps of holds; null when nobody reads them. */
   readonly incidents: IncidentLog | null;
-  /** The client of a lost lock is asked to verify it. */
+  /** Whether the client of a lost lock is asked to verify it. */
   readonly notifiesHolders?: boolean;
   /** Logs an exception that the loop has survived. Without it, the exception is thrown again, so that a test fails. */
   readonly onFailure?: (message: string, error: unknown) => void;

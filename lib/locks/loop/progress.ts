@@ -7,7 +7,7 @@ const BEHIND_LOCKS = 1000;
 const BEHIND_MS = 100;
 /** No scan counts as complete while changes have waited for this long. */
 const LAGGING_MS = 2000;
-/** A shorter wait for an urgent request is no lag. */
+/** The scheduler may hold changes back for an urgent request. A wait shorter than this does not count as lag. */
 const HELD_BACK_MS = 1000;
 const LAGGING = "the console is behind, so recent changes are missing";
 
@@ -46,7 +46,7 @@ export class Progress {
     return this.#parts.mirror.columns.some((column) => column.master.id === node && column.lacksOnlyPossibleLocks);
   }
 
-  /** By node: see `NodeWatch.passAgeMs`. */
+  /** For each node, the time since its last scan of all keys began. */
   listPassAges(): (readonly [node: string, ms: number])[] {
     return this.#parts.mirror.watches.map(({ column, passAgeMs }) => [column.master.id, passAgeMs]);
   }

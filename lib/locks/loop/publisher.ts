@@ -27,12 +27,15 @@ interface PublisherSetup {
   /** Learns what has happened to the servers, which may explain a reading. */
   checkServers(): void;
   scan(): Scan;
-  /** Some node must be read before the resource can be assessed. */
+  /** Returns a resource to the backlog, because its assessment must wait for a reading or a trace. */
   postpone(resource: string): void;
   onChanged(row: LockRow): void;
 }
 
-/** Passes the mirrored keys to the store, and tells the listeners what has changed. Nodes disagree only once two readings say so. */
+/**
+ * Passes the mirrored keys to the store, and tells the listeners what has changed. A disagreement between nodes is
+ * published only after a second reading confirms it.
+ */
 export class Publisher {
   readonly #setup: PublisherSetup;
   readonly #listeners = new Set<(difference: LockDifference) => void>();
@@ -85,7 +88,11 @@ export class Publisher {
     this.#doubts.clear();
   }
 
-  /** @param confirm see `LockStore.judge` */
+  /**
+   * Assesses locks from the mirror, and notifies the listeners.
+   *
+   * @param confirm returns the finding of a lock's previous reading, true if no second reading is needed, or false
+   */
   publish(resources: readonly string[], confirm: (resource: string) => string | boolean = () => false): void {
     if (this.#isStopped) return;
     const { mirror, store } = this.#setup;
@@ -133,7 +140,7 @@ export class Publisher {
     this.#notify(context, changed, removed);
   }
 
-  /** Reads the locks in doubt a second time, and publishes them. */
+  /** Rereads the locks that wait for a second reading, and publishes them. */
   readonly resolveDoubts = shareRuns(async (): Promise<void> => {
     const doubts = [...this.#doubts];
     if (doubts.length > 0) await sleep(this.#setup.clock, SECOND_READING_MS);

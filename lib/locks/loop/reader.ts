@@ -57,7 +57,10 @@ export class Reader {
     }
   }
 
-  /** The changes that were being read are lost, so the nodes are scanned again, but not in every turn. */
+  /**
+   * Records a failed reading. The changes that were being read are lost, so the nodes are scanned again, at most once
+   * in `RESCAN_AFTER_MS`.
+   */
   noteFailure(error: unknown): void {
     const { failures, options, mirror } = this.#parts;
     failures.note("reading", error);

@@ -9,7 +9,10 @@ export interface Stage {
   readonly area: FailureArea;
   /** The turn goes on without waiting for it, so that a slow node delays no lock. */
   readonly isBackground?: true;
-  /** With it, the stage waits for its turn while the console is short of CPU. Otherwise it follows the stage before it at once. */
+  /**
+   * If set, the stage waits for the scheduler while the console is short of CPU. Otherwise it follows the stage before
+   * it at once.
+   */
   readonly priority?: Priority;
   run(parts: Parts): Promise<unknown>;
 }
@@ -17,7 +20,10 @@ export interface Stage {
 /** Polls of clients and waiters. They skip turns of the loop while they wait for CPU time. */
 const POLL = { area: "clients", isBackground: true, priority: "background" } as const;
 
-/** One turn of the loop, four times a second. Until the first scan shows locks, only the stages of `READ` run. */
+/**
+ * A turn of the loop runs `READ` and then `ASSESS`, four times a second. Until the first scan shows locks, only `READ`
+ * runs.
+ */
 export const READ: readonly Stage[] = [
   {
     name: "count the holds too short to read",

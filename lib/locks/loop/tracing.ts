@@ -70,7 +70,10 @@ export class Tracing {
     await this.#checking;
   }
 
-  /** The model of a traced key starts from its reading, so a node's trace waits for its first scan. */
+  /**
+   * Starts the trace of each node that has been scanned. The state of a traced key starts from its reading, so a trace
+   * waits for its node's first scan.
+   */
   #startTraces(): void {
     const { traces, mirror, failures } = this.#parts;
     for (const trace of traces.all)

@@ -5,12 +5,12 @@ import type { Parts } from "./wiring";
 
 /** A smaller difference between two readings of both clocks is not a step of the wall clock. */
 const CLOCK_STEP_MS = 50;
-/** The console has connected again and caught up within this time of a gap. */
+/** The console has reconnected and caught up within this time of a gap: a long stall of its own process. */
 const AFTER_GAP_MS = 10_000;
 
 /** The present time and the states of the nodes, on which every assessment depends. */
 export class View {
-  /** See `ViewContext`. */
+  /** When the console began to read all keys, in monotonic milliseconds; undefined before that. */
   startedAt: number | undefined;
   readonly #parts: Parts;
   #epochOffsetMs = Number.NEGATIVE_INFINITY;
@@ -57,7 +57,7 @@ export class View {
     return gap !== undefined && options.clock.now() - gap.until <= AFTER_GAP_MS ? gap : undefined;
   }
 
-  /** That gap, or else the latest stall. */
+  /** `recentGap`, or else the latest stall. */
   get stall(): Stall | undefined {
     return this.recentGap ?? this.#parts.delay.stall;
   }

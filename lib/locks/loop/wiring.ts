@@ -30,7 +30,7 @@ import { View } from "./view";
 
 /** Creates the objects of one cluster and connects them. They refer to each other, so none may use another before all exist. */
 export class Parts {
-  /** Its clock reports an exception in a timer to `failures`. */
+  /** The given options, with a clock that reports an exception in a timer to `failures`. */
   readonly options: InventoryOptions;
   readonly failures: Failures;
   readonly scheduler: Scheduler;

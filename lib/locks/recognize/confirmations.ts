@@ -15,7 +15,7 @@ const REMEMBERED_MAX = 10_000;
 export interface Proof {
   /** Null for a possible lock. */
   readonly confirmedBy: Confirmation | null;
-  /** The same without rules and configuration, which can be withdrawn. */
+  /** As `confirmedBy`, but ignoring rules and configured patterns, which can be withdrawn. */
   readonly observedBy: Confirmation | null;
 }
 
@@ -42,7 +42,7 @@ export class Confirmations {
   readonly #configured: readonly ((resource: string) => boolean)[];
   /** By name: the last token that was acquired, renewed and released, and how many different ones were. */
   readonly #renewed = new RecentMap<{ readonly fingerprint: string; readonly tokens: number }>(REMEMBERED_MAX);
-  /** Confirmed locks that left the list during an outage or under a rule, and may return. */
+  /** The last readings of confirmed locks that left the list during an outage or under a rule, and may return. */
   readonly #unreachable = new RecentMap<Earlier>(REMEMBERED_MAX);
 
   constructor(declarations: Declarations, records: FamilyRecords) {
@@ -51,6 +51,7 @@ export class Confirmations {
     this.#configured = listConfirmingMatchers(declarations.patterns ?? []);
   }
 
+  /** Decides what confirms a key as a lock, if anything. @param before the last reading, if the key is listed */
   prove(
     resource: string,
     states: readonly NodeKeyState[],
@@ -94,8 +95,8 @@ export class Confirmations {
   }
 
   /**
-   * Observes the `renewals` behavior at the end of a hold. Only all three steps count: sessions are renewed too, and one-time tokens and cache
-   * entries are deleted and written again.
+   * Counts an ended hold toward the `renewals` proof if it was acquired, renewed and released. All three are required:
+   * sessions are renewed too, and one-time tokens and cache entries are deleted and written again.
    */
   noteEnd(lock: EndedLock, end: HoldRecord["end"], ttlMs: number | null): void {
     const { resource, states, observedBy, fingerprint, renewals } = lock;
@@ -113,7 +114,7 @@ export class Confirmations {
   }
 }
 
-/** A proof lasts as long as the token does, and through a revoke. */
+/** The proof of the earlier reading, if the key still has the same token or was revoked; otherwise null. */
 function inheritProof(earlier: Earlier | undefined, states: readonly NodeKeyState[]): Confirmation | null {
   if (earlier === undefined || earlier.observedBy === null) return null;
   const isSameLock = (state: NodeKeyState): boolean => {

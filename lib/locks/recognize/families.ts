@@ -13,19 +13,31 @@ import { RecentMap } from "../common/recent-map";
 
 /** A segment varies once more values than this were seen there, with the rest of the name equal. */
 const VALUES_MAX = 20;
-/** The segment before an ID mostly says what the ID is of, and a large application locks dozens of kinds of things. */
+/**
+ * Replaces `VALUES_MAX` for a segment that names a kind of thing, as the one before an ID mostly does. A large
+ * application locks dozens of kinds of things.
+ */
 const KINDS_MAX = 100;
 const LEARNED_MAX = 2000;
 const CANDIDATES_MAX = 10_000;
 const CACHED_MAX = 4000;
-/** Single names leave room in the statistics for families. One without a hold for an hour makes room for another. */
+/**
+ * A name that is its own family gets a row in the statistics only while there are fewer rows than this, which leaves
+ * room for real families.
+ */
 const COUNTED_NAMES_MAX = 150;
+/** A family without a hold for this long gives up its row in the statistics. */
 const UNUSED_MS = 60 * 60_000;
 
-/** Learns which segments of names vary, as log-template miners do. */
+/**
+ * Groups names into families by learning which segments vary, as log-template miners do. A *template* is a family with
+ * one more segment masked, and a *joint template* has several more masked. A template is learned once enough families
+ * match it, and those then *merge* into one.
+ */
 export class Families {
-  /** Templates: see `familyOf`. */
+  /** The learned templates, which `familyOf` applies. */
   readonly learned = new Set<string>();
+  /** The learned templates that may be stored. */
   readonly #stored = new Set<string>();
   /** The families that each template would merge. */
   readonly #candidates = new RecentMap<readonly string[]>(CANDIDATES_MAX);
@@ -33,7 +45,7 @@ export class Families {
   readonly #jointCandidates = new RecentMap<readonly (readonly string[])[]>(CANDIDATES_MAX);
   /** The families of the masked names that were noted since the last merge. */
   #noted = new RecentMap<string>(CACHED_MAX);
-  /** One assessment asks about its name several times. */
+  /** Caches the last result of `mask`, since one assessment asks about its name several times. */
   #last = { name: "", masked: "*" };
   /** When each family was last counted, monotonic milliseconds. */
   readonly #countedAt = new Map<string, number>();
@@ -44,7 +56,7 @@ export class Families {
     return this.learned.size;
   }
 
-  /** See `maskIds`. */
+  /** Masks the parts of a name that have the form of an ID. */
   mask(name: string): string {
     if (name !== this.#last.name) this.#last = { name, masked: maskIds(name) };
     return this.#last.masked;
@@ -118,7 +130,10 @@ export class Families {
     }
   }
 
-  /** The templates of families that are being counted. The name of a possible lock can be a secret. */
+  /**
+   * The templates to store: those that were restored, or whose family has been counted in the statistics. The others
+   * are left out because the name of a possible lock can be a secret.
+   */
   listConfirmed(): string[] {
     for (const template of this.learned) if (this.#countedAt.has(this.find(template))) this.#stored.add(template);
     return [...this.#stored];

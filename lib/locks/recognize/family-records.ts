@@ -5,10 +5,11 @@ import type { KeyState } from "../observe/mirror/key-state";
 import { Families } from "./families";
 import { TraceHabits } from "./trace-habits";
 
+/** What the cycles that confirmed a name had in common. In a *cycle*, the name is taken and then deleted. */
 interface Cycles {
-  /** The lock library whose token format they all had. */
+  /** The lock library whose token format every cycle had; null if there is none. */
   readonly libraryId: string | null;
-  /** A trace saw other clients refused in them, so its value need not be a token. */
+  /** A trace saw other clients refused during the cycles, so the key's value need not be a token. */
   readonly isContended?: boolean | undefined;
 }
 
@@ -17,6 +18,7 @@ export interface FamilyRecord {
   readonly name: string;
   /** One of its keys was a confirmed lock, whatever the rules say. */
   isConfirmed: boolean;
+  /** The family's locks are taken on a single server, not on a quorum. */
   isOnOneServer: boolean;
   /** The client that one of its tokens named. That client's own record may be read later. */
   clientId: string | null;
@@ -24,7 +26,7 @@ export interface FamilyRecord {
   layoutPurpose: Purpose | null;
   /** Set if its cycles have confirmed this name. */
   cycles: Cycles | null;
-  /** See `findValueForm`: that of the random tokens of its confirmed locks. */
+  /** The length and letter case of the random tokens of its confirmed locks, as `findValueForm` encodes them. */
   tokenForm: number | null;
   habits: TraceHabits | null;
 }
@@ -37,7 +39,10 @@ type StoredRecords = Required<Pick<Learned, "families" | "cycled" | "traced">>;
 /** Keeps one record for each family, follows the merges of families, and converts the records to their stored form. */
 export class FamilyRecords {
   readonly families = new Families();
-  /** The reasons to keep a record. Each has its own bound, so that a stream of cache keys displaces nothing that was learned. */
+  /**
+   * The records, in one map for each reason to keep them. Each map has its own bound, so that a stream of cache keys
+   * displaces nothing that was learned.
+   */
   readonly #kept = {
     lock: new RecentMap<FamilyRecord>(4000),
     other: new RecentMap<FamilyRecord>(4000),
@@ -50,10 +55,10 @@ export class FamilyRecords {
   #mergedVersion = 0;
   #onMerge: (from: FamilyRecord, into: FamilyRecord) => void = () => undefined;
   #hasChanged = false;
-  /** Saves finding the family of every key where no trace has run. */
+  /** False until a family has habits. This saves finding the family of every key where no trace has run. */
   #hasHabits = false;
 
-  /** Calls back when a record takes over from that of a family that has become a part of it. */
+  /** Sets the listener that is called when a family merges into a wider one, whose record takes over. */
   onMerge(listener: (from: FamilyRecord, into: FamilyRecord) => void): void {
     this.#onMerge = listener;
   }
@@ -65,7 +70,7 @@ export class FamilyRecords {
     return this.#kept.lock.get(name) ?? this.#kept.other.get(name);
   }
 
-  /** As `find`, but creates a missing record. @param isLock by any proof, also by a rule */
+  /** As `find`, but creates a missing record. @param isLock the name is confirmed as a lock, by a proof or a rule */
   open(resource: string, isLock: boolean = false): FamilyRecord {
     const known = this.find(resource);
     if (known === undefined) return this.#keep(isLock ? "lock" : "other", this.families.find(resource));
@@ -78,7 +83,10 @@ export class FamilyRecords {
     return Array.from(this.#kept.lock.entries(), ([name]) => name);
   }
 
-  /** Names that differ only in an ID share a purpose. A learned family may have several. */
+  /**
+   * The purpose that a layout gave to the names that differ from this one only in an ID. It is not kept by family,
+   * since a learned family may have several purposes.
+   */
   findLayoutPurpose(resource: string): Purpose | null {
     return this.#kept.purpose.get(this.families.mask(resource))?.layoutPurpose ?? null;
   }
@@ -106,17 +114,20 @@ export class FamilyRecords {
     return this.#hasHabits && this.findHabits({ resource, purpose: "mutex" })?.isContended === true;
   }
 
-  /** See `TraceHabits`. */
+  /** Whether the family's locks are released from other hosts than those that take them. */
   isReleasedElsewhere(resource: string): boolean {
     return this.#hasHabits && this.findHabits({ resource, purpose: "mutex" })?.isReleasedElsewhere === true;
   }
 
-  /** A confirmed lock has this value. */
+  /** Records the form of a confirmed lock's token for its family. */
   noteTokenForm(resource: string, { valueKind, valueForm }: Pick<KeyState, "valueKind" | "valueForm">): void {
     if (valueKind === "token" && isTokenForm(valueForm)) this.open(resource, true).tokenForm = valueForm;
   }
 
-  /** Some scheduled tasks of one family run in the background and others do not, so each of them has its own habits. */
+  /**
+   * The name under which a lock's habits are kept: its family, or its own name for a scheduled task. Some scheduled
+   * tasks of one family run in the background and others do not.
+   */
   #nameHabits({ resource, purpose }: Lock): string {
     return purpose === "schedule" ? resource : this.families.find(resource);
   }
@@ -130,7 +141,7 @@ export class FamilyRecords {
     return record.habits;
   }
 
-  /** Its cycles have confirmed a name. */
+  /** Records that a name has been confirmed by its cycles. */
   noteCycles(resource: string, libraryId: string | null, isContended: boolean = false): void {
     this.#addCycles(resource, { libraryId, isContended });
     this.#hasChanged = true;
@@ -170,7 +181,7 @@ export class FamilyRecords {
     return hasChanged;
   }
 
-  /** Only the names of confirmed locks are stored. */
+  /** Returns the stored form, which contains only the names of confirmed locks. */
   toStored(): StoredRecords {
     return {
       families: this.families.listConfirmed(),
@@ -210,7 +221,10 @@ export class FamilyRecords {
     return record;
   }
 
-  /** Habits and cycles stay with their old names, because they must not confirm the other names of a wider family. */
+  /**
+   * Moves the records of merged families to their new family. Habits and cycles stay with their old names, because they
+   * must not confirm the other names of a wider family.
+   */
   #followMerges(): void {
     if (this.#mergedVersion === this.families.version) return;
     this.#mergedVersion = this.families.version;

@@ -1,4 +1,5 @@
-// The table of proofs that a key is a lock. Viewers see the name of every confirmed lock, even one that looks like data, so a proof by behavior must exclude what may be private data.
+// The table of proofs that a key is a lock. Viewers see the name of every confirmed lock, even one that looks like
+// data, so a proof by behavior must exclude what may be private data.
 
 import type { Confirmation } from "@/lib/contract";
 import {
@@ -17,13 +18,19 @@ import { mayConfirmName } from "./cycles/names";
 import type { FamilyRecords } from "./family-records";
 import { findValueScope, isProbablyUnique, type LockValue } from "./value-scope";
 
-/** Such keys refuse a second writer on purpose, and may hold the ID of a request. */
+/**
+ * Matches the names of keys for deduplication and rate limits. These refuse a second writer on purpose, and may hold
+ * the ID of a request.
+ */
 export const WRITTEN_ONCE = /idem|dedup|uniq|seen|processed|once|throttl|limit|cooldown|debounce/i;
 
-/** So many holds of one name, or names of one family, must be taken, refused to others and deleted in traces. */
+/**
+ * Contention confirms a name after this many traced holds, and a family after this many names. Each must have been
+ * taken, refused to others and deleted.
+ */
 export const CONTENDED_HOLDS_MIN = 5;
 
-/** What the later parts have recorded about a key. */
+/** What `holds` and `diagnose` have recorded about a key. */
 export interface RecordedFacts {
   /** The audit log shows its token on several masters. */
   readonly wasOnMasters: boolean;
@@ -73,7 +80,10 @@ interface ProofRow {
 export const PROOFS = {
   /** This console or a client of the engine owns the token. */
   holder: { find: findHolderProof },
-  /** A proof lasts as long as the token does. Any other proof replaces that by cycles, unless a revoke has hidden the value. */
+  /**
+   * A proof lasts as long as the token does. Only `cycles` is not inherited here, so that any other proof can replace
+   * it, unless a revoke has hidden the value.
+   */
   inherited: { find: ({ inherited, states }) => (inherited !== "cycles" || states.some(isRevoked) ? inherited : null) },
   /** A library's layout, a token under a lock's name, or one value on several masters. See `certainty.ts` in lib/masters/layouts. */
   key: { find: findKeyProof },
@@ -134,7 +144,7 @@ export function findProof(facts: ProofFacts): Confirmation | null {
   return null;
 }
 
-/** Whether a behavior of this key counts towards its proof. @param ttlMs left out where it was checked before */
+/** Whether a behavior of this key counts toward the given proof. @param ttlMs omit it if the TTL was checked before */
 export function mayProve(
   proof: "retries" | "releases" | "renewals" | "cycles",
   resource: string,
@@ -146,7 +156,7 @@ export function mayProve(
   return !excludesName(resource, key.recognition?.id);
 }
 
-/** Refusals show a lock whatever its value, so only the exclusion of names applies. */
+/** Whether refusals may confirm this name. They show a lock whatever its value, so only names are excluded. */
 export function mayProveByContention(resource: string, key: Pick<LockValue, "recognition"> | null): boolean {
   return !PROOFS.cycles.behavior.excludesName(resource, key?.recognition?.id) && !WRITTEN_ONCE.test(resource);
 }
@@ -179,7 +189,10 @@ export function isCoveredByCycles(records: FamilyRecords, resource: string): boo
   return libraryId !== undefined && !PROOFS.cycles.behavior.excludesName(resource, libraryId);
 }
 
-/** The cycles of one name also confirm its pattern, but only for the tokens of the same lock library. */
+/**
+ * Whether the `cycles` proof applies to a key. The cycles of one name also confirm its pattern, but only for the tokens
+ * of the same lock library.
+ */
 export function isConfirmedByCycles(records: FamilyRecords, resource: string, key: KeyForm | null): boolean {
   const isShortValue = key !== null && (key.valueForm ?? NO_FORM) !== NO_FORM;
   if (isShortValue && records.isContended(resource) && mayProveByContention(resource, key)) return true;

@@ -2,11 +2,14 @@
 
 import type { Learned } from "@/lib/contract";
 
-/** So many released holds show what is usual. */
+/** The number of released holds from which a family's habits count as known. */
 const RELEASES_MIN = 5;
 /** Habits are those of this many latest holds. */
 const RECENT_HOLDS = 20;
-/** One reconnect changes nothing, so it takes this many holds that outlasted their connections. */
+/**
+ * A family's holders count as not keeping their connections after this many holds that outlasted theirs. A single one
+ * may be a reconnect.
+ */
 const OUTLASTED_MIN = 2;
 /** Connections that are found closed within this time may have closed together. */
 const SAME_CLOSE_MS = 1500;
@@ -15,17 +18,21 @@ type StoredHabits = Omit<NonNullable<Learned["traced"]>[number], "name">;
 
 export interface Release {
   readonly node: string;
-  /** Null where the acquire or the release is not known. */
+  /** Whether the release came from a host that acquired or renewed the hold; null where that is not known. */
   readonly isFromOwnHost: boolean | null;
-  /** It is known whether the holder's connection lasted until then. A short hold may end before anybody looks. */
+  /**
+   * Whether it is known if the holder's connection lasted until the release. A short hold may end before the clients
+   * are listed.
+   */
   readonly showsConnection: boolean;
 }
 
+/** A hold that was renewed or released after its connection had closed. */
 interface Outlasted {
   /** The start of the hold, and when its connection was found closed. */
   readonly startedAt: number;
   readonly closedAt: number;
-  /** How many holds had shown their connection by then. */
+  /** The value of `#position` when this hold was noted. */
   readonly position: number;
 }
 
@@ -38,10 +45,12 @@ export class TraceHabits {
   comparesToken = false;
   /** It has a confirmed lock, so its name may be stored. */
   isLock = false;
-  /** By node, since a hold on five masters is released five times. */
+  /** The number of releases on each node. A hold on five masters is released five times, and must count once. */
   readonly #releasesByNode = new Map<string, number>();
   #releases = 0;
+  /** The number of consecutive releases from other hosts than the holder's. */
   #sinceOwnHost = 0;
+  /** The number of releases with `showsConnection`. It measures how many holds ago an `Outlasted` hold was. */
   #position = 0;
   #outlasted: readonly Outlasted[] = [];
   readonly #comparedTokens = new Set<string>();
@@ -65,7 +74,7 @@ export class TraceHabits {
   }
 
   noteRelease({ node, isFromOwnHost, showsConnection }: Release): void {
-    // A node that joins late starts level with the release that it repeats.
+    // A node's first release is taken to repeat the latest one that another node has shown, if any has.
     const count = (this.#releasesByNode.get(node) ?? this.#releases - Number(this.#releasesByNode.size > 0)) + 1;
     this.#releasesByNode.set(node, count);
     if (count <= this.#releases) return;
@@ -107,7 +116,7 @@ export class TraceHabits {
     return true;
   }
 
-  /** Null unless the family is a confirmed lock's, since other names can be secrets. */
+  /** Returns the stored form; null unless the family is a confirmed lock's, since other names can be secrets. */
   toStored(): StoredHabits | null {
     const { isLock, isConfirmed, isContended, comparesToken } = this;
     if (!isLock && !isConfirmed && !isContended) return null;

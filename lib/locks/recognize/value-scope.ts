@@ -33,7 +33,7 @@ interface ValueEvidence {
   readonly isRepeated?: boolean;
 }
 
-/** Evidence comes before the look of the value. */
+/** Classifies a lock's value. Evidence from clients and traces takes precedence over the value's format. */
 export function findValueScope(
   { valueKind, recognition, clientTag, owner, type }: LockValue,
   { hasKnownClient, isRepeated }: ValueEvidence = {},
@@ -56,7 +56,7 @@ export function isProbablyUnique(scope: ValueScope): boolean {
 export class ValueScopes {
   /** The address of the latest acquire, by node and value. */
   readonly #addresses = new RecentMap<string>(TOKENS_MAX);
-  /** By fingerprint. */
+  /** The fingerprints of the values with which several connections have acquired. */
   readonly #repeated = new RecentMap<true>(TOKENS_MAX);
 
   /** @param values as MONITOR prints them */

@@ -12,12 +12,13 @@ import { Expectations } from "./expectations";
 import type { Expectation, HoldLimits } from "./hold-limits";
 import { type UsualTtl, UsualTtls } from "./usual-ttls";
 
-/** What an assessment needs of the current hold. */
+/** What an assessment needs to know about a lock's current hold, and about what is normal for the lock. */
 export interface ResourceFacts {
   readonly family: string;
   readonly usual: Expectation;
-  /** What its purpose and the normal holds allow. */
+  /** The ages at which the hold becomes unusual and stuck, from its purpose and the normal holds. */
   readonly limits: HoldLimits;
+  /** The usual TTL of the name or family; null if it is unknown or does not apply. */
   readonly length: UsualTtl | null;
   /** Why a TTL is expected: this hold had one, or all of its family had. */
   readonly hadTtl: "hold" | "family" | null;
@@ -26,13 +27,16 @@ export interface ResourceFacts {
   readonly expected?: { readonly holdMs: number; readonly pattern: string } | undefined;
   /** When the present token, or the oldest holder of a shared lock, was seen first. */
   readonly firstSeenAt: number | null;
-  /** Set if the key was rewritten since `firstSeenAt`, and so may have been released and taken again: when that was last possible. */
+  /**
+   * The latest time at which the key may have been released and taken again. Set only if the key was rewritten since
+   * `firstSeenAt`.
+   */
   readonly maybeRetakenAt?: number | undefined;
-  /** The reason for `maybeRetakenAt` is only that its node is polled, where no renewal can be told from a new hold. */
+  /** `maybeRetakenAt` is set only because the node is polled, where a renewal cannot be told from a new hold. */
   readonly isResetUntracked?: boolean;
-  /** Set if the key was rewritten or replaced: since when it was not seen free. */
+  /** The time since which the key has not been seen free. Set only if it was rewritten or replaced. */
   readonly occupiedSince?: number | undefined;
-  /** Its value has changed since then, so a removal that compares the value may be refused. */
+  /** The value has changed since `occupiedSince`, so a removal that compares the value may be refused. */
   readonly hasChangedValue?: boolean;
   readonly renewals: number;
   /** When the present token was last seen renewed on a quorum; null if it never was. */
@@ -44,7 +48,7 @@ export interface ResourceFacts {
   readonly fullMs: number | null;
   /** Null when it is not known how often the lock is renewed. */
   readonly unrenewed: Unrenewed | null;
-  /** It was stuck and critical before it was resumed. */
+  /** The hold was stuck and critical before this process resumed it from the stored record. */
   readonly wasCritical: boolean;
 }
 
@@ -75,7 +79,7 @@ export class Baselines {
     for (const name of [resource, this.#families.mask(resource)]) this.#ttls.noteReleasedWithoutTtl(name);
   }
 
-  /** @param hold the lock's current one, if it has any */
+  /** Collects the facts of a lock's hold and its baselines. @param hold the current hold, if there is one */
   compare(resource: string, hold: HoldState | undefined, purpose: Purpose, layout: Recognition | null): ResourceFacts {
     const { record, fullMs = null, renewalTimes = null, watched, valueSince = null } = hold ?? {};
     const { renewals = 0 } = record ?? {};

@@ -4,11 +4,17 @@ import type { Families } from "../../recognize/families";
 import { BLOCKING_STUCK_MS, type Expectation, findHoldLimits } from "./hold-limits";
 import { NormalHolds } from "./normal-holds";
 
-/** Those with one hold are kept apart, so that a stream of slugs does not push out a nightly job. */
+/**
+ * The limits on names with several holds, and with a single one. They are kept apart, so that a stream of one-time
+ * names does not evict a nightly job.
+ */
 const RECURRING_MAX = 4000;
 const SINGLE_MAX = 2000;
 const STORED_MAX = 1000;
-/** So many names that exceed their family at once have a common cause. */
+/**
+ * When this many locks of a family are overdue at once, they have a common cause, and the comparison with the family is
+ * no longer tentative.
+ */
 const SEVERAL = 3;
 
 /** In a family with fewer names, each may be a job of its own. */
@@ -17,8 +23,8 @@ const MANY_NAMES = 20;
 const NOTHING: Expectation = { normal: null, isTentative: false, longestMs: 0 };
 
 /**
- * Learns the normal holds at up to three levels: the name, the name with its IDs masked, and the learned family that this belongs to. Among many
- * names, only those that had an unusual hold are followed one by one.
+ * Learns the normal holds at up to three *levels*: the name, the name with its IDs masked, and its learned family.
+ * Where a masked name covers many names, only those that had an unusual hold are followed one by one.
  */
 export class Expectations {
   readonly #families: Families;
@@ -26,9 +32,9 @@ export class Expectations {
   readonly #single = new RecentMap<NormalHolds>(SINGLE_MAX);
   /** The locks that are held unusually long now, by family. */
   readonly #overdue = new Map<string, Set<string>>();
-  /** The names whose holds a learned family has too. */
+  /** The `NormalHolds` whose holds are also counted under a wider family. */
   readonly #joined = new WeakSet<NormalHolds>();
-  /** By masked name. */
+  /** The names seen for each masked name, or "many" from `MANY_NAMES` on. */
   readonly #names = new RecentMap<Set<string> | "many">(RECURRING_MAX);
   #version = 0;
   #isChanged = false;
@@ -37,7 +43,7 @@ export class Expectations {
     this.#families = families;
   }
 
-  /** Call it at the start of each hold. */
+  /** Counts a name under its masked name. Call it at the start of each hold. */
   noteName(resource: string): void {
     const masked = this.#families.mask(resource);
     if (masked === resource) return;
@@ -85,7 +91,10 @@ export class Expectations {
     else if (names?.delete(resource) && names.size === 0) this.#overdue.delete(family);
   }
 
-  /** Only a hold that was seen from its start to its release says how long the work takes. */
+  /**
+   * Adds an ended hold to the baselines, if it was seen from its start to its release. No other hold shows how long the
+   * work takes.
+   */
   learn(hold: HoldRecord, isConfirmed: boolean): void {
     const { resource, startedAt, seenAt, renewals } = hold;
     const { age } = PURPOSES[hold.purpose];
@@ -113,13 +122,19 @@ export class Expectations {
     }
   }
 
-  /** A hold that was too short to be read. Had it been long, it would have been. */
+  /**
+   * Counts a hold that was too short to be read. It never becomes the longest, since a long hold would have been read.
+   */
   count(resource: string, heldMs: number, age: AgeLimits): void {
     this.noteName(resource);
     for (const [, holds] of this.#listLearners(resource, age, true)) holds.count(heldMs);
   }
 
-  /** Null if nothing has changed since the last call. @param epochOffsetMs see `ViewContext` */
+  /**
+   * Returns the expectations in their stored form; null if nothing has changed since the last call.
+   *
+   * @param epochOffsetMs the wall clock minus the monotonic clock
+   */
   take(epochOffsetMs: number, evenIfUnchanged: boolean = false): Learned["expectations"] | null {
     this.#followMerges();
     if (!this.#isChanged && !evenIfUnchanged) return null;
@@ -136,7 +151,7 @@ export class Expectations {
     });
   }
 
-  /** Call it after the stored families were added. */
+  /** Adds stored expectations. Call it after the stored families were added. */
   restore(stored: Learned["expectations"], epochOffsetMs: number): void {
     this.#followMerges();
     for (const each of stored) {
@@ -153,6 +168,7 @@ export class Expectations {
     return levels.filter((name, index) => name !== levels[index - 1]);
   }
 
+  /** The levels that learn from a hold of this lock, each with its `NormalHolds`. Missing ones are created. */
   #listLearners(resource: string, age: AgeLimits, isConfirmed: boolean, isUnusual = false): [string, NormalHolds][] {
     this.#followMerges();
     this.#isChanged ||= isConfirmed;
@@ -180,7 +196,7 @@ export class Expectations {
     return holds;
   }
 
-  /** A new family starts with the holds of its names. */
+  /** Gives each newly learned family the holds of the names that it has merged. */
   #followMerges(): void {
     if (this.#version === this.#families.version) return;
     this.#version = this.#families.version;
@@ -197,7 +213,7 @@ export class Expectations {
   }
 }
 
-/** Whether it has kept a client waiting for minutes, as a hung job or a leader does. */
+/** Whether a hold has kept a client waiting for minutes, as a hung job or a leader does. */
 export function hasBlocked({ waits }: HoldRecord): boolean {
   return waits.some(({ from, until }) => until - from >= BLOCKING_STUCK_MS);
 }

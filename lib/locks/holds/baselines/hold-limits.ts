@@ -1,11 +1,12 @@
-// Any percentile is exceeded by a fixed share of healthy holds, so it would alert in proportion to the traffic. These limits compare with the longest.
+// Decides at what age a hold is unusual or stuck. The limits are multiples of the longest normal hold. A percentile
+// would be exceeded by a fixed share of healthy holds, and so would alert in proportion to the traffic.
 
 import type { AgeLimits } from "@/lib/contract";
 import type { Normal } from "./normal-holds";
 
 const UNUSUAL_FACTOR = 3;
 const STUCK_FACTOR = 10;
-/** A hold that its TTL will end is stuck only against this many normal ones. */
+/** A hold that its TTL will end can become stuck by age only if its baseline has at least this many holds. */
 const STUCK_HOLDS_MIN = 20;
 const NEVER = Number.POSITIVE_INFINITY;
 /** Clients that wait this long behind one holder suffer harm, unless holds that long are normal. */
@@ -13,13 +14,13 @@ export const BLOCKING_STUCK_MS = 5 * 60_000;
 
 /** How long a lock is expected to be held. */
 export interface Expectation {
-  /** The holds that it is compared with; null while there are too few. */
+  /** The normal holds that the lock is compared with; null while there are too few. */
   readonly normal: Normal | null;
-  /** Those are the holds of other names, which may be different jobs. */
+  /** `normal` comes from other names, which may be different jobs. */
   readonly isTentative: boolean;
-  /** Those of its family, for display beside its own. */
+  /** The normal holds of the next wider family, for display beside `normal`. */
   readonly wider?: Normal | null | undefined;
-  /** The longest hold of its own name that was not stuck, however few there are. */
+  /** The longest hold of this exact name that was not stuck, however few holds the name has had. */
   readonly longestMs: number;
 }
 

@@ -1,26 +1,30 @@
 import type { Learned, Usual } from "@/lib/contract";
 import { Sample } from "./sample";
 
-/** With fewer holds nothing is expected. */
+/** The number of holds that a baseline needs. */
 export const HOLDS_MIN = 5;
-/** The longest hold is that of this time, or of this many holds if those reach further back. */
+/** The longest hold is taken from the last week, or from the last `LATEST_HOLDS` holds if those reach further back. */
 const WEEK_MS = 7 * 24 * 3_600_000;
 const LATEST_HOLDS = 20;
-/** So many unusual holds, one after another, show that the work can take that long. */
+/** This many unusual holds, one after another, show that the work can take that long, and are learned as normal. */
 const UNUSUAL_MIN = 3;
 const LONGEST_MAX = 20;
 const SAMPLED_MAX = 300;
 const STORED_QUANTILES = 20;
 
 type Stored = Learned["expectations"][number];
+/** One hold: when it ended, its length in milliseconds, and its sequence number. */
 type Entry = Stored["longest"][number];
+/** The name of the lock that had an unusual hold, and whether the hold was stuck. */
 type Origin = NonNullable<Stored["unusualOf"]>[number];
 
 export type Normal = Usual & { readonly longestMs: number };
 
 /** The normal holds of one name or family. Times are monotonic milliseconds. */
 export class NormalHolds {
-  /** Only then is it stored: the name of a possible lock can be a secret. */
+  /**
+   * Whether a confirmed lock has contributed. Only then are the holds stored: a possible lock's name can be a secret.
+   */
   isConfirmed = false;
   readonly #name: string;
   #holds = 0;
@@ -39,7 +43,7 @@ export class NormalHolds {
     return this.#longest[0]?.[1] ?? 0;
   }
 
-  /** Includes the unusual holds that are not learned yet. */
+  /** As `longestMs`, but includes the unusual holds that were not stuck and are not learned yet. */
   get longestUnstuckMs(): number {
     return this.#unusual.reduce(
       (most, { entry, isStuck }) => (isStuck ? most : Math.max(most, entry[1])),
@@ -47,7 +51,7 @@ export class NormalHolds {
     );
   }
 
-  /** Null while there are too few. */
+  /** Null while there are fewer than `HOLDS_MIN` holds. */
   summarize(): Normal | null {
     if (this.#holds < HOLDS_MIN) return null;
     this.#summary ??= {
@@ -76,8 +80,8 @@ export class NormalHolds {
   }
 
   /**
-   * Adds a hold that was unusual or stuck. One incident makes many holds long at the same time, so those count once. So do those of one name in a
-   * family, because they raise only that name's limit.
+   * Adds a hold that was unusual or stuck. Holds that overlap count once, since one incident makes many holds long at
+   * the same time. In a family, the holds of one name also count once, because they raise only that name's limit.
    */
   addUnusual(endedAt: number, heldMs: number, renewals: number, origin: Origin): void {
     const earlier = this.#unusual.filter(({ entry }) => this.#isRecent(entry, endedAt));
@@ -89,7 +93,7 @@ export class NormalHolds {
     for (let added = 0; added < UNUSUAL_MIN; added += 1) this.add(endedAt, shortestMs, renewals);
   }
 
-  /** @param byMs added to its times */
+  /** Returns the stored form. @param byMs added to every time */
   store(byMs: number): Stored {
     const count = Math.min(STORED_QUANTILES, this.#heldMs.size);
     const thin = (sample: Sample): number[] =>

@@ -5,9 +5,9 @@ import { Sample } from "./sample";
 
 const FAMILIES_MAX = 2000;
 const TTLS_MAX = 100;
-/** The usual TTL of a family is the one that this share of its locks does not exceed. The others may be stuck. */
+/** The usual TTL of a family is this quantile of its locks' TTLs. The locks above it may be stuck. */
 const USUAL_SHARE = 0.8;
-/** A TTL of which only a lower bound is known is taken to be up to this many times as long. */
+/** If only a lower bound of a TTL is known, the TTL is assumed to be up to this many times as long. */
 const FOUND_FACTOR = 10;
 
 /** A TTL is long from this multiple of the usual one on, and at least this much above it. */
@@ -21,7 +21,10 @@ export interface UsualTtl {
   readonly ms: number;
   /** `ms` rests on locks of which only the remaining time is known. */
   readonly isLowerBound?: boolean;
-  /** The same with `FOUND_FACTOR` applied. An estimate that prevents false alarms; never display it. */
+  /**
+   * As `ms`, but with each lower bound raised by up to `FOUND_FACTOR`. This estimate prevents false alarms; never
+   * display it.
+   */
   readonly baselineMs: number;
 }
 
@@ -31,6 +34,7 @@ interface Samples {
   readonly baseline: Sample;
   withTtl: number;
   withoutTtl: number;
+  /** A key without a TTL was released, so the family needs none. */
   isOptional: boolean;
 }
 
@@ -83,7 +87,7 @@ export class UsualTtls {
   }
 }
 
-/** @param isExact false if `fromMs` is only a lower bound */
+/** Whether a renewal raised the TTL far above the one before. @param isExact false if `fromMs` is only a lower bound */
 export function isTtlJump(fromMs: number, toMs: number, isExact: boolean): boolean {
   return toMs >= LONG_TTL_FACTOR ** (isExact ? 1 : 2) * fromMs && toMs - fromMs >= LONG_TTL_MARGIN_MS;
 }

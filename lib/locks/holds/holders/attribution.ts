@@ -1,4 +1,5 @@
-// Which hold and which writer of a trace belong to the key that a reading saw. Where the two disagree, that is unknown.
+// Finds the traced hold, and the connection, that belong to a key as the mirror read it. Where the trace and the
+// reading disagree, nothing is attributed.
 
 import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { unescapeBytes } from "@/lib/masters";
@@ -9,14 +10,18 @@ import type { HoldState } from "../state";
 import type { KeyHolds } from "./key-holds";
 import type { TracedHold, Writer } from "./traced-hold";
 
-/** The error of a traced time on the console's clock. */
+/** The maximum error of a traced time after its conversion to the console's clock. */
 export const TIME_ERROR_MS = 100;
-/** The error of the order of a command and a reading. */
+/** A command and a reading that are this close in time may have happened in either order. */
 const ORDER_ERROR_MS = 2;
-/** A command this soon after the start of a trace may follow one that it missed. */
+/** A command this soon after the start of a trace may follow a command that the trace missed. */
 const START_MS = 300;
 
-/** A string with this value, as the mirror would store it. @param printed as MONITOR prints it */
+/**
+ * Describes a string key with this value, as the mirror would store it.
+ *
+ * @param printed the value as MONITOR prints it
+ */
 export function describeValue(
   resource: string,
   printed: string,
@@ -30,6 +35,7 @@ export function describeValue(
   );
 }
 
+/** Whether the expiry that the traced commands imply agrees with a reading of the key. */
 export function hasSameExpiry({ expiresAt }: TracedKeyView, key: KeyState): boolean {
   // Both are infinite without a TTL.
   return (
@@ -37,6 +43,7 @@ export function hasSameExpiry({ expiresAt }: TracedKeyView, key: KeyState): bool
   );
 }
 
+/** One key as the trace shows it (`traced`) and as the mirror read it (`key`). */
 interface Compared {
   readonly resource: string;
   readonly traced: TracedKeyView;
@@ -53,7 +60,11 @@ function hasValue(values: Iterable<string>, { resource, key, layouts }: Compared
   );
 }
 
-/** The hold that the key was in when it was read. @param known it is not compared again, since that is costly */
+/**
+ * Finds the traced hold that was under way when the key was read.
+ *
+ * @param known the hold that was matched before; its value is not compared again, since that is costly
+ */
 export function findTracedHold(
   { latest, recent }: KeyHolds,
   compared: Compared,
@@ -73,7 +84,12 @@ export function findTracedHold(
   );
 }
 
-/** An attempt also looks like an acquire if the model did not know that the key was there. @param isUnique no other hold has its value */
+/**
+ * Whether the command that began a traced hold certainly acquired the lock. A refused attempt looks the same if the
+ * trace did not know that the key existed.
+ *
+ * @param isUnique no other hold has the same value
+ */
 export function isCertainAcquire(
   { wasFree, acquirer }: TracedHold,
   { completeFrom }: TracedKeyView,
@@ -83,7 +99,11 @@ export function isCertainAcquire(
   return acquirer !== null && (wasFree || isUnique || (record.isStartExact && startedAfter >= completeFrom));
 }
 
-/** @param isAcquired see `isCertainAcquire` */
+/**
+ * Finds the renewal or acquire whose connection is taken as the holder's; null if the trace shows none.
+ *
+ * @param isAcquired the result of `isCertainAcquire`
+ */
 export function findWriter({ acquirer, renewer }: TracedHold, compared: Compared, isAcquired: boolean): Writer | null {
   if (renewer?.kind === "renewal" && hasValue(renewer.values, compared)) return renewer;
   if (renewer?.kind === "plain_renewal") return renewer;

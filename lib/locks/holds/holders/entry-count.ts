@@ -1,12 +1,15 @@
-/** A job may leave an inner level several times, so the lowest level of this time counts. */
+/** The resting level is the lowest one within this time, because a job may leave an inner level several times. */
 const RECENT_MS = 5000;
-/** A count that has not changed for this time rests at any level. */
+/** A count that has not changed for this long is at rest, whatever its level. */
 const STILL_MS = 60_000;
 const LOWS_MAX = 32;
-/** So many unlocks that leave the lock held are more than one nested call. */
+/** The number of unlocks that leave the lock held from which the count is cycling. Fewer may be one nested call. */
 const UNLOCKS_MIN = 3;
 
-/** Follows the count of a reentrant lock, relative to its value when this began. Times are monotonic milliseconds. */
+/**
+ * Follows the count of a reentrant lock. Its *level* is the count relative to when the trace began to follow it. Times
+ * are monotonic milliseconds.
+ */
 export class EntryCount {
   changedAt = Number.NEGATIVE_INFINITY;
   #level = 0;
@@ -27,7 +30,7 @@ export class EntryCount {
     this.changedAt = at;
   }
 
-  /** Its holder has locked and unlocked again and again, and the count never returned to zero. */
+  /** Whether the holder has locked and unlocked repeatedly without the count returning to zero. */
   get isCycling(): boolean {
     return this.#unlocks >= UNLOCKS_MIN && this.#lows.length > 0;
   }

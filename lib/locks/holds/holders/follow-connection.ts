@@ -1,4 +1,5 @@
-// What a server's list of clients says about the owner of a hold. Times are monotonic milliseconds.
+// Decides from a server's `CLIENT LIST` whether a holder's connection is still open, and if not, why it closed. Times
+// are monotonic milliseconds.
 
 import { append, type CloseCause, hostOf, type RecordedConnection } from "@/lib/contract";
 import type { ClientList, ListedClient } from "@/lib/masters";
@@ -8,9 +9,12 @@ import type { ClientSnapshot } from "../../observe/traces/server-trace";
 const SECOND_MS = 1000;
 /** A connection is in use if it has sent a command within this time. No common pool closes one that was idle for less. */
 const IN_USE_MS = 8000;
-/** The same for a host's last connection. A client with a single one keeps it, and pools wait longer before they close all. */
+/**
+ * Replaces `IN_USE_MS` for a host's last connection. A client with a single connection keeps it, and pools wait longer
+ * before they close all of theirs.
+ */
 const LAST_IN_USE_MS = 30_000;
-/** A later connection from the same host says nothing about a close. */
+/** A new connection from the same host counts as a reconnect only within this time of the close. */
 const RECONNECT_MS_MAX = 60_000;
 
 /** What traces have shown about the holder of a lock. */
@@ -19,13 +23,17 @@ export interface Owner {
   readonly keepsConnections: "yes" | "no" | "unknown";
   /** Its connections, each with a time at which it was the owner's. */
   listConnections(): readonly (readonly [address: string, at: number])[];
-  /** When any connection last sent a command other than `PING`. */
+  /** When the connection with this address, whoever owns it, last sent a command other than `PING`. */
   findUsedAt(address: string): number;
 }
 
+/** A connection, and the time at which the holder used it. */
 type Use = Pick<RecordedConnection, "address" | "id" | "usedAt">;
 
-/** Ports are reused, so a connection that is younger than the command is another one. */
+/**
+ * Finds a connection in the client list. Ports are reused, so without an ID, a listed connection that was opened after
+ * `usedAt` does not match.
+ */
 function findClient(
   { address, id, usedAt }: Use,
   { clients, sentAt }: Pick<ClientSnapshot, "clients" | "sentAt">,
@@ -35,7 +43,12 @@ function findClient(
   return isSame ? client : undefined;
 }
 
-/** The connection is open while any of its owner's is, and then has that one's address. @returns the same object if nothing has changed */
+/**
+ * Updates a hold's connection from a new client list. It counts as open while any connection of its owner is, and then
+ * takes that connection's address.
+ *
+ * @returns the same object if nothing has changed
+ */
 export function followConnection(
   connection: RecordedConnection,
   snapshot: ClientSnapshot,
@@ -66,7 +79,11 @@ export function followConnection(
   return close(connection, others, snapshot, owner);
 }
 
-/** @param others the owner's other connections, of which none is open */
+/**
+ * Marks a connection as closed, and decides the cause.
+ *
+ * @param others the owner's other connections, of which none is open
+ */
 function close(
   connection: RecordedConnection,
   others: readonly Use[],
@@ -110,7 +127,11 @@ function close(
   return closed("unexpected", { othersFromHost });
 }
 
-/** @param since the close was not earlier */
+/**
+ * Sets `reconnectedAfterMs` on a closed connection if its host has opened a new one.
+ *
+ * @param since the earliest time at which the connection may have closed
+ */
 function addReconnect(connection: RecordedConnection, since: number, snapshot: ClientSnapshot): RecordedConnection {
   const { status, address, closedAt, reconnectedAfterMs } = connection;
   const { clients, sentAt } = snapshot;
@@ -121,7 +142,7 @@ function addReconnect(connection: RecordedConnection, since: number, snapshot: C
   return { ...connection, reconnectedAfterMs: Math.max(0, Math.round(sentAt - (closedAt ?? sentAt))) };
 }
 
-/** It was the only connection with its name on its host, and another one now has that name. */
+/** Whether this was the only connection with its name on its host, and another one now has that name. */
 function isReplaced({ address, name }: RecordedConnection, { clients, previous }: ClientSnapshot): boolean {
   if (name === null || previous === null) return false;
   const origin = `${hostOf(address)} ${name}`;
@@ -133,7 +154,10 @@ interface Listed {
   readonly ageMs: number;
 }
 
-/** A deployment closes the connections of thousands of locks at once, so each list is indexed once. */
+/**
+ * The connections of each client list, by the `origin` of `listFrom`. A deployment closes the connections of thousands
+ * of locks at once, so each list is indexed once.
+ */
 const indexes = new WeakMap<ClientList, Map<string, Listed[]>>();
 
 /** @param origin a host, optionally followed by a space and a connection name */

@@ -13,8 +13,9 @@ export class HoldConnections {
   readonly #setup: HoldersSetup;
   readonly #matches: Matches;
   readonly #owners: Owners;
-  /** The names of the locks whose holds have a connection, and of those to compare with the trace again. */
+  /** The names of the locks whose current holds have a connection. */
   readonly #connected = new Set<string>();
+  /** The names of the locks that `compareWritten` must compare with the trace. */
   #written = new Set<string>();
   #traceEndedAt = Number.NEGATIVE_INFINITY;
 
@@ -28,7 +29,7 @@ export class HoldConnections {
     return this.#connected.size === 0;
   }
 
-  /** A connection was named that no list of clients has shown yet. */
+  /** Whether a hold has been given a connection that has not been looked up in a client list yet. */
   get hasNew(): boolean {
     return this.#owners.hasNewConnection;
   }
@@ -37,7 +38,7 @@ export class HoldConnections {
     this.#written.add(resource);
   }
 
-  /** Names the connections of a lock's current hold, from the trace. @returns whether they have changed */
+  /** Sets the connections of a lock's current hold from the trace. @returns whether they have changed */
   attribute(resource: string): boolean {
     const { holds, traces } = this.#setup;
     if (!traces.isRunning && !holds.findCurrent(resource)?.connections.length) return false;
@@ -67,7 +68,7 @@ export class HoldConnections {
     }
   }
 
-  /** Call it after the clients were listed. */
+  /** Updates the connections of all holds from the latest client lists. Call it after the clients were listed. */
   async followAll(): Promise<void> {
     this.#owners.hasNewConnection = false;
     await this.#setup.scheduler.forEach("background", this.#connected, (resource) => {
@@ -94,6 +95,7 @@ export class HoldConnections {
     return true;
   }
 
+  /** Finds the holder's connection on one node; undefined if it is unknown. */
   #attributeKey(slot: Slot, node: string, owned: OwnedKey): RecordedConnection | undefined {
     const { clock, holds, traces, onContradiction } = this.#setup;
     const { hold, key, known } = owned;

@@ -4,7 +4,11 @@ import { fingerprintOf } from "@/lib/engine/redis";
 const ENGINE_CLIENT = /^[0-9a-f]{12}$/;
 const REDISSON_CLIENT = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
-/** @param text a full token or client ID, as an application logs it */
+/**
+ * Derives the fingerprints and IDs by which a search finds the holds of a token or client.
+ *
+ * @param text a full token or client ID, as an application logs it
+ */
 export function deriveHolderMarks(text: string): HolderMarks {
   const token = unwrapToken(text);
   const id = token.toLowerCase();

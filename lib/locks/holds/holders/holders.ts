@@ -57,7 +57,10 @@ export class Holders implements TraceView {
     this.#byKey.delete(keyId);
   }
 
-  /** Records what had to wait for the mirror, or for the traces of other nodes. Call it in each turn of the loop. */
+  /**
+   * Records the writes, late releases and unread holds that had to wait for the mirror, or for the traces of other
+   * nodes. Call it in each turn of the loop.
+   */
   settle(now: number): void {
     this.connections.compareWritten();
     for (const release of this.#lateReleases.takeFirst(now - TRACE_LAG_MS, this.#setup.traces.all))
@@ -65,7 +68,7 @@ export class Holders implements TraceView {
     this.#unread.settle(now);
   }
 
-  /** Call it about once a second. */
+  /** Samples the waiters, and forgets old traced holds. Call it about once a second. */
   sample(now: number): void {
     for (const key of this.#byKey.values()) key.forgetOld(now);
     this.waiters.sample(now);
@@ -80,6 +83,7 @@ export class Holders implements TraceView {
     return this.#matches.compare(resource, states);
   }
 
+  /** Sets the connections of a lock's current hold from the trace, and resumes sampling its stored waiters. */
   attribute(resource: string): void {
     this.waiters.resumeStored(resource);
     this.connections.attribute(resource);
@@ -92,6 +96,7 @@ export class Holders implements TraceView {
     return end === null && count?.isCycling ? count : null;
   }
 
+  /** When the count of a reentrant lock last changed; undefined unless a trace shows the count cycling. */
   findCountChange(resource: string): number | undefined {
     const { traces, holds } = this.#setup;
     if (!traces.isRunning) return undefined;

@@ -12,7 +12,9 @@ import { createTracedHold, isFromHostOf, type TracedEnd, type TracedHold } from 
 import { type UnreleasedHold, UnreleasedHolds } from "./unreleased-holds";
 
 const RENEWERS_MAX = 32;
-/** A reading is matched with its hold within this time, and among so many holds. */
+/**
+ * An ended hold is kept for this long, and at most `RECENT_MAX` holds are, so that a reading can be matched with them.
+ */
 const RECENT_MS = 5000;
 const RECENT_MAX = 64;
 /** A TTL that a client computes from a deadline differs from the first one by less than this. */
@@ -20,14 +22,17 @@ const SAME_DEADLINE_MS = 500;
 
 export type Deletion = EventOf<"deleted">;
 
-/** What the events of one command mean beyond their key. */
+/** A result of one command that `Holders` must handle: a hold ended, or a late release arrived. */
 export type Outcome =
   | { readonly kind: "ended"; readonly hold: TracedHold; readonly end: TracedEnd; readonly deletion: Deletion | null }
-  /** The first release of a hold whose key had gone. `token` is null for a plain `DEL`, which may be another client's. */
+  /**
+   * The first release that was sent for a hold after its key was gone. `token` is null for a plain `DEL`, which may be
+   * another client's.
+   */
   | ({ readonly kind: "released_late"; readonly token: string | null } & UnreleasedHold);
 
 export class KeyHolds {
-  /** It may have ended. */
+  /** The latest hold of the key, which may have ended. */
   latest: TracedHold | undefined;
   /** Oldest first. */
   readonly recent: TracedHold[] = [];
@@ -184,20 +189,23 @@ export class KeyHolds {
     }
     const mayBeOwn = latest?.end === null && (latest.acquirer === null || isFromHostOf(latest, address));
     const found = mayBeOwn ? undefined : this.#unreleased.takeByHost(address, at);
-    // On one host, it cannot be told from a second delete by the successor.
+    // If the next holder is on the same host, a late `DEL` cannot be told from a second `DEL` by that holder.
     if (found?.isFollowedElsewhere || found?.hold.end?.cause === "deleted_by_earlier_holder")
       outcomes.push({ kind: "released_late", token: null, ...found });
   }
 }
 
-/** @param outcomes of the same command so far */
+/** @param outcomes the earlier outcomes of the same command */
 function findDeletionCause({ isByConsole }: Deletion, outcomes: readonly Outcome[]): TracedEnd["cause"] {
   if (isByConsole) return "unknown";
   const isLate = outcomes.some((outcome) => outcome.kind === "released_late" && outcome.token === null);
   return isLate ? "deleted_by_earlier_holder" : "deleted";
 }
 
-/** Near an expiry, only the value shows which of two attempts has won. */
+/**
+ * Forgets the acquirer if a rival connection tried with the same value. Near an expiry, only the value shows which of
+ * two attempts has won.
+ */
 function doubtAcquirer(hold: TracedHold, rival: EventOf<"raced">): void {
   const { address, values = [] } = hold.acquirer ?? {};
   if (rival.address !== address && rival.values.some((value) => values.includes(value))) hold.acquirer = null;

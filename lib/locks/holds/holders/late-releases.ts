@@ -17,7 +17,9 @@ interface LateRelease extends Pick<UnreleasedHold, "hold" | "successor"> {
   readonly at: number;
 }
 
-/** Releases of locks that were no longer held, until the traces of the other masters have caught up. */
+/**
+ * Queues late releases, which were sent after the lock was lost, until the traces of the other masters have caught up.
+ */
 export class LateReleases {
   #waiting: LateRelease[] = [];
 
@@ -25,7 +27,10 @@ export class LateReleases {
     pushBounded(this.#waiting, release, WAITING_MAX, "late_releases");
   }
 
-  /** Libraries retry a failed release for seconds, so only a token's first one on any master shows when its work ended. */
+  /**
+   * Removes the releases up to `until`, and returns those that are certainly their token's first on any master.
+   * Libraries retry a failed release for seconds, so only the first shows when the work ended.
+   */
   takeFirst(until: number, traces: readonly ServerTraceView[]): LateRelease[] {
     const due = this.#waiting.filter(({ at }) => at <= until);
     if (due.length > 0) this.#waiting = this.#waiting.filter(({ at }) => at > until);
@@ -33,6 +38,7 @@ export class LateReleases {
   }
 }
 
+/** Whether a server's trace shows that the server received no earlier release of the same token. */
 function rulesOutEarlier(
   { keys, server, tracedUntil }: ServerTraceView,
   { resource, token, hold: { seenFrom: acquiredAt }, at }: LateRelease,
@@ -42,9 +48,10 @@ function rulesOutEarlier(
   return (key ?? keys).completeFrom <= acquiredAt && (key?.findFirstRelease(token ?? "") ?? at) >= at;
 }
 
+/** Adds a late release to its recorded hold, if it has one. */
 export function recordLateRelease(setup: HoldersSetup, release: LateRelease, now: number): void {
   const { hold, at, token } = release;
-  // Its holder did not delete the key, so only a last TTL can have counted as its release.
+  // The holder did not delete the key, so the hold can count as released only through a last TTL (`isLastTtl`).
   const followsLastTtl = hold.end !== null && decideTracedEnd(hold.end) === "released";
   if (hold.recorded === undefined || !mayBeReleasedLate(hold.recorded.hold, followsLastTtl)) return;
   recordSuccessor(setup, release, hold.recorded);
@@ -55,7 +62,10 @@ export function recordLateRelease(setup: HoldersSetup, release: LateRelease, now
   );
 }
 
-/** An overlap needs both holds in the record, and the second may have been too short for a reading. */
+/**
+ * Records the hold that followed `first`, unless a later one is recorded already. An overlap needs both holds in the
+ * record, and the second may have been too short for a reading.
+ */
 function recordSuccessor({ holds, layouts }: HoldersSetup, { resource, successor }: LateRelease, first: Slot): void {
   const [value] = successor?.acquirer?.values ?? [];
   if (!successor?.end || value === undefined || first.hold.quorum > 1) return;

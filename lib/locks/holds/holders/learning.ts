@@ -1,4 +1,5 @@
-// What the releases in a trace show about their families. Times are monotonic milliseconds.
+// Learns from traced releases how a family's holders behave, and whether its keys are locks. Times are monotonic
+// milliseconds.
 
 import { PURPOSES, type Purpose } from "@/lib/contract";
 import { confirmKey, isLockLibraryToken, type Layouts, NO_FORM } from "@/lib/masters/layouts";

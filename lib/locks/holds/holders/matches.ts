@@ -1,4 +1,5 @@
-// Which traced hold each recorded hold is, and what follows from that for a new reading. Times are monotonic milliseconds.
+// Pairs each recorded hold with its traced hold on each node, and uses the pairs to tell whether a new reading shows
+// the same hold. Times are monotonic milliseconds.
 
 import type { TracedChange } from "../../observe/context";
 import type { KeyState, NodeKeyState } from "../../observe/mirror/key-state";
@@ -32,7 +33,11 @@ export class Matches {
     this.#byKey = byKey;
   }
 
-  /** Links two holds, and gives the recorded one the traced start and end. @param isAcquired its acquire is certain */
+  /**
+   * Links a traced hold to a recorded one, and gives the recorded one the traced start and end.
+   *
+   * @param isAcquired the result of `isCertainAcquire`
+   */
   add(slot: Slot, node: string, traced: TracedHold, isAcquired: boolean): void {
     const { holds, clock } = this.#setup;
     const isFirst = !slot.traced?.has(node);
@@ -41,10 +46,11 @@ export class Matches {
     this.recordEnd(node, traced);
   }
 
+  /** Passes the end of a traced hold to the recorded hold that it is linked to. */
   recordEnd(node: string, traced: TracedHold): void {
     const { holds, clock } = this.#setup;
     const { end, recorded } = traced;
-    // Where tracking took a later hold for this one, the record lasts as long as that.
+    // If the mirror took a later hold for this one, the recorded hold is linked to the later one, and ends with it.
     if (end === null || recorded?.traced?.get(node) !== traced) return;
     holds.noteTraced(recorded, { kind: "traced_end", end: { node, ...end } }, clock.now());
   }
@@ -66,9 +72,9 @@ export class Matches {
   }
 
   /**
-   * What unbroken traces show about a current hold, up to a new reading.
+   * Whether unbroken traces show that a lock's current hold was kept or has ended, up to the reading in `states`.
    *
-   * @returns null if they do not tell; "behind" if they will in a moment
+   * @returns null if the traces do not tell; "behind" if they have not reached the reading yet
    */
   compare(resource: string, states: readonly NodeKeyState[]): TracedChange | "behind" | null {
     const { holds, traces } = this.#setup;
@@ -101,7 +107,10 @@ export class Matches {
     return counts.ended > 0 && counts.ended === counts.keys ? { fate: "ended", isByOthers: false } : null;
   }
 
-  /** Whether the key was deleted before it got its new value. Another random ID needs no trace. */
+  /**
+   * As `compare`, for a key with a new value: the hold has ended if the key was deleted in between. A value with
+   * another random ID is skipped, since it shows a new hold without a trace.
+   */
   #compareNewValue(slot: Slot, states: readonly NodeKeyState[]): TracedChange | "behind" | null {
     const { record, keys } = slot.hold;
     const findings = states.flatMap(({ node, key, silent }) => {
@@ -118,6 +127,7 @@ export class Matches {
     return { fate: "kept", isByOthers: false, isCounted: findings.every((each) => each === "counted") };
   }
 
+  /** Whether the assessment may wait any longer for a trace that lags. The first call starts the wait. */
   #mayWait(slot: Slot): boolean {
     const now = this.#setup.clock.now();
     slot.awaitsTraceSince ??= now;

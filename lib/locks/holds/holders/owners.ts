@@ -1,4 +1,5 @@
-// Names the connection of each hold's owner, and follows it in the servers' lists of clients. Times are monotonic milliseconds.
+// Finds the connection of each hold's owner in the trace, and follows it in the servers' client lists. Times are
+// monotonic milliseconds.
 
 import { PURPOSES, type RecordedConnection } from "@/lib/contract";
 import type { KeyFate } from "../../observe/mirror/continuity";
@@ -22,7 +23,7 @@ export interface OwnedKey {
 }
 
 export class Owners {
-  /** A connection was named that no list of clients has shown yet. */
+  /** Whether a hold has been given a connection that has not been looked up in a client list yet. */
   hasNewConnection = false;
   readonly #setup: HoldersSetup;
 
@@ -30,7 +31,12 @@ export class Owners {
     this.#setup = setup;
   }
 
-  /** @param isAcquired see `isCertainAcquire` @returns null if the trace names no writer */
+  /**
+   * Finds the holder's connection on one node from the writer of a traced hold.
+   *
+   * @param isAcquired the result of `isCertainAcquire`
+   * @returns null if the trace shows no writer; undefined if the writer's address identifies no connection
+   */
   name(
     { hold: { record }, key, known }: OwnedKey,
     { trace, key: traced }: FollowedKey,
@@ -71,7 +77,10 @@ export class Owners {
     };
   }
 
-  /** A hold keeps its connection through a time without a trace only if it is probably still the same hold. */
+  /**
+   * The connection that a hold keeps where no trace names one: the known one if this is probably still the same hold,
+   * and otherwise undefined.
+   */
   keepUntraced({ hold, key, known }: OwnedKey): RecordedConnection | undefined {
     if (known === undefined) return undefined;
     const fate = this.#findFateSinceUse(hold, key, known);
@@ -80,7 +89,8 @@ export class Owners {
 
   /** What is known to have become of a key since its connection last used it. */
   #findFateSinceUse({ record, watched }: HoldState, key: KeyState, known: RecordedConnection): KeyFate {
-    // A command continues from a running console, whose trace has stored every change of holder but that of the last seconds.
+    // A CLI command continues from a running console, whose trace has stored every change of holder except those of the
+    // last seconds.
     const isDistinct =
       this.#setup.holds.values.find(key) !== "constant" || (key.remainingMs !== null && record.renewals === 0);
     if (this.#setup.isCliCommand && watched !== null && isDistinct) return "kept";

@@ -31,6 +31,11 @@ export function selectTracedKeys(known: KnownLocks, nodeIndex: number): Omit<Key
   };
 }
 
+/**
+ * Whether a command takes a key that may be a lock.
+ *
+ * @param hasRoom the trace can also follow keys whose name and value do not suggest a lock
+ */
 function mayAcquire({ mirror, layouts, holds }: KnownLocks, resource: string, use: KeyUse, hasRoom: boolean): boolean {
   const write = use.effects.find(({ kind }) => kind === "create" || kind === "write" || kind === "join");
   if (write === undefined || isBeyondNames(resource)) return false;

@@ -8,7 +8,7 @@ import type { LockRules } from "../../recognize/rules";
 import type { Holds } from "../holds";
 import type { KeyHolds } from "./key-holds";
 
-/** What the classes of this folder read, and whom they tell. `loop/wiring.ts` provides it. */
+/** The dependencies and callbacks of the classes in this folder. `loop/wiring.ts` provides them. */
 export interface HoldersSetup {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -16,16 +16,17 @@ export interface HoldersSetup {
   readonly rules: LockRules | undefined;
   readonly holds: Holds;
   readonly traces: TracesView;
-  /** This process continues from what a running console has stored. */
+  /** This process is a CLI command, which continues from what a running console has stored. */
   readonly isCliCommand: boolean;
   isTraceContinuous(): boolean;
+  /** Whether this ID belongs to a known client of the engine. */
   isClient(clientId: string): boolean;
   reassess(resource: string): void;
-  /** A reading shows another expiry than the traced commands imply. */
+  /** Called when a reading shows another expiry than the traced commands imply. */
   onContradiction(node: string, resource: string, reading: KeyState): void;
-  /** A trace has confirmed this name or its family. */
+  /** Called when a trace has confirmed this name or its family as a lock. */
   onConfirmed(resource: string, proof: "releases" | "contention"): void;
-  /** A trace has shown a hold that no reading has. @param purpose if the trace shows it */
+  /** Called for a hold that a trace saw and no reading did. @param purpose set if the trace shows it */
   onUnread(hold: InferredHold, purpose?: Purpose): void;
 }
 

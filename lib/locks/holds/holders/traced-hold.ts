@@ -7,7 +7,10 @@ import type { EntryCount } from "./entry-count";
 
 /** A connection that acquired or renewed the key. Values are as MONITOR prints them. */
 export interface Writer {
-  /** A `ttl_change` names no token, and may come from anyone. It is a `plain_renewal` once its connection repeats it. */
+  /**
+   * A `renewal` compares the token. A `ttl_change` names no token, and may come from anyone; it is a `plain_renewal`
+   * once its connection repeats it.
+   */
   readonly kind: "acquire" | "renewal" | "plain_renewal" | "ttl_change";
   readonly address: string;
   readonly at: number;
@@ -17,17 +20,17 @@ export interface Writer {
   isRecorded: boolean;
 }
 
-/** How the key of a traced hold went. `decideTracedEnd` says what that means. */
+/** How the key of a traced hold disappeared. `decideTracedEnd` decides whether that was a release. */
 export interface TracedEnd {
   /** `unknown`: it was overwritten, or removed by a console. */
   readonly cause: "deleted" | "deleted_by_earlier_holder" | "expired" | "unknown";
   readonly at: number;
-  /** As in its hold. */
+  /** The hold's `lastTtlAt` when it ended. */
   readonly lastTtlAt: number | null;
 }
 
 export interface TracedHold {
-  /** Its acquire, or else the first command on its key that the trace saw. */
+  /** The time of the acquire, or else of the first command on the key that the trace saw. */
   readonly seenFrom: number;
   /** The values that its key had, as far as commands have shown them. */
   values: readonly string[];
@@ -35,6 +38,7 @@ export interface TracedHold {
   isAcquired: boolean;
   /** The key is known to have been free before, so that the acquire cannot have been a refused attempt. */
   wasFree: boolean;
+  /** The acquire would have written nothing if the key had existed, as with `SET NX`. */
   wasOnlyIfAbsent: boolean;
   /** Another client was refused while it lasted. */
   wasContended: boolean;
@@ -45,8 +49,9 @@ export interface TracedHold {
   renewer: Writer | null;
   /** The connections that have renewed it, with the time of the last renewal by each. */
   renewers: Map<string, number> | null;
+  /** The holder's thread, if the token names one, as Redisson's do. */
   thread: Thread | null;
-  /** Null until its holder enters it a second time. */
+  /** The count of a reentrant lock; null until the holder enters the lock a second time. */
   count: EntryCount | null;
   /** When a refused client last extended its TTL, if its holder has not renewed it since. */
   keptAliveAt: number | null;

@@ -14,8 +14,9 @@ const HOSTS_MAX = 5;
 export class TracedWaiters {
   readonly #setup: HoldersSetup;
   readonly #byKey: HoldsByKey;
-  /** The names of the locks with refused clients, and of those with refused threads. */
+  /** The names of the locks with refused clients. */
   readonly #refusing = new Set<string>();
+  /** The names of the locks with refused threads. */
   readonly #awaitedByThreads = new Set<string>();
 
   constructor(setup: HoldersSetup, byKey: HoldsByKey) {
@@ -35,7 +36,10 @@ export class TracedWaiters {
     this.#awaitedByThreads.add(resource);
   }
 
-  /** Samples the waiters that a stored hold has. A CLI command sees none itself, and so keeps the stored ones. */
+  /**
+   * Resumes sampling a lock whose stored hold has waiters. A CLI command sees no waiters itself, and so keeps the
+   * stored ones.
+   */
   resumeStored(resource: string): void {
     const { holds, isCliCommand } = this.#setup;
     if (holds.findCurrent(resource)?.refusals?.waiting && !isCliCommand) this.#refusing.add(resource);
@@ -76,7 +80,10 @@ export class TracedWaiters {
     return this.#setup.traces.all.flatMap(({ keys }) => keys?.find(resource) ?? []);
   }
 
-  /** Null if there is nothing new. A client tries every master, so only the one with the most refusals counts. */
+  /**
+   * Summarizes a hold's current waiters and its refusals since the last call; null if there is nothing new. A client
+   * tries every master, so only the master with the most refusals counts.
+   */
   #takeRefusals(
     { record: hold, valueSince }: HoldState,
     now: number,

@@ -1,4 +1,5 @@
-// Counts each traced hold once: by the record if a reading has shown it, and here otherwise. Times are monotonic milliseconds.
+// Reports *unread holds*: those that a trace saw and no reading did. The record already counts the others, so each hold
+// counts once. Times are monotonic milliseconds.
 
 import { pushBounded } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
@@ -11,7 +12,7 @@ import type { TracedEnd, TracedHold } from "./traced-hold";
 
 /** Every reading of a hold has been judged this long after its end. */
 const SETTLE_MS = 1500;
-/** A key that lasts longer and then expires would have been read if it were a lock. */
+/** An unreleased key that lasted longer than this is not counted: had it been a lock, it would have been read. */
 const EXPIRED_MS_MAX = 3000;
 const WAITING_MAX = 100_000;
 const VOTES_MAX = 20_000;
@@ -47,7 +48,7 @@ export class UnreadHolds {
       pushBounded(this.#waiting, ended, WAITING_MAX, "short_holds");
   }
 
-  /** @param now infinite for all of them */
+  /** Reports the unread holds that ended at least `SETTLE_MS` ago. @param now infinite to settle all of them */
   settle(now: number): void {
     const { traces, holds, onUnread } = this.#setup;
     const waiting = this.#waiting.findIndex(({ end }) => now - end.at < SETTLE_MS);
@@ -55,7 +56,7 @@ export class UnreadHolds {
     const quorum = due.length === 0 ? 1 : quorumOf(new Set(traces.all.map(({ node }) => node)).size);
     for (const ended of due) {
       const { resource, hold, end } = ended;
-      // Otherwise the estimate from tracking has it.
+      // Without an unbroken trace, `ShortHolds` estimates the hold from tracking messages.
       if (!traces.isUnbroken(resource, end.at)) continue;
       const isRecorded = this.#isRecorded(ended);
       const isOnOneServer = quorum === 1 || holds.familyRecords.find(resource)?.isOnOneServer;
@@ -65,6 +66,7 @@ export class UnreadHolds {
     }
   }
 
+  /** Whether the record counts this traced hold. Links the two holds if they are not linked yet. */
   #isRecorded({ resource, node, hold, end }: Ended): boolean {
     const { holds } = this.#setup;
     // A recorded hold has no match if the trace lagged, or if its layout keeps the token in another form.
@@ -77,7 +79,10 @@ export class UnreadHolds {
     return slot.hold.record.kind === "hold" && (slot.hold.isConfirmed || Boolean(slot.hold.findHolder?.()));
   }
 
-  /** Whether this node makes a quorum of a hold that no reading has shown. A failed attempt also writes to some nodes. */
+  /**
+   * Adds a node's vote, and returns whether it completes the quorum of a hold that no reading has shown. A quorum is
+   * needed because a failed attempt also writes to some nodes.
+   */
   #completesQuorum({ resource, node, hold }: Ended, isRecorded: boolean, quorum: number): boolean {
     // Redisson has another client ID for each master.
     const key = `${hold.thread?.id.split(":")[1] ?? hold.acquirer?.values[0]} ${resource}`;

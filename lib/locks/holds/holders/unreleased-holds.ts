@@ -1,4 +1,5 @@
-// Pairs the holds of one key that ended without their holders with the releases that those send later. Times are monotonic milliseconds.
+// Remembers the holds of one key that ended without a release by their holder, and pairs each with the release that the
+// holder sends later. Times are monotonic milliseconds.
 
 import { LATE_RELEASE_MS } from "../../observe/traces/server-keys";
 import { isFromHostOf, type TracedHold } from "./traced-hold";
@@ -11,7 +12,7 @@ export interface UnreleasedHold {
   successor: TracedHold | null;
   /** Another host has acquired the lock since. */
   isFollowedElsewhere: boolean;
-  /** Its value was used again, so that a release with it names nobody. */
+  /** The hold's value was used again, so a release with that value does not identify the hold. */
   isValueShared: boolean;
 }
 
@@ -31,7 +32,10 @@ export class UnreleasedHolds {
     }
   }
 
-  /** A host that tries to acquire with a token again has finished its earlier hold. With a value such as `1`, it may be another thread. */
+  /**
+   * Notes an attempt to acquire. A host that tries again with the same token has finished its earlier hold, which is
+   * then forgotten. With a constant value such as `1`, the attempt may be another thread's.
+   */
   noteAttempt(values: readonly string[], address: string, isConstant: (value: string) => boolean): void {
     const same = this.#entries.filter(({ hold }) => values.some((value) => hold.values.includes(value)));
     if (same.length === 0) return;
@@ -47,7 +51,10 @@ export class UnreleasedHolds {
     );
   }
 
-  /** For a `DEL` that names no owner, and does not come from the current holder's host. It refutes no last TTL. */
+  /**
+   * Takes the latest hold of this host, for a `DEL` that names no owner and does not come from the current holder's
+   * host. Holds with a `lastTtlAt` are skipped: such a `DEL` does not disprove their release.
+   */
   takeByHost(address: string, at: number): UnreleasedHold | undefined {
     return this.#take(({ hold }) => hold.lastTtlAt === null && isFromHostOf(hold, address), at);
   }

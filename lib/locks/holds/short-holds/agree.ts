@@ -9,7 +9,12 @@ export interface NodeSpan extends Span {
   readonly node: number;
 }
 
-/** Finds the holds that a quorum of nodes had: a failed attempt also writes to some. @returns them oldest first, and the spans left over */
+/**
+ * Finds the holds that a quorum of nodes had, by grouping spans with a similar start and length. A quorum is needed
+ * because a failed attempt also writes to some nodes.
+ *
+ * @returns the holds, oldest first, and the spans left over
+ */
 export function agree(spans: readonly NodeSpan[], quorum: number): { holds: Span[]; rest: NodeSpan[] } {
   const open: (NodeSpan | null)[] = spans.toSorted((a, b) => a.startedAt - b.startedAt);
   const holds: Span[] = [];
@@ -35,7 +40,7 @@ export function agree(spans: readonly NodeSpan[], quorum: number): { holds: Span
   return { holds, rest };
 }
 
-/** @param spans at least one */
+/** The span of median length. @param spans at least one */
 export function findMedian(spans: readonly Span[]): Span {
   return spans.toSorted((a, b) => measure(a) - measure(b))[spans.length >> 1] as Span;
 }

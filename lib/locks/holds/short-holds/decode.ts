@@ -1,19 +1,28 @@
-// A message says that a key changed, but not how, and a server merges a release with the next acquire if both fall into one cycle of its event
-// loop. So the holds are the hidden states of a Markov model, and this draws one sequence of them that agrees with the readings. Always taking the
-// likeliest one would miscount a lock whose handovers are often merged.
+// Infers the holds of one key on one node from the arrival times of its tracking messages.
+//
+// A message says that a key changed, but not how, and a server merges a release with the next acquire (a *handover*) if
+// both fall into one cycle of its event loop. So the holds are the hidden states of a Markov model, and `decode` draws
+// one sequence of them that agrees with the readings. Always taking the likeliest sequence would miscount a lock whose
+// handovers are often merged.
+//
+// A *cost* is a negative logarithm of odds. An *exception* is a message that departs from the family's usual number of
+// messages per hold: a merged handover, an early release, an extra write, or a message that belongs to no hold.
 
 import { INSTANT_MS, type Rhythm } from "./rhythm";
 import type { Stretch } from "./trail";
 
-/** Of a message that belongs to no hold, in addition to that of any exception. */
+/** The cost of a message that belongs to no hold, in addition to the cost of an exception. */
 const STRAY_COST = 10;
 
-/** Monotonic milliseconds. The start is negative infinity if it is unknown. */
+/**
+ * The start and end of an inferred hold, in monotonic milliseconds. The start is negative infinity if it is unknown.
+ */
 export interface Span {
   readonly startedAt: number;
   readonly endedAt: number;
 }
 
+/** The holds that ended. `phase` and `startedAt` describe the hold that is under way after the last message. */
 interface Decoded extends Pick<Stretch, "phase" | "startedAt"> {
   readonly spans: readonly Span[];
   readonly exceptions: number;
@@ -23,6 +32,7 @@ interface Decoded extends Pick<Stretch, "phase" | "startedAt"> {
 interface Path extends Pick<Stretch, "phase" | "startedAt"> {
   readonly cost: number;
   readonly exceptions: number;
+  /** The latest hold that has ended, linked to the ones before it. */
   readonly last: (Span & { readonly before: Path["last"] }) | null;
 }
 
@@ -67,7 +77,7 @@ export function decode(stretch: Stretch, rhythm: Rhythm, seed: number): Decoded 
   return { phase, startedAt, exceptions, spans: spans.reverse() };
 }
 
-/** One of two paths, in proportion to their likelihoods, with the likelihood of both. */
+/** Picks one of two paths pseudorandomly, in proportion to their likelihoods, and gives it the likelihood of both. */
 function choose(one: Path, other: Path, seed: number): Path {
   const [likelier, rarer] = one.cost <= other.cost ? [one, other] : [other, one];
   const odds = Math.exp(likelier.cost - rarer.cost);

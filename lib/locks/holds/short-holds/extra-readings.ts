@@ -1,13 +1,18 @@
 import type { Estimates } from "./family-estimates";
 
-/** All families share so many probes, and regain one in this time. */
+/** All families share a budget of this many probes, which regains one every `REGAIN_MS`. */
 const PROBES_MAX = 100;
 const REGAIN_MS = 10_000;
-/** After its first probes, the pauses of a family double up to the limit. */
+/**
+ * After this many probes of a family, the pause between them doubles each time, from `PAUSE_MS` up to `PAUSE_MS_MAX`.
+ */
 const FIRST_PROBES = 10;
 const PAUSE_MS = 10;
 const PAUSE_MS_MAX = 5 * 60_000;
-/** The busy locks of a family are read so often at first, and then for this time after a reading has contradicted the count. */
+/**
+ * A family's busy locks get this many early readings at first. Later they get them only for `SURPRISE_MS` after a
+ * reading has contradicted the message count.
+ */
 const FIRST_ANCHORS = 100;
 const SURPRISE_MS = 30_000;
 
@@ -15,7 +20,10 @@ const SURPRISE_MS = 30_000;
 export class ExtraReadings {
   #spentUntil = Number.NEGATIVE_INFINITY;
 
-  /** A probe reads a key as soon as it is written, to see whether it is a lock. */
+  /**
+   * Whether a probe is allowed now; if so, counts it. A probe reads a key as soon as it is written, to see whether it
+   * is a lock.
+   */
   admitProbe(family: Estimates, now: number): boolean {
     const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** Math.max(0, family.probes - FIRST_PROBES));
     if (now - family.probedAt < pauseMs || this.#spentUntil > now) return false;
@@ -25,7 +33,7 @@ export class ExtraReadings {
     return true;
   }
 
-  /** An anchor reads a busy lock in the next turn, to tell its acquires from its releases. */
+  /** Whether a busy lock may be read early, in the next turn, to tell its acquires from its releases. */
   admitAnchor(family: Estimates, now: number): boolean {
     family.anchors += 1;
     return family.anchors <= FIRST_ANCHORS || now - family.rhythm.surprisedAt < SURPRISE_MS;

@@ -5,25 +5,33 @@ import { RecentMap } from "../../common/recent-map";
 import type { FamilyRecord, FamilyRecords } from "../../recognize/family-records";
 import { Rhythm } from "./rhythm";
 
-/** Holds of all families that wait for a confirmation. */
+/** The limit on the holds, of all families together, that wait for their family to be confirmed. */
 const PENDING_MAX = 20_000;
 const PENDING_PER_FAMILY_MAX = 2000;
 
+/** The state that `ShortHolds` keeps for one family. */
 export interface Estimates {
   readonly rhythm: Rhythm;
   /** One of its keys seems to have come and gone. */
   isShortLived: boolean;
-  /** Its messages are ignored until then, because one of its keys held data. */
+  /** The family's messages are ignored until this time, because one of its keys held data. */
   ignoredUntil: number;
-  /** Readings that were made only to learn about it. */
+  /** The number of probes: readings made only to see whether the family's keys are locks. */
   probes: number;
   probedAt: number;
+  /** How often an early reading of a busy lock was requested with `admitAnchor`. */
   anchors: number;
-  /** So many more pairs of messages are followed by a reading, which shows whether they were the two writes of one acquire. */
+  /**
+   * How many more pairs of messages are followed by a reading, which shows whether the pair was the two writes of one
+   * acquire.
+   */
   pairsToVerify: number;
 }
 
-/** The holds of an unconfirmed family wait here, since a short lock is rarely read the first time. */
+/**
+ * Keeps the `Estimates` of each family. Also defers the holds of an unconfirmed family until it is confirmed, since a
+ * short lock is rarely read the first time.
+ */
 export class FamilyEstimates {
   readonly #records: FamilyRecords;
   readonly #estimates = new WeakMap<FamilyRecord, Estimates>();
@@ -47,7 +55,7 @@ export class FamilyEstimates {
     this.#pending.set(name, (this.#pending.get(name) ?? []).concat(holds).slice(-PENDING_PER_FAMILY_MAX));
   }
 
-  /** The deferred holds of those names in a name's family that are now confirmed. */
+  /** Removes and returns the deferred holds in this name's family whose own names are now confirmed. */
   takeDeferred(resource: string, isConfirmed: (resource: string) => boolean): readonly InferredHold[] {
     const name = this.#records.families.find(resource);
     const holds = this.#pending.get(name) ?? [];
@@ -58,7 +66,11 @@ export class FamilyEstimates {
     return holds.filter((hold) => isConfirmed(hold.resource));
   }
 
-  /** The deferred holds whose families have been confirmed. @param since those that ended before are dropped */
+  /**
+   * Removes and returns the deferred holds whose families have been confirmed.
+   *
+   * @param since holds that ended before this time are dropped
+   */
   takeConfirmed(since: number, isClient: (clientId: string) => boolean): InferredHold[] {
     return [...this.#pending.entries()].flatMap(([name, holds]) => {
       const family = this.#records.find(name);

@@ -1,32 +1,46 @@
 import type { Stretch } from "./trail";
 
-/** Messages per hold: `SET` and `DEL` make two, a separate `EXPIRE` three, and a reentry four. */
+/**
+ * The possible numbers of messages per hold: `SET` and `DEL` make two, a separate `EXPIRE` three, and a reentry four.
+ */
 const COUNTS = [2, 3, 4, 5, 6];
 /** Each comparison reduces the weight of the earlier ones by this factor. */
 const DECAY = 0.995;
-/** Readings hardly ever fall into a shorter interval. Most of them are the pause before a waiter's acquire. */
+/**
+ * An interval between two messages that is shorter than this is an *instant*. Readings hardly ever fall into one, and
+ * most instants are the pause before a waiter's acquire.
+ */
 export const INSTANT_MS = 1.5;
 const INSTANT_COST = 4;
-/** The share of exceptions is that of about so many holds. */
+/** The moving averages, such as the share of exceptions, cover about this many holds. */
 const LATEST_HOLDS = 20;
 /** The writes of one acquire follow each other within this time. */
 const ROUND_TRIP_MS = 4;
 const PRIOR_SAMPLES = 2;
 const SAMPLES_MAX = 500;
 
-/** What readings have shown about the messages of one family. */
+/**
+ * Learns from readings how the tracking messages of one family map to holds: how many messages a hold causes, and which
+ * intervals between messages are held or free. `decode.ts` uses the resulting costs, and defines *cost* and
+ * *exception*.
+ */
 export class Rhythm {
   messagesPerHold = 2;
-  /** When a reading last contradicted plain counting, monotonic milliseconds. */
+  /** When a reading last contradicted the prediction from `messagesPerHold`, in monotonic milliseconds. */
   surprisedAt = Number.NEGATIVE_INFINITY;
   #compared = 0;
   /** How often each of `COUNTS` predicted a reading wrongly. */
   readonly #errors = COUNTS.map(() => 0);
   #holds = 0;
   #exceptions = 0;
+  /** The share of recent readings that found the key. */
   #heldShare = 0.1;
+  /** The share of recent readings that contradicted the prediction from `messagesPerHold`. */
   #surpriseShare = 0;
-  /** By the length of the interval between two messages: what the readings within such intervals found. */
+  /**
+   * How many readings found the key held and free, by the length (`toBucket`) of the interval between two messages into
+   * which they fell.
+   */
   readonly #samples: { held: number; free: number }[] = [];
 
   learn({ phase, times, found }: Stretch): void {
@@ -51,7 +65,10 @@ export class Rhythm {
     }
   }
 
-  /** Learns from all messages between two quiet times. No reading may fall between them, but a quick second write suggests one hold. */
+  /**
+   * Learns from a burst: all messages between two quiet periods. Even if no reading falls among them, a quick second
+   * write suggests that they belong to one hold.
+   */
   learnBurst({ phase, times, found }: Stretch): void {
     if (phase !== 0 || times.length % 2 === 1 || times.length === 0 || found.includes(true)) return;
     const [first = 0, second = 0] = times;
@@ -59,7 +76,10 @@ export class Rhythm {
     if (COUNTS.includes(times.length, 1) && second - first < ROUND_TRIP_MS) this.compare(2, true);
   }
 
-  /** A key was missing, and is held or not after this many messages. */
+  /**
+   * Scores each of `COUNTS` against one observation, and updates `messagesPerHold`. The observation is that a key was
+   * missing, and is held or not after this many messages.
+   */
   compare(messages: number, isHeld: boolean): void {
     const errors = this.#errors;
     this.#compared = this.#compared * DECAY + 1;
@@ -80,17 +100,24 @@ export class Rhythm {
     this.#exceptions = this.#exceptions * weight + Math.min(holds, exceptions);
   }
 
-  /** Of a message that does not simply continue the count. Costs are negative logarithms of odds. */
+  /** The cost of an exception. */
   get exceptionCost(): number {
     return -Math.log(this.#exceptionShare);
   }
 
-  /** Without the bound, exceptions that were only drawn would make further ones likely. */
+  /**
+   * The estimated exceptions per hold, bounded by how often readings contradict the count. Without the bound,
+   * exceptions that `decode` only drew at random would make further ones likely.
+   */
   get #exceptionShare(): number {
     return Math.min((this.#exceptions + 0.2) / (this.#holds + 1), 4 * this.#surpriseShare + 1e-9);
   }
 
-  /** Of taking an interval between two messages for held rather than free. @param phase the messages of the hold before it */
+  /**
+   * The cost of taking an interval between two messages as held rather than free.
+   *
+   * @param phase how many messages the hold has had before the interval
+   */
   findHeldCost(lengthMs: number, phase: number): number {
     if (phase === 1 && this.messagesPerHold > 2) return lengthMs < ROUND_TRIP_MS ? 0 : INSTANT_COST;
     // The holds of a lock that is hardly ever found held are instants themselves.

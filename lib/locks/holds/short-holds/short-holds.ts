@@ -18,35 +18,45 @@ import { ExtraReadings } from "./extra-readings";
 import { type Estimates, FamilyEstimates } from "./family-estimates";
 import { createTrail, type Trail, takeStretch } from "./trail";
 
-/** Names that are followed at a time, those among them that are not known to be locks, and the messages of one on one node. */
+/** The limit on names that are followed at a time. */
 const NAMES_MAX = 30_000;
+/** With this many names followed, a new one is added only if it is a known lock or contains a lock word. */
 const UNCONFIRMED_NAMES_MAX = 5000;
+/** The limit on the undecoded messages of one name on one node. */
 const MESSAGES_MAX = 20_000;
-/** A key that is still there has been read by this time after its last message. */
+/** A name is *quiet* this long after its last message. If its key still exists, it has been read by then. */
 const QUIET_MS = 750;
-/** Messages wait this long for a reading, and spans for those of other nodes. A longer hold is left to the record. */
+/**
+ * Messages wait this long for a reading, and a node's spans wait this long for those of other nodes. A longer hold is
+ * not estimated, since readings record it.
+ */
 const WAIT_MS = 3000;
-/** A name with more unread messages has changed hands. */
+/** A name with more undecoded messages than this is *busy*: it has changed hands. */
 const BUSY_MESSAGES = 2;
 /** After an acquire with two writes, so many pairs of messages in its family are verified by a reading. */
 const PAIRS_AFTER_TWO_WRITES = 20;
+/** How long a family is ignored after one of its keys held data. */
 const IGNORE_MS = 60_000;
+/** How long the holds of an unconfirmed family wait for a confirmation. */
 const PENDING_MS = 10 * 60_000;
 /** The error of a recorded time. */
 const SLACK_MS = 10;
 
+/** The state of one name whose messages are being followed. */
 interface Activity {
   family: FamilyRecord;
   estimates: Estimates;
+  /** A rule or a configured pattern confirms this name. */
   readonly isDeclared: boolean;
   /** Cycles confirm this name, but not every name of its family. */
   isCycled: boolean;
-  /** By node. */
+  /** Indexed by the node's position in the mirror. */
   readonly trails: (Trail | undefined)[];
+  /** The spans on single nodes that have not reached a quorum yet. */
   spans: NodeSpan[];
   lastAt: number;
   decodedAt: number;
-  /** The recorded holds that were first seen by then are matched with their messages. */
+  /** The recorded holds that were first seen by this time have already been matched with their messages. */
   matchedUntil: number;
 }
 
@@ -88,7 +98,7 @@ export class ShortHolds {
   noteMessage(resource: string, node: number, now: number): boolean {
     if (this.#isUndecodable(resource, node)) {
       this.#active.delete(resource);
-      // A backlog must not pass for a high rate of other traffic.
+      // The message counts as a lock's, so that a backlog is not mistaken for a high rate of other traffic.
       return true;
     }
     const activity = this.#active.get(resource) ?? this.#begin(resource, now);
@@ -108,7 +118,11 @@ export class ShortHolds {
     return isNamedLock;
   }
 
-  /** Renewals that arrive together after a stall look like acquires and releases. Nothing is counted for a gap. */
+  /**
+   * Whether a message must be skipped because it waited during a stall of the console. After a stall long enough to be
+   * a gap (`isGap`), all are skipped. After a shorter one, those of a lock that was already held are, because renewals
+   * that arrive together look like acquires and releases.
+   */
   #isUndecodable(resource: string, node: number): boolean {
     const { delay, mirror, holds } = this.#setup;
     const stall = delay.findUnreadStall(mirror.watches[node]?.changesReadUntil ?? Number.POSITIVE_INFINITY);
@@ -129,7 +143,7 @@ export class ShortHolds {
     }
   }
 
-  /** A lock was assessed. */
+  /** Updates the family's record after a confirmed lock was assessed. */
   noteLock({ resource, confirmedBy, observedBy, states }: AssessedKeys): void {
     if (confirmedBy === null) return;
     const family = this.#records.open(resource, true);
@@ -138,7 +152,7 @@ export class ShortHolds {
     if (states.length > 1 && hold?.record.kind === "hold") family.isOnOneServer = hold.quorum === 1;
   }
 
-  /** Its cycles have just confirmed a name or its family, so the holds that led to that are counted. */
+  /** Counts the deferred holds of a name or family that the `cycles` proof has just confirmed. */
   noteCycled(resource: string): void {
     const { clock, holds } = this.#setup;
     const activity = this.#active.get(resource);
@@ -264,6 +278,7 @@ export class ShortHolds {
     return activity;
   }
 
+  /** Reads a key on all masters at once, and records in its family whether it is a lock. */
   async #probe(resource: string): Promise<void> {
     const masters = this.#setup.mirror.columns.filter(
       ({ isSilent, master }) => !isSilent && master.status().role !== "replica",
@@ -318,7 +333,9 @@ export class ShortHolds {
     return holds;
   }
 
-  /** Each hold that the record counts takes the place of one span. */
+  /**
+   * Removes the spans of the holds that the record already counts, one span for each hold, and the pauses between them.
+   */
   #dropRecorded(
     resource: string,
     activity: Activity,
@@ -347,7 +364,10 @@ export class ShortHolds {
   }
 }
 
-/** Whether it reaches from the end of one recorded hold to the start of the next. An expiry is reported late, when the key is known to be gone. */
+/**
+ * Whether a span is really the pause from the end of one recorded hold to the start of the next. An expiry is reported
+ * late, when the key is already known to be gone.
+ */
 function isPause({ startedAt, endedAt }: Span, recorded: readonly HoldState[]): boolean {
   const index = recorded.findIndex(({ record }) => record.firstSeenAt >= endedAt);
   const [before, next] = [recorded[index - 1]?.record, recorded[index]?.record];
@@ -356,11 +376,15 @@ function isPause({ startedAt, endedAt }: Span, recorded: readonly HoldState[]): 
   return startedAt - before.seenAt <= slackMs && next.startedAt - endedAt <= SLACK_MS;
 }
 
+/** Whether a span overlaps a stall of the console or closely follows it, so that its times are unreliable. */
 function isLate({ startedAt, endedAt }: Span, stall: ViewContext["stall"]): boolean {
   return stall !== undefined && endedAt >= stall.from && startedAt <= stall.until + 10 * SLACK_MS;
 }
 
-/** Two unread messages about a name that was free: an acquire and its release, or `SETNX` and `EXPIRE`. */
+/**
+ * Whether a name that was free has exactly two messages and no reading. They are an acquire and its release, or `SETNX`
+ * and `EXPIRE`.
+ */
 function isFirstPair(trail: Trail | undefined): boolean {
   return (
     trail?.phase === 0 &&
@@ -374,7 +398,7 @@ function isBusy(trail: Trail | undefined): boolean {
   return trail !== undefined && trail.phase + trail.times.length > BUSY_MESSAGES;
 }
 
-/** At most one hold, which no reading has found. */
+/** Whether the messages make at most one hold, and no reading has found the key. */
 function isPlain(trail: Trail | undefined): boolean {
   return !trail || (trail.phase === 0 && trail.times.length <= 2 && trail.sightings.every(({ key }) => key === null));
 }

@@ -1,4 +1,5 @@
-// What one node has shown of one key. Times are monotonic milliseconds.
+// Collects the tracking messages and readings of one key on one node, and puts them in order for `decode`. Times are
+// monotonic milliseconds.
 
 import type { KeyState, Sighting } from "../../observe/mirror/key-state";
 import { findValueScope } from "../../recognize/value-scope";
@@ -7,17 +8,23 @@ import { isProbablySameHold } from "../same-hold";
 /** Messages and replies use two connections, so a message that arrives this soon after a reply may be of an earlier change. */
 const RACE_MS = 3;
 
+/** The messages and readings of one key on one node that are not decoded yet. */
 export interface Trail {
-  /** When each message arrived that is not decoded yet. */
+  /** The arrival time of each message. */
   times: number[];
   sightings: Sighting[];
-  /** Before the first of them: how many messages the hold under way has had (0 without one), its start, and its key if that was read. */
+  /** How many messages the hold under way had before the first of `times`; 0 if no hold was under way. */
   phase: number;
+  /** The start of that hold; negative infinity if it is unknown. */
   startedAt: number;
+  /** The key of that hold, if it was read. */
   key: KeyState | null;
 }
 
-/** Messages without renewals. `found[i]` says whether a reading found the key after `times[i]`; undefined without one. */
+/**
+ * A run of messages taken from a `Trail`, without those of renewals. `found[i]` says whether a reading after `times[i]`
+ * found the key, and is undefined if there was no such reading.
+ */
 export interface Stretch {
   readonly phase: number;
   readonly startedAt: number;
@@ -30,7 +37,11 @@ export function createTrail(key: KeyState | null): Trail {
   return { times: [], sightings: [], phase: key === null ? 0 : 1, startedAt: Number.NEGATIVE_INFINITY, key };
 }
 
-/** Removes the messages up to the last reading that has a certain place among them. @param takesRest also the later ones */
+/**
+ * Removes and returns the messages up to the last reading whose position among them is certain.
+ *
+ * @param takesRest also take the messages after that reading
+ */
 export function takeStretch(trail: Trail, takesRest: boolean): Stretch {
   const times: number[] = [];
   const found: (boolean | undefined)[] = [];

@@ -3,7 +3,9 @@ import { earliestEnd, type KeyState, type Sighting } from "../../observe/mirror/
 import { PROOFS } from "../proofs";
 
 const CYCLES_MIN = PROOFS.cycles.behavior.timesMin;
+/** Cycles older than this are forgotten. */
 const WITHIN_MS = 24 * 3_600_000;
+/** More than half of the cycles must have been held for at most this long. */
 const TYPICAL_MS_MAX = 60_000;
 /** `SET` and `EXPIRE` look like a handover, so a token of no known library must also be seen to be gone this often. */
 const ABSENCES_MIN = 3;
@@ -11,7 +13,10 @@ const ABSENCES_MIN = 3;
 const CYCLES_PER_OVERWRITE = 3;
 /** A key that is gone this close to its expiry may have expired. */
 const EXPIRY_ERROR_MS = 50;
-/** The messages about faster writes cannot be matched with the readings. */
+/**
+ * A handover counts only after a hold of at least this length. The messages about faster writes cannot be matched with
+ * the readings.
+ */
 const HANDOVER_MS_MIN = 5;
 
 interface Cycle {
@@ -22,7 +27,10 @@ interface Cycle {
   readonly wasAbsent: boolean;
 }
 
-/** Counts how often one name on one node got a new token that was then deleted. Times are monotonic milliseconds. */
+/**
+ * Counts the *cycles* of one name on one node: how often it got a new token that was then deleted. In a *handover*, the
+ * next token is written before a reading finds the key absent. Times are monotonic milliseconds.
+ */
 export class CycleCount {
   #cycles: readonly Cycle[] = [];
   #key: KeyState | null = null;

@@ -15,7 +15,10 @@ const NEW_MAX = 10_000;
 const RECURRING_MAX = 2000;
 const IGNORED_MAX = 10_000;
 const IGNORE_MS = 10 * 60_000;
-/** With this message a name may have been taken a second time. Most names are used once, and cost no probe. */
+/**
+ * A name is probed from this message on, with which it may have been taken a second time. A *probe* reads the key as
+ * soon as a message arrives. Most names are used once, and cost no probe.
+ */
 const FIRST_PROBED_MESSAGE = 3;
 const PROBES_AT_ONCE = 2;
 /** After so many probes without progress, a name is not probed for a time that doubles up to the limit. */
@@ -23,6 +26,7 @@ const FUTILE_PROBES_MAX = 16;
 const PAUSE_MS = 5000;
 const PAUSE_MS_MAX = 6 * 3_600_000;
 
+/** A name whose cycles are being counted. */
 interface Candidate {
   /** Replicas repeat each change, so only one node is followed. */
   readonly node: number;
@@ -44,10 +48,16 @@ interface CycleWatchSetup {
   onConfirmed(resource: string): void;
 }
 
-/** Finds the names that are taken and deleted like locks, also if their holds end before the next regular reading. Times are monotonic milliseconds. */
+/**
+ * Finds the names that are taken and deleted like locks, even if their holds end before the next regular reading. Times
+ * are monotonic milliseconds.
+ */
 export class CycleWatch {
   readonly #setup: CycleWatchSetup;
-  /** These are kept apart, so that a stream of one-time names does not push out a lock that is taken once an hour. */
+  /**
+   * New candidates are kept apart from those with cycles, so that a stream of one-time names does not evict a lock that
+   * is taken once an hour.
+   */
   readonly #new = new RecentMap<Candidate>(NEW_MAX);
   readonly #recurring = new RecentMap<Candidate>(RECURRING_MAX);
   readonly #ignoredUntil = new RecentMap<number>(IGNORED_MAX);
@@ -86,7 +96,7 @@ export class CycleWatch {
     this.#noteProgress(resource, candidate);
   }
 
-  /** A scan is the only reading of a name that is not tracked. */
+  /** Treats a change in the mirror as a reading if the name is not tracked on that node, where only scans read it. */
   noteChange(resource: string, nodeId: string): void {
     const { mirror, clock } = this.#setup;
     const node = mirror.watches.findIndex(({ column }) => column.master.id === nodeId);
@@ -96,7 +106,7 @@ export class CycleWatch {
     if (!key?.isFound) this.noteReading(resource, node, { key, sentAt: now, receivedAt: now });
   }
 
-  /** A lock that something else confirms needs no count. */
+  /** Stops counting the cycles of a lock that is already confirmed. */
   noteLock({ resource, confirmedBy }: Proof & { readonly resource: string }): void {
     if (confirmedBy !== null && this.#find(resource) !== undefined) this.#ignore(resource, this.#setup.clock.now());
   }

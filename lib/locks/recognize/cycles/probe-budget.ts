@@ -1,9 +1,15 @@
 import { RecentMap } from "../../common/recent-map";
 
-/** Names without a cycle share the first number of probes, and the others the second. Each group regains one in this time. */
+/**
+ * The two budgets of probes: `first` for names without a cycle, and `further` for the others. Each budget regains one
+ * probe every `REGAIN_MS`.
+ */
 const PROBES_MAX = { first: 300, further: 900 } as const;
 const REGAIN_MS = 10_000;
-/** Probes that are spread over all names of a large family would confirm none of them. */
+/**
+ * Of a family's names with fewer than two cycles, only this many are probed in each `TURN_MS`. Probes that are spread
+ * over all names of a large family would confirm none of them.
+ */
 const NAMES_PER_FAMILY = 3;
 const TURN_MS = 10 * 60_000;
 const FAMILIES_MAX = 2000;
@@ -11,9 +17,10 @@ const FAMILIES_MAX = 2000;
 /** Limits the readings that only counting cycles needs, so that an idle console stays cheap. Times are monotonic milliseconds. */
 export class ProbeBudget {
   readonly #turns = new RecentMap<{ readonly since: number; readonly names: Set<string> }>(FAMILIES_MAX);
+  /** The time until which each budget is exhausted. */
   readonly #spentUntil = { first: Number.NEGATIVE_INFINITY, further: Number.NEGATIVE_INFINITY };
 
-  /** @param cycles those that the name has so far */
+  /** Whether a name may be probed now; if so, spends one probe. @param cycles the number that the name has so far */
   admit(resource: string, family: string, cycles: number, now: number): boolean {
     const part = cycles === 0 ? "first" : "further";
     if (this.#spentUntil[part] > now || (cycles < 2 && !this.#takeTurn(resource, family, now))) return false;
