@@ -9,9 +9,10 @@ import { needsPendingVotes, Poll, quorumWaitMs, type VoteSoFar } from "./poll";
 import type { AcquireRequest, AcquireVote, Fault, FenceProposal, ReleaseRequest } from "./ports";
 import type { MonotonicMs, Token } from "./units";
 
-/** A timer may fire this much too early, milliseconds. */
+/** How much too early a timer may fire, in milliseconds. */
 export const TIMER_ERROR_MS = 1;
 
+/** The validated arguments of one call of `acquire` or `tryAcquire`, which may make several attempts. */
 export interface AcquireCall {
   readonly resources: readonly string[];
   readonly ttlMs: number;
@@ -19,11 +20,14 @@ export interface AcquireCall {
   readonly signal: AbortSignal | undefined;
   /** Monotonic time by which every attempt must have ended; infinite without a deadline. */
   readonly waitUntil: number;
-  /** False if the caller has asked for exactly one attempt. */
+  /** Whether a split vote gets extra attempts. False with a `retryCount` of 0, which asks for exactly one attempt. */
   readonly retriesSplitVote: boolean;
-  /** Only for a fair lock. Its failed attempts leave it in the queues of the nodes. */
+  /** The caller's entry in the nodes' queues, which failed attempts leave in place. Set only for a fair lock. */
   readonly fairWaiter?: FairWaiter;
-  /** Of a retry: it is cut off at `waitUntil`, but gets at least this long, milliseconds. */
+  /**
+   * The least time that a retry gets, in milliseconds, even past `waitUntil`. Unset for the first attempt, whose node
+   * timeouts are not shortened by `waitUntil`.
+   */
   readonly retryMsMin?: number | undefined;
   /** How often this attempt has started over, see `startOver`. */
   readonly restarts?: number;
@@ -38,11 +42,11 @@ export interface WonAttempt {
   readonly startedAt: MonotonicMs;
   /** End of the validity, monotonic. */
   readonly deadline: number;
-  /** Null unless the settings ask for one. */
+  /** The fencing token; null without the `fencing` setting. */
   readonly fence: number | null;
-  /** Of a fair lock: which entry the release removes from the queues. */
+  /** The queue entry that the release must remove. Set only for a fair lock. */
   readonly queue: ReleaseRequest["queue"];
-  /** Most callers never read the ballots, so they are made on request. */
+  /** The source of the ballots. They are built on request, because most callers never read them. */
   readonly poll: Pick<Poll<AcquireVote, unknown>, "ballots" | "settled">;
 }
 
@@ -50,7 +54,7 @@ export type LostAttempt = Counted<AcquireVote> & {
   readonly kind: "lost";
   readonly attempts: number;
   readonly refusal: Refusal;
-  /** The votes of the latest attempts, this one last. Left out after a single attempt. */
+  /** The `settled` functions of the latest attempts, with this attempt's last. Unset after a single attempt. */
   readonly latest?: readonly LostAttempt["settled"][];
 };
 
@@ -66,7 +70,8 @@ export function attempt(engine: Engine, call: AcquireCall): Promise<Attempt> {
   if (!engine.waitsForQuorum) return fenced;
   return fenced.then((result) => {
     if (result.kind === "won" || engine.clock.now() - startedAt < NODE_TIMEOUT_MS) return result;
-    // Requests about fence counters keep their short timeouts, because an old reading is unsafe. A new acquire waits for the end of the pause instead.
+    // Requests about fence counters keep their short timeouts, because an old reading is unsafe. If a stalled node made
+    // one fail, start a new acquire, which does wait for slow nodes.
     const wasPaused = result.ballots.some(({ vote }) => vote.kind === "timeout" || "lacksFence" in vote);
     return wasPaused ? startOver(engine, call, result, startedAt + quorumWaitMs(call.ttlMs)) : result;
   });
@@ -116,6 +121,10 @@ async function agreeAndFinish(engine: Engine, call: AcquireCall, poll: AcquirePo
   return finish(engine, call, poll, call.signal?.aborted ? "aborted" : "won");
 }
 
+/**
+ * Turns the poll's decision into a won or lost attempt. A win with too little validity left, or during a shutdown, is
+ * lost. The keys of a lost attempt are released, unless the lock is fair.
+ */
 function finish(
   engine: Engine,
   { ttlMs, settings, fairWaiter }: AcquireCall,
@@ -135,7 +144,8 @@ function finish(
   // A waiter for a fair lock also needs its place in the queues of the nodes that were slower than the majority.
   if (fairWaiter === undefined || refusal !== "held_by_other") cancellation.cancel();
   const ballots = reasons ?? poll.ballots();
-  // To every node, also to those that did not answer: their SET may have been executed. The connection keeps the order, so nothing waits for replies.
+  // The release also goes to nodes that did not answer: their SET may have been executed. Each connection keeps the
+  // order of its requests, so there is no need to wait for replies.
   const request = { resources, token, keepTryingForMs: ttlMs };
   if (fairWaiter === undefined) for (const node of engine.nodes) node.release(request);
   return { kind: "lost", attempts: 1, ballots, settled: () => poll.settled(), refusal };
@@ -210,6 +220,7 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
   }
 }
 
+/** Whether the call must give up, because the engine is shutting down or the caller's signal has aborted. */
 export function isStopped({ lines }: Engine, { signal }: AcquireCall): boolean {
   return lines.isShutDown || (signal?.aborted ?? false);
 }

@@ -16,7 +16,10 @@ export function trackWait(engine: Engine, resources: readonly string[], settings
   return () => void engine.waits.delete(wait);
 }
 
-/** For a release that the nodes do not show, because they no longer have the lock or cannot be reached. */
+/**
+ * Tells `Identity` of a release that cannot be seen on the nodes, because they no longer have the lock or cannot be
+ * reached.
+ */
 export function reportLateRelease(holding: Holding, calledAt: MonotonicMs): void {
   const { clock, identity, lockNodes, lines } = holding.engine;
   if (identity === undefined || lines.isClosed) return;
@@ -33,7 +36,10 @@ export function reportLateRelease(holding: Holding, calledAt: MonotonicMs): void
   });
 }
 
-/** Builds reports on request from lists that the engine already has, so that a lock pays nothing for them. */
+/**
+ * Reports an engine's locks and waits to the console, and handles an operator's requests about them. Reports are built
+ * on request from lists that the engine keeps anyway, so they add no cost to a lock.
+ */
 export class EngineActivity implements Activity {
   readonly #engine: Engine;
   readonly #identity: Identity;

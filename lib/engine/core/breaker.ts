@@ -15,14 +15,18 @@ import type {
 import type { MonotonicMs, NodeId, Token } from "./units";
 import { type RequestOf, type Sender, toFault, toSender, type VerbName, type VoteOf } from "./verbs";
 
-/** An unresponsive node is sent one trial request per this many time limits, in case the replies it still owes were lost. */
+/**
+ * The interval between trial requests to an unresponsive node, in multiples of its timeout. Trials are needed in case
+ * its outstanding replies were lost.
+ */
 const TRIAL_PERIOD_LIMITS = 100;
 
 const CLOSED: Fault = { kind: "unreachable", reason: "closed" };
 
+/** The timeout of a node that does not measure its round trips. */
 const UNMEASURED = { voteMs: NODE_TIMEOUT_MS };
 
-/** How many tokens are remembered whose acquire was not sent. Forgetting one only costs an unnecessary release. */
+/** How many tokens of unsent acquires are remembered. Forgetting one only costs an unnecessary release. */
 const UNSENT_TOKENS_MAX = 10_000;
 
 /**
@@ -65,6 +69,7 @@ export class BreakerNode implements VoteSink<unknown> {
     return this.#limits.voteMs;
   }
 
+  /** The `run_id` of the Redis server behind this node; null when it is not known. */
   get runId(): string | null {
     return this.#node.status?.().runId ?? null;
   }
@@ -87,7 +92,11 @@ export class BreakerNode implements VoteSink<unknown> {
     this.markResponsive();
   }
 
-  /** @returns the fault when the request was not sent; otherwise null, and `sink` gets the vote and must call `markResponsive` */
+  /**
+   * Sends a request, unless the circuit is open.
+   * @returns the fault when the request was not sent; otherwise null, and `sink` gets the vote and must call
+   *   `markResponsive`
+   */
   send<Name extends VerbName>(
     verb: Name,
     request: RequestOf<Name>,
@@ -97,7 +106,7 @@ export class BreakerNode implements VoteSink<unknown> {
     return this.#openCircuit() ?? this.#pass(verb, request, sink, nodeIndex);
   }
 
-  /** As `send`. */
+  /** Like `send`, but remembers the token of an unsent acquire, so that its release can be skipped. */
   acquire(request: AcquireRequest, sink: VoteSink<AcquireVote>, nodeIndex: number): Fault | null {
     const fault = this.#openCircuit();
     if (fault !== null) {
@@ -109,7 +118,10 @@ export class BreakerNode implements VoteSink<unknown> {
     return this.#pass("acquire", request, sink, nodeIndex);
   }
 
-  /** As `send`. Without a sink the vote is ignored. */
+  /**
+   * Like `send`, but also sends while the circuit is open, unless the acquire was never sent. Without `sink`, the vote
+   * is ignored.
+   */
   release(request: ReleaseRequest, sink: VoteSink<ReleaseVote> = this, nodeIndex = 0): Fault | null {
     // After its first round a fair waiter may have left an earlier token there, or be in the queue.
     const wasUnsent =

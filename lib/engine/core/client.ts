@@ -5,17 +5,38 @@ import type { Fault, LockNode } from "./ports";
 import { RedlockEngine } from "./redlock";
 import type { NodeId } from "./units";
 
-/** A risk that does not prevent a node from voting. */
+/** A risk on one node that does not prevent the node from voting. */
 export interface NodeWarning {
+  /**
+   * The kind of risk.
+   * - `eviction_policy`: the node's `maxmemory-policy` allows it to evict locks.
+   * - `keys_evicted`: the node has evicted keys in the last ten minutes.
+   * - `cluster_mode`: the node is part of a Redis Cluster.
+   * - `clock_offset`: the node's clock differs from those of the other nodes.
+   * - `check_unavailable`: some safety checks cannot be made on the node.
+   */
   readonly code: "eviction_policy" | "keys_evicted" | "cluster_mode" | "clock_offset" | "check_unavailable";
+  /** The risk in words, for people. Programs should compare `code`. */
   readonly message: string;
 }
 
-/** The last known state of one node. */
+/** The last known state of one node (an independent Redis master), as returned by `status()`. */
 export interface NodeStatus {
+  /** The node's name, usually its address. */
   readonly node: NodeId;
-  /** Whether a vote of it would count now. Acquires send nothing to a node for which this is false. */
+  /** Whether the node's vote would count toward a quorum now. */
   readonly isVoting: boolean;
+  /**
+   * Whether the node may vote, and if not, why.
+   * - `admitted`: it may vote.
+   * - `degraded`: it may vote, but has a problem that `faults` describes, such as refusing writes.
+   * - `quarantined`: the restart guard excludes it, because it may have lost keys or has not been verified yet.
+   * - `drained`: an operator has taken it out of service.
+   * - `config_mismatch`: its restart guard state does not match this client's configuration.
+   * - `unsafe`: it is not an independent master, could lose keys early, or denies required commands.
+   * - `clock`: its clock is too far from those of the other nodes.
+   * - `unreachable`: it is disconnected or does not respond.
+   */
   readonly condition:
     | "admitted"
     | "quarantined"
@@ -25,13 +46,15 @@ export interface NodeStatus {
     | "clock"
     | "degraded"
     | "unreachable";
-  /** How long the restart guard keeps the node from voting, milliseconds; 0 = it does not. */
+  /** How much longer the restart guard keeps the node from voting, in milliseconds; 0 when it is not quarantined. */
   readonly quarantinedForMs: number;
-  /** Problems, each a sentence with the next step for the operator. */
+  /** The node's problems, each as a sentence with the next step for the operator. Empty for a healthy node. */
   readonly faults: readonly string[];
+  /** Risks that do not prevent the node from voting. */
   readonly warnings?: readonly NodeWarning[];
 }
 
+/** The result of `bootstrap()` on one node: `kind` is `done`, or says why the node could not be admitted. */
 export type BootstrapResult = { readonly node: NodeId } & ({ readonly kind: "done" } | Fault);
 
 /** The nodes of one client and their connections. */
@@ -45,14 +68,18 @@ export interface NodeGroup {
   onWarning?(listener: (warning: RedlockWarning) => void): void;
   status(): readonly NodeStatus[];
   bootstrap(): Promise<readonly BootstrapResult[]>;
-  /** @param closesClients also those that the program has given */
+  /**
+   * Closes the group's connections.
+   * @param closesClients whether to also close the Redis clients that the program passed in
+   */
   close(closesClients: boolean): Promise<void>;
 }
 
+/** The options of `shutdown()`. */
 export interface ShutdownOptions {
   /** How long to wait for the program to release its locks, milliseconds. Default 5000. */
   readonly graceMs?: number;
-  /** With false, the given clients stay open for the rest of the program. Default true. */
+  /** Whether to also close the Redis clients that were passed to the constructor. Default true. */
   readonly closeClients?: boolean;
 }
 
@@ -80,24 +107,31 @@ export class RedlockClient extends RedlockEngine {
     });
   }
 
-  /** See `RedlockEvents`. An `error` without a listener is ignored. A listener that throws or rejects causes a `warning` and affects no lock. */
+  /**
+   * Adds a listener for one of the `RedlockEvents`. An `error` event without a listener is ignored. A listener that
+   * throws or rejects causes a `warning` event and affects no lock.
+   */
   on<Name extends EventName>(event: Name, listener: Listener<Name>): this {
     return this.listen(event, listener, false);
   }
 
+  /** Adds a listener for only the next occurrence of one of the `RedlockEvents`. */
   once<Name extends EventName>(event: Name, listener: Listener<Name>): this {
     return this.listen(event, listener, true);
   }
 
+  /** Removes a listener. If it was added several times, only the latest registration is removed. */
   off<Name extends EventName>(event: Name, listener: Listener<Name>): this {
     this.events.remove(event, listener);
     return this;
   }
 
+  /** Adds a listener for one of the `RedlockEvents`. An alias of `on`. */
   addListener<Name extends EventName>(event: Name, listener: Listener<Name>): this {
     return this.on(event, listener);
   }
 
+  /** Removes a listener. An alias of `off`. */
   removeListener<Name extends EventName>(event: Name, listener: Listener<Name>): this {
     return this.off(event, listener);
   }
@@ -108,17 +142,22 @@ export class RedlockClient extends RedlockEngine {
   }
 
   /**
-   * With the restart guard: lets every node vote at once. Only safe while no client can hold a lock, as before the first start of a program.
+   * Ends the restart guard's quarantine on every node, so that the nodes may vote at once. This is safe only while no
+   * client can hold a lock, such as on first deployment.
+   * @returns one result per node
    */
   bootstrap(): Promise<readonly BootstrapResult[]> {
     return this.#group.firstContact.then(() => this.#group.bootstrap());
   }
 
   /**
-   * Refuses waiters and later calls, aborts the signal of every lock, waits up to `graceMs` for their release, then closes the connections. After that time
-   * a lock whose `using` function still runs is left to expire, and the others are released. Locks with `intent: "expire"` are left alone.
+   * Shuts down gracefully: refuses waiting and later acquires, aborts the signal of every lock, waits up to `graceMs`
+   * (default 5000 milliseconds) for the locks to be released, then closes the connections.
    *
-   * @throws TypeError for a misspelled or invalid `closeClients`, before anything is closed. Never rejects.
+   * After `graceMs`, a lock whose `using` function still runs is left to expire, and any other lock is released, even
+   * if the program is still working. Locks with `intent: "expire"` are not released.
+   *
+   * @throws TypeError for a misspelled or invalid `closeClients`, before anything is closed. The promise never rejects.
    */
   shutdown({ graceMs = GRACE_MS, closeClients = true, ...others }: ShutdownOptions = {}): Promise<void> {
     for (const name of Object.keys(others)) checkUnknown(name, ["closeClients"]);
@@ -127,7 +166,10 @@ export class RedlockClient extends RedlockEngine {
     return this.#closing;
   }
 
-  /** Closes its connections and, as in node-redlock, the given clients. Locks still held expire. Calls that wait for a lock fail. */
+  /**
+   * Closes the engine's connections and, as in node-redlock, the Redis clients that were passed to the constructor.
+   * Held locks are not released, and expire. Calls that are waiting for a lock fail.
+   */
   quit(): Promise<void> {
     return this.#close(true);
   }

@@ -15,8 +15,8 @@ import type { RunningFunctions } from "./using";
 import type { WaitingLines } from "./waiting-line";
 
 /**
- * Above this number of entries, locks that have expired are removed from the list. Not higher: the error of an expired lock keeps the objects of the
- * request alive in which it was acquired, such as a response with its buffers.
+ * The least size of `Cancellations` at which expired locks are removed from it. Keep it low: the error of an expired
+ * lock retains objects of the code that acquired the lock, such as an HTTP response with its buffers.
  */
 const SWEEP_FROM = 100;
 
@@ -54,7 +54,10 @@ export interface EngineOptions {
   readonly identity?: Identity;
   /** The first requests wait for this. Left out, they are sent at once. */
   readonly firstContact?: Promise<void>;
-  /** The nodes for a new lock, where they can change: the same list object for the same nodes. A held lock stays on its own. */
+  /**
+   * Returns the nodes for a new lock, if they can change, as when a client selects another database. It must return the
+   * same array for the same nodes. A held lock stays on the nodes on which it was acquired.
+   */
   readonly currentNodes?: () => readonly LockNode[] | Promise<readonly LockNode[]>;
 }
 
@@ -71,9 +74,11 @@ export interface Engine {
   readonly random: Random;
   readonly quorum: number;
   readonly waitsForQuorum: boolean;
+  /** The timer that times out the requests to `nodes`. */
   readonly timeLimit: TimeLimit;
   readonly cancellations: Cancellations;
   readonly events: Events;
+  /** The callers in this process that wait for locks. It also records whether the engine is shut down or closed. */
   readonly lines: WaitingLines;
   readonly running: RunningFunctions;
   readonly waiterNames: WaiterNames;
@@ -83,15 +88,18 @@ export interface Engine {
   readonly fences: FenceClock | null;
 }
 
-/** Before a request that can create or prolong keys. */
+/** Tells `Identity` that a request which can create or extend keys is about to be sent. */
 export function announce({ identity, lockNodes, lines }: Engine, token: Token, ttlMs: number): void {
   if (!lines.isClosed) identity?.announce?.(lockNodes, token, ttlMs);
 }
 
-/** Shared by all requests of one token. After `cancel` none of them may send a further command, or it would arrive behind the release. */
+/**
+ * The cancellation flag that all requests with one token share. After `cancel`, none of them may send another command,
+ * since it would arrive after the release.
+ */
 export class Cancellation {
   readonly token: Token;
-  /** Requests that use it at the moment, and the lock. */
+  /** The reference count: one for each request in flight, and one for the held lock. */
   users = 0;
   /** The lock that was won with this token, until it is released. */
   holding: Holding | null = null;
@@ -100,6 +108,7 @@ export class Cancellation {
   /** Its neighbors in `Cancellations`, while it has users. */
   older: Cancellation | null = null;
   newer: Cancellation | null = null;
+  /** Whether `Cancellations` has added this entry to its map by token. */
   isIndexed = false;
   #isCancelled = false;
 
@@ -118,12 +127,13 @@ export class Cancellation {
 }
 
 /**
- * The cancellations of all tokens with requests in flight or a lock.
+ * The `Cancellation` of every token that has a request in flight or a lock, and thus also the list of held locks.
  *
- * They are found by token because a release may run while an extension of the same lock is in flight, and both may have been given nothing but the
- * token. The extension would otherwise put back keys that the release has just deleted.
+ * Entries can be found by token, because a release may run while an extension of the same lock is in flight, and both
+ * may have been given only the token. The extension would otherwise restore keys that the release has just deleted.
  *
- * Most locks are never looked up, so they are only linked, and indexed by the next lookup: a map of all added a tenth to the processor time of a lock.
+ * Entries are kept in a linked list, and only a lookup adds them to the map. Most locks are never looked up, and a map
+ * of all of them added a tenth to the CPU time of a lock.
  */
 export class Cancellations {
   readonly #byToken = new Map<Token, Cancellation>();
@@ -132,12 +142,15 @@ export class Cancellations {
   #sweepAt = SWEEP_FROM;
   #onIdle: (() => void) | null = null;
 
-  /** For a new token. Needs one call of `drop` later. */
+  /** Creates the cancellation of a new token. The caller must `drop` it later. */
   begin(token: Token): Cancellation {
     return this.#use(new Cancellation(token));
   }
 
-  /** Needs one call of `drop` later. @param known an earlier cancellation of this token, which saves the lookup while it is in use */
+  /**
+   * Finds or creates the cancellation of a token. The caller must `drop` it later.
+   * @param known an earlier cancellation of this token, which saves the lookup if it is still in use
+   */
   take(token: Token, known?: Cancellation): Cancellation {
     if (known !== undefined && known.users > 0) return this.#use(known);
     for (let each = this.#newest; each !== null && !each.isIndexed; each = each.older) {
@@ -205,7 +218,7 @@ export class Cancellations {
     });
   }
 
-  /** A program may let its locks expire instead of releasing them. */
+  /** Removes expired locks from the list, since a program may let its locks expire instead of releasing them. */
   #sweep(): void {
     for (const holding of this.held()) if (holding.remaining() === 0) this.letGo(holding);
     this.#sweepAt = Math.max(SWEEP_FROM, 2 * this.#size);

@@ -8,12 +8,18 @@ type FailedAcquire = Extract<AcquireOutcome<unknown>, { readonly kind: "not_acqu
 type FailedExtend = Exclude<ExtendOutcome, { readonly kind: "extended" }>;
 type AnyVote = AcquireVote | ExtendVote | HealVote | ReleaseVote | Pending;
 
-/** The votes of one attempt in the form of node-redlock. */
+/** The nodes' votes in one attempt, in node-redlock's format. `ExecutionError.attempts` has one for each attempt. */
 export interface ExecutionStats {
+  /** The number of configured nodes; 0 if the call failed before any node was contacted. */
   readonly membershipSize: number;
+  /** A majority of `membershipSize`, regardless of the `quorum` setting; 0 if no node was contacted. */
   readonly quorumSize: number;
-  /** The ioredis clients given to `new Redlock`. A node that was given in another form is represented by its name. */
+  /**
+   * The nodes that granted or extended the lock. Each is represented by the ioredis client that was passed to
+   * `new Redlock`, or by its name if it was passed in another form.
+   */
   readonly votesFor: Set<unknown>;
+  /** The nodes that refused or failed, represented as in `votesFor`, each with the reason as an error. */
   readonly votesAgainst: Map<unknown, Error>;
 }
 
@@ -22,10 +28,16 @@ interface ErrorDetails {
   readonly attempts?: () => readonly Promise<ExecutionStats>[];
 }
 
-/** An operation did not reach a quorum. The message lists the vote of each node; `outcome` has the votes as data. */
+/**
+ * An acquire or extension failed. This is also the base class of `ResourceLockedError` and `LockLostError`. If nodes
+ * voted, the message lists each vote, and `outcome` has the votes as data.
+ */
 export class ExecutionError extends Error {
   override readonly name: string = "ExecutionError";
-  /** Null when no request was sent. */
+  /**
+   * The outcome of the failed acquire or extension, with each node's vote. Null when the error has another origin, such
+   * as `lock.check()` on an expired lock.
+   */
   readonly outcome: FailedAcquire | FailedExtend | null;
   readonly #attempts: () => readonly Promise<ExecutionStats>[];
 
@@ -35,13 +47,16 @@ export class ExecutionError extends Error {
     this.#attempts = options.attempts ?? (() => []);
   }
 
-  /** The votes of the latest attempts, at most a hundred, as node-redlock has them. A getter, since hardly any caller reads them. */
+  /**
+   * The votes of the latest attempts (about a hundred at most), oldest first, in node-redlock's format. Each promise
+   * resolves when every node has answered or timed out. They are computed on each read.
+   */
   get attempts(): readonly Promise<ExecutionStats>[] {
     return this.#attempts();
   }
 }
 
-/** Others hold the resource on so many nodes that no majority is left. */
+/** An acquire failed because a resource is already locked on so many nodes that no quorum is left. */
 export class ResourceLockedError extends ExecutionError {
   override readonly name = "ResourceLockedError";
 }
@@ -51,7 +66,10 @@ export class LockLostError extends ExecutionError {
   override readonly name = "LockLostError";
 }
 
-/** `shutdown` was called: no lock is granted any more, and holders should finish and release. */
+/**
+ * `shutdown()` was called: no more locks are granted, and holders should finish and release. It is the abort reason of
+ * each lock's signal, and the `cause` of the error of a refused `acquire`.
+ */
 export class ShutdownError extends Error {
   override readonly name = "ShutdownError";
 
@@ -60,10 +78,13 @@ export class ShutdownError extends Error {
   }
 }
 
-/** An operator asks the holder to finish and release. The lock is still held. */
+/**
+ * The abort reason of a lock's signal when an operator asks the holder, through the console, to finish and release. The
+ * lock is still held.
+ */
 export class ReleaseRequestedError extends Error {
   override readonly name = "ReleaseRequestedError";
-  /** The operator's reason, if one was given. */
+  /** The reason that the operator gave; null without one. */
   readonly reason: string | null;
 
   constructor(resources: readonly string[], reason?: string) {
@@ -76,7 +97,10 @@ const HELD_HERE =
   ". The holder is this process. Locks are not reentrant: if the call is nested, remove it; if not, raise waitMs";
 const FIRST_START = ". If no client can currently hold a lock, such as on first deployment, call bootstrap()";
 
-/** @param details with the reason of the caller's signal as cause, when that ended the wait */
+/**
+ * Builds the error that `acquire` throws.
+ * @param details its `cause` is the reason of the caller's signal, or a `ShutdownError`, if that ended the wait
+ */
 export function acquireError(
   resources: readonly string[],
   outcome: FailedAcquire,
@@ -129,7 +153,7 @@ export function releaseLossError(resources: readonly string[], outcome: ReleaseO
   );
 }
 
-/** One vote in words, without secrets: `held by 8f3a91c2, 1200 ms left`. */
+/** One vote in words, without secrets: `orders:42 held by 8f3a91c2, 1200 ms left`. */
 export function describeVote(vote: AnyVote): string {
   switch (vote.kind) {
     case "refused":
@@ -157,7 +181,10 @@ export function describeVote(vote: AnyVote): string {
   }
 }
 
-/** Every node with its vote: `a: granted; b: held by 8f3a91c2, 1200 ms left`. */
+/**
+ * Formats an outcome's `ballots` as one line for a log, without tokens:
+ * `a: granted; b: orders:42 held by 8f3a91c2, 1200 ms left`.
+ */
 export function describeBallots(ballots: readonly Ballot<AnyVote>[]): string {
   if (ballots.length === 0) return "no node was contacted";
   return ballots.map((ballot) => `${ballot.node}: ${describeVote(ballot.vote)}`).join("; ");
@@ -189,9 +216,8 @@ function describeHolder({ holder, foreignType, resource }: Extract<AnyVote, { re
 type Settled = () => Promise<readonly Ballot<AcquireVote | ExtendVote>[]>;
 
 /**
- * For `ExecutionError.attempts`.
- *
- * @param clientOf what represents a node in the result
+ * Returns the function that computes `ExecutionError.attempts` on request.
+ * @param clientOf maps a node to what represents it in the result
  */
 export function statsOf(
   { settled, latest = [settled] }: { readonly settled: Settled; readonly latest?: readonly Settled[] },
@@ -218,7 +244,10 @@ async function countVotes(
   return { membershipSize: ballots.length, quorumSize, votesFor, votesAgainst };
 }
 
-/** With the messages of node-redlock and ioredis, which programs compare. The cause has the details. */
+/**
+ * Converts a negative vote to an error with the message of node-redlock or ioredis, which programs compare. Its `cause`
+ * has the details.
+ */
 function errorOf(vote: Exclude<AcquireVote | ExtendVote, { kind: "granted" | "extended" }>, count: number): Error {
   const cause = describeVote(vote);
   if (vote.kind === "unreachable") return new Error("Connection is closed.", { cause });

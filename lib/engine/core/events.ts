@@ -1,30 +1,48 @@
 import type { LockLostError } from "./errors";
 import type { ReleaseOutcome } from "./outcomes";
 
-/** A risk that does not prevent locking. */
+/** The argument of the `warning` event: a risk that does not prevent locking. */
 export interface RedlockWarning {
+  /** The kind of risk: the `code` of a `NodeWarning`, or `listener_failed` when an event listener threw or rejected. */
   readonly code: string;
+  /** The risk in words, for people. Programs should compare `code`. */
   readonly message: string;
-  /** For `listener_failed`: what the listener threw. */
+  /** What the listener threw. Set only for `listener_failed`. */
   readonly cause?: unknown;
-  /** Set when the warning concerns one node. */
+  /** The name of the node that the warning concerns, if it concerns one. */
   readonly node?: string;
 }
 
-/** The listener's argument for each event. None contains a token or a `Lock`, so all are safe to log. */
+/**
+ * The events of `Redlock`, each with its listener's argument. None contains a token or a `Lock`, so all are safe to
+ * log.
+ */
 export interface RedlockEvents {
+  /** A lock was acquired or taken over. */
   acquired: {
+    /** The names of the locked resources. */
     readonly resources: readonly string[];
+    /** How long the lock may be relied on from now, in milliseconds. */
     readonly validityMs: number;
+    /** The number of attempts that the acquire took. */
     readonly attempts: number;
+    /** The lock's fencing token; null if it has none. */
     readonly fencingToken: number | null;
+    /** Whether the lock came from `takeOver` instead of an acquire. */
     readonly isTakeover: boolean;
   };
+  /** A lock was extended. `validityMs` is how long it may be relied on from now, in milliseconds. */
   extended: { readonly resources: readonly string[]; readonly validityMs: number };
+  /** A release has ended. It deleted the lock on a quorum only if `outcome` is `released`. */
   released: { readonly resources: readonly string[]; readonly outcome: ReleaseOutcome["kind"] };
+  /**
+   * A lock expired, or was found to be gone, before its release. Not emitted for the planned expiry of a lock with
+   * `intent: "expire"`.
+   */
   lost: { readonly resources: readonly string[]; readonly error: LockLostError };
+  /** A risk that does not prevent locking was found. A warning about a node is emitted once per node and code. */
   warning: RedlockWarning;
-  /** The votes of a node do not count. */
+  /** A node's votes do not count, for example because it is unreachable. Without a listener, nothing is thrown. */
   error: Error;
 }
 
@@ -36,7 +54,10 @@ interface Entry {
   readonly isOnce: boolean;
 }
 
-/** Unlike an EventEmitter, `emit` never throws: it runs in the middle of lock operations. */
+/**
+ * The listeners of an engine. Unlike that of an EventEmitter, its `emit` never throws, because it runs in the middle of
+ * lock operations.
+ */
 export class Events {
   /** Lists are never empty, and are replaced instead of modified, so that listeners can be changed during `emit`. */
   readonly #entries = new Map<EventName, readonly Entry[]>();

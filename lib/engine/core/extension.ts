@@ -72,7 +72,10 @@ export async function extendOnce(engine: Engine, call: ExtendCall): Promise<Exte
 /** The latest expiry that an extension of each lock has requested, monotonic. Such an extension may still be in flight. */
 const requestedUntil = new WeakMap<Holding, number>();
 
-/** A node that may not run PTTL sets the TTL as given, so the request must cover all validity that the holder relies on. */
+/**
+ * The TTL to send with an extension: the requested one, raised to cover the remaining validity and earlier extensions.
+ * A node that may not run PTTL sets the TTL as given, and would otherwise shorten a lock that the holder relies on.
+ */
 function coveringTtlMs({ clock }: Engine, { holding, ttlMs, settings }: ExtendCall): number {
   if (holding === null) return ttlMs;
   const now = clock.now();
@@ -98,24 +101,31 @@ export async function extendWithRetries(
   }
 }
 
-/** A quarter of the remaining validity, so that several tries fit in. The lower bound limits the rate of commands. */
+/**
+ * The pause before a failed extension is retried: `retryDelay`, but at most a quarter of the remaining validity, so
+ * that several tries fit in. The lower bound limits the rate of commands.
+ */
 function retryPauseMs({ timeLimit }: Engine, { holding, settings, ttlMs }: ExtendCall): number {
   const leastMs = Math.max(1, Math.min(ttlMs / 20, timeLimit.longestMs));
   return Math.max(leastMs, Math.min(settings.retryDelay, (holding?.remaining() ?? 0) / 4));
 }
 
-/** A lock that is extended automatically until it is released, lost, stopped or at its limits. */
+/**
+ * The handle that `keepAlive()` returns. Automatic extension continues until `stop()` is called, or the lock is
+ * released, is lost, or reaches `maxExtensions` or `maxHoldMs`.
+ */
 export interface KeepAlive {
-  /** Extends no more. The lock stays valid for the time it has left, unless it is released. */
+  /** Stops the automatic extension without releasing the lock, which keeps its remaining validity. */
   stop(): void;
 }
 
+/** Optional callbacks for `keepAlive()`. */
 export interface KeepAliveOptions {
-  /** Called once when the lock is lost, never after a release. */
+  /** Called once if the lock is lost. Never called after a release. */
   readonly onLost?: (loss: LockLostError) => void;
-  /** Called after each extension, with its outcome. */
+  /** Called after each automatic extension, successful or not, with its final outcome. */
   readonly onExtend?: (outcome: ExtendOutcome) => void;
-  /** Called after each try that too few nodes confirmed, before the next one. */
+  /** Called when too few nodes confirmed an extension, before it is tried again. */
   readonly onRetry?: (outcome: ExtendOutcome) => void;
 }
 
@@ -141,7 +151,7 @@ export function keepExtending(engine: Engine, holding: Holding, ttlMs: number, o
       extend().catch(() => {});
     });
   };
-  // Its own timer: when no node replies, nothing else would notice the end of the validity.
+  // The lock needs its expiry timer: when no node replies, nothing else would notice the end of the validity.
   holding.watch();
   holding.onEnd((loss) => {
     stop();
@@ -152,8 +162,9 @@ export function keepExtending(engine: Engine, holding: Holding, ttlMs: number, o
 }
 
 /**
- * Leaves between a third and half of the ttl, so that there is time for more tries after a failed one. At least a quarter of the validity passes first,
- * since `clockErrorMs` can make it short from the start.
+ * The delay until the next automatic extension. It leaves between a third and half of the TTL, so that there is time to
+ * retry. At least a quarter of the validity passes first, since `clockErrorMs` can make the validity short from the
+ * start.
  */
 function untilExtensionMs(holding: Holding, ttlMs: number): number {
   const wantedMs = Math.max(holding.settings.automaticExtensionThreshold, ttlMs / 3);
@@ -216,6 +227,7 @@ class ExtendPoll extends Poll<ExtendVote, Decision> implements ExtendRequest {
   }
 }
 
+/** What `healMissing` needs from the extension that preceded it. */
 interface HealPlan {
   readonly poll: {
     ballots(): readonly Ballot<ExtendVote | Pending>[];
@@ -223,7 +235,7 @@ interface HealPlan {
   };
   /** True once the lock was released: a heal that arrives after the release would leave a key without an owner. */
   readonly isCancelled: () => boolean;
-  /** The restored key must not outlive the validity. */
+  /** The lock's remaining validity, which becomes the TTL of a restored key: the key must not outlive it. */
   readonly remainingMs: () => number;
 }
 

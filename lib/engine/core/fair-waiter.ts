@@ -7,16 +7,19 @@ import type { Waiter } from "./waiting-line";
 
 type BallotSoFar = Ballot<AcquireVote | { readonly kind: "pending" }>;
 
-/** Without a notification a waiter tries again after this many retry delays. */
+/** The interval between a waiter's attempts while no hand-over is announced, in multiples of `retryDelay`. */
 const POLL_RETRY_DELAYS = 5;
 
-/** A waiter further back in the queue tries less often, up to this many times less. Every attempt also hands a free key to the head of the queue. */
+/**
+ * The largest factor by which that interval grows for a waiter further back in the queue. Such a waiter still tries,
+ * because every attempt also hands a free key to the head of the queue.
+ */
 const POLL_SLOWDOWN_MAX = 5;
 
-/** A waiter counts as dead after it has missed this many of its rarest attempts. */
+/** The nodes count a waiter as dead after this many of its longest intervals without an attempt. */
 const MISSED_POLLS = 2;
 
-/** The pause before a minority of keys is claimed again doubles at most this often. */
+/** How often the delay may double before a waiter that has the key on only a minority of nodes tries again. */
 const DOUBLINGS_MAX = 5;
 
 /** Names the waiters of one engine, `<engine>-<number>`. The nodes publish hand-overs on one channel per engine. */
@@ -98,11 +101,11 @@ export class FairWaiter {
   }
 
   /**
-   * How long to wait for a hand-over before the next attempt, milliseconds. That attempt is made without one as well: a notification can be lost, and
-   * there is none for a key that expires.
+   * How long to wait for a hand-over before the next attempt, in milliseconds. That attempt is made even without a
+   * hand-over: a notification can be lost, and there is none for a key that expires.
    *
-   * @param last the attempt that failed; null while other callers of this process are before this one
-   * @returns null: as for any other lock
+   * @param last the attempt that failed; null while other callers of this process are ahead of this one
+   * @returns null to use the ordinary retry delay
    */
   delayMs(last: LostAttempt | null): number | null {
     const { random, quorum, timeLimit } = this.#engine;
@@ -118,7 +121,7 @@ export class FairWaiter {
     return Math.min(everyMs, freeInMs + 1 + (random.fraction() * timeLimit.longestMs) / 5);
   }
 
-  /** After a win. The entries in the queues stay until the lock is released. */
+  /** Stops listening for hand-overs, as after a win. The entries in the queues stay until the lock is released. */
   stopListening(): void {
     this.#stopTimer();
     for (const stop of this.#stopListening ?? []) stop();
@@ -148,6 +151,7 @@ export class FairWaiter {
     return Math.min(Math.max(settings.handOverMs, leastMs), ttlMs);
   }
 
+  /** How long the nodes keep this waiter's queue entry without another attempt. */
   get #aliveForMs(): number {
     const leftMs = this.#call.waitUntil - this.#engine.clock.now() + this.#engine.timeLimit.longestMs;
     return Math.max(1, Math.ceil(Math.min(MISSED_POLLS * POLL_SLOWDOWN_MAX * this.#pollEveryMs, leftMs)));
@@ -189,13 +193,14 @@ export class FairWaiter {
     this.#claimIfDue();
   }
 
+  /** Starts the next attempt at once if the waiter has the key on a quorum, or after a delay if on fewer nodes. */
   #claimIfDue(): void {
     if (this.#isAttempting || this.#nodesWithKey.size === 0) return;
     if (this.#nodesWithKey.size >= this.#engine.quorum) this.#waiter.wake();
     else this.#claimLater();
   }
 
-  /** Leaves time for the notifications of the other nodes. */
+  /** Schedules the next attempt after a delay that leaves time for the other nodes' notifications. */
   #claimLater(): void {
     if (this.#cancelClaim !== null || this.#isAttempting) return;
     const { clock, random, timeLimit } = this.#engine;
@@ -210,7 +215,10 @@ export class FairWaiter {
   }
 }
 
-/** @throws RangeError for several resources, TypeError when a node keeps no queues */
+/**
+ * Checks that a fair lock is possible.
+ * @throws RangeError for several resources, TypeError when a node keeps no queues
+ */
 export function checkFair({ nodes }: Engine, resources: readonly string[]): void {
   const without = nodes.find(({ handOver }) => handOver === undefined);
   if (without !== undefined)

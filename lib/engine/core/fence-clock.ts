@@ -15,7 +15,7 @@ const AHEAD_MS = 10 * 60 * 1000;
  * their counters together that none has the last number does the order depend on these clocks.
  */
 export class FenceClock {
-  /** The recovery in flight, see `fencing.ts`. */
+  /** The running restoration of lost fence counters, which callers of `recoverFences` share; null without one. */
   recovery: Promise<boolean> | null = null;
   readonly #wallClock: () => number;
   #lastSeen = 0;

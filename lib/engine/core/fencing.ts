@@ -9,10 +9,13 @@ import type { AcquireVote, Ballot, Clock, Fault, FenceProposal, RaiseFenceVote }
 import type { Token } from "./units";
 import type { RequestOf, VerbName, VoteOf } from "./verbs";
 
-/** Counters that were read more than this many time limits ago are not used; far less than the quarantine of a node that loses its data again. */
+/**
+ * The greatest age at which a reading of the fence counters is still used, in multiples of the node timeout. It is far
+ * less than the quarantine of a node that loses its data again.
+ */
 const READING_LIMITS = 2;
 
-/** A lock that a quorum has granted, while its fence is still open. */
+/** A lock that a quorum has granted, but whose fence is not agreed yet. */
 interface GrantedLock {
   readonly resources: readonly string[];
   readonly token: Token;
@@ -157,12 +160,13 @@ function faultOf(vote: Exclude<RaiseFenceVote, { readonly kind: "raised" }>): Fa
   return isFault ? vote : { kind: "error", reason: "the lock was lost before its fencing token was confirmed" };
 }
 
+/** The arguments of `askAll`. */
 interface Question<Name extends VerbName> {
   readonly nodes: readonly BreakerNode[];
   readonly clock: Clock;
-  /** No node has longer than this, milliseconds. */
+  /** The upper bound of each node's timeout, in milliseconds. */
   readonly maxMs?: number;
-  /** Once `isSettled` no answer counts any more. */
+  /** Builds the request. `isSettled` returns true once answers no longer count. */
   readonly request: (isSettled: () => boolean) => RequestOf<Name>;
 }
 

@@ -4,18 +4,30 @@ import type { LockKey } from "./outcomes";
 import type { LockNode } from "./ports";
 import type { Fingerprint, Token } from "./units";
 
-/** leader: held indefinitely while others wait. expire: left to expire on purpose. */
+/**
+ * Tells the console how a lock is meant to be used, so that it does not report that use as a problem.
+ * - `leader`: the lock is held indefinitely while others wait, as in a leader election.
+ * - `expire`: the lock is left to expire instead of being released.
+ */
 export type LockIntent = "leader" | "expire";
 
-/** The process that holds a lock. */
+/** The process that holds a lock, as it describes itself. The values are not authenticated. */
 export interface HolderClient {
+  /** An identifier of the process and its `clientName`. It changes when the process restarts. */
   readonly id: string;
+  /** The process's `clientName` setting; by default, its script's file name. */
   readonly name: string;
+  /** The host name of the process's machine. */
   readonly host: string;
+  /** The process ID on that machine. */
   readonly pid: number;
 }
 
-/** Given to the engine. `nodes` is always the list object from its constructor or from `currentNodes`, so it tells databases apart. */
+/**
+ * Publishes on the nodes which process holds which lock, so that the console can name holders. The engine calls it.
+ *
+ * `nodes` is always the very array from the engine's constructor or from `currentNodes`, so it identifies the database.
+ */
 export interface Identity {
   /** A new lock token that names this client. Called once per acquire attempt. */
   token(intent: LockIntent | undefined): Token;
@@ -40,7 +52,7 @@ export interface Identity {
 
 interface CallReport {
   readonly nodes: readonly LockNode[];
-  /** As the application named them, without a key prefix. */
+  /** The resources as the application named them, without a key prefix. */
   readonly resources: readonly string[];
   readonly label: string | null;
   readonly intent: LockIntent | null;
@@ -56,10 +68,12 @@ export interface HoldReport extends CallReport {
   readonly releaseRequestedMsAgo: number | null;
 }
 
+/** A release that came after the lock was lost, or that no quorum confirmed. */
 export interface LateRelease extends CallReport {
   readonly fingerprint: Fingerprint;
-  /** From the grant to the call of `release`, and since that call. */
+  /** The time from the grant to the call of `release`. */
   readonly heldMs?: number;
+  /** The time since the call of `release`. */
   readonly releasedMsAgo?: number;
 }
 
@@ -71,7 +85,7 @@ export interface WaitReport extends CallReport {
 
 /** Offered by the engine: its current locks and waits, and what an operator can ask of them. */
 export interface Activity {
-  /** All that the engine is configured with. */
+  /** All nodes that the engine is configured with. */
   nodes?(): readonly LockNode[];
   holds(): readonly HoldReport[];
   /** Longest wait first. */

@@ -12,14 +12,29 @@ const PROBE_TTL_MS = 10_000;
 
 const HOLDER_TIMEOUT_MS = 1000;
 
+/** The holder of a lock, as found by `inspect()`. */
 export interface LockHolder {
-  /** Identifies the token without revealing it. The console shows the same value. */
+  /**
+   * The first 8 hexadecimal digits of the SHA-256 of the lock's token, which identify the token without revealing it.
+   * The console shows the same value.
+   */
   readonly fingerprint: string;
-  /** Absent for another library, with `identify: false`, or when the record cannot be read. */
+  /**
+   * The holder's process. Absent if the holder uses another library, if it or the caller has `identify: false`, or if
+   * its record cannot be read.
+   */
   readonly client?: HolderClient;
 }
 
-/** A snapshot of one resource. It may be outdated on arrival, so it never replaces an acquire. */
+/**
+ * The result of `inspect()`: a snapshot of one resource. It may be outdated on arrival, so it never replaces an
+ * acquire. Its `verdict` is one of:
+ * - `held`: a majority of the nodes has the same token. `remainingMs` is the validity left, in milliseconds, or null if
+ *   the keys never expire.
+ * - `free`: a quorum of voting nodes has no key.
+ * - `blocked`: no token has a majority, but existing keys prevent a quorum.
+ * - `unknown`: too few nodes responded or may vote.
+ */
 export type Inspection =
   /** A majority has one token. `remainingMs` is the validity left; null when the nodes report no expiry. */
   | { readonly verdict: "held"; readonly remainingMs: number | null; readonly holder: LockHolder }
@@ -61,7 +76,7 @@ export async function inspectResource(engine: Engine, resource: string, settings
   return { verdict: isBlocked ? "blocked" : "unknown", remainingMs: null, holder: null };
 }
 
-/** Best effort: the verdict does not depend on it. */
+/** Looks up the holder's process; null on failure or timeout, since the verdict does not depend on it. */
 function findClient(
   { identity, lockNodes, clock }: Engine,
   resource: string,

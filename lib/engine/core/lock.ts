@@ -14,11 +14,16 @@ export interface LockOperations {
   wallTime(): number;
 }
 
-/** What `takeOver` needs, as plain JSON. Keep it secret: it is enough to release the lock. */
+/**
+ * A lock as plain JSON, which `lock.detach()` returns and `takeOver()` accepts in another process. Keep it secret: it
+ * is enough to release the lock.
+ */
 export interface LockTransfer {
+  /** The names of the locked resources. */
   readonly resources: readonly string[];
+  /** The secret value that proves ownership of the lock. */
   readonly token: string;
-  /** Passed on to the new handle. The nodes do not verify it. */
+  /** The `fencingToken` for the new `Lock`; default null. The nodes do not verify it. */
   readonly fencingToken?: number | null;
 }
 
@@ -29,12 +34,14 @@ export interface LockTransfer {
  * where it can.
  */
 export class Lock implements LockKey, AsyncDisposable {
+  /** The names of the locked resources, sorted and without duplicates. */
   readonly resources: readonly string[];
-  /** Attempts that the acquire took. */
+  /** The number of attempts that the acquire took, including the successful one. */
   readonly attempts: number;
   /**
-   * Higher than that of every earlier lock of these resources; null unless requested with `fencing`. Send it with every write, and let the resource
-   * refuse a number lower than the highest it has seen. Extensions do not change it.
+   * A number that is higher than that of every earlier lock on these resources; null unless the `fencing` setting is
+   * on. Send it with every write, and have the protected resource refuse a number lower than the highest it has seen.
+   * Extensions do not change it.
    */
   readonly fencingToken: number | null;
   readonly #holding: Holding;
@@ -48,26 +55,33 @@ export class Lock implements LockKey, AsyncDisposable {
     this.#operations = operations;
   }
 
-  /** Secret: it is enough to release the lock. A getter, so that neither a log nor JSON contains it by accident. */
+  /**
+   * The random value that proves ownership of the lock. Keep it secret: it is enough to release the lock. It is a
+   * getter, so that logs and JSON do not include it by accident.
+   */
   get token(): Token {
     return this.#holding.token;
   }
 
-  /** node-redlock's name for the token. */
+  /** The lock's secret `token`, under node-redlock's name. */
   get value(): Token {
     return this.#holding.token;
   }
 
   /**
-   * Aborts when the lock is lost: its validity has ended, or a majority of the nodes no longer has it. Does not abort on a release. Reading `aborted`
-   * reads the clock. It also aborts while the lock is still held: with a `ShutdownError`, or, once this property has been read, with an operator's
-   * `ReleaseRequestedError`.
+   * A signal that aborts when the holder should stop working. A release does not abort it. Its `reason` is one of:
+   * - `LockLostError`: the validity has ended, or a majority of the nodes no longer has the lock.
+   * - `ShutdownError`: `shutdown()` was called. The lock is still held.
+   * - `ReleaseRequestedError`: an operator asked for the release. The lock is still held. Such requests are accepted
+   *   only once this property has been read.
+   *
+   * Reading `aborted` checks the clock, so it is correct even right after the event loop was blocked.
    */
   get signal(): LockSignal {
     return this.#holding.signal;
   }
 
-  /** Successful extensions so far. */
+  /** The number of successful extensions so far. */
   get extensions(): number {
     return this.#holding.extensions;
   }
@@ -78,30 +92,39 @@ export class Lock implements LockKey, AsyncDisposable {
   }
 
   /**
-   * The time at which the validity ends, as `Date.now()` will return it; 0 once the lock is lost or released. For programs written for node-redlock. The wall
-   * clock can be set while the lock is held, so use `remaining()` in new ones.
+   * The Unix time in milliseconds at which the validity ends; 0 once the lock is lost or released. It exists for
+   * programs written for node-redlock. Prefer `remaining()`, which is unaffected by changes of the wall clock.
    */
   get expiration(): number {
     const remainingMs = this.remaining();
     return remainingMs === 0 ? 0 : Math.floor(this.#operations.wallTime() + remainingMs);
   }
 
-  /** @throws LockLostError unless the lock is valid at this moment */
+  /**
+   * Throws unless the lock is valid at this moment. It checks local state and the clock, and contacts no node.
+   * @throws LockLostError if the lock has expired, or was lost, released or detached
+   */
   check(): void {
     this.#holding.check();
   }
 
   /**
-   * Extends the validity to `ttlMs` from now; never shortens it. Tries again while there is validity left.
+   * Extends the lock to `ttlMs` milliseconds from now, and never shortens it. If too few nodes answer, it retries up to
+   * the constructor's `retryCount` while validity is left.
    *
    * @returns this same lock
-   * @throws LockLostError when it is lost; ExecutionError when no majority could confirm, and the lock keeps the validity it has
+   * @throws LockLostError if the lock is lost
+   * @throws ExecutionError if no quorum confirmed, or `maxExtensions` or `maxHoldMs` forbids the extension; the lock
+   *   then keeps its remaining validity
    */
   extend(ttlMs: number): Promise<Lock> {
     return this.#operations.extend(this, ttlMs);
   }
 
-  /** Releases the lock on all nodes. Never rejects. A second call returns the outcome of the first. */
+  /**
+   * Releases the lock on all nodes. It never rejects: the outcome's `kind` says what happened. A repeated call returns
+   * the same outcome, but tries again if that was `unknown`.
+   */
   release(): Promise<ReleaseOutcome> {
     return this.#operations.release(this);
   }
@@ -118,11 +141,15 @@ export class Lock implements LockKey, AsyncDisposable {
     return { resources: [...this.resources], token: this.token, fencingToken: this.fencingToken };
   }
 
+  /** Releases the lock at the end of an `await using` block. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release();
   }
 
-  /** For the engine. Null for a plain object with resources and token. */
+  /**
+   * For the engine's own use: returns the internal state of a `Lock`, or null for a plain object with resources and
+   * token.
+   */
   static holdingOf(key: LockKey): Holding | null {
     return key instanceof Lock ? key.#holding : null;
   }
@@ -144,43 +171,49 @@ export function checkKey(key: LockKey): LockKey {
   return { resources: checkResources(key.resources), token: key.token };
 }
 
-/** The signal of a lock; `error` is node-redlock's name for the reason. */
+/**
+ * The `AbortSignal` of a lock, which aborts when the holder should stop working. `error` is node-redlock's name for
+ * `reason`.
+ */
 export type LockSignal = AbortSignal & { readonly error?: Error };
 
 /** The result of releasing a detached handle: no node is asked. */
 const NOT_SENT: ReleaseOutcome = { kind: "unknown", ballots: [], settled: () => Promise.resolve([]) };
 
+/** How a lock ended. `isPlanned` marks the expiry of a lock with `intent: "expire"`, which emits no `lost` event. */
 type End =
   | { readonly kind: "released" | "detached" }
   | { readonly kind: "lost"; readonly error: LockLostError; readonly isPlanned?: boolean };
 
 /**
- * The state of a lock that this engine holds: until when it is valid, and whether and why it has ended.
+ * The state of a lock that this engine holds: until when it is valid, and whether and why it has ended. `Lock` is its
+ * public handle.
  *
- * An end is final. A timer finds the end of the validity, and so does every read before the timer.
+ * An ended lock never becomes valid again. Expiry is detected by a timer, or by any read that comes before the timer.
  */
 export class Holding implements LockKey {
-  /** With the nodes on which the lock was acquired. */
+  /** The engine whose nodes granted this lock. */
   readonly engine: Engine;
   readonly resources: readonly string[];
   readonly token: Token;
+  /** When the successful attempt began. The validity counts from this time, not from `grantedAt`. */
   readonly startedAt: MonotonicMs;
   readonly grantedAt: MonotonicMs;
   readonly attempts: number;
   readonly cancellation: Cancellation;
   readonly settings: Settings;
-  /** Null unless the settings ask for one. */
+  /** The fencing token; null without the `fencing` setting. */
   readonly fence: number | null;
-  /** Only of a fair lock: its release hands the key over. */
+  /** The queue entry of a fair lock, whose release hands the key to the next waiter. Undefined for other locks. */
   readonly queue: ReleaseRequest["queue"];
   /** The last release, in flight or done. Set back to null when another call of `release` should try again. */
   releasing: Promise<ReleaseOutcome> | null = null;
-  /** Its token may name another client. */
+  /** Whether the lock came from `takeOver`, in which case its token may identify another client. */
   isTakenOver = false;
-  /** Computed when the lock is first reported. */
+  /** The token's fingerprint; null until the lock is first reported. */
   fingerprint: Fingerprint | null = null;
   releaseRequestedAt: MonotonicMs | null = null;
-  /** Automatic extensions that have not been stopped. */
+  /** The number of keep-alive loops that are extending this lock. */
   extenders = 0;
   readonly #clock: Clock;
   #deadline: number;
@@ -296,7 +329,10 @@ export class Holding implements LockKey {
     this.#signal?.controller.abort(reason);
   }
 
-  /** The engine ends the lock while its holder may still be working. */
+  /**
+   * Records that the engine, not the holder, is ending the lock, and aborts the signal of a holder that may still be
+   * working.
+   */
   interrupt(reason: Error): void {
     this.#interruption = reason;
     this.askToStop(reason);
@@ -309,17 +345,19 @@ export class Holding implements LockKey {
     return cause === null ? null : new LockLostError(`lost ${this.#names()}: ${cause.message}`, null, { cause });
   }
 
-  /** False after `interrupt`, when the release is the engine's. */
+  /**
+   * Whether the lock ended as lost. False after `interrupt`, since any release is then the engine's, not the holder's.
+   */
   get isLost(): boolean {
     return this.#end?.kind === "lost" && this.#interruption === null;
   }
 
-  /** It was lost, and the validity that its holder was given is over. */
+  /** Whether the lock is lost and the validity that its holder was given is also over. */
   get isOverdue(): boolean {
     return this.isLost && this.#clock.now() >= this.#deadline;
   }
 
-  /** See `Lock.detach`. */
+  /** Ends the lock in this process without releasing its keys, so that another handle can take it over. */
   detach(): void {
     this.releasing = Promise.resolve(NOT_SENT);
     this.engine.cancellations.letGo(this);

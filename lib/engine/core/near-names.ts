@@ -1,7 +1,7 @@
 /** Edits that still count as a misspelling: one letter wrong, missing or too many, or two letters exchanged. */
 const EDITS_MAX = 2;
 
-/** Shorter names are within two edits of many words. */
+/** The shortest name that is checked for misspellings. Shorter names are within two edits of many words. */
 const LENGTH_MIN = 5;
 
 /** @returns the name that `given` was probably meant to be; null when none is close, and when it is one of them */

@@ -18,66 +18,98 @@ const TEXT_LENGTH_MAX = 200;
 /** One name, or several that are locked together. */
 export type Resources = string | readonly string[];
 
-/** How an engine behaves. The first five have the names of node-redlock 5, so that only imports change for its users. */
+/** The engine's settings. The first five have the names of node-redlock 5, so that its users only change the import. */
 export interface Settings {
-  /** Allowed drift between clocks as a fraction of the ttl. Default 0.01. */
+  /** The fraction of the TTL that is subtracted from a lock's validity to allow for clock drift. Default 0.01. */
   readonly driftFactor: number;
-  /** Attempts after the first one; 0 = only one attempt, -1 = no limit. Default 10. */
+  /**
+   * How often a failed acquire or extension is retried: 0 for a single attempt, -1 for no limit. Default 10, but
+   * `tryAcquire` and `tryUsing` do not wait for a holder unless the call sets this or `waitMs`.
+   */
   readonly retryCount: number;
   /** Time between two attempts, milliseconds. Default 200. */
   readonly retryDelay: number;
   /** Largest random deviation from `retryDelay`, up or down, milliseconds. Default 200. */
   readonly retryJitter: number;
   /**
-   * `using` extends the lock when this much of its validity is left, milliseconds; but always between a third and half of the ttl, since a threshold near
-   * the ttl would extend without a pause. Default 500.
+   * The remaining validity at which `using` and `keepAlive` extend a lock, in milliseconds. It is clamped to between a
+   * third and half of the TTL, which leaves time for retries and prevents continuous extension. Default 500.
    */
   readonly automaticExtensionThreshold: number;
   /**
-   * Time limit of one request to one node, milliseconds; never more than half the ttl. Left out, it follows the measured round trips of each node: 50 for a
-   * near node, about three round trips for a distant one.
+   * The timeout of one request to one node, in milliseconds; an acquire or extension gets at most half its TTL. By
+   * default, it adapts to each node's round trips, from 50 to 1000, and a call waits longer for votes that its quorum
+   * needs. Setting it turns off both. Constructor only.
    */
   readonly nodeTimeoutMs: number;
-  /** Grants needed, at least a majority of the configured nodes. Default a majority. */
+  /**
+   * The number of nodes that must grant a lock, from a majority to all of them. Default a majority. Constructor only.
+   */
   readonly quorum: number;
-  /** A lock with no more validity than this left counts as not acquired, milliseconds. Default 0. */
+  /** An acquire or extension fails unless it leaves more validity than this, in milliseconds. Default 0. */
   readonly minValidityMs: number;
-  /** Extensions per lock. Default no limit. */
+  /** The most times that one lock may be extended, manually or automatically. Default no limit. */
   readonly maxExtensions: number;
-  /** How long one lock may be held in total, with extensions, milliseconds. Default no limit. */
+  /**
+   * The longest total hold time that extensions may reach, in milliseconds. An extension that would end later is
+   * refused. Default no limit.
+   */
   readonly maxHoldMs: number;
   /**
-   * How far the clock of a node may be from the others', milliseconds, even after it was set while locks are held. Twice this is subtracted from every
-   * validity, and a node whose clock is further off has no vote. Choose it well above the round trip: a clock can only be read to half a round trip.
+   * How far a node's clock may differ from the other nodes' clocks, in milliseconds, even if it is set while locks are
+   * held. Twice this value is subtracted from every validity, and a node whose clock is further off may not vote.
+   * Choose a value well above the round-trip time, since a clock can only be read to within half a round trip.
+   * Constructor only.
    *
-   * Default 0: nothing is subtracted, and only a node that is more than 500 ms off has no vote. A smaller step of a clock is then not detected, and can
-   * shorten a lock on that node by up to 1000 ms.
+   * Default 0: nothing is subtracted, and only a node that is more than 500 ms off may not vote. A smaller clock step
+   * then goes undetected, and can shorten a lock on that node by up to 1000 ms.
    */
   readonly clockErrorMs: number;
-  /** Longest ttl accepted, milliseconds. Default no limit. */
+  /**
+   * The longest TTL that a call may request, in milliseconds. Default no limit; with the restart guard,
+   * `guard.maxTtlMs` or one day. Constructor only.
+   */
   readonly maxTtlMs: number;
-  /** Every lock gets a fencing token. That takes one more round trip when the nodes issue different numbers. Default false. */
+  /**
+   * Whether each lock gets a `fencingToken`, a number that increases with every lock on a resource. It costs one more
+   * round trip when the nodes issue different numbers. Default false.
+   */
   readonly fencing: boolean;
   /**
-   * Waiters of all processes get the lock in the order in which they came: each node keeps a queue per resource, and a release hands the key to its head.
-   * One resource per lock. Clients without this setting get the lock only when the queue is empty, or when a lock expires or is released by a client
-   * without this setting. Default false.
+   * Whether waiters in all processes get the lock in the order of their requests. Each node keeps a queue per resource,
+   * and a release hands the key to the first waiter. A fair lock has exactly one resource. Clients without this setting
+   * get the lock only when the queue is empty, when the lock expires, or when such a client releases it. Default false.
    */
   readonly fair: boolean;
   /**
-   * How long a key stays handed over to a waiter that does not acquire it, milliseconds: a waiter that has died costs the others this much time. Default
-   * four times `nodeTimeoutMs`; never more than the ttl.
+   * How long a released fair lock stays reserved for the next waiter, in milliseconds; at most the TTL. A waiter that
+   * has died delays the others by this time. Default four times the node timeout.
    */
   readonly handOverMs: number;
-  /** `using` rejects with a LockLostError when the lock was lost before its routine ended. Default false. */
+  /**
+   * Whether `using` rejects with a `LockLostError` if the lock was lost before its function ended. Default false.
+   * `tryUsing` does so unless the call itself sets this to false.
+   */
   readonly rejectOnLost?: boolean;
-  /** The name of this process in the console. */
+  /**
+   * The name of this process in the console, of 1 to 200 characters. Default the script's file name. Constructor only.
+   */
   readonly clientName?: string;
-  /** With false there is no client record and no subscription, and tokens are fully random. Default true. */
+  /**
+   * Whether this process publishes its identity on the nodes, so that the console can name it as a holder and send it
+   * release requests. With false, it writes no client record, does not subscribe to those requests, and uses fully
+   * random tokens. Default true. Constructor only.
+   */
   readonly identify?: boolean;
-  /** Free text shown with the lock and its wait, such as a job ID. Truncated to 200 characters. */
+  /**
+   * Text that the console shows with the lock and its wait, such as a job ID. It is truncated to 200 characters.
+   * Default none.
+   */
   readonly label?: string;
-  /** Tells the console that a long hold, or a lock that outlives its process, is expected. Does not affect locking. */
+  /**
+   * Tells the console that a permanent hold (`leader`) or an expiry without release (`expire`) is expected. With
+   * `expire`, the expiry also emits no `lost` event, and `shutdown` does not release the lock. Default none.
+   */
   readonly intent?: LockIntent;
 }
 
@@ -91,13 +123,17 @@ const SHARED = [
   "identify",
 ] as const satisfies readonly (keyof Settings)[];
 
-/** Settings of one call that differ from the engine's. */
+/** Settings for one call, which override those given to the constructor. */
 export interface CallSettings extends Partial<Omit<Settings, (typeof SHARED)[number]>> {
-  /** Ends the wait, also during an attempt. What was granted until then is released. */
+  /**
+   * Cancels the acquire, even during an attempt, and releases whatever was granted so far. It has no effect once the
+   * lock is acquired. Default none.
+   */
   readonly signal?: AbortSignal;
   /**
-   * Keeps trying for this long, milliseconds; without limit of attempts unless the call has its own `retryCount`. 0 = no deadline. There is always a first
-   * attempt. No later attempt starts that could not end in time.
+   * How long to keep trying to acquire, in milliseconds; at most one day. The number of attempts is then unlimited,
+   * unless the call also sets `retryCount`. The first attempt is always made, but no retry starts that could not end in
+   * time. Default 0: no deadline, so `retryCount` applies.
    */
   readonly waitMs?: number;
 }
@@ -121,7 +157,10 @@ const RULES = {
   Range
 >;
 
-/** Without `label` and `intent`: unrelated options such as `level` would count as misspellings. */
+/**
+ * The names against which an unknown setting is checked for misspellings. `label` and `intent` are left out, because
+ * unrelated options such as `level` would count as misspellings of them.
+ */
 const SETTING_NAMES = [
   ...Object.keys(RULES),
   "fencing",
@@ -244,7 +283,10 @@ export function checkTtl(ttlMs: number, settings: Settings): void {
   );
 }
 
-/** Upper bound of a request's time limit for a lock of this ttl, milliseconds. The rest of the ttl is left as validity. */
+/**
+ * The upper bound of a request's timeout for a lock with this TTL, in milliseconds. The other half of the TTL is left
+ * as validity.
+ */
 export function answerMsMax(ttlMs: number): number {
   return ttlMs / 2;
 }

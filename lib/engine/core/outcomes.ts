@@ -1,29 +1,38 @@
 import type { AcquireVote, Ballot, ExtendVote, ReleaseVote } from "./ports";
 import type { NodeId, Token } from "./units";
 
-/** All that is needed to extend or release a lock, also from another process. */
+/** A lock's resources and token: all that is needed to extend or release it, even from another process. */
 export interface LockKey {
+  /** The names of the locked resources. */
   readonly resources: readonly string[];
+  /** The random value that proves ownership. Keep it secret: it is enough to release the lock. */
   readonly token: Token;
 }
 
-/** The node had not answered when the other votes decided. */
+/** Stands in for the vote of a node that had not answered when the other votes decided the outcome. */
 export interface Pending {
   readonly kind: "pending";
 }
 
-/** The votes behind an outcome. */
+/** The nodes' votes that led to an outcome. */
 export interface Counted<Vote> {
   /**
-   * One ballot per configured node, of the last attempt. Nodes that had not answered when the other votes decided are pending. Empty when no request
-   * was sent.
+   * One ballot per configured node, from the last attempt. The vote of a node that had not answered when the outcome
+   * was decided is `pending`. Empty when no request was sent.
    */
   readonly ballots: readonly Ballot<Vote | Pending>[];
-  /** The ballots once every node has answered or its time limit has passed. */
+  /** Resolves with the final ballots once every node has answered or timed out. */
   settled(): Promise<readonly Ballot<Vote>[]>;
 }
 
-/** Why an acquire ended without a lock. */
+/**
+ * Why an acquire ended without a lock.
+ * - `held_by_other`: other holders, or keys that are not locks, leave too few nodes for a quorum.
+ * - `quorum_unreachable`: too few nodes answered or were allowed to vote.
+ * - `too_late`: a quorum granted the lock, but too little validity was left.
+ * - `deadline`: `waitMs` left no time for another attempt.
+ * - `aborted`: the caller's signal aborted, or `shutdown()` was called.
+ */
 export type Refusal =
   /** Other holders, or keys that are not locks, leave too few nodes for a majority. */
   | "held_by_other"
@@ -33,24 +42,41 @@ export type Refusal =
   | "too_late"
   /** The caller's deadline passed before another attempt. */
   | "deadline"
-  /** The caller's AbortSignal fired. */
+  /** The caller's AbortSignal fired, or the engine is shutting down. */
   | "aborted";
 
-/** `Held` is the acquired lock. `attempts` includes those that another caller of this process made in its place. */
+/**
+ * The result of `tryAcquire()`: `acquired` with the `lock`, or `not_acquired` with the reason in `refusal`. Both are
+ * truthy, so test `kind`.
+ *
+ * `attempts` is the number of attempts, including those that another caller of this process made in this call's place.
+ * `Held` is the type of the lock.
+ */
 export type AcquireOutcome<Held> = Counted<AcquireVote> & { readonly attempts: number } & (
     | { readonly kind: "acquired"; readonly lock: Held }
     | { readonly kind: "not_acquired"; readonly refusal: Refusal }
   );
 
-/** Of `tryUsing`. */
+/**
+ * The result of `tryUsing()`: `done` with the function's return `value`, or `not_acquired` with the reason in
+ * `refusal`, in which case the function did not run.
+ */
 export type UsingOutcome<Value> =
   | { readonly kind: "done"; readonly value: Value }
   | { readonly kind: "not_acquired"; readonly refusal: Refusal };
 
+/**
+ * The result of an extension. Its `kind` is one of:
+ * - `extended`: a quorum confirmed it.
+ * - `lost`: the lock has ended, or too few nodes still have it. Nothing was deleted.
+ * - `unknown`: too few nodes confirmed it in time. The lock keeps its remaining validity.
+ * - `capped`: `maxExtensions` or `maxHoldMs` forbids it. The lock keeps its remaining validity.
+ */
 export type ExtendOutcome = Counted<ExtendVote> &
   (
     | {
         readonly kind: "extended";
+        /** How long the lock may be relied on after the extension, in milliseconds. */
         readonly validityMs: number;
         /** Nodes on which the key was missing and is being restored. */
         readonly healing: readonly NodeId[];
@@ -63,10 +89,14 @@ export type ExtendOutcome = Counted<ExtendVote> &
     | { readonly kind: "capped" }
   );
 
+/** The result of a release, with each node's vote. */
 export interface ReleaseOutcome extends Counted<ReleaseVote> {
   /**
-   * released: deleted on a majority. expired: too few nodes still had the keys for a majority, and none has them now. lost: a majority has another
-   * holder. unknown: too few nodes answered; the remaining keys expire.
+   * What the release found.
+   * - `released`: the keys were deleted on a quorum.
+   * - `expired`: too few nodes still had the lock for a quorum, so it had already ended.
+   * - `lost`: a quorum has another holder.
+   * - `unknown`: too few nodes answered, or the lock was detached and nothing was sent. Remaining keys expire.
    */
   readonly kind: "released" | "expired" | "lost" | "unknown";
 }

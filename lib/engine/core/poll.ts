@@ -43,12 +43,15 @@ interface PollSetup {
 }
 
 /**
- * One request to all nodes at once. It is decided as soon as the votes allow.
+ * Sends one request to all nodes at once and counts their votes. It is decided as soon as the votes allow, and settled
+ * once every node has answered or timed out.
  *
- * With `waitsForQuorum`, a node that is late or unavailable stays pending while its vote is needed, until the wait of the poll ends.
+ * With `waitsForQuorum`, a late or unavailable node is "awaited": it stays pending for up to `waitMs` while its vote is
+ * needed.
  *
- * A vote after the decision is kept for `settled`. A vote after its node has timed out never counts. A subclass is the request, receives the votes
- * and counts them: separate closures and promises for each node took most of the client's processor time per lock.
+ * A vote after the decision is kept for `settled`. A vote after its node has timed out never counts. A subclass is
+ * itself the request and the receiver of the votes: separate closures and promises for each node took most of the
+ * client's CPU time per lock.
  */
 export abstract class Poll<Vote extends { readonly kind: string }, Decision> implements VoteSink<Vote | Fault> {
   readonly decision: Promise<Decision>;
@@ -56,7 +59,10 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
   readonly #clock: Clock;
   readonly #timeLimit: TimeLimit;
   readonly #votes: VoteSoFar<Vote>[];
-  /** Whole microseconds: V8 stores an array of fractions in a way that costs more than the rest of a vote. */
+  /**
+   * Each node's round trip in whole microseconds. V8 stores an array of fractions in a way that costs more than the
+   * rest of a vote.
+   */
   readonly #tookUs: number[];
   #startedAt: MonotonicMs = monotonicMs(0);
   #unanswered: number;
@@ -66,7 +72,10 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
   #onSettled: (() => void)[] | null = null;
   /** How long needed votes are awaited; 0 without `waitsForQuorum`. */
   readonly waitMs: number;
-  /** By node index: the fault that becomes the vote when the wait ends. Null while all nodes are on time. */
+  /**
+   * The awaited nodes by index, each with the fault that becomes its vote when the wait ends. Null while all nodes are
+   * on time.
+   */
   #awaited: Map<number, Fault> | null = null;
   #cancelRecheck: () => void = nothing;
   #hasLostReply = false;
@@ -85,7 +94,7 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     this.#unanswered = nodes.length;
     this.#votes = new Array<VoteSoFar<Vote>>(nodes.length);
     this.#tookUs = new Array<number>(nodes.length);
-    // Not `fill`, which leaves the compiled code.
+    // A loop is faster than `fill`, which calls out of V8's optimized code.
     for (let index = 0; index < nodes.length; index += 1) {
       this.#votes[index] = PENDING;
       this.#tookUs[index] = NOT_ANSWERED;
@@ -136,11 +145,12 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     return this.#isSettled;
   }
 
+  /** How much of `waitMs` is left; null if this poll does not wait beyond the node timeout. */
   timeLeftMs(): number | null {
     return this.waitMs === 0 ? null : this.#startedAt + this.waitMs - this.#clock.now();
   }
 
-  /** A connection closed before its reply, and there is time for a new request on the next one. */
+  /** Whether a connection closed before its reply, and there is time to send a new request on a new connection. */
   get mayStartOver(): boolean {
     return this.#hasLostReply && (this.timeLeftMs() ?? 0) > 0;
   }
@@ -169,7 +179,7 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     return this.ballots().filter(isAnswered);
   }
 
-  /** Decides before the votes do; without effect after them. */
+  /** Resolves `decision` with the given value. It has no effect if the poll is already decided. */
   conclude(decision: Decision): void {
     if (this.#isDecided) return;
     this.#isDecided = true;
@@ -177,12 +187,17 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     if (this.#awaited !== null) this.#update();
   }
 
-  /** For `TimeLimit`. Awaited nodes are on the poll's own timer. */
+  /**
+   * Whether `TimeLimit` must still time out this node. False for an awaited node, which the poll's own timer handles.
+   */
   isPending(nodeIndex: number): boolean {
     return this.#votes[nodeIndex] === PENDING && !this.#awaited?.has(nodeIndex);
   }
 
-  /** For `TimeLimit`: nodes beyond their limit have timed out. @param now monotonic, milliseconds */
+  /**
+   * Times out the pending nodes whose limit has passed, or starts to await them. Called by `TimeLimit`.
+   * @param now monotonic time in milliseconds
+   */
   expire(limitsMs: readonly number[], now: number): void {
     for (const index of this.#votes.keys()) {
       if (!this.isPending(index) || this.#startedAt + (limitsMs[index] ?? 0) > now) continue;
@@ -227,7 +242,7 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     this.#cancelRecheck = this.#clock.schedule(
       Math.max(0, Math.min(pauseMs, leftMs)),
       () => {
-        // One more turn, as in `TimeLimit`.
+        // Waits one more turn of the event loop, so that replies that have already arrived are read first.
         this.#cancelRecheck = this.#clock.schedule(0, () => this.#recheck(leftMs <= pauseMs), true);
       },
       true,
@@ -279,7 +294,10 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
 
 type AnyPoll = Pick<Poll<{ readonly kind: string }, unknown>, "startedAt" | "isSettled" | "isPending" | "expire">;
 
-/** The time limits of the nodes for any number of polls. Polls start one after another, so one timer for the oldest is enough; one for each was costly. */
+/**
+ * Times out the unanswered requests of any number of polls. Polls start one after another, so a single timer for the
+ * next timeout is enough; a timer for each poll was costly.
+ */
 export class TimeLimit {
   readonly #clock: Clock;
   readonly #nodes: readonly { readonly voteMs: number }[];
@@ -362,7 +380,7 @@ export class TimeLimit {
   }
 }
 
-/** Shared, so that a poll does not create a function that is never called. */
+/** A shared no-op, so that each poll does not allocate a placeholder function. */
 function nothing(): void {}
 
 type Unreachable = Extract<Fault, { kind: "unreachable" }>;

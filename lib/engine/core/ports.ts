@@ -9,7 +9,10 @@ export interface Clock {
    * @returns cancels the call; without effect when it has already run
    */
   schedule(delayMs: number, callback: () => void, keepsAlive?: boolean): () => void;
-  /** Time stands still while its owner awaits a call, so the engine must not pause before it takes a free lock. */
+  /**
+   * Set on a test clock that advances only when told to. Its time stands still while the test awaits a call, so the
+   * engine must not pause before it takes a free lock.
+   */
   readonly isManual?: true;
 }
 
@@ -40,7 +43,10 @@ interface KeysRequest extends TimedRequest {
 
 /** The fencing token that a node should issue with its grant, see `fencing.ts`. */
 export interface FenceProposal {
-  /** Issued, unless the node has already issued this or a higher one for any of the resources: then the number after that. */
+  /**
+   * The number to issue. A node that has already issued this or a higher one for any of the resources issues its
+   * highest plus one.
+   */
   readonly fence: number;
   /** A node that would have to issue more than this does not grant: one of the clocks is far wrong. */
   readonly limit: number;
@@ -118,10 +124,11 @@ export interface HandOver {
   listen(waiter: string, onHandOver: (round: number | null) => void): () => void;
 }
 
-/** The key because of which a node did not grant: another holder's, or of a type that no lock has. */
+/** The key that made a node refuse: another holder's lock, or a key of a type that no lock has. */
 export interface Obstacle {
+  /** The name of the resource whose key is in the way. */
   readonly resource: string;
-  /** Of the stored value; null when it is not a string. */
+  /** The fingerprint (a short hash) of the key's value; null when the key is not a string. */
   readonly holder: Fingerprint | null;
   /** Milliseconds until the key expires; null when it never does. */
   readonly remainingMs: number | null;
@@ -131,7 +138,13 @@ export interface Obstacle {
   readonly ahead?: number;
 }
 
-/** Why there is no vote. `reason` of an error is the server's own message. */
+/**
+ * Why a node cast no vote.
+ * - `timeout`: it did not answer in time.
+ * - `unreachable`: it is disconnected or unresponsive.
+ * - `quarantined`: the restart guard excludes it for another `forMs` milliseconds.
+ * - `error`: the request failed, or the node is not safe to use. `reason` may be the server's own message.
+ */
 export type Fault =
   | { readonly kind: "timeout" }
   | {
@@ -189,7 +202,10 @@ export interface VoteSink<Vote> {
   vote(nodeIndex: number, vote: Vote, tookMs: number): void;
 }
 
-/** The verbs that decide the speed of a lock, with a callback instead of a promise. See `Sender`. */
+/**
+ * The operations that determine the speed of a lock, in a form that passes the vote to a callback instead of returning
+ * a promise.
+ */
 export interface DirectVerbs {
   acquire(request: AcquireRequest, sink: VoteSink<AcquireVote>, nodeIndex: number): void;
   extend(request: ExtendRequest, sink: VoteSink<ExtendVote>, nodeIndex: number): void;
@@ -222,9 +238,12 @@ export interface LockNode {
   restoreFence(request: RestoreFenceRequest): Promise<RestoreFenceVote>;
 }
 
-/** One node's vote and its round trip; null when the node never answered. */
+/** One node's answer to an acquire, extension or release. */
 export interface Ballot<Vote> {
+  /** The node's name, usually its address. */
   readonly node: NodeId;
+  /** What the node answered, or why it did not; see its `kind`. */
   readonly vote: Vote;
+  /** The time from the request to the answer, in milliseconds; null when the node has not answered. */
   readonly roundTripMs: number | null;
 }

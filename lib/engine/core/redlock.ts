@@ -39,18 +39,23 @@ const NONE: CallSettings = {};
  * as an outcome, while `acquire` and `extend` throw an ExecutionError that contains the outcome, as users of node-redlock expect.
  */
 export class RedlockEngine implements LockOperations {
-  /** In the order of every list of ballots. */
+  /** The names of the configured nodes, in the order that every list of ballots has. */
   readonly nodes: readonly NodeId[];
+  /** The settings given to the constructor, with defaults filled in. */
   readonly settings: Settings;
   /** For `tryAcquire` without settings of its own, which is the most frequent call. */
   readonly #settingsOfTry: Settings;
   readonly #engine: Engine;
   protected readonly events = new Events();
-  /** By list of nodes. They share everything else with `#engine`. */
+  /**
+   * One `Engine` for each list of nodes. Apart from the nodes and their timer, each shares its state with `#engine`.
+   */
   readonly #engines = new WeakMap<readonly LockNode[], Engine>();
   readonly #options: EngineOptions;
   readonly #onEvent: EngineOptions["onEvent"];
-  /** Null once it has resolved, so that it costs no promise after that. */
+  /**
+   * The promise that the first calls wait for; null once it has resolved, so that later calls need no extra promise.
+   */
   #firstContact: Promise<void> | null;
 
   /** @throws RangeError or TypeError for a bad setting, no node, or two nodes of one name */
@@ -92,10 +97,11 @@ export class RedlockEngine implements LockOperations {
   }
 
   /**
-   * Tries to lock all of `resources` as one lock. It does not wait for a holder, unless `options` have a `retryCount` or `waitMs`. A split vote is
-   * retried, unless `retryCount` is 0. Rejects only for a bad argument.
+   * Tries to lock all of `resources` as one lock, for `ttlMs` milliseconds. It does not wait for a holder, unless
+   * `options` has a `retryCount` or `waitMs`. A split vote, in which no client reaches a quorum, is retried unless
+   * `retryCount` is 0. It rejects only for a bad argument.
    *
-   * @returns an object also when the lock was refused, so test its `kind`. `tryUsing` does that for you.
+   * @returns an object even when the lock was refused, so test its `kind`. `tryUsing` does that for you.
    */
   async tryAcquire(resources: Resources, ttlMs: number, options: CallSettings = NONE): Promise<AcquireOutcome<Lock>> {
     const calledAt = this.#timeCall();
@@ -112,9 +118,10 @@ export class RedlockEngine implements LockOperations {
   }
 
   /**
-   * Locks all of `resources` as one lock, with retries as in the settings.
+   * Locks all of `resources` as one lock, for `ttlMs` milliseconds. It retries as the settings say, by default for
+   * about two seconds. The lock is not extended automatically, and the caller must release it.
    *
-   * @throws ResourceLockedError when others hold it, otherwise ExecutionError; each contains the outcome
+   * @throws ResourceLockedError if a resource is already locked, otherwise ExecutionError; each has the `outcome`
    */
   async acquire(resources: Resources, ttlMs: number, settings: CallSettings = NONE): Promise<Lock> {
     const calledAt = this.#timeCall();
@@ -134,9 +141,11 @@ export class RedlockEngine implements LockOperations {
   }
 
   /**
-   * Extends once. Takes a `Lock`, or a plain object with resources and token, whose remaining validity is not known: then only the nodes decide.
+   * Tries once to extend a lock to `ttlMs` milliseconds from now, and returns the outcome instead of throwing. It takes
+   * a `Lock`, or a plain object with resources and token. The remaining validity of the latter is not known, so only
+   * the nodes decide.
    *
-   * @returns `lost` when the lock has ended, or so many nodes no longer have it that no majority is left. Nothing is released then.
+   * @returns `lost` if the lock has ended or too few nodes still have it. Nothing is released then.
    */
   async tryExtend(key: LockKey, ttlMs: number): Promise<ExtendOutcome> {
     const holding = Lock.holdingOf(key);
@@ -153,7 +162,13 @@ export class RedlockEngine implements LockOperations {
     return outcome;
   }
 
-  /** As `lock.extend(ttlMs)`. Of the settings of the call, only `retryCount` is used. */
+  /**
+   * Extends `lock` to `ttlMs` milliseconds from now, like `lock.extend(ttlMs)`. Only `retryCount` is used from
+   * `settings`.
+   *
+   * @returns the same lock
+   * @throws LockLostError if the lock is lost; ExecutionError if it could not be extended, and keeps its validity
+   */
   async extend(lock: Lock, ttlMs: number, settings: CallSettings = NONE): Promise<Lock> {
     const holding = holdingOf(lock);
     checkTtl(ttlMs, holding.settings);
@@ -166,7 +181,10 @@ export class RedlockEngine implements LockOperations {
     throw extendError(lock.resources, outcome, { attempts: statsOf(outcome, lock.resources, this.#options.clientOf) });
   }
 
-  /** Releases on all nodes. Takes a `Lock`, or a plain object with resources and token. Never rejects for an expired lock: that is an outcome. */
+  /**
+   * Releases a lock on all nodes. It takes a `Lock`, or a plain object with resources and token. It rejects only for a
+   * bad argument: an expired or lost lock is reported in the outcome's `kind`.
+   */
   release(key: LockKey, _unusedAsInNodeRedlock?: CallSettings): Promise<ReleaseOutcome> {
     const holding = Lock.holdingOf(key);
     const engine = holding?.engine ?? this.#findEngine();
@@ -183,7 +201,11 @@ export class RedlockEngine implements LockOperations {
     }
   }
 
-  /** Extends `lock` to `ttlMs` well before each end of its validity, until the lock is released or lost, or `stop` is called. */
+  /**
+   * Extends `lock` automatically, each time to `ttlMs` milliseconds and well before its validity ends. This continues
+   * until the lock is released, is lost or reaches `maxExtensions` or `maxHoldMs`, or until `stop()` is called on the
+   * result.
+   */
   keepAlive(lock: Lock, ttlMs: number, options: KeepAliveOptions = {}): KeepAlive {
     const holding = holdingOf(lock);
     checkTtl(ttlMs, holding.settings);
@@ -195,12 +217,26 @@ export class RedlockEngine implements LockOperations {
   }
 
   /**
-   * Runs `routine` under a lock that is extended automatically, and releases it afterwards.
+   * Acquires a lock with a TTL of `ttlMs` milliseconds, extends it automatically while `routine` runs, and then
+   * releases it.
    *
-   * Settles with the result of the routine. When the lock is lost the signal aborts, and the routine has to react. With `rejectOnLost`, a
-   * LockLostError then replaces its return value.
+   * If the lock is lost, the routine's signal aborts, and the routine must stop by itself. With `rejectOnLost`, a
+   * `LockLostError` then replaces its return value.
+   *
+   * @returns the result of `routine`
+   * @throws ResourceLockedError or ExecutionError if the lock was not acquired, and whatever `routine` throws
    */
   async using<Result>(resources: Resources, ttlMs: number, routine: Routine<Result>): Promise<Result>;
+  /**
+   * Acquires a lock with a TTL of `ttlMs` milliseconds, extends it automatically while `routine` runs, and then
+   * releases it. `settings` overrides the constructor's settings for this call.
+   *
+   * If the lock is lost, the routine's signal aborts, and the routine must stop by itself. With `rejectOnLost`, a
+   * `LockLostError` then replaces its return value.
+   *
+   * @returns the result of `routine`
+   * @throws ResourceLockedError or ExecutionError if the lock was not acquired, and whatever `routine` throws
+   */
   async using<Result>(
     resources: Resources,
     ttlMs: number,
@@ -222,11 +258,19 @@ export class RedlockEngine implements LockOperations {
   }
 
   /**
-   * As `using`, but only if the lock is free, see `tryAcquire`.
+   * Runs `routine` under a lock with a TTL of `ttlMs` milliseconds, like `using`, but only if the lock is free.
    *
-   * @throws LockLostError when the lock was lost before `routine` ended, unless `rejectOnLost` is false in the call
+   * @returns `done` with the routine's result, or `not_acquired` if the routine did not run
+   * @throws LockLostError if the lock was lost before `routine` ended
    */
   async tryUsing<Result>(resources: Resources, ttlMs: number, routine: Routine<Result>): Promise<UsingOutcome<Result>>;
+  /**
+   * Runs `routine` under a lock with a TTL of `ttlMs` milliseconds, like `using`, but does not wait for a holder unless
+   * `settings` has a `retryCount` or `waitMs`.
+   *
+   * @returns `done` with the routine's result, or `not_acquired` if the routine did not run
+   * @throws LockLostError if the lock was lost before `routine` ended, unless `settings.rejectOnLost` is false
+   */
   async tryUsing<Result>(
     resources: Resources,
     ttlMs: number,
@@ -260,9 +304,11 @@ export class RedlockEngine implements LockOperations {
   }
 
   /**
-   * Takes over a lock by its token, usually from `lock.detach()` in another process, and extends it to `ttlMs`. Makes one attempt.
+   * Takes over a lock by its token, usually from `lock.detach()` in another process, and extends it to `ttlMs`
+   * milliseconds from now. It makes one attempt.
    *
-   * @throws LockLostError when no quorum has the token; ExecutionError when too few nodes responded, and the call can be repeated
+   * @throws LockLostError if no quorum has the token
+   * @throws ExecutionError if too few nodes responded; the call can then be repeated
    */
   async takeOver(transfer: LockTransfer, ttlMs: number, { label }: Pick<CallSettings, "label"> = NONE): Promise<Lock> {
     const settings = settingsOfCall(this.settings, { label });
@@ -271,6 +317,7 @@ export class RedlockEngine implements LockOperations {
     return new Lock(holding, this);
   }
 
+  /** The current Unix time in milliseconds, from which `lock.expiration` is computed. */
   wallTime(): number {
     const { wallClock } = this.#options;
     if (wallClock === undefined) throw new TypeError("lock.expiration needs a wallClock in the engine's options");
@@ -289,7 +336,10 @@ export class RedlockEngine implements LockOperations {
     return trackWait(await this.#findEngine(), checkResources(resources), settingsOfCall(this.settings, settings));
   }
 
-  /** For a subclass that is about to close its nodes, see `endLocks`. */
+  /**
+   * Ends all locks for a shutdown, giving their holders `graceMs` to release them. A subclass calls it before it closes
+   * its nodes.
+   */
   protected endLocks(graceMs: number): Promise<void> {
     return endLocks(this.#engine, (end) => this.scheduleGraceEnd(graceMs, end));
   }
@@ -336,7 +386,7 @@ export class RedlockEngine implements LockOperations {
     return { resources, ttlMs, settings, signal, waitUntil, retriesSplitVote: retryCount !== 0 };
   }
 
-  /** Null unless someone listens. */
+  /** The start time of an acquire, for its diagnostics message; null if that channel has no subscriber. */
   #timeCall(): number | null {
     return this.#engine.channels?.acquire.hasSubscribers ? this.#engine.clock.now() : null;
   }
@@ -381,7 +431,10 @@ export class RedlockEngine implements LockOperations {
   }
 }
 
-/** A shutdown that began between the last vote and this call does not know the lock, and would neither stop its holder nor wait for it. */
+/**
+ * Releases a won lock and reports it as aborted if a shutdown began after the last vote. That shutdown does not know
+ * the lock, and would neither stop its holder nor wait for it.
+ */
 function refuseAfterShutdown(engine: Engine, call: AcquireCall, last: Attempt): Attempt {
   if (last.kind === "lost" || !engine.lines.isShutDown) return last;
   const holding = new Holding(engine, call, last);

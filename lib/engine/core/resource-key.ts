@@ -1,7 +1,7 @@
 /** Prefix of the text that stands for a key whose bytes are not UTF-8. A key that really begins with this prefix is written in the same form. */
 const RAW_KEY_MARK = "\u0000bytes:";
 
-/** A call with many more arguments overflows the stack. */
+/** How many bytes are passed to one call of `String.fromCharCode`. Many more arguments overflow the stack. */
 const ARGUMENTS_MAX = 8192;
 
 /** Prefix of the engine's own keys: restart guard, fence counters and queues of fair locks. */
@@ -63,7 +63,10 @@ export function bytesOfKey(resource: string): Uint8Array | null {
   return bytes;
 }
 
-/** The only text that stands for a key. An ordinary key written in the form for bytes would otherwise pass every check of names. */
+/**
+ * Normalizes a name to the text that `keyFromBytes` gives for its key. Otherwise an ordinary key written with
+ * `RAW_KEY_MARK` would evade every check of names.
+ */
 export function canonicalKey(resource: string): string {
   const bytes = bytesOfKey(resource);
   return bytes === null ? resource : keyFromBytes(bytes);

@@ -19,13 +19,13 @@ import { pause, type Waiter } from "./waiting-line";
 /** Attempts whose votes are kept for `ExecutionError.attempts`: a caller may wait without limit. */
 const KEPT_ATTEMPTS = 100;
 
-/** A server that has lost its scripts needs two, and round trips vary. */
+/** Round trips allowed for one attempt: two if the script must be loaded again, and one as a margin. */
 const ROUND_TRIPS_PER_ATTEMPT = 3;
 
 /** Tries until an attempt wins or the retry limit, the deadline or the signal ends it. @returns the last attempt */
 export function acquireWithRetries(engine: Engine, call: AcquireCall): Promise<Attempt> {
   const tried = tryAsConfigured(engine, call);
-  // In manual time nothing would end the delay.
+  // On a manual test clock, the delay before a split vote's retry would never end.
   if (!call.retriesSplitVote || engine.clock.isManual) return tried;
   return tried.then((last) => {
     if (last.kind === "won") return last;
@@ -34,6 +34,9 @@ export function acquireWithRetries(engine: Engine, call: AcquireCall): Promise<A
   });
 }
 
+/**
+ * Makes the attempts that the call's settings allow, in line with this process's other callers for the same resources.
+ */
 function tryAsConfigured(engine: Engine, call: AcquireCall): Promise<Attempt> {
   const { fair, retryCount } = call.settings;
   if (isStopped(engine, call)) return Promise.resolve(lostFor("aborted", 0, null));
@@ -60,7 +63,10 @@ function tryAsConfigured(engine: Engine, call: AcquireCall): Promise<Attempt> {
   }
 }
 
-/** @param first the attempt that has already failed */
+/**
+ * Retries until the call wins or gives up, and reports it as waiting meanwhile.
+ * @param first the attempt that has already failed; null if none was made yet
+ */
 async function waitInLine(engine: Engine, call: AcquireCall, waiter: Waiter, first: LostAttempt | null) {
   const fairWaiter = call.settings.fair ? new FairWaiter(engine, call, waiter) : undefined;
   const endWait = trackWait(engine, call.resources, call.settings);
@@ -81,7 +87,10 @@ async function waitInLine(engine: Engine, call: AcquireCall, waiter: Waiter, fir
   }
 }
 
-/** Of a caller that waits. A fair waiter has no turns: its order is kept on the nodes. */
+/**
+ * A waiting caller's position in its line, and the `Turns` of its lock. A fair waiter has no turns, since the nodes
+ * keep its order.
+ */
 interface Place {
   readonly waiter: Waiter;
   readonly turns: Turns | null;
@@ -144,7 +153,11 @@ async function attemptInLine(engine: Engine, call: AcquireCall, { waiter, turns 
   return result;
 }
 
-/** Meanwhile the first waiter makes the attempts that its turns ask for. They use up no retry, so a call waits as long as without them. */
+/**
+ * Waits until the next retry is due. Meanwhile, the first waiter in the line makes the extra attempts that `Turns`
+ * schedules. Those use up no retry, so they do not shorten the call's total wait.
+ * @returns the extra attempt that won; null when the wait ended without one
+ */
 async function waitForRetry(
   engine: Engine,
   call: AcquireCall,
@@ -164,13 +177,16 @@ async function waitForRetry(
   }
 }
 
-/** By the last round trips, not by the nodes' time limits: one slow reply or one hung node raises those for seconds. */
+/**
+ * Estimates the duration of the next attempt from the last round trips. The nodes' timeouts would be a poor estimate:
+ * one slow reply or one hung node raises them for seconds.
+ */
 function estimateAttemptMs(last: LostAttempt | null): number {
   const roundTripsMs = last?.ballots.map(({ roundTripMs }) => roundTripMs ?? 0) ?? [];
   return Math.max(NODE_TIMEOUT_MS, ROUND_TRIPS_PER_ATTEMPT * Math.max(0, ...roundTripsMs));
 }
 
-/** Random, so that two clients do not stay in step and split the nodes between them for ever. */
+/** `retryDelay` with random jitter, so that two clients do not retry in step and split the vote forever. */
 function retryDelayMs({ random }: Engine, { settings: { retryDelay, retryJitter } }: AcquireCall): number {
   return Math.max(1, retryDelay + (random.fraction() * 2 - 1) * retryJitter);
 }

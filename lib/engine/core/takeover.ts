@@ -55,9 +55,10 @@ export async function takeOverLock(
 /**
  * Repeats the release on the nodes where the takeover did not find the key.
  *
- * An acquire returns with a quorum, so the giver's request may still be on its way to those nodes. It is on another connection than the release, and if it
- * arrives second, it leaves a key without an owner. The giver cannot undo it: it does not know whether the lock is still in use.
- * If this process quits first, the key stays on a minority until its TTL ends, and blocks nobody while the other nodes vote.
+ * An acquire returns as soon as it has a quorum, so the previous holder's acquire may still be on its way to those
+ * nodes. It uses another connection than the release, and if it arrives second, it leaves a key without an owner. The
+ * previous holder cannot undo that, since it does not know whether the lock is still in use. If this process quits
+ * first, the key stays on a minority until its TTL ends, and blocks nobody while the other nodes vote.
  */
 async function repeatRelease(holding: Holding, takeover: ExtendOutcome): Promise<void> {
   const { engine, resources, token, startedAt } = holding;

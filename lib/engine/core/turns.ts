@@ -1,78 +1,102 @@
-// How a process that keeps wanting a lock leaves it to others. The nodes do not say who waits, so there are three rules, which need no message:
+// Keeps a process that repeatedly takes a lock from starving other processes. The nodes do not say who is waiting, so
+// each process follows three rules that need no communication:
 //
 // 1. A waiter that sees the lock change hands tries more often, so that it finds a short pause.
 // 2. A process that had to wait for others keeps the lock for one turn, and then pauses for longer than they need to find it.
 // 3. A busy process that knows of no other leaves the gaps that node-redlock would, since a waiter of another library tries only rarely.
 //
-// Durations are multiples of the retry delay; the comments give the default. None of this affects safety.
+// A "turn" is the period in which a process may retake the lock at once. A "pause" follows a turn (rule 2), and a "gap"
+// follows a single hold (rule 3). Constants for durations are multiples of the retry delay unless their name has MS;
+// the comments give the result for the default delay. None of this affects safety.
 
 import type { AcquireCall } from "./acquire";
 import type { Counted } from "./outcomes";
 import type { AcquireVote } from "./ports";
 
-/** Shorter retry delays count as this one, milliseconds. */
+/** The lower bound of the retry delay that the durations below are multiples of, in milliseconds. */
 const UNIT_MS_MIN = 100;
 
-/** Between two attempts while the lock changes hands: 20 ms. It grows by `SLOWDOWN` while one holder stays. */
+/** The interval between attempts while the lock keeps changing holders: 20 ms. */
 const POLL = 0.1;
+/** The factor by which that interval grows with each refusal by the same holder. */
 const SLOWDOWN = 1.2;
 
-/** Many waiters that try often split the vote until none wins. So each backs off when the nodes disagree, and slowly recovers when they agree. */
+/**
+ * The factor by which a waiter's backoff grows after a split vote. Without a backoff, many waiters that try often split
+ * the vote until none wins.
+ */
 const BACKOFF = 4;
+/** The factor by which the backoff shrinks after a refusal on which the nodes agree. */
 const RECOVERY = 0.8;
 const BACKOFF_MAX = 20;
 
-/** A single split also happens between two processes, so it slows nobody down. */
+/**
+ * The initial backoff. One split only raises it to 1, which slows nobody down: even two processes sometimes split a
+ * vote.
+ */
 const BACKOFF_MIN = 1 / BACKOFF;
 
 /** A process that has waited this long tries twice as often: 600 ms. */
 const OVERDUE = 3;
 
-/** After a turn: 30 ms. Waiters slow down during a long hold, so a share of the last one is added. */
+/** The base length of the pause after a turn: 30 ms. */
 const PAUSE = 0.15;
+/** The share of the last hold that is added to the pause, because waiters try less often during a long hold. */
 const PAUSE_OF_HOLD = 0.25;
 const PAUSE_MAX = 1.5;
 
 /** The longest pause or gap for a caller that is already waiting, and whose signal may be a timeout. */
 const HURRIED_PAUSE_MS = 30;
 
-/** 120 ms. Longer turns even out too slowly among many processes, and shorter ones lose too much time between them. */
+/**
+ * The length of a turn: 120 ms. Longer turns even out too slowly among many processes, and shorter ones lose too much
+ * time in pauses.
+ */
 const TURN = 0.6;
 
-/** After each pause that nobody used, the turn doubles up to this: 2 s. */
+/** The longest turn: 2 s. The turn doubles after each pause in which no other process took the lock. */
 const LONE_TURN = 10;
 
-/** The longest gap, as a share of the last hold. With that much free time, eleven attempts all miss in 0.3 % of the calls. */
+/**
+ * The longest gap, as a share of the last hold. With that much free time, another client's eleven default attempts all
+ * find the lock held in only 0.3% of its calls.
+ */
 const GAP_OF_HOLD = 0.7;
 
-/** A process is busy once it has held the lock for this long without that much free time: 200 ms. */
+/** A process is busy once it has held the lock for this long without leaving the free time of `GAP_OF_HOLD`: 200 ms. */
 const BUSY = 1;
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** The use of one lock by this process. Times are monotonic milliseconds. */
+/** Decides when this process next tries one lock, by the rules above. Times are monotonic milliseconds. */
 export class Turns {
   /** When the first waiter should try, besides its own retries. */
   nextAttemptAt = NEVER;
   #unitMs = UNIT_MS_MIN;
-  /** `gap`: any caller that is due may end it. `pause`: none may. */
+  /**
+   * The lock as this process last saw it. Any caller whose retry is due may end a `gap`, but none may end a `pause`.
+   */
   #state: "held" | "free" | "gap" | "pause" | "refused";
   #attemptedAt = -NEVER;
   #releasedAt = -NEVER;
   #waitingSince = 0;
   #turnMs = NEVER;
   #turnEndsAt = NEVER;
+  /** Whether the current turn began after waiting for another process. */
   #isShared = false;
   #busyMs = 0;
-  /** Since the last release. A burst of calls ends by itself, so it needs no gaps. */
+  /** Whether a call has begun since the last release. A burst of calls ends by itself, so it needs no gaps. */
   #hasNewCall = false;
   /**
-   * The latest call has a signal that may be a timeout, and so may abort during a pause, while the lock is free. One that has been in use for a
-   * long turn, such as a signal for shutdown, is not.
+   * Whether the latest call has a signal that may be a timeout, which could abort during a pause while the lock is
+   * free. A signal that has been in use for `LONE_TURN`, such as one for shutdown, is not taken for a timeout.
    */
   #isHurried = false;
   readonly #signalsSince = new WeakMap<AbortSignal, number>();
-  /** Those that refused the last attempt; empty after a turn, null if that was long ago. */
+  /**
+   * The fingerprints of the holders that blocked the last attempt. Empty after a turn; null before the first refusal
+   * and after a grant.
+   */
   #holders: readonly (string | null)[] | null = null;
   #refusedAt = -NEVER;
   #pollMs = NEVER;
@@ -138,7 +162,7 @@ export class Turns {
       this.#turnEndsAt = now + this.#turnMs;
       this.#isShared = true;
     } else if (this.#turnEndsAt === NEVER || freeMs >= PAUSE * unitMs || (!this.#isShared && this.#busyMs === 0)) {
-      // It was free for long enough, and nobody took it.
+      // No other process took the lock while it was free, so the next turn is longer.
       this.#turnMs = Math.min(2 * this.#turnMs, LONE_TURN * unitMs);
       this.#turnEndsAt = now + this.#turnMs;
       this.#isShared = false;

@@ -3,13 +3,18 @@ import { releaseLossError, ShutdownError } from "./errors";
 import { type Holding, holdingOf, type Lock, type LockSignal } from "./lock";
 import type { ReleaseOutcome } from "./outcomes";
 
+/** The second argument of the function that `using` or `tryUsing` runs. */
 export interface UsingContext {
+  /** The held lock. Call `lock.check()` right before each side effect. */
   readonly lock: Lock;
-  /** Successful extensions so far. */
+  /** The number of successful extensions so far. */
   readonly extensions: number;
 }
 
-/** Work to be done under a lock. `signal` aborts when the lock is lost or its release is requested; `signal.error` is the reason. */
+/**
+ * The function that `using` or `tryUsing` runs under a lock. It should stop when `signal` aborts, which happens when
+ * the lock is lost, an operator requests its release, or `shutdown()` is called. `signal.reason` says which.
+ */
 export type Routine<Result> = (signal: LockSignal, context: UsingContext) => Promise<Result>;
 
 /** Runs `routine` and releases the lock afterwards. Only `rejectOnLost` can change its result, and never replaces its error. */

@@ -1,4 +1,5 @@
-// Inside the engine each verb has one form: `send` with a callback. The two forms of `LockNode` are converted here, in both directions.
+// A verb is an operation on one node, such as acquire or release. The engine sends every verb through `Sender.send`,
+// with a callback for the vote. This file converts between that form and the methods of `LockNode`.
 
 import type {
   AcquireRequest,
@@ -22,6 +23,7 @@ import type {
 } from "./ports";
 import type { NodeId } from "./units";
 
+/** The request type and the vote type of each verb. */
 interface Exchanges {
   acquire: [AcquireRequest, AcquireVote];
   extend: [ExtendRequest, ExtendVote];
@@ -36,7 +38,10 @@ export type VerbName = keyof Exchanges;
 export type RequestOf<Name extends VerbName> = Exchanges[Name][0];
 export type VoteOf<Name extends VerbName> = Exchanges[Name][1] | Fault;
 
-/** A callback instead of a promise: at ten requests per lock, promises were a large part of the client's processor time. */
+/**
+ * One function per verb, which passes the vote to a callback. At ten requests per lock, promises were a large part of
+ * the client's CPU time.
+ */
 export type Verbs<Names extends VerbName = VerbName> = {
   readonly [Name in Names]: (request: RequestOf<Name>, sink: VoteSink<VoteOf<Name>>, nodeIndex: number) => void;
 };
@@ -45,7 +50,10 @@ export type PromisedVerbs<Names extends VerbName = VerbName> = {
   readonly [Name in Names]: (request: RequestOf<Name>) => Promise<VoteOf<Name>>;
 };
 
-/** The guarantees of `LockNode` apply. Each request gets exactly one vote, at once or later, except as described for `downForMs`. */
+/**
+ * Sends any verb to one node, with the guarantees of `LockNode`. Each request gets exactly one vote, at once or later,
+ * except as described for `downForMs` in `Fault`.
+ */
 export interface Sender {
   send<Name extends VerbName>(
     verb: Name,
@@ -104,7 +112,7 @@ export abstract class SendingNode implements LockNode, Sender {
   }
 }
 
-/** Converts a node of the application's own. */
+/** Adapts any `LockNode` to `Sender`, using its `direct` methods where it has them. */
 export function toSender(node: LockNode, clock: Pick<Clock, "now">): Sender {
   if (node instanceof SendingNode) return node;
   const direct: Partial<Verbs> = node.direct ?? {};
@@ -117,7 +125,10 @@ export function toSender(node: LockNode, clock: Pick<Clock, "now">): Sender {
   };
 }
 
-/** `LockNode` forbids to reject. An implementation that does so costs one vote, not the process. */
+/**
+ * Passes a promised vote to `sink`, with its round trip. A rejection, which `LockNode` forbids, becomes an `error` vote
+ * instead of crashing the process.
+ */
 export function passVote<Vote>(
   vote: Promise<Vote>,
   sink: VoteSink<Vote | Fault>,

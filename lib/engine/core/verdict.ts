@@ -12,13 +12,26 @@ export type NodeReading = Counting &
     | { readonly kind: "foreign"; readonly type: string; readonly remainingMs: number | null }
   );
 
+/** How a reading counts toward the verdict. */
 interface Counting {
   /** False on a node that may not vote, such as a replica. It counts neither for a token nor as free. */
   readonly mayVote?: boolean;
-  /** This key alone may hold the lock, since its client locks on one server, or may do so. On an unknown node: true of the key that was read last. */
+  /**
+   * Whether this one key is enough to hold the lock, because its client locks, or may lock, on a single server. In an
+   * `unknown` reading, it describes the key that was last read on that node.
+   */
   readonly isEnough?: boolean;
 }
 
+/**
+ * The state of a lock across all nodes.
+ * - `held`: a quorum has one token, or one key is enough and exists.
+ * - `at_risk`: a quorum has one token, but its `margin` is at most 1, or too few nodes could confirm an extension.
+ * - `possibly_held`: nodes that could not be read, or may not vote, leave it open whether there is a holder.
+ * - `split`: there are several tokens, and none can have a quorum.
+ * - `leftover`: a single token without a quorum, or a key that is not a lock, remains.
+ * - `free`: a quorum was read, and no voting node is known to have a key.
+ */
 export type VerdictKind = "held" | "at_risk" | "possibly_held" | "split" | "leftover" | "free";
 
 export interface Verdict {
@@ -148,7 +161,7 @@ function withoutHolder(kind: VerdictKind, { best, quorum, freeFromMs, noExpiry }
 
 interface Holder {
   readonly fingerprint: string;
-  /** In ascending order. */
+  /** The remaining time of the token's key on each node that has it, in milliseconds and ascending order. */
   readonly remaining: number[];
 }
 

@@ -3,22 +3,31 @@ import { probeResource } from "./inspect";
 import type { Holding } from "./lock";
 import type { Ballot, ExtendVote } from "./ports";
 
-/** Readings per notice while too few nodes respond. After that, the next extension or the end of the validity decides. */
+/**
+ * How often the lock is read for one notice while too few nodes respond. After that, the next extension or the end of
+ * the validity decides.
+ */
 const READINGS_MAX = 4;
 const RETRY_DELAY_MS = 200;
 
 type Result = "lost" | "held" | "unknown" | "not_held";
 
 interface Notices {
-  /** One arrived after the current reading began, so that reading may predate the action. */
+  /**
+   * Whether a notice arrived after the current reading began, so that the reading may predate the operator's action.
+   */
   hasNew: boolean;
 }
 
 const running = new WeakMap<Holding, { readonly notices: Notices; readonly result: Promise<Result> }>();
 
 /**
- * Ends a lock if the nodes show that no quorum can have it. A notice alone proves nothing: the action may have reached only a minority. An extension would
- * give the same answer, but would also prolong or restore the keys that the operator wants gone. Concurrent notices share their readings.
+ * Handles a notice, the console's message that an operator has revoked or force-expired a lock: reads the nodes, and
+ * ends the lock if no quorum can have it.
+ *
+ * A notice alone proves nothing, since the action may have reached only a minority. An extension would give the same
+ * answer, but would also prolong or restore the keys that the operator wants gone. Concurrent notices share their
+ * readings.
  */
 export function verifyLock(holding: Holding, fingerprint: string): Promise<Result> {
   const current = running.get(holding);

@@ -4,7 +4,10 @@ import { Turns } from "./turns";
 /** Locks whose turns are remembered. Forgetting one starts a new turn. */
 const TURNS_MAX = 1000;
 
-/** A waiter of another process soon finds the moment between two shorter holds, milliseconds. */
+/**
+ * The shortest hold after which an immediate new call starts `Turns`, in milliseconds. Between shorter holds, a waiter
+ * in another process soon finds the lock free anyway.
+ */
 const LONG_HOLD_MS = 10;
 
 interface Line {
@@ -24,10 +27,16 @@ interface Line {
 export class WaitingLines {
   #lines = new Map<string, Line>();
   readonly #fairLines = new Map<string, Line>();
-  /** Only of locks for which a caller has had to wait, or that it takes in a loop. They outlast the lines, which end with each grant. */
+  /**
+   * The `Turns` of each lock that a caller has had to wait for, or takes in a loop. They outlast the lines, which end
+   * with each grant.
+   */
   readonly #turns = new Map<string, Turns>();
   readonly #clock: Clock;
-  /** The last long hold without turns. A call for its lock before `until` is a loop, which never waits and so would never pause. */
+  /**
+   * The last long hold of a lock without `Turns`. A call for that lock before `until` counts as a loop, which needs
+   * turns: it never has to wait, and so would never pause.
+   */
   #lastHold: { readonly name: string; readonly until: number } | null = null;
   #isClosed = false;
   #isShutDown = false;
@@ -40,7 +49,7 @@ export class WaitingLines {
     return this.#turns.size === 0 ? undefined : this.#turns.get(lineName(resources));
   }
 
-  /** As `findTurns`, for a call that begins. */
+  /** Like `findTurns`, for a new call. It also creates the turns if the call continues a loop (see `#lastHold`). */
   enterTurns(resources: readonly string[]): Turns | undefined {
     const turns = this.findTurns(resources);
     const last = this.#lastHold;
@@ -63,7 +72,8 @@ export class WaitingLines {
 
   /** Joins at the end. The caller must call `leave`, whatever happens. */
   join(resources: readonly string[], isFair: boolean): Waiter {
-    // V8 rebuilds a map whose keys keep changing, and does so in the old generation once the map has got there.
+    // Replaces the empty map to save garbage collection: V8 keeps rebuilding a map whose keys change, and does so in
+    // the old generation once the map has been promoted.
     if (this.#lines.size === 0) this.#lines = new Map();
     const lines = isFair ? this.#fairLines : this.#lines;
     const name = lineName(resources);
@@ -182,13 +192,19 @@ export class Waiter {
   }
 }
 
-/** JSON, because a resource may contain any separator. A single resource that cannot be mistaken for JSON is its own name. */
+/**
+ * The map key for a list of resources. It is JSON, because a resource may contain any separator. A single resource that
+ * cannot be mistaken for JSON is its own key.
+ */
 function lineName(resources: readonly string[]): string {
   const only = resources.length === 1 ? resources[0] : undefined;
   return only === undefined || only.startsWith("[") ? JSON.stringify(resources) : only;
 }
 
-/** `moved`: the time of its next attempt may have changed. */
+/**
+ * Why `pause` ended. `woken` includes an aborted signal, and `moved` means that the time of the waiter's next attempt
+ * may have changed.
+ */
 type PauseEnd = "elapsed" | "woken" | "moved";
 
 /** Resolves after `delayMs`, or earlier when the signal aborts or the waiter is woken. Removes its timer and its listeners. */
