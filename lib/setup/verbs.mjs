@@ -12,6 +12,7 @@ import { ensureEmbeddedServer, ensurePrograms } from "./programs/ensure.mjs";
 import { pathForTests, requireProgram } from "./programs/find.mjs";
 import { ALL_PROGRAMS } from "./programs/table.mjs";
 import { printError, SetupError, surviveClosedOutput } from "./sentences.mjs";
+import { findTestFile, runTestFile } from "./test-file.mjs";
 
 const ROOT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
@@ -19,6 +20,8 @@ const ROOT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
 /** @type {Programs} */
 const REDIS = ["redis", "redis-cli"];
+/** @type {Programs} `npm test` cannot run without these. */
+const TEST_PROGRAMS = [...REDIS, "openssl"];
 /** @type {Programs} Without one of these, `npm test` skips the tests that need it. */
 const OPTIONAL_TEST_PROGRAMS = ["redis-7", "postgres", "chromium"];
 /** @type {Programs} The tests replay recordings of these. */
@@ -36,11 +39,21 @@ const LONG_TEST_PROGRAMS = ALL_PROGRAMS.filter((name) => !FRAMEWORKS.includes(na
 const CI_PROGRAMS = LONG_TEST_PROGRAMS.filter((name) => name !== "firefox" && name !== "apache");
 const SOAK_PROGRAMS = LONG_TEST_PROGRAMS.filter((name) => !name.startsWith("node-") && name !== "python-queues");
 
+/** @type {Record<string, Programs>} What one test file may need, by its first folder in `test`. */
+const FILE_PROGRAMS = {
+  unit: [],
+  isolated: [...TEST_PROGRAMS, "redis-7"],
+  integration: [...TEST_PROGRAMS, "redis-7", "postgres"],
+  e2e: [...TEST_PROGRAMS, "chromium"],
+  ci: CI_PROGRAMS,
+  soak: SOAK_PROGRAMS,
+};
+
 /** What each npm script does. @type {Record<string, () => Promise<number | undefined>>} a number is the exit code */
 const VERBS = {
   start: () => runCli([]),
   dev: () => runCli([], { dev: true }),
-  test: () => testWith(runTests, [...REDIS, "openssl"], OPTIONAL_TEST_PROGRAMS),
+  test: () => (process.argv.length > 3 ? testOneFile() : testWith(runTests, TEST_PROGRAMS, OPTIONAL_TEST_PROGRAMS)),
   "test:ci": () => testWith(runCiTests, CI_PROGRAMS),
   soak: () => testWith(runSoak, SOAK_PROGRAMS),
   check,
@@ -170,6 +183,19 @@ async function testWith(runner, programs, optional = []) {
     return requireProgram("chromium");
   };
   return runner(ROOT, prepareBrowser);
+}
+
+/** Sets up what the test file after the verb needs, and runs it with the remaining arguments. */
+async function testOneFile() {
+  endWithSignals();
+  const [given = "", ...options] = process.argv.slice(3);
+  // npm runs a script in the project's folder, and passes the user's folder in this variable.
+  const file = findTestFile(ROOT, given, process.env.INIT_CWD ?? ROOT);
+  const programs = FILE_PROGRAMS[file.folder] ?? [];
+  await ensureCliBundle(ROOT);
+  await ensurePrograms(programs);
+  if (programs.includes("chromium")) await withLock(ROOT, () => ensureBuild(ROOT));
+  return runTestFile(ROOT, file, options);
 }
 
 async function check() {
