@@ -9,7 +9,7 @@ import { alertListOf, recheckAlerts } from "./list";
 import { maintenanceIn } from "./node-rules";
 import { listNotices } from "./notices";
 import { measureRoom, Outbox, type OutboxOptions, withNews, withResults } from "./outbox";
-import { markUnconfirmed, sightOf } from "./problems";
+import { markUnconfirmed, observeProblems } from "./problems";
 import { type Channel, isSuperseded, progress, resolveAll } from "./progress";
 import { isAlertSilenced } from "./silences";
 import { type AlertState, type Message, type Mute, readState, type StoredAlert } from "./state";
@@ -203,7 +203,13 @@ export class Alerts {
     const seenHere = stepMs < 0 ? new Set<string>() : memory.seenHere;
     const maintenance = maintenanceIn(cluster, state.maintenance);
     const mutes = state.mutes.filter(({ until }) => until > now);
-    const sight = sightOf(facts, { alerts: before, mutes, maintenance, seenHere, overflowing: previous?.overflowing });
+    const observed = observeProblems(facts, {
+      alerts: before,
+      mutes,
+      maintenance,
+      seenHere,
+      overflowing: previous?.overflowing,
+    });
     const channels = [...this.#webhooks].map(([id, { causes, afterMs, form }]) => ({
       id,
       causes,
@@ -213,27 +219,27 @@ export class Alerts {
       room: measureRoom(state.messages, id),
     }));
     const isMuted = (alert: StoredAlert): boolean => isAlertSilenced(alert, mutes);
-    const { alerts, news } = progress(before, sight, { channels: [BROWSERS, ...channels], isMuted, now });
+    const { alerts, news } = progress(before, observed, { channels: [BROWSERS, ...channels], isMuted, now });
     const messages = withNews(
       state.messages,
       news.filter(({ channel }) => channel !== BROWSERS.id),
       now,
     );
-    const observed = new Set(sight.problems.map(({ id }) => id));
+    const observedIds = new Set(observed.problems.map(({ id }) => id));
     const isOwn = (message: Message): boolean =>
       memory.createdHere.has(message.id) || !state.messages.includes(message);
     this.#memory = {
-      seenHere: new Set(alerts.map(({ id }) => id).filter((id) => observed.has(id) || seenHere.has(id))),
+      seenHere: new Set(alerts.map(({ id }) => id).filter((id) => observedIds.has(id) || seenHere.has(id))),
       createdHere: new Set(messages.filter(isOwn).map(({ id }) => id)),
       previous: {
         clockOffsetMs: readClockOffset(this.#options),
-        overflowing: new Set(sight.problems.flatMap(({ overflow }) => overflow?.issues ?? [])),
+        overflowing: new Set(observed.problems.flatMap(({ overflow }) => overflow?.issues ?? [])),
       },
     };
     return {
       ...state,
       maintenance,
-      alerts: alerts.map((alert) => markUnconfirmed(alert, sight, facts)),
+      alerts: alerts.map((alert) => markUnconfirmed(alert, observed, facts)),
       messages,
     };
   }

@@ -1,7 +1,7 @@
 import { type AlertList, decodeLockScope, type KeyFilter } from "@/lib/contract";
 import type { Facts } from "./facts";
 import { appendHosts } from "./lock-rules";
-import { markUnconfirmed, sightOf } from "./problems";
+import { markUnconfirmed, observeProblems } from "./problems";
 import { isSuperseded, lookedAt } from "./progress";
 import { areLocksSilenced, isAlertSilenced } from "./silences";
 import type { AlertState, Message } from "./state";
@@ -72,11 +72,11 @@ function stateOf({ nextAt, failure }: Pick<Message, "nextAt" | "failure">): Aler
 /** Checks another process's alerts against current facts, for display only. They may come from a backup or a crashed console. */
 export function recheckAlerts(state: AlertState, facts: Facts): AlertState {
   const mutes = state.mutes.filter(({ until }) => until > facts.now);
-  const sight = sightOf(facts, { ...state, mutes, seenHere: new Set() });
+  const observed = observeProblems(facts, { ...state, mutes, seenHere: new Set() });
   const alerts = state.alerts.map((alert) => {
     if (alert.goneAt !== null) return alert;
-    const problem = sight.problems.find(({ id }) => id === alert.id);
-    return markUnconfirmed(lookedAt(alert, problem, sight, facts.now), sight, facts);
+    const problem = observed.problems.find(({ id }) => id === alert.id);
+    return markUnconfirmed(lookedAt(alert, problem, observed, facts.now), observed, facts);
   });
   return { ...state, alerts };
 }

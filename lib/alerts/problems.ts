@@ -16,7 +16,7 @@ const RULES: Readonly<Record<AlertCause, Rule>> = {
 };
 
 /** What is seen at one moment. */
-export interface Sight {
+export interface ObservedProblems {
   readonly problems: readonly Finding[];
   /** Whether an alert that is not among the problems is known to be over. */
   readonly isOver: (alert: StoredAlert) => boolean;
@@ -24,7 +24,7 @@ export interface Sight {
 }
 
 /** The problems of which people are told. */
-export function sightOf(facts: Facts, before: Before): Sight {
+export function observeProblems(facts: Facts, before: Before): ObservedProblems {
   return {
     problems: Object.values(RULES)
       .flatMap((rule) => rule.find(facts, before))
@@ -37,7 +37,7 @@ export function sightOf(facts: Facts, before: Before): Sight {
 const UNCONFIRMED = "Not confirmed now. Last observed: ";
 
 /** Marks a firing alert that is neither observed nor known to be resolved, and replaces its outdated lock advice. */
-export function markUnconfirmed(alert: StoredAlert, { problems }: Sight, { cluster }: Facts): StoredAlert {
+export function markUnconfirmed(alert: StoredAlert, { problems }: ObservedProblems, { cluster }: Facts): StoredAlert {
   if (alert.goneAt !== null || alert.cause === "two_holders" || problems.some(({ id }) => id === alert.id))
     return alert;
   const { n, canLose } = assessAvailability(cluster);

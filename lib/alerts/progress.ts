@@ -1,7 +1,7 @@
 import type { AlertCause, Successor } from "@/lib/contract";
 import type { Finding } from "./facts";
 import { listNotices, type Notice, summarize } from "./notices";
-import type { Sight } from "./problems";
+import type { ObservedProblems } from "./problems";
 import { isOpen, type StoredAlert, type Told } from "./state";
 import { findSuccessor } from "./successor";
 
@@ -58,16 +58,16 @@ interface Terms {
  */
 export function progress(
   alerts: readonly StoredAlert[],
-  sight: Sight,
+  observed: ObservedProblems,
   terms: Terms,
 ): { readonly alerts: StoredAlert[]; readonly news: News[] } {
   const { channels, isMuted, now } = terms;
-  const problems = new Map(sight.problems.map((problem) => [problem.id, problem]));
+  const problems = new Map(observed.problems.map((problem) => [problem.id, problem]));
   const known = new Set(alerts.map(({ id }) => id));
   const silenced = new Set(alerts.filter(({ scope }) => scope?.isSilenced).map(({ id }) => id));
-  const added = sight.problems.filter(({ id }) => !known.has(id));
+  const added = observed.problems.filter(({ id }) => !known.has(id));
   const seen = [...alerts, ...added.map((problem): StoredAlert => ({ ...problem, since: now, goneAt: null, told: {} }))]
-    .map((alert) => lookedAt(alert, problems.get(alert.id), sight, now))
+    .map((alert) => lookedAt(alert, problems.get(alert.id), observed, now))
     // Its delay starts again when the worse alert ends, so that nodes returning one by one send no new message.
     .map((alert, _, all) => (isSuperseded(alert, all) ? { ...alert, since: now } : alert));
   const results = channels.map((channel) => {
@@ -188,7 +188,7 @@ export function isSuperseded({ cause, goneAt }: StoredAlert, alerts: readonly St
 export function lookedAt(
   alert: StoredAlert,
   finding: Finding | undefined,
-  { isOver, describeEnding }: Sight,
+  { isOver, describeEnding }: ObservedProblems,
   now: number,
 ): StoredAlert {
   if (finding === undefined)

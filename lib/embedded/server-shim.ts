@@ -89,13 +89,13 @@ function shimOf(library: string, control: string): ServerShim {
   const order = (at: number, ms: number): void => {
     if (!Number.isSafeInteger(ms)) throw new RangeError(`ms must be an integer, got ${ms}`);
     // Written in place: the server has mapped this file, not its name.
-    within(control, "r+", (file) => writeSync(file, BigInt64Array.of(BigInt(ms)), 0, 8, at));
+    withOpenFile(control, "r+", (file) => writeSync(file, BigInt64Array.of(BigInt(ms)), 0, 8, at));
   };
   return {
     env: { LD_PRELOAD: library, REDLOCK_SHIM_CONTROL: control },
     get loadedBy() {
       const pid = new BigInt64Array(1);
-      within(control, "r", (file) => readSync(file, pid, 0, 8, LOADED_BY_AT));
+      withOpenFile(control, "r", (file) => readSync(file, pid, 0, 8, LOADED_BY_AT));
       return Number(pid[0]) || null;
     },
     stepClock: (aheadMs) => order(CLOCK_AT, aheadMs),
@@ -106,7 +106,7 @@ function shimOf(library: string, control: string): ServerShim {
   };
 }
 
-function within(path: string, flags: "r" | "r+", act: (file: number) => void): void {
+function withOpenFile(path: string, flags: "r" | "r+", act: (file: number) => void): void {
   const file = openSync(path, flags);
   try {
     act(file);

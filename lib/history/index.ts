@@ -1,10 +1,10 @@
 // lib/history: the audit log and the recorded history of nodes, locks and holds. README.md lists the folders and terms.
 
-export { ActionRecord } from "./audit/action-record";
 export type { AuditLog, Spooling } from "./audit/audit-log";
-export { followActions } from "./audit/new-actions";
-export { takeOverFile } from "./audit/old-record";
-export { type Figures, findRange, listDurations, selectVisibleFigures } from "./holds/figures";
+export { DatabaseAuditLog } from "./audit/database-audit-log";
+export { importLegacyAuditFile } from "./audit/legacy-audit-file";
+export { followActions } from "./audit/outcome-poller";
+export { type Figures, findDurationBucket, listDurations, selectVisibleFigures } from "./holds/figures";
 export { findHoldsBy, findHoldsNamed } from "./holds/find-holds";
 export { readHoldsOf, readRecentHolds } from "./holds/hold-rows";
 export { LearnedSync, readLearned } from "./holds/learned";
@@ -22,7 +22,7 @@ export { readReruns } from "./past/reruns";
 export { AUDIT_SPOOL_FOLDER, AuditSpool, importAuditFile } from "./pending/audit-spool";
 export { identifyDatabase, listFiles as listPendingFiles, writeDurably } from "./pending/files";
 export { HistorySpool } from "./pending/history-spool";
-export { BUCKET_MS, type Measurement, Measurements } from "./recording/measurements";
+export { BUCKET_MS, type Measurement, MeasurementRecorder } from "./recording/measurements";
 export { RetentionClock } from "./recording/retention-clock";
 export { trimStore } from "./recording/trim";
 export { trimHistory } from "./recording/trim-history";

@@ -15,7 +15,7 @@ const CLOCK_MOVED_MS = 100;
 type NodeState = Extract<LabEvent, { readonly kind: "node" }>["state"];
 
 /** The last reading of one node. */
-export interface Sight {
+export interface NodeSnapshot {
   readonly state: NodeState;
   /** Fingerprints of the tokens, by resource. */
   readonly holders: Readonly<Record<string, string>>;
@@ -74,7 +74,7 @@ export class Observer {
   }
 
   /** Reads all nodes now. A node without a reply keeps its last known keys, unless its process is gone. */
-  async look(): Promise<ReadonlyMap<string, Sight>> {
+  async look(): Promise<ReadonlyMap<string, NodeSnapshot>> {
     await Promise.all(this.#masters.map((master) => this.#lookAt(master)));
     return new Map([...this.#states].map(([node, state]) => [node, { state, holders: this.#holdersOf(node) }]));
   }
@@ -168,7 +168,7 @@ export class Observer {
     this.#record.note({ kind: "node", node, state, keys });
   }
 
-  #holdersOf(node: string): Sight["holders"] {
+  #holdersOf(node: string): NodeSnapshot["holders"] {
     return Object.fromEntries([...(this.#keys.get(node) ?? [])].map(([resource, { holder }]) => [resource, holder]));
   }
 

@@ -18,7 +18,7 @@ import { LabClient } from "./lab-client";
 import { type Ledger, openLedger } from "./ledger";
 import { Machines } from "./machines";
 import { NetworkFaults } from "./network-faults";
-import { Observer, type Sight } from "./observer";
+import { type NodeSnapshot, Observer } from "./observer";
 import type { LabRecord } from "./record";
 
 /** Long enough for a busy machine, and short enough to show what a hung node costs. */
@@ -199,13 +199,13 @@ export class Stage {
    * @param what description for the error
    * @throws Error when that does not happen in time
    */
-  async until(isSo: (sights: ReadonlyMap<string, Sight>) => boolean, what: string): Promise<void> {
+  async until(isSo: (snapshots: ReadonlyMap<string, NodeSnapshot>) => boolean, what: string): Promise<void> {
     await this.#poll(async () => isSo(await abortable(this.signal, this.#observer.look())) || undefined, what);
   }
 
   /** Waits until these nodes are in a state. */
-  untilNodes(state: Sight["state"], nodes: readonly string[]): Promise<void> {
-    return this.#untilEach(nodes, (sight) => sight.state === state, `to be ${state}`);
+  untilNodes(state: NodeSnapshot["state"], nodes: readonly string[]): Promise<void> {
+    return this.#untilEach(nodes, (snapshot) => snapshot.state === state, `to be ${state}`);
   }
 
   /** Waits until these nodes have the key. */
@@ -218,9 +218,9 @@ export class Stage {
     return this.#untilEach(nodes, ({ holders }) => holders[resource] === undefined, `to lose ${resource}`);
   }
 
-  #untilEach(nodes: readonly string[], isSo: (sight: Sight) => boolean, what: string): Promise<void> {
-    const isEachSo = (sights: ReadonlyMap<string, Sight>): boolean =>
-      nodes.every((node) => isSo(sights.get(node) ?? { state: "down", holders: {} }));
+  #untilEach(nodes: readonly string[], isSo: (snapshot: NodeSnapshot) => boolean, what: string): Promise<void> {
+    const isEachSo = (snapshots: ReadonlyMap<string, NodeSnapshot>): boolean =>
+      nodes.every((node) => isSo(snapshots.get(node) ?? { state: "down", holders: {} }));
     return this.until(isEachSo, `${nodes.join(", ")} ${what}`);
   }
 

@@ -1,7 +1,6 @@
 // What the rest of the console uses of lib/locks. README.md explains the inside.
 
 export { Scheduler, SLICE_MS } from "./common/scheduler";
-export { sleep, waitAtMost } from "./common/timing";
 export { boundValidityMs } from "./diagnose/assess/actions";
 export { explainFairQueue, PAUSE_ATTEMPTS, processExited, workStopped } from "./diagnose/assess/phrases";
 export { IncidentLog } from "./diagnose/incidents/incident-log";

@@ -11,8 +11,8 @@ import {
   SNAPSHOT_LOCKS_MAX,
   type StreamEvents,
 } from "@/lib/contract";
+import { waitAtMost } from "@/lib/engine/core";
 import { SharedWork } from "./common/shared-work";
-import { waitAtMost } from "./common/timing";
 import { Causes, type CausesNow } from "./diagnose/issues/issues";
 import type { LockStore } from "./diagnose/lock-store";
 import type { Listing } from "./diagnose/rows/lock-rows";
@@ -106,8 +106,8 @@ export class Inventory {
 
   /** Starts reading. Resolves when every node was scanned, or after a short time: locks then appear as they are found. */
   async start(): Promise<void> {
-    const { clock, waitsForStatus } = this.#parts.options;
-    this.keys.watchesFrom = waitsForStatus ? clock.now() : Number.NEGATIVE_INFINITY;
+    const { clock, isCliCommand } = this.#parts.options;
+    this.keys.watchesFrom = isCliCommand ? clock.now() : Number.NEGATIVE_INFINITY;
     await waitAtMost(clock, FIRST_READING_MS_MAX, this.#loop.start());
     await waitAtMost(clock, SETTLE_MS_MAX, this.freshness.assess());
     await this.freshness.catchUpOnClients();
@@ -136,8 +136,8 @@ export class Inventory {
 
   /** One page of the list, after a short wait for current readings. */
   async list(query: LocksQuery, reader?: Reader): Promise<LockList> {
-    if (this.#parts.options.waitsForStatus) {
-      await this.#decideClients((client) => client.hasLocks);
+    if (this.#parts.options.isCliCommand) {
+      await this.#awaitClientStatuses((client) => client.hasLocks);
       await this.freshness.catchUpOnWaiters();
       this.lookup.hasPolledAll = this.freshness.isOpen;
     }
@@ -200,21 +200,21 @@ export class Inventory {
 
   #freshenClients(isWanted: (client: Client) => boolean): Promise<void> {
     this.freshness.noteRequest();
-    return this.#parts.options.waitsForStatus ? this.#decideClients(isWanted) : this.freshness.catchUpOnClients();
+    return this.#parts.options.isCliCommand ? this.#awaitClientStatuses(isWanted) : this.freshness.catchUpOnClients();
   }
 
   /**
    * For a CLI command: polls until the wanted clients have a status. It catches up on the locks first, since right
    * after the start some still wait for their second reading.
    */
-  async #decideClients(isWanted: (client: Client) => boolean): Promise<void> {
+  async #awaitClientStatuses(isWanted: (client: Client) => boolean): Promise<void> {
     await this.freshness.freshen();
     await this.clients.decide(isWanted);
   }
 
   /** Free locks that have an issue are assessed only when a list asks for them. */
   #prepareList(listing: Listing, context: ViewContext): ViewContext {
-    if (includesFree(listing)) this.#parts.store.updateKeyless(this.#listNodes(), context);
+    if (includesFree(listing)) this.#parts.store.assessFreeLocksIfDue(this.#listNodes(), context);
     return context;
   }
 

@@ -53,7 +53,7 @@ async function runStep(step: Step, server: Server): Promise<Failure> {
     send("LPUSH", list, toBuffer(step.item)),
     send("PEXPIRE", list, step.ttlMs),
   ]);
-  return explain("LPUSH", pushed, { kind: "blocked_clients" }, server);
+  return describeWakeFailure("LPUSH", pushed, { kind: "blocked_clients" }, server);
 }
 
 async function publish(command: "PUBLISH" | "SPUBLISH", step: Message, server: Server): Promise<Failure> {
@@ -65,9 +65,15 @@ async function publish(command: "PUBLISH" | "SPUBLISH", step: Message, server: S
   }
   const publishTo = async (channel: Bytes): Promise<Failure> => {
     const reply = await server.send(command, toBuffer(channel), toBuffer(step.message));
-    if (command === "SPUBLISH") return explain(command, reply, { kind: "shard_subscribers", channel }, server);
+    if (command === "SPUBLISH")
+      return describeWakeFailure(command, reply, { kind: "shard_subscribers", channel }, server);
     const isPattern = step.kind === "publish" && step.isPattern === true;
-    return explain(command, reply, isPattern ? { kind: "patterns" } : { kind: "subscribers", channel }, server);
+    return describeWakeFailure(
+      command,
+      reply,
+      isPattern ? { kind: "patterns" } : { kind: "subscribers", channel },
+      server,
+    );
   };
   return findFirst(await Promise.all(channels.map(publishTo)));
 }
@@ -76,7 +82,12 @@ async function publish(command: "PUBLISH" | "SPUBLISH", step: Message, server: S
  * Describes why a wake-up command failed; null if it succeeded or nobody waits for it. Many wake-ups are sent on a
  * guess at the library, so a failure counts only if someone may be waiting.
  */
-async function explain(command: string, reply: Reply, audience: Audience, server: Server): Promise<Failure> {
+async function describeWakeFailure(
+  command: string,
+  reply: Reply,
+  audience: Audience,
+  server: Server,
+): Promise<Failure> {
   if (reply.kind === "answer") return null;
   const waiting = await server.count(audience);
   const isNobody = waiting.kind === "waiters" && waiting.count === 0 && waiting.missingGrant === undefined;

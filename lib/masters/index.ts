@@ -21,13 +21,13 @@ export {
 } from "./master";
 export { MasterNode } from "./master-node";
 export { type ProbeFailure, probeServer, type ServerFacts, type ServerProbe } from "./probe-server";
-export { asSighting } from "./reading/reader";
+export { toKeySample } from "./reading/reader";
 export type { StoredValue, ValueWord } from "./reading/value-reader";
 export { EXPIRY_TOLERANCE_MS } from "./scripts";
-export { type Call, copy as copyText, unescapeBytes } from "./trace/calls";
+export { type Call, copyText, unescapeBytes } from "./trace/calls";
 export type { ClientList, ListedClient } from "./trace/client-list";
 export { affectsAllKeys } from "./trace/commands";
-export { KeyModel, type Step as KeyStep, type Tenure } from "./trace/key-model";
+export { KeyModel, type ReplayedHold, type Step as KeyStep } from "./trace/key-model";
 export { KeyRoles, listCompared, SECOND_COMMAND_MS } from "./trace/key-roles";
 export { copyUse, hasEffect, isOwnAction, type KeyUse, listKeyUses, mayBeToken } from "./trace/key-uses";
 export type { Mistake } from "./trace/mistakes";

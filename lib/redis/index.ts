@@ -2,6 +2,7 @@
 
 import type * as engine from "@/lib/engine/redis";
 import type * as masters from "@/lib/masters";
+import { toKeySample } from "@/lib/masters";
 
 export * from "@/lib/engine/redis";
 export * from "@/lib/masters";
@@ -30,3 +31,9 @@ export function joinSpans(spans: readonly masters.Span[]): masters.Span {
     { count: 0, from: Number.POSITIVE_INFINITY, until: Number.NEGATIVE_INFINITY },
   );
 }
+
+/** @deprecated The released name of `toKeySample`. */
+export const asSighting = toKeySample;
+
+/** @deprecated The released name of `ReplayedHold`. */
+export type Tenure = masters.ReplayedHold;

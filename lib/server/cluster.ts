@@ -5,11 +5,11 @@ import { type ClusterServices, type ConsoleServices, Holdings } from "@/lib/api/
 import { type Cluster, CONSOLE_CLIENT_NAME, messageOf } from "@/lib/contract";
 import { EMBEDDED_CLUSTER, Notes } from "@/lib/database";
 import { type EmbeddedCluster, startEmbeddedCluster } from "@/lib/embedded";
-import { type Clock, type Clocks, type EngineOptions, TTL_MS_MAX } from "@/lib/engine/core";
+import { type Clock, type Clocks, type EngineOptions, TTL_MS_MAX, waitAtMost } from "@/lib/engine/core";
 import { EngineIdentity, type Guard, systemRandom } from "@/lib/engine/redis";
 import { HoldRecorder } from "@/lib/history";
 import { Demonstration, DemonstrationRoster } from "@/lib/lab";
-import { Discovery, entriesByLock, type Scheduler, waitAtMost } from "@/lib/locks";
+import { Discovery, entriesByLock, type Scheduler } from "@/lib/locks";
 import { createMasters, type Master, type MasterNode } from "@/lib/masters";
 import { layoutsWith } from "@/lib/masters/layouts";
 import { alertsOf } from "./alerting";
@@ -90,7 +90,7 @@ export function openCluster(
     layouts,
     rules,
     scheduler: console.scheduler,
-    waitsForStatus: !measures,
+    isCliCommand: !measures,
     identifiesHolders: () => config.identifyHolders || demonstration?.isRunning === true,
     isRetired,
   });

@@ -7,10 +7,10 @@ import { ANONYMOUS, createCaller } from "@/lib/api/run-endpoint";
 import { getCliProgram, getInvocation } from "@/lib/config";
 import { type ClusterSummary, countDropsFromNow, type ReadDrops } from "@/lib/contract";
 import { type EmbeddedCluster, programFile } from "@/lib/embedded";
-import type { Clock, Clocks } from "@/lib/engine/core";
+import { type Clock, type Clocks, waitAtMost } from "@/lib/engine/core";
 import { systemClock } from "@/lib/engine/redis";
 import { Lab } from "@/lib/lab";
-import { Scheduler, waitAtMost } from "@/lib/locks";
+import { Scheduler } from "@/lib/locks";
 import { accessOf } from "./access";
 import { type ClusterOptions, type ClusterRuntime, openCluster, startEmbedded } from "./cluster";
 import { assessChange } from "./connections/change";
@@ -88,17 +88,17 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
       old.removal.abort();
       if (change.keepsLocks) old.holdings.retainMasters(old.masters, clock);
       await Promise.all([
-        within(clock, RELEASE_MS_MAX, [
+        awaitShutdownSteps(clock, RELEASE_MS_MAX, [
           change.alertsEndReason === null ? old.alerts.stop() : old.alerts.retire(change.alertsEndReason),
         ]),
         change.keepsLocks
-          ? within(clock, RELEASE_MS_MAX, stopMonitoring(old))
+          ? awaitShutdownSteps(clock, RELEASE_MS_MAX, stopMonitoring(old))
           : stopClusters(console, [old], "Connection closed"),
       ]);
       retiredAlerts.set(id, old.alerts);
     }
     // The next cluster of this name sends what is still pending.
-    if (next !== null) await within(clock, RELEASE_MS_MAX, [retiredAlerts.get(id)?.stop()]);
+    if (next !== null) await awaitShutdownSteps(clock, RELEASE_MS_MAX, [retiredAlerts.get(id)?.stop()]);
     for (const [each, alerts] of retiredAlerts) if (!alerts.isRunning) retiredAlerts.delete(each);
     const holdings = change?.keepsLocks ? old?.holdings : undefined;
     const opened =
@@ -188,15 +188,18 @@ const DATABASE_CLOSE_MS_MAX = 2000;
 async function shutDown(console: ConsoleRuntime, retiredAlerts: ReadonlyMap<string, Alerts>): Promise<void> {
   const { requests, lab, clusters, tracing } = console;
   const { clock } = console.clocks;
-  await within(clock, REQUESTS_MS_MAX, [requests.stop()]);
+  await awaitShutdownSteps(clock, REQUESTS_MS_MAX, [requests.stop()]);
   requests.end();
   const alerts = [...clusters.map((cluster) => cluster.alerts), ...retiredAlerts.values()];
   await Promise.all([
-    within(clock, RELEASE_MS_MAX, [lab.close(), ...alerts.map((each) => each.stop())]),
+    awaitShutdownSteps(clock, RELEASE_MS_MAX, [lab.close(), ...alerts.map((each) => each.stop())]),
     stopClusters(console, clusters, "Console shutdown"),
   ]);
   // A slow release still has to write its outcome, so the database closes last.
-  await within(clock, DATABASE_CLOSE_MS_MAX, [tracing.stop(), ...clusters.map(({ audit }) => audit.close())]);
+  await awaitShutdownSteps(clock, DATABASE_CLOSE_MS_MAX, [
+    tracing.stop(),
+    ...clusters.map(({ audit }) => audit.close()),
+  ]);
   for (const { embedded } of clusters) await embedded?.stop();
 }
 
@@ -212,8 +215,8 @@ async function stopClusters(
   const releases = clusters.flatMap((cluster) =>
     cluster.holdings.takeKeptAlive().map((lock) => releaseOwnLock({ console, cluster, caller }, lock, reason)),
   );
-  await within(clock, RELEASE_MS_MAX, [...releases, ...stops]);
-  await within(clock, CLOSE_MS_MAX, [
+  await awaitShutdownSteps(clock, RELEASE_MS_MAX, [...releases, ...stops]);
+  await awaitShutdownSteps(clock, CLOSE_MS_MAX, [
     ...releases,
     ...clusters.flatMap(({ masters }) => masters.map((master) => master.close())),
     ...clusters.map(({ holdings }) => holdings.closeRetainedMasters()),
@@ -226,7 +229,11 @@ function stopMonitoring({ inventory, measuring, demonstration }: ClusterRuntime)
 }
 
 /** Waits for all steps, `limitMs` at most. A failure is logged. */
-function within(clock: Clock, limitMs: number, steps: readonly (Promise<unknown> | undefined)[]): Promise<void> {
+async function awaitShutdownSteps(
+  clock: Clock,
+  limitMs: number,
+  steps: readonly (Promise<unknown> | undefined)[],
+): Promise<void> {
   const logFailure = (error: unknown): void => log("warn", "A component did not shut down cleanly.", {}, error);
-  return waitAtMost(clock, limitMs, Promise.all(steps.map((step) => step?.catch(logFailure))));
+  await waitAtMost(clock, limitMs, Promise.all(steps.map((step) => step?.catch(logFailure))));
 }

@@ -4,7 +4,7 @@ import {
   BUCKET_MS,
   HistorySpool,
   LearnedSync,
-  Measurements,
+  MeasurementRecorder,
   PossibleHolderWriter,
   RetentionClock,
   trimHistory,
@@ -48,7 +48,7 @@ export interface Measuring {
  */
 export function startMeasuring(parts: MeasuringParts): Measuring {
   const { clock, wallClock } = parts;
-  const measurements = new Measurements(parts.store);
+  const measurements = new MeasurementRecorder(parts.store);
   const learned = new LearnedSync(parts.store, parts.inventory.record, clock.now());
   const possibleHolders = new PossibleHolderWriter(parts.store, (max) =>
     parts.inventory.record.listPossibleHolders(max),

@@ -8,7 +8,7 @@ import { log } from "./telemetry/log";
 
 type InventoryParts = Pick<ClusterRuntime, "masters" | "embedded" | "holdings" | "incidents" | "layouts" | "rules"> & {
   readonly scheduler: Scheduler;
-  readonly waitsForStatus: boolean;
+  readonly isCliCommand: boolean;
   readonly identifiesHolders: () => boolean;
   readonly isRetired: IsRetired;
 };
@@ -39,10 +39,10 @@ export function inventoryOf(config: ClusterConfig, clocks: Clocks, parts: Invent
     maxTtlMs: config.refusesLongerTtl ? config.maxTtlMs : null,
     incidents: parts.incidents,
     onFailure: (message, error) => log("error", message, {}, error),
-    notifiesHolders: !config.readOnly && !parts.waitsForStatus,
+    notifiesHolders: !config.readOnly && !parts.isCliCommand,
     identifiesHolders: parts.identifiesHolders,
     idleCheckMs: config.idleCheckMs,
-    waitsForStatus: parts.waitsForStatus,
+    isCliCommand: parts.isCliCommand,
     rules: parts.rules,
     isRetired: parts.isRetired,
   });

@@ -13,9 +13,9 @@ import {
   separateEmbeddedRows,
   storedClusterName,
 } from "@/lib/database";
-import type { Clock, Clocks } from "@/lib/engine/core";
-import { ActionRecord, AuditSpool, followActions, takeOverFile } from "@/lib/history";
-import { LockRules, waitAtMost } from "@/lib/locks";
+import { type Clock, type Clocks, waitAtMost } from "@/lib/engine/core";
+import { AuditSpool, DatabaseAuditLog, followActions, importLegacyAuditFile } from "@/lib/history";
+import { LockRules } from "@/lib/locks";
 import type { ClusterRuntime } from "./cluster";
 import { BootError, type ClusterConfig, type Config, clusterConfigsOf, ONLY_CLUSTER } from "./env";
 import { log } from "./telemetry/log";
@@ -38,7 +38,7 @@ export interface OpenRecord {
   readonly config: ClusterConfig;
   readonly store: Store;
   /** Closes the store as well, for all clusters. */
-  readonly audit: ActionRecord;
+  readonly audit: DatabaseAuditLog;
   /** Shared by all clusters. */
   readonly spool: AuditSpool;
   /** Already loaded, unless the database is unavailable. */
@@ -76,7 +76,7 @@ export async function openRecords(config: Config, clocks: Clocks, name: string, 
     continued =
       (await readValue(opening.database, FIRST_CLUSTER)) ??
       (config.clusters === null ? ONLY_CLUSTER : await choose(opening, continued));
-    await takeOverFile(opening, oldRecord);
+    await importLegacyAuditFile(opening, oldRecord);
     const sharedUntil = await separateEmbeddedRows(opening, clocks.wallClock());
     for (const each of clusters) {
       if (each.config.recordId === EMBEDDED_CLUSTER) each.store.inheritsUntil = sharedUntil;
@@ -102,7 +102,11 @@ export async function openRecords(config: Config, clocks: Clocks, name: string, 
     const { recordId: id } = parts.config;
     const hasOldRecord = id === null || id === continued || id === EMBEDDED_CLUSTER;
     const fallback = { clock: clocks.clock, spool, cluster: id === null ? null : { id, first: continued } };
-    return { ...parts, spool, audit: await ActionRecord.open(parts.store, hasOldRecord ? oldRecord : null, fallback) };
+    return {
+      ...parts,
+      spool,
+      audit: await DatabaseAuditLog.open(parts.store, hasOldRecord ? oldRecord : null, fallback),
+    };
   };
   return {
     initial: await Promise.all(clusters.map(complete)),

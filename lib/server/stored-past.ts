@@ -1,6 +1,6 @@
-import type { Clocks } from "@/lib/engine/core";
+import { type Clocks, waitAtMost } from "@/lib/engine/core";
 import { readLearned, readRecentHolds } from "@/lib/history";
-import { type Inventory, waitAtMost } from "@/lib/locks";
+import type { Inventory } from "@/lib/locks";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
 

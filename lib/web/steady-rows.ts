@@ -100,7 +100,7 @@ function hasMoved({ place: from }: LockPage, { place: to }: LockPage): boolean {
 }
 
 /** Some clients write the same value for every hold, so the start counts too. */
-function isSameHold({ lock, fingerprint }: SteadyRow, { holder, firstSeenAt }: LockState): boolean {
+function isRowOfCurrentHold({ lock, fingerprint }: SteadyRow, { holder, firstSeenAt }: LockState): boolean {
   if (holder === null) return true;
   const isLater = (firstSeenAt ?? 0) > (lock.firstSeenAt ?? Number.POSITIVE_INFINITY) + START_JITTER_MS;
   return holder.fingerprint === fingerprint ? !isLater : fingerprint === undefined && lock.verdict !== "free";
@@ -132,7 +132,7 @@ function updateRows(rows: readonly SteadyRow[], page: LockPage, places: Places, 
       const gone = isOver ? "ended" : row.gone === "unlisted" || (at >= from && at <= to) ? "unlisted" : "unloaded";
       return { ...row, gone, seenAt: row.gone === null ? now : row.seenAt };
     }
-    if (isSameHold(row, lock))
+    if (isRowOfCurrentHold(row, lock))
       return { ...toRow(lock, now, row.swaps), fingerprint: lock.holder?.fingerprint ?? row.fingerprint };
     const seenAt = row.gone === null ? now : row.seenAt;
     const isDue = isUrgent(lock, viewer) || (!viewer.isInUse && places.has(id));

@@ -13,9 +13,9 @@ vi.mock("@/lib/locks/holds/step", async (importOriginal) => {
     if (typeof value !== "object" || value === null || Object.isFrozen(value)) return;
     for (const each of Object.values(Object.freeze(value))) freeze(each);
   };
-  const checked: typeof step = (before, observation, upsets) => {
-    freeze([before, observation, upsets]);
-    const result = original.step(before, observation, upsets);
+  const checked: typeof step = (before, observation, disruptions) => {
+    freeze([before, observation, disruptions]);
+    const result = original.step(before, observation, disruptions);
     if (before.record.end !== null) steps[result.hold.record.end === null ? "reopened" : "afterEnd"] += 1;
     return result;
   };

@@ -36,7 +36,7 @@ interface Known {
 }
 
 /** Time until a lock that was just acquired is in the list, milliseconds. */
-const SIGHTING_MS = 3000;
+const FIRST_READING_MS = 3000;
 /** The validity is counted from the arrival of a response, so a key may expire this much earlier. */
 const RESPONSE_MS = 1000;
 /** The console extends a lock while at least a third of its TTL is left. */
@@ -103,7 +103,7 @@ function observe(held: HeldLock, { page, staleBecause }: Known, nowMs: number, i
     return held.keepAlive ? { kind: "checking" } : { kind: "ended", why: "validity expired" };
   }
   const isFollowed = page?.watched.includes(held.id) || (page && page.rows.length >= presetCounts(page).all);
-  const hadTime = held.validFrom === null || nowMs - held.validFrom > SIGHTING_MS;
+  const hadTime = held.validFrom === null || nowMs - held.validFrom > FIRST_READING_MS;
   if (isFollowed && seen === undefined && hadTime && staleBecause === null) {
     return gone("the key is gone");
   }

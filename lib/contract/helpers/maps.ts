@@ -1,3 +1,5 @@
+export { setBounded } from "@/lib/engine/core";
+
 /** The items by their key, both in the given order. */
 export function groupedBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key): Map<Key, [Item, ...Item[]]> {
   const groups = new Map<Key, [Item, ...Item[]]>();
@@ -9,11 +11,4 @@ export function append<Item, Key>(groups: Map<Key, Item[]>, key: Key, item: Item
   const group = groups.get(key);
   if (group === undefined) groups.set(key, [item]);
   else group.push(item);
-}
-
-/** Sets an entry, and removes the oldest one beyond `max`. */
-export function setBounded<Value>(map: Map<string, Value>, key: string, value: Value, max: number): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size > max) map.delete(map.keys().next().value ?? "");
 }

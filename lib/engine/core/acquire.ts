@@ -3,7 +3,7 @@ import type { BreakerNode } from "./breaker";
 import { announce, type Cancellation, type Engine } from "./engine";
 import type { FairWaiter } from "./fair-waiter";
 import { agreeOnFence, attemptFenced, commonFence, recoverAfterWin } from "./fencing";
-import { answerMsMax, NODE_TIMEOUT_MS, type Settings } from "./options";
+import { maxRequestTimeoutMs, NODE_TIMEOUT_MS, type Settings } from "./options";
 import type { Counted, Refusal } from "./outcomes";
 import { needsPendingVotes, Poll, quorumWaitMs, type VoteSoFar } from "./poll";
 import type { AcquireRequest, AcquireVote, Fault, FenceProposal, ReleaseRequest } from "./ports";
@@ -171,7 +171,11 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
     proposal: FenceProposal | undefined,
   ) {
     const leftMs = Number.isFinite(waitUntil) ? waitUntil - engine.clock.now() : waitUntil;
-    super(engine, Math.min(answerMsMax(ttlMs), Math.max(leftMs, retryMsMin)), Math.min(quorumWaitMs(ttlMs), leftMs));
+    super(
+      engine,
+      Math.min(maxRequestTimeoutMs(ttlMs), Math.max(leftMs, retryMsMin)),
+      Math.min(quorumWaitMs(ttlMs), leftMs),
+    );
     this.#engine = engine;
     this.resources = resources;
     this.token = engine.identity?.token(settings.intent) ?? engine.random.token();

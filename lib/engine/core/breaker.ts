@@ -19,7 +19,7 @@ import { type RequestOf, type Sender, toFault, toSender, type VerbName, type Vot
  * The interval between trial requests to an unresponsive node, in multiples of its timeout. Trials are needed in case
  * its outstanding replies were lost.
  */
-const TRIAL_PERIOD_LIMITS = 100;
+const TRIAL_INTERVAL_NODE_TIMEOUTS = 100;
 
 const CLOSED: Fault = { kind: "unreachable", reason: "closed" };
 
@@ -103,12 +103,12 @@ export class BreakerNode implements VoteSink<unknown> {
     sink: VoteSink<VoteOf<Name>>,
     nodeIndex: number,
   ): Fault | null {
-    return this.#openCircuit() ?? this.#pass(verb, request, sink, nodeIndex);
+    return this.#faultIfCircuitOpen() ?? this.#pass(verb, request, sink, nodeIndex);
   }
 
   /** Like `send`, but remembers the token of an unsent acquire, so that its release can be skipped. */
   acquire(request: AcquireRequest, sink: VoteSink<AcquireVote>, nodeIndex: number): Fault | null {
-    const fault = this.#openCircuit();
+    const fault = this.#faultIfCircuitOpen();
     if (fault !== null) {
       this.#rememberUnsent(request);
       return fault;
@@ -132,7 +132,7 @@ export class BreakerNode implements VoteSink<unknown> {
 
   /** Resolves with the reply, or at once if nothing was sent. */
   async heal(request: HealRequest): Promise<void> {
-    if (this.#openCircuit() !== null) return;
+    if (this.#faultIfCircuitOpen() !== null) return;
     this.#unsentTokens.delete(request.token);
     await new Promise((resolve) => this.#pass("heal", request, { vote: resolve }, 0) && resolve(null));
     this.markResponsive();
@@ -156,10 +156,10 @@ export class BreakerNode implements VoteSink<unknown> {
   }
 
   /** Why nothing may be sent at the moment; null when it may, or when a trial request is due. */
-  #openCircuit(): Fault | null {
+  #faultIfCircuitOpen(): Fault | null {
     if (this.#unresponsiveSince === null) return null;
     const now = this.#clock.now();
-    if (now - this.#lastTrialAt >= TRIAL_PERIOD_LIMITS * this.voteMs) {
+    if (now - this.#lastTrialAt >= TRIAL_INTERVAL_NODE_TIMEOUTS * this.voteMs) {
       this.#lastTrialAt = now;
       return null;
     }

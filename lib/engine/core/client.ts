@@ -1,6 +1,6 @@
 import type { EngineOptions } from "./engine";
 import type { EventName, Listener, RedlockWarning } from "./events";
-import { checkFlag, checkUnknown } from "./options";
+import { checkFlag, rejectMisspelledSetting } from "./options";
 import type { Fault, LockNode } from "./ports";
 import { RedlockEngine } from "./redlock";
 import type { NodeId } from "./units";
@@ -160,7 +160,7 @@ export class RedlockClient extends RedlockEngine {
    * @throws TypeError for a misspelled or invalid `closeClients`, before anything is closed. The promise never rejects.
    */
   shutdown({ graceMs = GRACE_MS, closeClients = true, ...others }: ShutdownOptions = {}): Promise<void> {
-    for (const name of Object.keys(others)) checkUnknown(name, ["closeClients"]);
+    for (const name of Object.keys(others)) rejectMisspelledSetting(name, ["closeClients"]);
     checkFlag("closeClients", closeClients);
     this.#closing ??= this.endLocks(graceMs).then(() => (closeClients ? this.quit() : this.#close(false)));
     return this.#closing;

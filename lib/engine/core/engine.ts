@@ -8,7 +8,7 @@ import type { Identity } from "./identity";
 import type { Holding } from "./lock";
 import type { Settings } from "./options";
 import type { AcquireOutcome, ExtendOutcome, ReleaseOutcome } from "./outcomes";
-import type { TimeLimit } from "./poll";
+import type { PollTimeouts } from "./poll";
 import type { Clock, LockNode, Random } from "./ports";
 import type { NodeId, Token } from "./units";
 import type { RunningFunctions } from "./using";
@@ -18,7 +18,7 @@ import type { WaitingLines } from "./waiting-line";
  * The least size of `Cancellations` at which expired locks are removed from it. Keep it low: the error of an expired
  * lock retains objects of the code that acquired the lock, such as an HTTP response with its buffers.
  */
-const SWEEP_FROM = 100;
+const SWEEP_THRESHOLD = 100;
 
 /** What an engine did, for logs and metrics. A lock that others hold is an ordinary outcome, not an error. */
 export type EngineEvent = { readonly resources: readonly string[] } & (
@@ -75,7 +75,7 @@ export interface Engine {
   readonly quorum: number;
   readonly waitsForQuorum: boolean;
   /** The timer that times out the requests to `nodes`. */
-  readonly timeLimit: TimeLimit;
+  readonly timeLimit: PollTimeouts;
   readonly cancellations: Cancellations;
   readonly events: Events;
   /** The callers in this process that wait for locks. It also records whether the engine is shut down or closed. */
@@ -139,7 +139,7 @@ export class Cancellations {
   readonly #byToken = new Map<Token, Cancellation>();
   #newest: Cancellation | null = null;
   #size = 0;
-  #sweepAt = SWEEP_FROM;
+  #sweepAt = SWEEP_THRESHOLD;
   #onIdle: (() => void) | null = null;
 
   /** Creates the cancellation of a new token. The caller must `drop` it later. */
@@ -185,13 +185,13 @@ export class Cancellations {
     if (this.#size === 0) this.#onIdle?.();
   }
 
-  /** Lists a lock until `letGo`. */
+  /** Lists a lock until `removeHolding`. */
   hold(holding: Holding): void {
     if (this.#size >= this.#sweepAt) this.#sweep();
     this.#use(holding.cancellation).holding = holding;
   }
 
-  letGo(holding: Holding): void {
+  removeHolding(holding: Holding): void {
     const { cancellation } = holding;
     if (cancellation.holding !== holding) return;
     cancellation.holding = null;
@@ -220,7 +220,7 @@ export class Cancellations {
 
   /** Removes expired locks from the list, since a program may let its locks expire instead of releasing them. */
   #sweep(): void {
-    for (const holding of this.held()) if (holding.remaining() === 0) this.letGo(holding);
-    this.#sweepAt = Math.max(SWEEP_FROM, 2 * this.#size);
+    for (const holding of this.held()) if (holding.remaining() === 0) this.removeHolding(holding);
+    this.#sweepAt = Math.max(SWEEP_THRESHOLD, 2 * this.#size);
   }
 }

@@ -219,7 +219,7 @@ type Settled = () => Promise<readonly Ballot<AcquireVote | ExtendVote>[]>;
  * Returns the function that computes `ExecutionError.attempts` on request.
  * @param clientOf maps a node to what represents it in the result
  */
-export function statsOf(
+export function lazyAttemptStats(
   { settled, latest = [settled] }: { readonly settled: Settled; readonly latest?: readonly Settled[] },
   resources: readonly string[],
   clientOf: (node: NodeId) => unknown = (node) => node,

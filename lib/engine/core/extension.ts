@@ -3,7 +3,7 @@ import type { BreakerNode } from "./breaker";
 import { announce, type Engine } from "./engine";
 import { extendError, LockLostError } from "./errors";
 import type { Holding } from "./lock";
-import { answerMsMax, type Settings } from "./options";
+import { maxRequestTimeoutMs, type Settings } from "./options";
 import type { ExtendOutcome, LockKey, Pending } from "./outcomes";
 import { Poll, quorumWaitMs, type VoteSoFar } from "./poll";
 import type { Ballot, ExtendRequest, ExtendVote, Fault } from "./ports";
@@ -146,7 +146,7 @@ export function keepExtending(engine: Engine, holding: Holding, ttlMs: number, o
     if (outcome.kind === "extended" && !isStopped) setTimer();
   };
   const setTimer = (): void => {
-    cancelTimer = engine.clock.schedule(untilExtensionMs(holding, ttlMs), () => {
+    cancelTimer = engine.clock.schedule(nextExtensionDelayMs(holding, ttlMs), () => {
       // Only a listener can throw here. The lock then ends in time, and its signal aborts.
       extend().catch(() => {});
     });
@@ -166,7 +166,7 @@ export function keepExtending(engine: Engine, holding: Holding, ttlMs: number, o
  * retry. At least a quarter of the validity passes first, since `clockErrorMs` can make the validity short from the
  * start.
  */
-function untilExtensionMs(holding: Holding, ttlMs: number): number {
+function nextExtensionDelayMs(holding: Holding, ttlMs: number): number {
   const wantedMs = Math.max(holding.settings.automaticExtensionThreshold, ttlMs / 3);
   const reserveMs = Math.min(wantedMs, ttlMs / 2);
   const leftMs = holding.remaining();
@@ -193,7 +193,7 @@ class ExtendPoll extends Poll<ExtendVote, Decision> implements ExtendRequest {
   readonly #isCancelled: () => boolean;
 
   constructor(engine: Engine, { key, holding, ttlMs }: ExtendCall, isCancelled: () => boolean, waitMs: number) {
-    super(engine, Math.min(answerMsMax(ttlMs), holding?.remaining() ?? ttlMs), waitMs);
+    super(engine, Math.min(maxRequestTimeoutMs(ttlMs), holding?.remaining() ?? ttlMs), waitMs);
     this.#quorum = engine.quorum;
     this.#isCancelled = isCancelled;
     this.resources = key.resources;

@@ -1,6 +1,6 @@
 import type { AcquireCall, LostAttempt } from "./acquire";
 import type { Cancellation, Engine } from "./engine";
-import { HAND_OVER_LIMITS } from "./options";
+import { HAND_OVER_NODE_TIMEOUTS } from "./options";
 import type { AcquireVote, Ballot, QueuePlace, Random, ReleaseRequest } from "./ports";
 import type { Token } from "./units";
 import type { Waiter } from "./waiting-line";
@@ -147,7 +147,7 @@ export class FairWaiter {
     const { settings, ttlMs } = this.#call;
     const { defaultHandOverMs, timeLimit } = this.#engine;
     const isDefault = settings.handOverMs === defaultHandOverMs;
-    const leastMs = isDefault ? Math.ceil(HAND_OVER_LIMITS * timeLimit.longestMs) : 0;
+    const leastMs = isDefault ? Math.ceil(HAND_OVER_NODE_TIMEOUTS * timeLimit.longestMs) : 0;
     return Math.min(Math.max(settings.handOverMs, leastMs), ttlMs);
   }
 

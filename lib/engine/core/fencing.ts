@@ -2,9 +2,9 @@ import type { Attempt } from "./acquire";
 import type { BreakerNode } from "./breaker";
 import type { Cancellation, Engine } from "./engine";
 import type { FenceClock } from "./fence-clock";
-import { answerMsMax } from "./options";
+import { maxRequestTimeoutMs } from "./options";
 import type { Pending } from "./outcomes";
-import { Poll, TimeLimit } from "./poll";
+import { Poll, PollTimeouts } from "./poll";
 import type { AcquireVote, Ballot, Clock, Fault, FenceProposal, RaiseFenceVote } from "./ports";
 import type { Token } from "./units";
 import type { RequestOf, VerbName, VoteOf } from "./verbs";
@@ -13,7 +13,7 @@ import type { RequestOf, VerbName, VoteOf } from "./verbs";
  * The greatest age at which a reading of the fence counters is still used, in multiples of the node timeout. It is far
  * less than the quarantine of a node that loses its data again.
  */
-const READING_LIMITS = 2;
+const READING_AGE_MAX_NODE_TIMEOUTS = 2;
 
 /** A lock that a quorum has granted, but whose fence is not agreed yet. */
 interface GrantedLock {
@@ -50,7 +50,7 @@ export async function agreeOnFence(engine: Engine, lock: GrantedLock): Promise<A
     const answers = await askAll("raiseFence", {
       clock: engine.clock,
       nodes: behind,
-      maxMs: answerMsMax(ttlMs),
+      maxMs: maxRequestTimeoutMs(ttlMs),
       request: (isSettled) => ({ resources, token, fence, isCancelled: () => cancellation.isCancelled || isSettled() }),
     });
     if (answers.some((answer) => answer.vote.kind !== "raised")) {
@@ -130,7 +130,7 @@ async function recover(engine: Engine, fences: FenceClock): Promise<boolean> {
   }
   const isCertain = known.length >= nodes.length - quorum + 1;
   const areTooManyLost = lost.length >= quorum;
-  if (clock.now() - startedAt > READING_LIMITS * timeLimit.longestMs) return false;
+  if (clock.now() - startedAt > READING_AGE_MAX_NODE_TIMEOUTS * timeLimit.longestMs) return false;
   if (lost.length === 0 || !(isCertain || areTooManyLost)) return false;
   const fence = Math.max(fences.lastSeen, ...known);
   const isGuess = areTooManyLost && known.length > 0;
@@ -161,7 +161,7 @@ function faultOf(vote: Exclude<RaiseFenceVote, { readonly kind: "raised" }>): Fa
 }
 
 /** The arguments of `askAll`. */
-interface Question<Name extends VerbName> {
+interface FencePollOptions<Name extends VerbName> {
   readonly nodes: readonly BreakerNode[];
   readonly clock: Clock;
   /** The upper bound of each node's timeout, in milliseconds. */
@@ -171,7 +171,10 @@ interface Question<Name extends VerbName> {
 }
 
 /** Sends a request to some nodes. @returns their ballots, once each has answered or timed out */
-function askAll<Name extends VerbName>(verb: Name, question: Question<Name>): Promise<readonly Ballot<VoteOf<Name>>[]> {
+function askAll<Name extends VerbName>(
+  verb: Name,
+  question: FencePollOptions<Name>,
+): Promise<readonly Ballot<VoteOf<Name>>[]> {
   return new FencePoll(verb, question).start().settled();
 }
 
@@ -179,8 +182,8 @@ class FencePoll<Name extends VerbName> extends Poll<VoteOf<Name>, never> {
   readonly #verb: Name;
   readonly #request: RequestOf<Name>;
 
-  constructor(verb: Name, { nodes, clock, maxMs, request }: Question<Name>) {
-    super({ nodes, clock, timeLimit: new TimeLimit(clock, nodes, maxMs) });
+  constructor(verb: Name, { nodes, clock, maxMs, request }: FencePollOptions<Name>) {
+    super({ nodes, clock, timeLimit: new PollTimeouts(clock, nodes, maxMs) });
     this.#verb = verb;
     this.#request = request(() => this.isSettled);
   }

@@ -12,6 +12,7 @@ export {
 } from "./arithmetic";
 export { type BootstrapResult, type NodeGroup, type NodeStatus, type NodeWarning, RedlockClient } from "./client";
 export { type Clocks, repeat } from "./clocks";
+export { medianOf, setBounded } from "./collections";
 export type { RedlockDiagnostics } from "./diagnostics";
 export { formatCountdown, formatDuration } from "./duration";
 export type { EngineEvent, EngineOptions } from "./engine";
@@ -39,6 +40,7 @@ export { quorumWaitMs } from "./poll";
 export type * from "./ports";
 export { RedlockEngine } from "./redlock";
 export { bytesOfKey, canonicalKey, isGuardKey, keyFromBytes, toLatin1 } from "./resource-key";
+export { sleep, waitAtMost } from "./timeouts";
 export {
   asFingerprint,
   asToken,

@@ -360,7 +360,7 @@ export class Holding implements LockKey {
   /** Ends the lock in this process without releasing its keys, so that another handle can take it over. */
   detach(): void {
     this.releasing = Promise.resolve(NOT_SENT);
-    this.engine.cancellations.letGo(this);
+    this.engine.cancellations.removeHolding(this);
     this.#finish({ kind: "detached" });
   }
 
@@ -368,7 +368,7 @@ export class Holding implements LockKey {
   abandon(reason: Error): void {
     this.releasing = Promise.resolve(NOT_SENT);
     this.cancellation.cancel();
-    this.engine.cancellations.letGo(this);
+    this.engine.cancellations.removeHolding(this);
     this.lose(new LockLostError(`lost ${this.#names()}: ${reason.message}`, null, { cause: reason }));
   }
 

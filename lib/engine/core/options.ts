@@ -114,7 +114,7 @@ export interface Settings {
 }
 
 /** Settings that must be the same for all calls of an engine. */
-const SHARED = [
+const CONSTRUCTOR_ONLY_SETTINGS = [
   "nodeTimeoutMs",
   "quorum",
   "clockErrorMs",
@@ -124,7 +124,7 @@ const SHARED = [
 ] as const satisfies readonly (keyof Settings)[];
 
 /** Settings for one call, which override those given to the constructor. */
-export interface CallSettings extends Partial<Omit<Settings, (typeof SHARED)[number]>> {
+export interface CallSettings extends Partial<Omit<Settings, (typeof CONSTRUCTOR_ONLY_SETTINGS)[number]>> {
   /**
    * Cancels the acquire, even during an attempt, and releases whatever was granted so far. It has no effect once the
    * lock is acquired. Default none.
@@ -175,7 +175,7 @@ const SETTING_NAMES = [
 ];
 
 /** Default of `handOverMs` in multiples of the node time limit: enough for the notification to arrive and the acquire to be sent. */
-export const HAND_OVER_LIMITS = 4;
+export const HAND_OVER_NODE_TIMEOUTS = 4;
 
 interface Range {
   readonly least: number;
@@ -207,7 +207,7 @@ export function settingsFor(membership: number, given: Partial<Settings> = {}): 
       maxTtlMs: Number.MAX_SAFE_INTEGER,
       fencing: false,
       fair: false,
-      handOverMs: Math.ceil(HAND_OVER_LIMITS * (given.nodeTimeoutMs ?? NODE_TIMEOUT_MS)),
+      handOverMs: Math.ceil(HAND_OVER_NODE_TIMEOUTS * (given.nodeTimeoutMs ?? NODE_TIMEOUT_MS)),
     },
     given,
   );
@@ -230,7 +230,7 @@ export function settingsFor(membership: number, given: Partial<Settings> = {}): 
  */
 export function settingsOfCall(engine: Settings, given: CallSettings, defaults: Partial<Settings> = {}): Settings {
   const { signal: _signal, waitMs = 0, ...own } = given;
-  for (const name of SHARED) {
+  for (const name of CONSTRUCTOR_ONLY_SETTINGS) {
     const value = (given as Partial<Settings>)[name];
     // Ignoring it would be worse: the caller would believe in a quorum that is not used.
     if (value !== undefined && value !== engine[name]) {
@@ -287,7 +287,7 @@ export function checkTtl(ttlMs: number, settings: Settings): void {
  * The upper bound of a request's timeout for a lock with this TTL, in milliseconds. The other half of the TTL is left
  * as validity.
  */
-export function answerMsMax(ttlMs: number): number {
+export function maxRequestTimeoutMs(ttlMs: number): number {
   return ttlMs / 2;
 }
 
@@ -310,7 +310,7 @@ function merge(base: Settings, given: Partial<Settings>): Settings {
     } else if (RULES[key] !== undefined) {
       checkRange(key, value, RULES[key]);
       merged[key] = value as number;
-    } else checkUnknown(key);
+    } else rejectMisspelledSetting(key);
   }
   return merged;
 }
@@ -319,7 +319,7 @@ function merge(base: Settings, given: Partial<Settings>): Settings {
  * node-redlock ignores settings that it does not know, and programs pass some that belong to other libraries. So only a name that is nearly one of ours is
  * refused: it is a mistake, and without its effect the program would run with a default that its author did not choose.
  */
-export function checkUnknown(name: string, known: readonly string[] = SETTING_NAMES): void {
+export function rejectMisspelledSetting(name: string, known: readonly string[] = SETTING_NAMES): void {
   const nearest = nearestName(name, known);
   if (nearest !== null) throw new TypeError(`unknown setting ${name}: did you mean ${nearest}?`);
 }

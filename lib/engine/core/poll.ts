@@ -7,8 +7,8 @@ const PENDING: Pending = { kind: "pending" };
 const TIMEOUT: Fault = { kind: "timeout" };
 const NOT_ANSWERED = -1;
 
-/** Finished polls are removed from the list of `TimeLimit` in groups of this size: removing one costs as much as removing many. */
-const REMOVED_TOGETHER = 256;
+/** Finished polls are removed from the list of `PollTimeouts` in groups of this size: removing one costs as much as removing many. */
+const REMOVAL_BATCH_SIZE = 256;
 
 const QUORUM_WAIT_MS_MAX = 5000;
 
@@ -38,7 +38,7 @@ export type VoteSoFar<Vote> = Vote | Fault | Pending;
 interface PollSetup {
   readonly nodes: readonly BreakerNode[];
   readonly clock: Clock;
-  readonly timeLimit: TimeLimit;
+  readonly timeLimit: PollTimeouts;
   readonly waitsForQuorum?: boolean;
 }
 
@@ -57,7 +57,7 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
   readonly decision: Promise<Decision>;
   readonly #nodes: readonly BreakerNode[];
   readonly #clock: Clock;
-  readonly #timeLimit: TimeLimit;
+  readonly #timeLimit: PollTimeouts;
   readonly #votes: VoteSoFar<Vote>[];
   /**
    * Each node's round trip in whole microseconds. V8 stores an array of fractions in a way that costs more than the
@@ -90,7 +90,7 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     const { longestMs } = timeLimit;
     this.waitMs = waitsForQuorum ? Math.min(Math.max(waitMs, longestMs), maxMs) : 0;
     const isShorter = maxMs < longestMs;
-    this.#timeLimit = isShorter ? new TimeLimit(clock, nodes, maxMs) : timeLimit;
+    this.#timeLimit = isShorter ? new PollTimeouts(clock, nodes, maxMs) : timeLimit;
     this.#unanswered = nodes.length;
     this.#votes = new Array<VoteSoFar<Vote>>(nodes.length);
     this.#tookUs = new Array<number>(nodes.length);
@@ -188,14 +188,14 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
   }
 
   /**
-   * Whether `TimeLimit` must still time out this node. False for an awaited node, which the poll's own timer handles.
+   * Whether `PollTimeouts` must still time out this node. False for an awaited node, which the poll's own timer handles.
    */
   isPending(nodeIndex: number): boolean {
     return this.#votes[nodeIndex] === PENDING && !this.#awaited?.has(nodeIndex);
   }
 
   /**
-   * Times out the pending nodes whose limit has passed, or starts to await them. Called by `TimeLimit`.
+   * Times out the pending nodes whose limit has passed, or starts to await them. Called by `PollTimeouts`.
    * @param now monotonic time in milliseconds
    */
   expire(limitsMs: readonly number[], now: number): void {
@@ -298,7 +298,7 @@ type AnyPoll = Pick<Poll<{ readonly kind: string }, unknown>, "startedAt" | "isS
  * Times out the unanswered requests of any number of polls. Polls start one after another, so a single timer for the
  * next timeout is enough; a timer for each poll was costly.
  */
-export class TimeLimit {
+export class PollTimeouts {
   readonly #clock: Clock;
   readonly #nodes: readonly { readonly voteMs: number }[];
   readonly #maxMs: number;
@@ -327,7 +327,7 @@ export class TimeLimit {
   watch(poll: AnyPoll): void {
     this.#polls.push(poll);
     while (this.#polls[this.#oldest]?.isSettled) this.#oldest += 1;
-    if (this.#oldest >= REMOVED_TOGETHER) {
+    if (this.#oldest >= REMOVAL_BATCH_SIZE) {
       this.#polls = this.#polls.slice(this.#oldest);
       this.#unanswered = this.#unanswered.map((index) => Math.max(0, index - this.#oldest));
       this.#oldest = 0;

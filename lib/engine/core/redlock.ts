@@ -2,7 +2,7 @@ import type { AcquireCall, Attempt, LostAttempt, WonAttempt } from "./acquire";
 import { EngineActivity, trackWait } from "./activity";
 import { BreakerNode } from "./breaker";
 import { Cancellations, type Engine, type EngineOptions, notify } from "./engine";
-import { acquireError, extendError, ShutdownError, statsOf } from "./errors";
+import { acquireError, extendError, lazyAttemptStats, ShutdownError } from "./errors";
 import { type EventName, Events, type Listener } from "./events";
 import { extendOnce, extendWithRetries, type KeepAlive, type KeepAliveOptions, keepExtending } from "./extension";
 import { checkFair, WaiterNames } from "./fair-waiter";
@@ -20,7 +20,7 @@ import {
   settingsOfCall,
 } from "./options";
 import type { AcquireOutcome, ExtendOutcome, LockKey, ReleaseOutcome, UsingOutcome } from "./outcomes";
-import { TimeLimit } from "./poll";
+import { PollTimeouts } from "./poll";
 import type { LockNode } from "./ports";
 import { releaseEverywhere } from "./release";
 import { acquireWithRetries } from "./retry";
@@ -104,7 +104,7 @@ export class RedlockEngine implements LockOperations {
    * @returns an object even when the lock was refused, so test its `kind`. `tryUsing` does that for you.
    */
   async tryAcquire(resources: Resources, ttlMs: number, options: CallSettings = NONE): Promise<AcquireOutcome<Lock>> {
-    const calledAt = this.#timeCall();
+    const calledAt = this.#diagnosticsStartTime();
     const found = this.#findEngine();
     const engine = found instanceof Promise ? await found : found;
     const isPlain = options === NONE;
@@ -124,7 +124,7 @@ export class RedlockEngine implements LockOperations {
    * @throws ResourceLockedError if a resource is already locked, otherwise ExecutionError; each has the `outcome`
    */
   async acquire(resources: Resources, ttlMs: number, settings: CallSettings = NONE): Promise<Lock> {
-    const calledAt = this.#timeCall();
+    const calledAt = this.#diagnosticsStartTime();
     const found = this.#findEngine();
     const engine = found instanceof Promise ? await found : found;
     const all = settings === NONE ? this.settings : settingsOfCall(this.settings, settings);
@@ -136,7 +136,7 @@ export class RedlockEngine implements LockOperations {
     throw acquireError(call.resources, notAcquired(last), {
       cause,
       isHeldHere: engine.cancellations.isHolding(call.resources),
-      attempts: statsOf(last, call.resources, this.#options.clientOf),
+      attempts: lazyAttemptStats(last, call.resources, this.#options.clientOf),
     });
   }
 
@@ -178,7 +178,9 @@ export class RedlockEngine implements LockOperations {
     const outcome = await extendWithRetries(holding.engine, call);
     this.#reportExtend(lock, holding.settings, outcome);
     if (outcome.kind === "extended") return lock;
-    throw extendError(lock.resources, outcome, { attempts: statsOf(outcome, lock.resources, this.#options.clientOf) });
+    throw extendError(lock.resources, outcome, {
+      attempts: lazyAttemptStats(outcome, lock.resources, this.#options.clientOf),
+    });
   }
 
   /**
@@ -372,7 +374,7 @@ export class RedlockEngine implements LockOperations {
   #wrapNodes(nodes: readonly LockNode[], lines: WaitingLines): Pick<Engine, "nodes" | "lockNodes" | "timeLimit"> {
     const { clock, settings } = this.#options;
     const breakers = nodes.map((node) => new BreakerNode(node, clock, lines, settings?.nodeTimeoutMs));
-    return { nodes: breakers, lockNodes: nodes, timeLimit: new TimeLimit(clock, breakers) };
+    return { nodes: breakers, lockNodes: nodes, timeLimit: new PollTimeouts(clock, breakers) };
   }
 
   /** @throws RangeError or TypeError for a bad argument */
@@ -387,7 +389,7 @@ export class RedlockEngine implements LockOperations {
   }
 
   /** The start time of an acquire, for its diagnostics message; null if that channel has no subscriber. */
-  #timeCall(): number | null {
+  #diagnosticsStartTime(): number | null {
     return this.#engine.channels?.acquire.hasSubscribers ? this.#engine.clock.now() : null;
   }
 

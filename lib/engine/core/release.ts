@@ -19,7 +19,7 @@ export function releaseEverywhere(engine: Engine, key: LockKey, holding: Holding
   if (!isValid && !holding.cancellation.isCancelled && holding.isLost) reportLateRelease(holding, engine.clock.now());
   holding.cancellation.cancel();
   holding.releasing ??= sendRelease(engine, new ReleasePoll(engine, holding, holding, isValid), holding.grantedAt);
-  engine.cancellations.letGo(holding);
+  engine.cancellations.removeHolding(holding);
   return holding.releasing;
 }
 

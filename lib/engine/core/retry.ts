@@ -10,7 +10,7 @@ import {
 import { trackWait } from "./activity";
 import type { Engine } from "./engine";
 import { FairWaiter } from "./fair-waiter";
-import { answerMsMax, NODE_TIMEOUT_MS } from "./options";
+import { maxRequestTimeoutMs, NODE_TIMEOUT_MS } from "./options";
 import type { Refusal } from "./outcomes";
 import { retrySplitVote } from "./split-vote";
 import type { Turns } from "./turns";
@@ -39,7 +39,7 @@ export function acquireWithRetries(engine: Engine, call: AcquireCall): Promise<A
  */
 function tryAsConfigured(engine: Engine, call: AcquireCall): Promise<Attempt> {
   const { fair, retryCount } = call.settings;
-  if (isStopped(engine, call)) return Promise.resolve(lostFor("aborted", 0, null));
+  if (isStopped(engine, call)) return Promise.resolve(lostAttempt("aborted", 0, null));
   if (retryCount === 0 && !fair) return attempt(engine, call);
   const waiter = engine.lines.join(call.resources, fair);
   const turns = engine.lines.enterTurns(call.resources);
@@ -91,7 +91,7 @@ async function waitInLine(engine: Engine, call: AcquireCall, waiter: Waiter, fir
  * A waiting caller's position in its line, and the `Turns` of its lock. A fair waiter has no turns, since the nodes
  * keep its order.
  */
-interface Place {
+interface WaitState {
   readonly waiter: Waiter;
   readonly turns: Turns | null;
 }
@@ -105,7 +105,12 @@ function joinTurns({ lines, cancellations, clock }: Engine, call: AcquireCall): 
   return turns;
 }
 
-async function retry(engine: Engine, given: AcquireCall, place: Place, first: LostAttempt | null): Promise<Attempt> {
+async function retry(
+  engine: Engine,
+  given: AcquireCall,
+  place: WaitState,
+  first: LostAttempt | null,
+): Promise<Attempt> {
   let call = given;
   const { clock } = engine;
   const { waiter, turns } = place;
@@ -116,7 +121,7 @@ async function retry(engine: Engine, given: AcquireCall, place: Place, first: Lo
   let isLastInTime = false;
   if (first !== null) turns?.noteRefusal(first, clock.now(), engine.random.fraction());
   for (let attempts = 1; ; attempts += 1) {
-    if (next === null && isStopped(engine, call)) return lostFor("aborted", attempts - 1, last);
+    if (next === null && isStopped(engine, call)) return lostAttempt("aborted", attempts - 1, last);
     const isLastByCount = (retryCount >= 0 && attempts > retryCount) || engine.lines.isClosed;
     // Every caller makes at least one attempt of its own, so the last one is made from any position in the line.
     const isDue = next === null && turns?.isPausing(clock.now()) !== true;
@@ -130,12 +135,12 @@ async function retry(engine: Engine, given: AcquireCall, place: Place, first: Lo
       if (latest.length > KEPT_ATTEMPTS) latest.shift();
       last = { ...next, latest };
       next = null;
-      if (last.refusal === "aborted" || isLastByCount) return lostFor(last.refusal, attempts, last);
+      if (last.refusal === "aborted" || isLastByCount) return lostAttempt(last.refusal, attempts, last);
     }
-    const attemptMs = Math.min(estimateAttemptMs(last), engine.timeLimit.longestMs, answerMsMax(call.ttlMs));
+    const attemptMs = Math.min(estimateAttemptMs(last), engine.timeLimit.longestMs, maxRequestTimeoutMs(call.ttlMs));
     if (last !== null) call = { ...call, retryMsMin: attemptMs };
     const leftMs = call.waitUntil - clock.now() - attemptMs;
-    if (isLastInTime || (leftMs <= 0 && last !== null)) return lostFor("deadline", attempts, last);
+    if (isLastInTime || (leftMs <= 0 && last !== null)) return lostAttempt("deadline", attempts, last);
     const delayMs = call.fairWaiter?.delayMs(last) ?? retryDelayMs(engine, call);
     const won = await waitForRetry(engine, call, place, Math.max(0, Math.min(delayMs, leftMs)));
     if (won !== null) return { ...won, attempts: attempts + 1 };
@@ -144,7 +149,7 @@ async function retry(engine: Engine, given: AcquireCall, place: Place, first: Lo
   }
 }
 
-async function attemptInLine(engine: Engine, call: AcquireCall, { waiter, turns }: Place): Promise<Attempt> {
+async function attemptInLine(engine: Engine, call: AcquireCall, { waiter, turns }: WaitState): Promise<Attempt> {
   const { clock, random } = engine;
   waiter.beginAttempt(clock.now());
   turns?.noteAttempt(clock.now());
@@ -161,7 +166,7 @@ async function attemptInLine(engine: Engine, call: AcquireCall, { waiter, turns 
 async function waitForRetry(
   engine: Engine,
   call: AcquireCall,
-  place: Place,
+  place: WaitState,
   delayMs: number,
 ): Promise<WonAttempt | null> {
   const { clock } = engine;
@@ -192,7 +197,7 @@ function retryDelayMs({ random }: Engine, { settings: { retryDelay, retryJitter 
 }
 
 /** @param last null when no node was asked */
-function lostFor(refusal: Refusal, attempts: number, last: LostAttempt | null): LostAttempt {
+function lostAttempt(refusal: Refusal, attempts: number, last: LostAttempt | null): LostAttempt {
   const { ballots, settled } = last ?? { ballots: [], settled: () => Promise.resolve([]) };
   return { kind: "lost", attempts, ballots, settled, refusal, latest: last?.latest };
 }

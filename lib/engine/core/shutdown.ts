@@ -34,7 +34,7 @@ export async function endLocks(engine: Engine, scheduleGraceEnd: (end: () => voi
       holding.interrupt(reason);
       void releaseAndReport(holding.engine, holding, holding);
     } else {
-      cancellations.letGo(holding);
+      cancellations.removeHolding(holding);
     }
   }
   await cancellations.idle();

@@ -42,11 +42,11 @@ const OVERDUE = 3;
 /** The base length of the pause after a turn: 30 ms. */
 const PAUSE = 0.15;
 /** The share of the last hold that is added to the pause, because waiters try less often during a long hold. */
-const PAUSE_OF_HOLD = 0.25;
+const PAUSE_SHARE_OF_HOLD = 0.25;
 const PAUSE_MAX = 1.5;
 
 /** The longest pause or gap for a caller that is already waiting, and whose signal may be a timeout. */
-const HURRIED_PAUSE_MS = 30;
+const PAUSE_WITH_TIMEOUT_MS_MAX = 30;
 
 /**
  * The length of a turn: 120 ms. Longer turns even out too slowly among many processes, and shorter ones lose too much
@@ -55,15 +55,15 @@ const HURRIED_PAUSE_MS = 30;
 const TURN = 0.6;
 
 /** The longest turn: 2 s. The turn doubles after each pause in which no other process took the lock. */
-const LONE_TURN = 10;
+const TURN_MAX = 10;
 
 /**
  * The longest gap, as a share of the last hold. With that much free time, another client's eleven default attempts all
  * find the lock held in only 0.3% of its calls.
  */
-const GAP_OF_HOLD = 0.7;
+const GAP_SHARE_OF_HOLD = 0.7;
 
-/** A process is busy once it has held the lock for this long without leaving the free time of `GAP_OF_HOLD`: 200 ms. */
+/** A process is busy once it has held the lock for this long without leaving the free time of `GAP_SHARE_OF_HOLD`: 200 ms. */
 const BUSY = 1;
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -83,15 +83,15 @@ export class Turns {
   #turnMs = NEVER;
   #turnEndsAt = NEVER;
   /** Whether the current turn began after waiting for another process. */
-  #isShared = false;
+  #isContended = false;
   #busyMs = 0;
   /** Whether a call has begun since the last release. A burst of calls ends by itself, so it needs no gaps. */
   #hasNewCall = false;
   /**
    * Whether the latest call has a signal that may be a timeout, which could abort during a pause while the lock is
-   * free. A signal that has been in use for `LONE_TURN`, such as one for shutdown, is not taken for a timeout.
+   * free. A signal that has been in use for `TURN_MAX`, such as one for shutdown, is not taken for a timeout.
    */
-  #isHurried = false;
+  #mayTimeOut = false;
   readonly #signalsSince = new WeakMap<AbortSignal, number>();
   /**
    * The fingerprints of the holders that blocked the last attempt. Empty after a turn; null before the first refusal
@@ -111,11 +111,11 @@ export class Turns {
     this.#unitMs = Math.max(UNIT_MS_MIN, settings.retryDelay);
     const usedSince = signal === undefined ? -NEVER : (this.#signalsSince.get(signal) ?? now);
     if (signal !== undefined) this.#signalsSince.set(signal, usedSince);
-    this.#isHurried = now - usedSince < LONE_TURN * this.#unitMs;
+    this.#mayTimeOut = now - usedSince < TURN_MAX * this.#unitMs;
   }
 
   delaysNewCall(now: number): boolean {
-    return !this.#isHurried && this.isPausing(now);
+    return !this.#mayTimeOut && this.isPausing(now);
   }
 
   get isInGap(): boolean {
@@ -137,7 +137,7 @@ export class Turns {
     const holders = ballots.flatMap(({ vote }) => (vote.kind === "refused" ? [vote.holder] : []));
     if (holders.length === 0 || this.#state === "held" || this.#releasedAt > this.#attemptedAt) return;
     const unitMs = this.#unitMs;
-    const isRecent = now - Math.max(this.#refusedAt, this.#releasedAt) < LONE_TURN * unitMs;
+    const isRecent = now - Math.max(this.#refusedAt, this.#releasedAt) < TURN_MAX * unitMs;
     const before = isRecent ? this.#holders : null;
     if (this.#state !== "refused" || !isRecent) this.#waitingSince = now;
     const hasChangedHands = before !== null && !holders.some((holder) => before.includes(holder));
@@ -156,16 +156,16 @@ export class Turns {
   noteGrant(now: number): void {
     const unitMs = this.#unitMs;
     const freeMs = now - this.#releasedAt;
-    this.#busyMs = Math.max(0, this.#busyMs - freeMs / GAP_OF_HOLD);
+    this.#busyMs = Math.max(0, this.#busyMs - freeMs / GAP_SHARE_OF_HOLD);
     if (this.#state === "refused") {
       this.#turnMs = TURN * unitMs;
       this.#turnEndsAt = now + this.#turnMs;
-      this.#isShared = true;
-    } else if (this.#turnEndsAt === NEVER || freeMs >= PAUSE * unitMs || (!this.#isShared && this.#busyMs === 0)) {
+      this.#isContended = true;
+    } else if (this.#turnEndsAt === NEVER || freeMs >= PAUSE * unitMs || (!this.#isContended && this.#busyMs === 0)) {
       // No other process took the lock while it was free, so the next turn is longer.
-      this.#turnMs = Math.min(2 * this.#turnMs, LONE_TURN * unitMs);
+      this.#turnMs = Math.min(2 * this.#turnMs, TURN_MAX * unitMs);
       this.#turnEndsAt = now + this.#turnMs;
-      this.#isShared = false;
+      this.#isContended = false;
     }
     this.#state = "held";
     this.#holders = null;
@@ -182,17 +182,17 @@ export class Turns {
     this.#releasedAt = now;
     this.#state = "free";
     if (now >= this.#turnEndsAt) {
-      const pauseMs = Math.min(PAUSE * unitMs + PAUSE_OF_HOLD * heldMs, PAUSE_MAX * unitMs);
+      const pauseMs = Math.min(PAUSE * unitMs + PAUSE_SHARE_OF_HOLD * heldMs, PAUSE_MAX * unitMs);
       this.#state = "pause";
       this.#turnEndsAt = NEVER;
       this.#holders = [];
       this.nextAttemptAt = now + pauseMs;
-    } else if (wasBusy && !this.#isShared) {
+    } else if (wasBusy && !this.#isContended) {
       this.#state = "gap";
-      this.nextAttemptAt = now + GAP_OF_HOLD * heldMs;
+      this.nextAttemptAt = now + GAP_SHARE_OF_HOLD * heldMs;
     }
     if (this.#state === "free") return true;
-    if (this.#isHurried) this.nextAttemptAt = Math.min(this.nextAttemptAt, now + HURRIED_PAUSE_MS);
+    if (this.#mayTimeOut) this.nextAttemptAt = Math.min(this.nextAttemptAt, now + PAUSE_WITH_TIMEOUT_MS_MAX);
     return false;
   }
 }

@@ -1,7 +1,7 @@
 import { driftMs, quorumOf } from "./arithmetic";
 
 /** What was read of one resource on one node. `fingerprint` identifies the token, or the key where each node has another token. */
-export type NodeReading = Counting &
+export type NodeReading = VotingFlags &
   (
     | /** `remainingMs` null: the key never expires. */
     { readonly kind: "token"; readonly fingerprint: string; readonly remainingMs: number | null }
@@ -13,7 +13,7 @@ export type NodeReading = Counting &
   );
 
 /** How a reading counts toward the verdict. */
-interface Counting {
+interface VotingFlags {
   /** False on a node that may not vote, such as a replica. It counts neither for a token nor as free. */
   readonly mayVote?: boolean;
   /**
@@ -74,7 +74,7 @@ export function verdictOf(
   const voters = now.every(isVoter) ? now : now.filter(isVoter);
   const holders = holdersOf(voters);
   const best = holders[0];
-  const common: Common = {
+  const common: SharedVerdictFields = {
     best,
     membership: readings.length,
     quorum,
@@ -99,8 +99,8 @@ export function verdictOf(
     return withoutHolder(voters.some((reading) => reading.kind === "foreign") ? "leftover" : "free", common);
   }
   // With fewer voters than a quorum no majority can be read, even if a client holds the lock.
-  const isBlind = voters.length < quorum;
-  const possible = holders.filter(({ remaining }) => isBlind || remaining.length + unknown >= quorum);
+  const hasTooFewVoters = voters.length < quorum;
+  const possible = holders.filter(({ remaining }) => hasTooFewVoters || remaining.length + unknown >= quorum);
   if (possible.length > 0) {
     // With two possible tokens none can be reported as the holder.
     return possible.length === 1 ? withHolder("possibly_held", best, common) : withoutHolder("possibly_held", common);
@@ -126,13 +126,13 @@ export function verdictOnOneServer(
 }
 
 /** The part of a verdict that depends only on the readings. */
-interface Common extends Pick<Verdict, "quorum" | "freeFromMs" | "noExpiry"> {
+interface SharedVerdictFields extends Pick<Verdict, "quorum" | "freeFromMs" | "noExpiry"> {
   readonly best: Holder | undefined;
   readonly membership: number;
 }
 
 // Written out instead of `...common`, which is slower: a hundred thousand verdicts are made when a node becomes unreachable.
-function withHolder(kind: VerdictKind, { fingerprint, remaining }: Holder, common: Common): Verdict {
+function withHolder(kind: VerdictKind, { fingerprint, remaining }: Holder, common: SharedVerdictFields): Verdict {
   const { quorum, membership, freeFromMs, noExpiry } = common;
   return {
     kind,
@@ -146,7 +146,7 @@ function withHolder(kind: VerdictKind, { fingerprint, remaining }: Holder, commo
   };
 }
 
-function withoutHolder(kind: VerdictKind, { best, quorum, freeFromMs, noExpiry }: Common): Verdict {
+function withoutHolder(kind: VerdictKind, { best, quorum, freeFromMs, noExpiry }: SharedVerdictFields): Verdict {
   return {
     kind,
     fingerprint: null,

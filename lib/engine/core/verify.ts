@@ -2,6 +2,7 @@ import { describeBallots, LockLostError } from "./errors";
 import { probeResource } from "./inspect";
 import type { Holding } from "./lock";
 import type { Ballot, ExtendVote } from "./ports";
+import { sleep } from "./timeouts";
 
 /**
  * How often the lock is read for one notice while too few nodes respond. After that, the next extension or the end of
@@ -49,7 +50,7 @@ async function readUntilKnown(holding: Holding, fingerprint: string, notices: No
       if (result === "lost" || result === "not_held" || lines.isClosed) return result;
       if (notices.hasNew) readings = 0;
       else if (result === "held" || readings >= READINGS_MAX) return result;
-      else await new Promise<void>((resolve) => clock.schedule(RETRY_DELAY_MS, resolve));
+      else await sleep(clock, RETRY_DELAY_MS);
       notices.hasNew = false;
     }
   } catch {

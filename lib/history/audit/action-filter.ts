@@ -8,7 +8,11 @@ export type ActionFilter = Omit<AuditFilter, "cursor" | "limit">;
 type Build = ExpressionBuilder<Tables, "actions">;
 
 /** The condition for an entry of a cluster that fits the filter. */
-export function fitting(build: Build, ownRows: Expression<SqlBool>, filter: ActionFilter): Expression<SqlBool> {
+export function matchesActionFilter(
+  build: Build,
+  ownRows: Expression<SqlBool>,
+  filter: ActionFilter,
+): Expression<SqlBool> {
   const { q = "", resource, action, actor, correlation, from, to } = filter;
   const conditions: Expression<SqlBool>[] = [ownRows];
   for (const word of q.split(/\s+/)) if (word !== "") conditions.push(hasWord(build, word));
@@ -23,7 +27,7 @@ export function fitting(build: Build, ownRows: Expression<SqlBool>, filter: Acti
 
 /** Matches an action by its full name, or by a prefix that ends before a dot: `lock` matches `lock.revoked`. */
 function isAction(build: Build, action: string): Expression<SqlBool> {
-  return build.or([build("action", "=", action), isLike("action", `${escaped(action)}.%`)]);
+  return build.or([build("action", "=", action), isLike("action", `${escapeLikePattern(action)}.%`)]);
 }
 
 /**
@@ -35,13 +39,13 @@ function isLike(column: string, pattern: string): Expression<SqlBool> {
 }
 
 /** Escapes the wildcards of LIKE, so that the text matches literally. */
-function escaped(text: string): string {
+function escapeLikePattern(text: string): string {
   return text.replaceAll(/[\\%_]/g, "\\$&");
 }
 
 /** Matches the entries of an actor: `ann` also finds `ann (operator)`. */
 function isBy(build: Build, actor: string): Expression<SqlBool> {
-  return build.or([build("person", "=", actor), isLike("person", `${escaped(actor)} (%`)]);
+  return build.or([build("person", "=", actor), isLike("person", `${escapeLikePattern(actor)} (%`)]);
 }
 
 function isAbout(build: Build, resource: string): Expression<SqlBool> {
@@ -50,9 +54,9 @@ function isAbout(build: Build, resource: string): Expression<SqlBool> {
 }
 
 function hasWord(build: Build, word: string): Expression<SqlBool> {
-  const pattern = `%${escaped(word.toLowerCase())}%`;
+  const pattern = `%${escapeLikePattern(word.toLowerCase())}%`;
   // SQLite lowers only ASCII, so the word is also compared as the database lowers it: otherwise "Ärger" would not find itself.
-  const asTyped = /^\p{ASCII}*$/u.test(word) ? [] : [`%${escaped(word)}%`];
+  const asTyped = /^\p{ASCII}*$/u.test(word) ? [] : [`%${escapeLikePattern(word)}%`];
   const isIn = (column: string, text = pattern) =>
     build.or([text, ...asTyped].map((each) => sql<SqlBool>`LOWER(${sql.ref(column)}) LIKE LOWER(${each}) ESCAPE '\\'`));
   const others = build.selectFrom("action_resources").select("action_seq").where(isIn("resource"));

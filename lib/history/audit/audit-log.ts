@@ -1,6 +1,6 @@
 import type * as z from "zod";
 import type { AuditEntry, auditQuerySchema } from "@/lib/contract";
-import type { UnreadableLines } from "./entries-in";
+import type { UnreadableLines } from "./parse-audit-lines";
 
 /** A query of the audit log. `cursor` is an entry's ID: only older entries match, and none if the ID is unknown. */
 export type AuditFilter = z.infer<typeof auditQuerySchema>;

@@ -1,4 +1,11 @@
-import { append, groupedBy, type HoldChanges, type HoldList, type HoldRecord, isSameHold } from "@/lib/contract";
+import {
+  append,
+  areRecordsOfSameHold,
+  groupedBy,
+  type HoldChanges,
+  type HoldList,
+  type HoldRecord,
+} from "@/lib/contract";
 import { END_DELAY_MS, findBusyShare, findReportedMs, isSaturated, type Usage } from "./busy-locks";
 
 const MINUTE_MS = 60_000;
@@ -126,7 +133,7 @@ export class BusyMeter {
   /** Stops following a hold. @returns up to when it was counted */
   #close(hold: HoldRecord): number | undefined {
     const all = this.#lasting.get(hold.resource) ?? [];
-    const index = all.findIndex((lasting) => lasting.hold === hold || isSameHold(lasting.hold, hold));
+    const index = all.findIndex((lasting) => lasting.hold === hold || areRecordsOfSameHold(lasting.hold, hold));
     if (index < 0) return undefined;
     if (all.length === 1) this.#lasting.delete(hold.resource);
     return all.splice(index, 1)[0]?.countedUntil;

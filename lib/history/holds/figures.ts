@@ -3,7 +3,7 @@ import type { HoldRecord, InferredHold, KeyFilter, PatternStats } from "@/lib/co
 import { busyLockSchema } from "./busy-locks";
 
 /** Buckets ("ranges") of the duration histogram for each doubling of the duration, so each is 9% wide. */
-const RANGES_PER_DOUBLING = 8;
+const BUCKETS_PER_DOUBLING = 8;
 /** Only the top holders and TTLs are kept, so a rare one may be missing or undercounted. */
 const HOLDERS_MAX = 10;
 const TTLS_MAX = 3;
@@ -30,7 +30,7 @@ export const figuresSchema = z.object({
   waitMs: number.nullable(),
   /** The sum of the durations in `durations`. */
   heldMs: number,
-  /** A histogram of hold durations: the number of holds by bucket index (see `findRangeEndMs`). */
+  /** A histogram of hold durations: the number of holds by bucket index (see `findBucketEndMs`). */
   durations: z.record(z.string(), number),
   /** Pairs of a TTL in milliseconds and its number of holds. */
   ttls: z.array(z.tuple([number, number])),
@@ -93,7 +93,7 @@ export function addInferredHold(figures: Figures, { heldMs }: InferredHold): voi
 }
 
 function addDuration(figures: Figures, heldMs: number): void {
-  const range = findRange(heldMs);
+  const range = findDurationBucket(heldMs);
   figures.durations[range] = (figures.durations[range] ?? 0) + 1;
   figures.heldMs += heldMs;
 }
@@ -134,13 +134,13 @@ export function listDurations({ durations }: Figures): Counts<number> {
 }
 
 /** The index of the histogram bucket for a duration. */
-export function findRange(ms: number): number {
-  return Math.ceil(RANGES_PER_DOUBLING * Math.log2(Math.max(1, ms)));
+export function findDurationBucket(ms: number): number {
+  return Math.ceil(BUCKETS_PER_DOUBLING * Math.log2(Math.max(1, ms)));
 }
 
 /** The upper bound of a histogram bucket. */
-export function findRangeEndMs(range: number): number {
-  return Math.round(2 ** (range / RANGES_PER_DOUBLING));
+export function findBucketEndMs(range: number): number {
+  return Math.round(2 ** (range / BUCKETS_PER_DOUBLING));
 }
 
 export function findHoldMs(figures: Figures): PatternStats["holdMs"] {
@@ -156,9 +156,9 @@ function findQuantileMs(figures: Figures, share: number): number | null {
     if (left > 0) continue;
     const longestMs = figures.longest[0]?.[2];
     // The end of the last range may lie beyond the TTL.
-    if (longestMs !== undefined && findRange(longestMs) === range) return longestMs;
+    if (longestMs !== undefined && findDurationBucket(longestMs) === range) return longestMs;
     // Recorded holds give an upper bound. An estimate has none, so it takes the middle.
-    return findRangeEndMs(figures.inferred > 0 ? range - 0.5 : range);
+    return findBucketEndMs(figures.inferred > 0 ? range - 0.5 : range);
   }
   return null;
 }

@@ -10,7 +10,7 @@ const SEARCHED_MAX = 300_000;
 const CHUNK_ROWS = 5000;
 const FOUND_MAX = 200;
 
-interface Found {
+interface HoldSearchResult {
   /** The best matches first, and otherwise the latest. */
   readonly holds: readonly HoldRecord[];
   /** Why stored holds may be missing. */
@@ -39,7 +39,7 @@ export function findHoldsBy(
   { fingerprints, clientId, process }: HolderMarks,
   maySee: KeyFilter,
   searchedMax: number = SEARCHED_MAX,
-): Promise<Found> {
+): Promise<HoldSearchResult> {
   const marks = [...fingerprints, clientId, process].filter((mark) => mark !== null);
   // `details` also names a hold's waiters, so each match of the SQL condition is checked again.
   const isOwn = ({ fingerprint, client, label }: HoldRecord): boolean =>
@@ -62,7 +62,7 @@ export function findHoldsNamed(
   part: string,
   fits: KeyFilter,
   range: Pick<Search, "from" | "to" | "searchedMax">,
-): Promise<Found> {
+): Promise<HoldSearchResult> {
   const folded = part.toLowerCase();
   // The two databases fold the case of other letters differently, and LIKE has wildcards of its own.
   const pattern = `%${folded.replace(/[^a-z\d:.-]+/g, "%")}%`;
@@ -76,7 +76,7 @@ export function findHoldsNamed(
   });
 }
 
-async function search(store: Store, asked: Search): Promise<Found> {
+async function search(store: Store, asked: Search): Promise<HoldSearchResult> {
   const { from = 0, to = Number.MAX_SAFE_INTEGER, searchedMax = SEARCHED_MAX, condition, rate } = asked;
   const found = { best: [] as HoldRecord[], other: [] as HoldRecord[] };
   const chunkRows = Math.min(CHUNK_ROWS, searchedMax);

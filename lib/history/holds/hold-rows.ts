@@ -3,7 +3,7 @@
 import { hash } from "node:crypto";
 import { sql, type Transaction } from "kysely";
 import * as z from "zod";
-import { createHold, groupedBy, type HoldRecord, isSameHold, shiftHold } from "@/lib/contract";
+import { areRecordsOfSameHold, createHold, groupedBy, type HoldRecord, shiftHold } from "@/lib/contract";
 import { addRows, lockValue, type Store, type Tables } from "@/lib/database";
 
 /** Two consoles date the start of one hold within this time, unless one of them found it later. */
@@ -121,7 +121,9 @@ interface HoldWrite {
 /** @returns null if a stored version knows more */
 function planWrite(row: HoldRow, near: readonly HoldRow[]): HoldWrite | null {
   const hold = decodeHold(row);
-  const same = near.map(decodeHold).filter((other) => other.startedAt === hold.startedAt || isSameHold(hold, other));
+  const same = near
+    .map(decodeHold)
+    .filter((other) => other.startedAt === hold.startedAt || areRecordsOfSameHold(hold, other));
   return same.some((other) => knowsMore(other, hold)) ? null : { row, starts: same.map(({ startedAt }) => startedAt) };
 }
 

@@ -22,7 +22,7 @@ const NOTICED_MS = 60_000;
 const NO_RECORD = "The record no longer shows whether a console was observing.";
 const SHARED_NOTE = "Shared holds are not listed or counted: the holders use one key, so short holds would be missed.";
 
-interface Asked {
+interface HoldReadOptions {
   readonly resource: string;
   readonly pattern: string;
   /** What this process has in memory, oldest first. */
@@ -36,7 +36,7 @@ interface Asked {
 /** A lock's holds. Without the database, only those in memory. */
 export async function readHolds(
   store: Store,
-  asked: Asked,
+  asked: HoldReadOptions,
   now: number,
   familyOf: FamilyOf = maskIds,
 ): Promise<HoldList> {

@@ -15,7 +15,7 @@ import type { Store } from "@/lib/database";
 import { describeDeletion, readDeleted } from "../past/deleted";
 import type { Range } from "../past/timelines";
 import { findBusiest, findBusyShare, findReportedMs, isSaturated, sumBusyLocks } from "./busy-locks";
-import { type Figures, findHoldMs, findRangeEndMs, listDurations, selectVisibleFigures, sumFigures } from "./figures";
+import { type Figures, findBucketEndMs, findHoldMs, listDurations, selectVisibleFigures, sumFigures } from "./figures";
 import { type FamilyFilter, MINUTES_KEPT_MS, readSteps, type Slice, STEPS_MS } from "./stats-rows";
 
 /** The shortest step length is chosen that divides the range into at most this many steps. */
@@ -123,7 +123,7 @@ function summarize(
     ...measureBusiest(byStep, observed, now - sum.busyUntil),
     ttlMs: sum.ttls[0]?.[0] ?? null,
     waitMs: sum.waitMs,
-    durations: listDurations(sum).map(([range, holds]) => ({ upToMs: findRangeEndMs(range), holds })),
+    durations: listDurations(sum).map(([range, holds]) => ({ upToMs: findBucketEndMs(range), holds })),
     holders: sum.holders.map(([name, holds, heldMs = 0]) => ({ name, holds, heldMs })),
     steps: steps.sort((a, b) => a.at - b.at),
     examples: isDetailed ? { longest: toExamples(sum.longest), expired: toExamples(sum.lastExpired) } : undefined,

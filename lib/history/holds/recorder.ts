@@ -13,7 +13,7 @@ import { HoldTotals } from "./totals";
 /** Another console becomes the writer when the current one has not written for this long. */
 const TAKE_OVER_MS = 15_000;
 /** Once this many batches are queued, as during a database outage, new batches of one minute are merged. */
-const BATCHES_APART_MAX = 60;
+const UNMERGED_BATCHES_MAX = 60;
 /** The most queued entries (see `countEntries`). Beyond it, the oldest batches are dropped. */
 const PENDING_MAX = 50_000;
 
@@ -24,7 +24,7 @@ interface Families {
 }
 
 /** The default, which has learned nothing: a family is a name with its IDs masked. */
-const BY_FORM: Families = { familyOf: maskIds, isPartial: () => false };
+const DEFAULT_FAMILIES: Families = { familyOf: maskIds, isPartial: () => false };
 
 /** The batch of one call of `add`, with its sequence number. */
 type NumberedBatch = Batch & { readonly number: number };
@@ -48,7 +48,7 @@ export class HoldRecorder {
   #sent = 0;
   #flushing: Promise<unknown> = Promise.resolve();
 
-  constructor(store: Store, wallClock: () => number, families: Families = BY_FORM) {
+  constructor(store: Store, wallClock: () => number, families: Families = DEFAULT_FAMILIES) {
     this.totals = new HoldTotals(families.familyOf);
     this.trends = new FamilyTrends(store, families.familyOf);
     this.#families = families;
@@ -152,7 +152,7 @@ export class HoldRecorder {
   #queue(batch: NumberedBatch): void {
     const last = this.#pending.at(-1);
     const isSameMinute = last !== undefined && Math.floor(last.until / 60_000) === Math.floor(batch.until / 60_000);
-    if (!isSameMinute || this.#pending.length < BATCHES_APART_MAX || last.number <= this.#sent)
+    if (!isSameMinute || this.#pending.length < UNMERGED_BATCHES_MAX || last.number <= this.#sent)
       this.#pending.push(batch);
     else {
       for (const slice of batch.slices) {

@@ -1,7 +1,7 @@
 import { type ExpressionBuilder, sql } from "kysely";
 import { groupedBy, type HistoryEvent } from "@/lib/contract";
 import type { Store, Tables } from "@/lib/database";
-import { type ActionFilter, fitting } from "../audit/action-filter";
+import { type ActionFilter, matchesActionFilter } from "../audit/action-filter";
 import { DESCRIBED_ACTIONS, describeSubject } from "./action-subject";
 
 /** Actions that are listed one by one. */
@@ -23,7 +23,7 @@ export async function actionEvents(
     .select((build) =>
       build.case().when("action", "in", DESCRIBED_ACTIONS).then(build.ref("details")).end().as("details"),
     )
-    .where((build) => fitting(build, ownRows(), filter))
+    .where((build) => matchesActionFilter(build, ownRows(), filter))
     .where(isLastEntry)
     .orderBy("at", "desc")
     .orderBy("seq", "desc")
@@ -54,7 +54,7 @@ async function countedActions(
   const rows = await database
     .selectFrom("actions")
     .select(({ fn }) => [fn.min("at").as("at"), fn.max("at").as("until"), fn.countAll<number>().as("count")])
-    .where((build) => fitting(build, ownRows(), filter))
+    .where((build) => matchesActionFilter(build, ownRows(), filter))
     .where(isLastEntry)
     .groupBy(step)
     .orderBy("at", "desc")
@@ -79,7 +79,7 @@ function furtherResources({ selectFrom }: ExpressionBuilder<Tables, "actions">) 
 }
 
 /** Locks that a person took from their holders with one kind of action, for one reason. */
-export interface Freed {
+export interface FreedLocks {
   readonly verb: "force-expired" | "revoked";
   readonly actor: string;
   readonly reason: string | null;
@@ -92,13 +92,13 @@ export interface Freed {
 const FREEING = "lock.force_expired,lock.revoked";
 
 /** Who force-expired or revoked locks in a range, the most first. Repeating an action on a lock does not count it again. */
-export async function freedIn(
+export async function readFreedLocks(
   { database, ownRows }: Store,
   range: Pick<ActionFilter, "from" | "to">,
-): Promise<readonly Freed[]> {
+): Promise<readonly FreedLocks[]> {
   const outcomes = database
     .selectFrom("actions")
-    .where((build) => fitting(build, ownRows(), { ...range, action: FREEING }))
+    .where((build) => matchesActionFilter(build, ownRows(), { ...range, action: FREEING }))
     .where("phase", "=", "outcome");
   const onSeveral = database.selectFrom("action_resources").select("action_seq");
   const single = await outcomes
@@ -118,7 +118,7 @@ export async function freedIn(
   const groups = groupedBy(done, ({ action, person, reason }) => JSON.stringify([action, person, reason]));
   return [...groups.values()]
     .map(
-      (rows): Freed => ({
+      (rows): FreedLocks => ({
         verb: rows[0]?.action === "lock.revoked" ? "revoked" : "force-expired",
         actor: rows[0]?.person ?? "",
         reason: rows[0]?.reason ?? null,
@@ -162,7 +162,7 @@ export async function countReleaseRequests(
       fn.countAll<number>().as("requests"),
       fn.countAll<number>().filterWhere("outcome", "=", "released").as("released"),
     ])
-    .where((build) => fitting(build, ownRows(), { ...range, action: "lock.release_requested" }))
+    .where((build) => matchesActionFilter(build, ownRows(), { ...range, action: "lock.release_requested" }))
     .where("outcome", "in", ["released", "still_held", "not_delivered"])
     .groupBy("person")
     .orderBy("requests", "desc")

@@ -8,7 +8,7 @@ import type { Range } from "./timelines";
 export const INCIDENTS_MAX = 200;
 
 /** Locks that two clients held at the same time, newest first, each by its best report. @param recent what this process has in memory */
-export async function doubleHoldersIn(
+export async function readDoubleHolders(
   { database, owner, ownRows }: Store,
   { from, to, resource }: Range & { readonly resource?: string },
   recent: readonly DoubleHolder[] = [],

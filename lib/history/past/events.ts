@@ -9,8 +9,8 @@ import {
 import type { Store } from "@/lib/database";
 import { actionEvents } from "./actions";
 import { type gapsIn, nodeFailuresIn, type Outage } from "./outages";
-import type { HistoryAsked } from "./read-history";
-import type { Stuck } from "./stuck";
+import type { HistoryReadOptions } from "./read-history";
+import type { StuckLockGroup } from "./stuck";
 
 /** Events that are listed one by one, besides actions. */
 const EVENTS_MAX = 500;
@@ -23,16 +23,16 @@ const SEARCH_WORDS: Readonly<Record<ServerEvent["kind"], string>> = {
 };
 
 /** An event other than an action, with the resources and words that a search matches it by. */
-interface Found {
+interface SearchableEvent {
   readonly event: HistoryEvent;
   readonly resources: readonly string[];
   readonly words: string;
 }
 
 /** What `readHistory` has already read about the range. */
-interface Known {
+interface EventSources {
   readonly lanes: Omit<History, "events" | "summary">;
-  readonly stuck: readonly Stuck[];
+  readonly stuck: readonly StuckLockGroup[];
   readonly outages: readonly Outage[];
   readonly gaps: ReturnType<typeof gapsIn>;
   readonly doubleHolders: readonly DoubleHolder[];
@@ -41,7 +41,7 @@ interface Known {
 }
 
 /** What happened in a range and fits the filter, newest first. */
-export async function eventsIn(store: Store, asked: HistoryAsked, known: Known): Promise<HistoryEvent[]> {
+export async function eventsIn(store: Store, asked: HistoryReadOptions, known: EventSources): Promise<HistoryEvent[]> {
   const { tz: _, kind, ...filter } = asked;
   const isAnyAction = filter.actor !== undefined || filter.action !== undefined || filter.correlation !== undefined;
   const others = isAnyAction || kind === "action" ? [] : otherEvents(known);
@@ -54,10 +54,12 @@ export async function eventsIn(store: Store, asked: HistoryAsked, known: Known):
     .map(({ event }) => event)
     .toSorted(newestFirst);
   const actions = kind === undefined || kind === "action" ? await actionEvents(store, filter, known.lanes.stepMs) : [];
-  return [...actions, ...chosen.slice(0, EVENTS_MAX), ...counted(chosen.slice(EVENTS_MAX))].toSorted(newestFirst);
+  return [...actions, ...chosen.slice(0, EVENTS_MAX), ...toOverflowEvents(chosen.slice(EVENTS_MAX))].toSorted(
+    newestFirst,
+  );
 }
 
-function otherEvents(known: Known): readonly Found[] {
+function otherEvents(known: EventSources): readonly SearchableEvent[] {
   const { lanes, stuck, outages, gaps, doubleHolders, serverEvents, reruns } = known;
   return [
     ...outages.map((outage) => ({
@@ -108,7 +110,7 @@ function fitsWords(q: string): (text: string) => boolean {
  *
  * @param events newest first
  */
-function counted(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+function toOverflowEvents(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const [latest, oldest] = [events[0], events.at(-1)];
   if (latest === undefined || oldest === undefined) return [];
   return [{ kind: "more", at: oldest.at, until: latest.at, count: events.length }];

@@ -3,23 +3,23 @@ import { EVERY_KEY, type FamilyOf, type History, type HistoryKind, type KeyFilte
 import type { Store } from "@/lib/database";
 import type { ActionFilter } from "../audit/action-filter";
 import { BUCKET_MS } from "../recording/measurements";
-import { countReleaseRequests, freedIn } from "./actions";
+import { countReleaseRequests, readFreedLocks } from "./actions";
 import { findDefaultStart } from "./default-range";
 import { readDeleted } from "./deleted";
-import { doubleHoldersIn } from "./double-holders";
+import { readDoubleHolders } from "./double-holders";
 import { eventsIn } from "./events";
 import { gapsIn, nodeFailuresIn, outagesIn } from "./outages";
 import { readReruns } from "./reruns";
 import { readServerEvents } from "./server-events";
-import { stuckIn } from "./stuck";
+import { readStuckLocks } from "./stuck";
 import { listSummaryItems, summaryOf } from "./summary";
-import { lanesIn, type Range } from "./timelines";
+import { type Range, readTimelines } from "./timelines";
 
 /** The approximate maximum number of entries in `History.locks`. */
 const STEPS_MAX = 1440;
 
 /** A query of the history. `kind` and the fields of `ActionFilter` filter only the events. */
-export interface HistoryAsked extends Omit<ActionFilter, keyof Range>, Range {
+export interface HistoryReadOptions extends Omit<ActionFilter, keyof Range>, Range {
   readonly kind?: HistoryKind;
   /** Time zone of the summary. */
   readonly tz: string;
@@ -28,18 +28,18 @@ export interface HistoryAsked extends Omit<ActionFilter, keyof Range>, Range {
 /** What the store has measured, and what people did, between two times. */
 export async function readHistory(
   store: Store,
-  asked: HistoryAsked,
+  asked: HistoryReadOptions,
   now: number,
   maySee: KeyFilter = EVERY_KEY,
   familyOf: FamilyOf = maskIds,
 ): Promise<History> {
   const { from, to, tz } = asked;
   const stepMs = Math.max(1, Math.ceil((to - from) / STEPS_MAX / BUCKET_MS)) * BUCKET_MS;
-  const { runs, quorum, nodes } = await lanesIn(store, asked, now);
+  const { runs, quorum, nodes } = await readTimelines(store, asked, now);
   const lanes = { from, to, stepMs, quorum, nodes, locks: await locksIn(store, asked, stepMs) };
   const outages = outagesIn(lanes);
-  const doubleHolders = (await doubleHoldersIn(store, { from, to })).filter(({ lock }) => maySee(lock.resource));
-  const stuck = await stuckIn(store, runs, asked, outages, maySee, familyOf);
+  const doubleHolders = (await readDoubleHolders(store, { from, to })).filter(({ lock }) => maySee(lock.resource));
+  const stuck = await readStuckLocks(store, runs, asked, outages, maySee, familyOf);
   const serverEvents = await readServerEvents(store, asked, maySee);
   const reruns = (await readReruns(store, asked, familyOf)).filter(({ lock }) => maySee(lock.resource));
   const deleted = await readDeleted(store, asked);
@@ -49,7 +49,7 @@ export async function readHistory(
       : gap,
   );
   const events = await eventsIn(store, asked, { lanes, stuck, outages, gaps, doubleHolders, serverEvents, reruns });
-  const freed = await freedIn(store, { from, to });
+  const freed = await readFreedLocks(store, { from, to });
   const releaseRequests = await countReleaseRequests(store, { from, to });
   const nodeFailures = nodeFailuresIn(lanes);
   const defaultFrom = await findDefaultStart(store, now);

@@ -1,11 +1,11 @@
 import type { DoubleHolder, IncidentList } from "@/lib/contract";
 import type { Store } from "@/lib/database";
-import { doubleHoldersIn, INCIDENTS_MAX } from "./double-holders";
+import { INCIDENTS_MAX, readDoubleHolders } from "./double-holders";
 import { outagesIn } from "./outages";
-import { lanesIn } from "./timelines";
+import { readTimelines } from "./timelines";
 
 /** The double holders that this console has in memory. `since` is its start, in epoch milliseconds. */
-interface FoundHere {
+interface InMemoryIncidents {
   readonly since: number;
   list(): readonly DoubleHolder[];
 }
@@ -16,7 +16,7 @@ interface FoundHere {
  * @param found may not be in the store yet
  * @param now epoch milliseconds
  */
-export async function readIncidents(store: Store, found: FoundHere, now: number): Promise<IncidentList> {
+export async function readIncidents(store: Store, found: InMemoryIncidents, now: number): Promise<IncidentList> {
   const { database, ownRows } = store;
   const first = await database
     .selectFrom("quorum")
@@ -24,10 +24,10 @@ export async function readIncidents(store: Store, found: FoundHere, now: number)
     .where(ownRows())
     .executeTakeFirst();
   const range = { from: first?.at ?? found.since, to: now };
-  const outages = outagesIn(await lanesIn(store, range, now))
+  const outages = outagesIn(await readTimelines(store, range, now))
     .slice(-INCIDENTS_MAX)
     .map((outage) => ({ ...outage, id: `outage-${outage.at}` }));
-  const doubleHolders = await doubleHoldersIn(store, range, found.list());
+  const doubleHolders = await readDoubleHolders(store, range, found.list());
   return {
     readAt: now,
     since: Math.min(range.from, found.since),

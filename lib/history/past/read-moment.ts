@@ -2,8 +2,8 @@ import type { HistoryMoment } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { decodeProblem } from "../problem-rows";
 import { BUCKET_MS } from "../recording/measurements";
-import { doubleHoldersIn } from "./double-holders";
-import { lanesIn } from "./timelines";
+import { readDoubleHolders } from "./double-holders";
+import { readTimelines } from "./timelines";
 
 /** How long before a moment a node's last change is looked for, milliseconds. */
 const BEFORE_MS = 24 * 60 * 60 * 1000;
@@ -13,7 +13,7 @@ const LOCKS_MAX = 500;
 export async function readMoment(store: Store, at: number, now: number): Promise<HistoryMoment> {
   const { database, ownRows } = store;
   const range = { from: Math.max(0, at - BEFORE_MS), to: at + 1 };
-  const { quorum, nodes } = await lanesIn(store, range, now);
+  const { quorum, nodes } = await readTimelines(store, range, now);
   const locks = await database
     .selectFrom("problem_holds")
     .select(["resource", "fingerprint", "verdict", "evidence", "status", "severity", "client", "since", "until"])
@@ -32,7 +32,7 @@ export async function readMoment(store: Store, at: number, now: number): Promise
     .orderBy("at", "desc")
     .limit(1)
     .executeTakeFirst();
-  const doubleHolders = await doubleHoldersIn(store, range);
+  const doubleHolders = await readDoubleHolders(store, range);
   return {
     ...{ at, voting: quorum.at(-1)?.voting ?? null, n: quorum.at(-1)?.n ?? 0, problems: counted?.problems ?? null },
     nodes: nodes.map(({ node, states }) => {

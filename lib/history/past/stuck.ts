@@ -1,7 +1,7 @@
 import { type FamilyOf, groupedBy, type HistoryEvent, type KeyFilter } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { decodeProblem, type RecordedState } from "../problem-rows";
-import type { Run } from "./combined";
+import type { Run } from "./merge-timelines";
 import type { Range, runsIn } from "./timelines";
 
 const HOLDS_MAX = 5000;
@@ -13,7 +13,7 @@ const AFTER_OUTAGE_MS = 30_000;
 const SEEN_MS_MAX = 30_000;
 
 /** One history event about locks that were stuck or had an unusual TTL, with their names. */
-export interface Stuck {
+export interface StuckLockGroup {
   readonly event: Extract<HistoryEvent, { readonly kind: "stuck" | "ttl" }>;
   readonly resources: readonly string[];
   /** The resources that had not recovered at the end of the range. */
@@ -33,14 +33,14 @@ interface Hold extends Range, RecordedState {
  *
  * @param outages times without a quorum
  */
-export async function stuckIn(
+export async function readStuckLocks(
   store: Store,
   runs: Awaited<ReturnType<typeof runsIn>>,
   range: Range,
   outages: readonly { readonly at: number; readonly until: number | null }[],
   maySee: KeyFilter,
   familyOf: FamilyOf,
-): Promise<readonly Stuck[]> {
+): Promise<readonly StuckLockGroup[]> {
   const { database, ownRows } = store;
   const rows = await database
     .selectFrom("problem_holds")
@@ -77,8 +77,8 @@ export async function stuckIn(
   // Each console updates a problem with each of its measurements.
   const lastAt = Math.min(...runs.filter(({ until }) => until >= range.to).map((run) => run.lastAt));
   return [
-    ...together(joined(stuck, runs)).map((group) => eventOf("stuck", group, range, lastAt)),
-    ...together(joined(unusualTtls, runs)).map((group) => eventOf("ttl", group, range, lastAt)),
+    ...groupByOnset(mergeRowsOfHolds(stuck, runs)).map((group) => eventOf("stuck", group, range, lastAt)),
+    ...groupByOnset(mergeRowsOfHolds(unusualTtls, runs)).map((group) => eventOf("ttl", group, range, lastAt)),
   ].toSorted((a, b) => b.event.at - a.event.at);
 }
 
@@ -86,7 +86,7 @@ export async function stuckIn(
  * Merges the rows of each hold, oldest hold first. A hold has several rows when several consoles saw it, or when its
  * severity changed or the console was restarted meanwhile.
  */
-function joined(holds: readonly Hold[], runs: readonly Run[]): readonly Hold[] {
+function mergeRowsOfHolds(holds: readonly Hold[], runs: readonly Run[]): readonly Hold[] {
   const isWatched = (from: number, to: number) => runs.some(({ since, until }) => since < to && until > from);
   const byLock = groupedBy(holds, (hold) => JSON.stringify([hold.resource, hold.fingerprint, findAbsence(hold)]));
   const found = [...byLock.values()].flatMap((rows) => {
@@ -117,7 +117,7 @@ function findWorstSeverity(holds: readonly Hold[]): Hold["severity"] {
 }
 
 /** Groups the holds of one family that began to look stuck at about the same time. @param holds oldest first */
-function together(holds: readonly Hold[]): readonly (readonly Hold[])[] {
+function groupByOnset(holds: readonly Hold[]): readonly (readonly Hold[])[] {
   const groups: Hold[][] = [];
   const latest = new Map<string, Hold[]>();
   for (const hold of holds) {
@@ -135,7 +135,12 @@ function together(holds: readonly Hold[]): readonly (readonly Hold[])[] {
 }
 
 /** @param lastAt last measurement of the consoles that are running */
-function eventOf(kind: Stuck["event"]["kind"], holds: readonly Hold[], { from, to }: Range, lastAt: number): Stuck {
+function eventOf(
+  kind: StuckLockGroup["event"]["kind"],
+  holds: readonly Hold[],
+  { from, to }: Range,
+  lastAt: number,
+): StuckLockGroup {
   const resources = [...new Set(holds.map(({ resource }) => resource))];
   const [name = ""] = resources;
   const end = Math.max(...holds.map((hold) => hold.to));

@@ -11,10 +11,10 @@ import {
   type ServerEvent,
 } from "@/lib/contract";
 import type { Deletion } from "@/lib/database";
-import type { Freed, ReleaseRequests } from "./actions";
+import type { FreedLocks, ReleaseRequests } from "./actions";
 import { describeDeletion } from "./deleted";
 import type { nodeFailuresIn, Outage } from "./outages";
-import type { Stuck } from "./stuck";
+import type { StuckLockGroup } from "./stuck";
 import type { Range } from "./timelines";
 
 /** Entries of one kind that are named; the others are counted. */
@@ -33,12 +33,12 @@ const SERVER_EVENT_NOUNS: Readonly<Record<ServerEvent["kind"], readonly [one: st
   eviction: ["Evictions", "periods of evictions"],
 };
 
-interface Happened {
+interface SummaryFacts {
   readonly outages: readonly Outage[];
   readonly nodeFailures: Readonly<ReturnType<typeof nodeFailuresIn>>;
-  readonly stuck: readonly Stuck[];
+  readonly stuck: readonly StuckLockGroup[];
   readonly releaseRequests: readonly ReleaseRequests[];
-  readonly freed: readonly Freed[];
+  readonly freed: readonly FreedLocks[];
   readonly doubleHolders: readonly DoubleHolder[];
   readonly serverEvents: readonly ServerEvent[];
   readonly deleted?: readonly Deletion[];
@@ -46,13 +46,13 @@ interface Happened {
 }
 
 /** What happened, as sentences for a ticket. @param timeZone of all times, such as `Europe/Berlin` */
-export function summaryOf(range: Range, happened: Happened, timeZone: string): string {
-  return [new Words(range, timeZone).heading(), ...listSummaryItems(range, happened, timeZone)].join(" ");
+export function summaryOf(range: Range, happened: SummaryFacts, timeZone: string): string {
+  return [new TimeFormatter(range, timeZone).heading(), ...listSummaryItems(range, happened, timeZone)].join(" ");
 }
 
 /** The sentences of the summary, without its heading. Incidents come first, because a page shows only the first few. */
-export function listSummaryItems(range: Range, happened: Happened, timeZone: string): string[] {
-  const words = new Words(range, timeZone);
+export function listSummaryItems(range: Range, happened: SummaryFacts, timeZone: string): string[] {
+  const words = new TimeFormatter(range, timeZone);
   const { outages, freed, doubleHolders, serverEvents, gaps, deleted = [] } = happened;
   const losses = serverEvents.filter(({ lost }) => lost > 0);
   const possible = doubleHolders.filter((incident) => isPossibleOverlap(incident) && !isExpectedOverlap(incident));
@@ -87,7 +87,7 @@ export function listSummaryItems(range: Range, happened: Happened, timeZone: str
   return [...(isCalm && isMeasured && isKept ? [gaps.length === 0 ? calm : meanwhile] : []), ...said];
 }
 
-function outageSentences(outages: readonly Outage[], words: Words, { to }: Range): readonly string[] {
+function outageSentences(outages: readonly Outage[], words: TimeFormatter, { to }: Range): readonly string[] {
   const state = outages.every(({ n }) => n === 1) ? "node unavailable" : "no quorum";
   if (outages.length <= NAMED_MAX) {
     return outages.toReversed().map((outage) => {
@@ -109,7 +109,7 @@ function outageSentences(outages: readonly Outage[], words: Words, { to }: Range
 }
 
 /** One sentence for each kind. @param events newest first */
-function serverSentences(events: readonly ServerEvent[], words: Words): readonly string[] {
+function serverSentences(events: readonly ServerEvent[], words: TimeFormatter): readonly string[] {
   return [...groupedBy(events, ({ kind }) => kind)].map(([kind, own]) => {
     const [[one, several], [last]] = [SERVER_EVENT_NOUNS[kind], own];
     const nodes = [...new Set(own.flatMap((event) => event.nodes))];
@@ -126,7 +126,7 @@ function serverSentences(events: readonly ServerEvent[], words: Words): readonly
 }
 
 /** Nodes that had not recovered at the end of the range. */
-function nodeSentences(failures: Happened["nodeFailures"], words: Words, { to }: Range): readonly string[] {
+function nodeSentences(failures: SummaryFacts["nodeFailures"], words: TimeFormatter, { to }: Range): readonly string[] {
   const open = failures.filter(({ until, state }) => until === null && state !== "degraded");
   if (open.length === 0) return [];
   const names = open.map(
@@ -136,7 +136,7 @@ function nodeSentences(failures: Happened["nodeFailures"], words: Words, { to }:
 }
 
 /** The other nodes that were unavailable, with their total downtime, the longest first. */
-function earlierNodeSentences(failures: Happened["nodeFailures"]): readonly string[] {
+function earlierNodeSentences(failures: SummaryFacts["nodeFailures"]): readonly string[] {
   const unavailable = failures.filter(({ state }) => state !== "degraded");
   const nodes = [...new Set(unavailable.map(({ node }) => node))].flatMap((node) => {
     const own = unavailable.filter((failure) => failure.node === node);
@@ -150,7 +150,7 @@ function earlierNodeSentences(failures: Happened["nodeFailures"]): readonly stri
   return [`${countOf(nodes.length, "node")} unavailable earlier: ${listNames(names)}.`];
 }
 
-function stuckSentences(problems: readonly Stuck[]): readonly string[] {
+function stuckSentences(problems: readonly StuckLockGroup[]): readonly string[] {
   const stuck = problems.filter(({ event }) => event.kind === "stuck");
   const ttls = problems.filter(({ event }) => event.kind === "ttl");
   return [
@@ -197,7 +197,7 @@ function listNames(names: readonly string[]): string {
   return `${names.slice(0, NAMED_MAX).join(", ")}${more}`;
 }
 
-function freedSentences(freed: readonly Freed[]): readonly string[] {
+function freedSentences(freed: readonly FreedLocks[]): readonly string[] {
   const named = freed.slice(0, NAMED_MAX).map(({ verb, actor, reason, resources }) => {
     const why = reason === null ? "" : `, reason: ${reason}`;
     return `${countOf(resources.length, "lock")} ${verb} by ${actor} (${listLocks(resources)})${why}.`;
@@ -213,7 +213,12 @@ function freedSentences(freed: readonly Freed[]): readonly string[] {
   return [...named, ...others, ...partial];
 }
 
-function holderSentences(incidents: readonly DoubleHolder[], noun: string, words: Words, note = ""): readonly string[] {
+function holderSentences(
+  incidents: readonly DoubleHolder[],
+  noun: string,
+  words: TimeFormatter,
+  note = "",
+): readonly string[] {
   if (incidents.length === 0) return [];
   const names = [...groupedBy(incidents, ({ lock }) => lock.resource)].map(([resource, own]) => {
     const last = words.time(Math.max(...own.map(({ at }) => at)));
@@ -225,7 +230,7 @@ function holderSentences(incidents: readonly DoubleHolder[], noun: string, words
   return [`${isSample ? `At least ${number}` : capitalize(number)}: ${listNames(names)}${note}.`];
 }
 
-function gapSentences(gaps: Happened["gaps"], words: Words): readonly string[] {
+function gapSentences(gaps: SummaryFacts["gaps"], words: TimeFormatter): readonly string[] {
   if (gaps.length === 0) return [];
   if (gaps.length > NAMED_MAX) return [`No data for ${gaps.length} periods.`];
   const periods = gaps.map((gap) => words.period(gap)).join(", ");
@@ -233,7 +238,7 @@ function gapSentences(gaps: Happened["gaps"], words: Words): readonly string[] {
 }
 
 /** Formats times and periods in one time zone, with the date where the time alone is ambiguous. */
-class Words {
+class TimeFormatter {
   readonly #range: Range;
   readonly #day: Intl.DateTimeFormat;
   readonly #time: Intl.DateTimeFormat;

@@ -2,7 +2,7 @@ import { groupedBy, type History } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { consoleOfRun } from "../recording/history-rows";
 import { BUCKET_MS } from "../recording/measurements";
-import { combined, type Run, type Seen, type Since } from "./combined";
+import { type MeasuredValue, mergeTimelines, type Run, type TimelinePoint } from "./merge-timelines";
 
 /** Epoch milliseconds. */
 export interface Range {
@@ -55,7 +55,7 @@ export async function runsIn(
 }
 
 /** The timelines of the quorum and of each node's state in a range, merged from all runs, and those runs. */
-export async function lanesIn(store: Store, range: Range, now: number) {
+export async function readTimelines(store: Store, range: Range, now: number) {
   const runs = await runsIn(store, range, now);
   return { runs, quorum: await quorumIn(store, runs, range), nodes: await nodesIn(store, runs, range) };
 }
@@ -73,7 +73,7 @@ async function quorumIn(store: Store, runs: readonly Run[], range: Range): Promi
   const votingOf = (value: string): number => Number.parseInt(value, 10);
   const most = (values: readonly string[]) => values.reduce((a, b) => (votingOf(b) > votingOf(a) ? b : a));
   const least = (values: readonly string[]) => values.reduce((a, b) => (votingOf(b) < votingOf(a) ? b : a));
-  const steps = thinned(combined(runs, seen, range, most, least), range, least);
+  const steps = downsample(mergeTimelines(runs, seen, range, most, least), range, least);
   let n = Number(seen[0]?.n ?? 0);
   return steps.map(({ at, value }) => {
     if (value === null) return { at, voting: null, n };
@@ -116,8 +116,13 @@ async function nodesIn(store: Store, runs: readonly Run[], range: Range): Promis
 }
 
 /** @returns nothing for a node that was not configured in the range */
-function statesOf(node: string, seen: readonly Seen<string>[], runs: readonly Run[], range: Range): History["nodes"] {
-  const states = thinned(combined(runs, seen, range, bestState, worstState), range, worstState);
+function statesOf(
+  node: string,
+  seen: readonly MeasuredValue<string>[],
+  runs: readonly Run[],
+  range: Range,
+): History["nodes"] {
+  const states = downsample(mergeTimelines(runs, seen, range, bestState, worstState), range, worstState);
   if (states.every(({ value }) => value === null)) return [];
   return [{ node, states: states.map(({ at, value }) => ({ at, state: value ?? "unknown" })) }];
 }
@@ -136,11 +141,11 @@ const bestState = (states: readonly string[]) => states.reduce((a, b) => (rankOf
 const worstState = (states: readonly string[]) => states.reduce((a, b) => (rankOf(b) > rankOf(a) ? b : a));
 
 /** Keeps the number of changes bounded, and every failure visible: of a step with many changes only the worst value and the last one are left. */
-function thinned<Value extends string>(
-  changes: readonly Since<Value>[],
+function downsample<Value extends string>(
+  changes: readonly TimelinePoint<Value>[],
   { from, to }: Range,
   worst: (values: readonly Value[]) => Value,
-): readonly Since<Value>[] {
+): readonly TimelinePoint<Value>[] {
   if (changes.length <= CHANGES_MAX) return changes;
   const stepMs = (2 * (to - from)) / CHANGES_MAX;
   const steps = groupedBy(changes, ({ at }) => Math.floor((at - from) / stepMs));

@@ -39,7 +39,7 @@ const PENDING_ROWS_MAX = 20_000;
  * Writes how the cluster and its locks were: nodes and quorum when they change, the counts once per bucket, and in `runs` until when a console was
  * running. What happens between two measurements and is over by then is not known; a change of a node causes a measurement of its own.
  */
-export class Measurements {
+export class MeasurementRecorder {
   readonly #store: Store;
   readonly #nodeStates = new Map<string, string>();
   #quorum = "";
@@ -65,7 +65,7 @@ export class Measurements {
     // Samples are dropped first, so a full queue holds only changes. Dropping a change would extend the state before
     // it, so the history gets a gap instead.
     const isFull = this.#pending.size > PENDING_ROWS_MAX;
-    if (isFull || !this.#continuesRun(at)) this.#beginAnew();
+    if (isFull || !this.#continuesRun(at)) this.#resetRun();
     if (isFull) {
       countDrops("history_rows");
       return;
@@ -156,7 +156,7 @@ export class Measurements {
   /** Ends the run at `at`, because nothing is observed from then until the next measurement. */
   interrupt(at: number): void {
     if (this.#continuesRun(at)) this.#extendRun(at);
-    this.#beginAnew();
+    this.#resetRun();
   }
 
   #queue(key: string | number, row: HistoryRow): void {
@@ -185,7 +185,7 @@ export class Measurements {
   }
 
   /** Ends the run, as after a sleep or a clock step. The next measurement writes the quorum and every node again. */
-  #beginAnew(): void {
+  #resetRun(): void {
     this.#run = null;
     this.#nodeStates.clear();
     this.#quorum = "";

@@ -19,7 +19,7 @@ const TABLES = [
  * The clusters that share the size limit of a store, its own first. In SQLite, those are all that have rows in the
  * file, including removed connections, which no console trims anymore.
  */
-export async function listSharingLimit(store: Store): Promise<Store[]> {
+export async function listStoresSharingLimit(store: Store): Promise<Store[]> {
   const clusters = new Set([store.owner.cluster]);
   for (const table of store.isFile ? TABLES : []) {
     // DISTINCT would read the whole index.

@@ -3,7 +3,7 @@ import { type Deletion, lockDeletions, type Store } from "@/lib/database";
 import { deleteOldestActions } from "../audit/trim-actions";
 import { MINUTES_KEPT_MS, STEPS_MS } from "../holds/stats-rows";
 import { deleteOldRows } from "./delete-rows";
-import { listSharingLimit } from "./sharing-limit";
+import { listStoresSharingLimit } from "./sharing-limit";
 import { trimFamilies } from "./trim-families";
 
 /** What bounds the store. */
@@ -50,7 +50,7 @@ export async function trimStore(store: Store, now: number, { retentionMs, maxByt
     return excess;
   };
   if ((await measureExcess()) <= 0) return 0;
-  const stores = await listSharingLimit(store);
+  const stores = await listStoresSharingLimit(store);
   for (const other of stores.slice(1)) await deleteExpired(other, now, retentionMs);
   await trimFamilies(stores, "ordinary", measureExcess);
   await trimFamilies(stores, "any", measureExcess);

@@ -1,4 +1,5 @@
 import { LAB_CROWD, LAB_NODES_MAX, type LabCrowd, type LabEvent } from "@/lib/contract";
+import { medianOf } from "@/lib/engine/core";
 import type { Actor } from "../actor";
 import type { ContestResult } from "../client-contest";
 import type { EventOf } from "../intervals";
@@ -179,10 +180,6 @@ function sumsOf(results: Results): Omit<Contest, "kind" | "atMs" | "name" | "cro
     waitMs: { median: medianOf(waits), most: Math.max(0, ...waits) },
     cutWaits: sum(({ cutWaits }) => cutWaits),
   };
-}
-
-function medianOf(numbers: readonly number[]): number {
-  return numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? 0;
 }
 
 /** How many other attempts were in progress when one began, on average. */

@@ -104,7 +104,7 @@ async function restartVoter(
   await stage.untilNodes("up", [node]);
   const lookUntilMs = stage.record.tookMs + (isKept ? READ_WITHIN_MS : 0);
   await stage.until(
-    (sights) => sights.get(node)?.holders[resource] !== undefined || stage.record.tookMs > lookUntilMs,
+    (snapshots) => snapshots.get(node)?.holders[resource] !== undefined || stage.record.tookMs > lookUntilMs,
     `the vote of ${node}`,
   );
   // Read separately: without a reply the observer would not show a vote either.

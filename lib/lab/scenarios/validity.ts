@@ -146,7 +146,8 @@ async function asksUnheard(
   const result = client.acquire(...request);
   const [resource] = request;
   await stage.until(
-    (sights) => [...sights.values()].filter(({ holders }) => holders[resource] !== undefined).length >= stage.quorum,
+    (snapshots) =>
+      [...snapshots.values()].filter(({ holders }) => holders[resource] !== undefined).length >= stage.quorum,
     `a majority to vote for ${resource}`,
   );
   return { result };

@@ -1,7 +1,7 @@
 import TinyQueue from "tinyqueue";
 
 /** An entry of `DueHeap`: a result that becomes outdated at a known time, even if no event occurs. */
-export interface Due {
+export interface DueEntry {
   /** Monotonic milliseconds; infinite = never. */
   readonly nextChangeAt: number;
   /** False once a newer entry has replaced this one. */
@@ -9,12 +9,12 @@ export interface Due {
 }
 
 /** Replaced entries are removed when the heap exceeds twice the number of current entries by this margin. */
-const SWEPT_MIN = 1024;
+const SWEEP_MARGIN = 1024;
 
 /** A priority queue of entries, ordered by `nextChangeAt`. Replaced entries are removed lazily. */
-export class DueHeap<Entry extends Due> {
+export class DueHeap<Entry extends DueEntry> {
   #heap = new TinyQueue<Entry>([], byTime);
-  #sweptAbove = SWEPT_MIN;
+  #sweptAbove = SWEEP_MARGIN;
 
   /** Ignores an entry that is never due. */
   add(entry: Entry): void {
@@ -30,7 +30,7 @@ export class DueHeap<Entry extends Due> {
    * @param left an upper bound on the number of current entries
    */
   shrinkTo(left: number): void {
-    if (this.#heap.length > 2 * left + SWEPT_MIN) this.#sweep();
+    if (this.#heap.length > 2 * left + SWEEP_MARGIN) this.#sweep();
   }
 
   /** When the first current entry is due; infinite without one. */
@@ -50,10 +50,10 @@ export class DueHeap<Entry extends Due> {
   #sweep(): void {
     const current = this.#heap.data.filter(({ isCurrent }) => isCurrent);
     this.#heap = new TinyQueue(current, byTime);
-    this.#sweptAbove = 2 * current.length + SWEPT_MIN;
+    this.#sweptAbove = 2 * current.length + SWEEP_MARGIN;
   }
 }
 
-function byTime(a: Due, b: Due): number {
+function byTime(a: DueEntry, b: DueEntry): number {
   return a.nextChangeAt - b.nextChangeAt;
 }

@@ -15,7 +15,7 @@ const PARTS = {
 export type FailureArea = keyof typeof PARTS;
 
 /** How long a failure counts as current. Failed work is retried well within this time, so a lasting failure recurs. */
-const LASTS_MS = 10_000;
+const FAILURE_CURRENT_MS = 10_000;
 const LOG_EVERY_MS = 60_000;
 
 /** Keeps an exception in one part of the loop from stopping the others or the process, and remembers it for the pages. */
@@ -68,6 +68,6 @@ export class Failures {
   }
 
   #listCurrent(): FailureArea[] {
-    return [...this.#latest].flatMap(([part, { at }]) => (this.#clock.now() - at < LASTS_MS ? part : []));
+    return [...this.#latest].flatMap(([part, { at }]) => (this.#clock.now() - at < FAILURE_CURRENT_MS ? part : []));
   }
 }

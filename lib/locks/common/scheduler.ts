@@ -1,6 +1,5 @@
 import { append } from "@/lib/contract";
-import type { Clock } from "@/lib/engine/core";
-import { sleep } from "./timing";
+import { type Clock, sleep } from "@/lib/engine/core";
 
 /**
  * The classes of work that yield to urgent requests.

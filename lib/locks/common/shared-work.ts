@@ -1,5 +1,4 @@
-import type { Clock } from "@/lib/engine/core";
-import { sleep } from "./timing";
+import { type Clock, sleep } from "@/lib/engine/core";
 
 /** The longest pause between two runs for concurrent callers. */
 const PAUSE_MS = 500;

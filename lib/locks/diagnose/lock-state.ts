@@ -9,7 +9,7 @@ import {
 } from "@/lib/contract";
 import { findResemblance } from "@/lib/masters/layouts";
 import { listFormerHolders, measureHolderValidityMs, measureValidityMs } from "../holds/validity";
-import type { Known } from "../holds/verdict/claims";
+import type { LockKnowledge } from "../holds/verdict/claims";
 import { layoutOf, rounded } from "../holds/verdict/view";
 import { epochOffsetOf, toEpoch, type ViewContext } from "../observe/context";
 import { findHolderName, type NodeKeyState } from "../observe/mirror/key-state";
@@ -23,7 +23,7 @@ import { findBaseline } from "./assess/limits";
 /** One reading of a lock, with what follows from it. */
 export interface AssessedLock {
   readonly states: readonly NodeKeyState[];
-  readonly known: Known;
+  readonly known: LockKnowledge;
   readonly confirmedBy: LockState["confirmedBy"];
   readonly facts: LockFacts;
   readonly assessment: Assessment;
@@ -99,7 +99,7 @@ function describeFormerHolder({ holds, now }: LockFacts): LockState["formerHolde
  * the name in a confirmed lock's value. Without a reader nothing is added, since the lock then goes to alerts, logs or
  * the database.
  */
-export function nameHolder<Lock extends LockState>(
+export function addHolderDetails<Lock extends LockState>(
   lock: Lock,
   states: readonly NodeKeyState[],
   connection: RecordedConnection | undefined,

@@ -23,16 +23,16 @@ import {
 } from "../holds/forced-tokens";
 import { Holds } from "../holds/holds";
 import { ListConflicts } from "../holds/list-conflicts";
-import { type Assessed, toReading, toSight } from "../holds/observation";
+import { type Assessed, toNodeKeys, toReading } from "../holds/observation";
 import { findRenewedOverlap, type Overlap, recallRenewedOverlap } from "../holds/overlaps";
 import { findLostHold } from "../holds/validity";
-import { type Claim, claimsAfter, isRenewedOnMinority, type Known } from "../holds/verdict/claims";
+import { claimsAfter, isRenewedOnMinority, type LockKnowledge, type PlacementClaim } from "../holds/verdict/claims";
 import { hasExpiryMoved, hasOtherCountdown, type Period, spreadOf, unevenPeriod } from "../holds/verdict/compare";
 import { Placements } from "../holds/verdict/placements";
 import {
   completeReading,
   deferExpiries,
-  type Judged,
+  type JudgedLock,
   judgedAt,
   keepLastKnown,
   readingView,
@@ -45,10 +45,10 @@ import type { KeyChange } from "../observe/mirror/column";
 import { earliestEnd, type KeyState, latestEnd, type NodeKeyState } from "../observe/mirror/key-state";
 import { Confirmations, type Declarations, type Proof } from "../recognize/confirmations";
 import { isConfirmedByCycles } from "../recognize/proofs";
-import { assess, findRow, listEvidenceKinds } from "./assess/assess";
-import { type Assessment, has, type LockFacts } from "./assess/facts";
+import { assess, findConditionRow, listEvidenceKinds } from "./assess/assess";
+import { type Assessment, hasUnexplained, type LockFacts } from "./assess/facts";
 import { hashLimits, isUneven } from "./assess/limits";
-import { type AssessedLock, nameHolder, toLockState } from "./lock-state";
+import { type AssessedLock, addHolderDetails, toLockState } from "./lock-state";
 import { Neighbors } from "./neighbors";
 import { BaselineCheck } from "./rows/baseline-check";
 import { LockRows } from "./rows/lock-rows";
@@ -68,7 +68,7 @@ const LOST_ASSESSED_MAX = 12;
  * While the loop is behind, lost locks are assessed at once until this many free locks have rows, so that the issue of
  * a large loss does not look small. The rest are assessed later.
  */
-const LOST_AT_ONCE = 1000;
+const LOST_UNDEFERRED_MAX = 1000;
 /** The longest time that one sample of the waiters accounts for. A sample covers the time since the previous one. */
 const SAMPLE_MS_MAX = 2000;
 
@@ -90,7 +90,7 @@ export type Judgement =
   | { readonly kind: "unconfirmed"; readonly finding: string };
 
 /** One reading of a resource on all nodes, and what the votes add up to. */
-interface Counted extends Judged {
+interface TalliedReading extends JudgedLock {
   readonly resource: string;
   readonly states: readonly NodeKeyState[];
   readonly before: LockRow | undefined;
@@ -118,8 +118,8 @@ export class LockStore {
   readonly #failures: Failures | undefined;
   readonly #confirmations: Confirmations;
   readonly #placements = new Placements();
-  /** Overlaps of two holders on different masters, by resource, until `takeRivals` passes them to the incident log. */
-  readonly #rivals = new Map<string, Overlap>();
+  /** Overlaps of two holders on different masters, by resource, until `takeMasterListOverlaps` passes them to the incident log. */
+  readonly #pendingOverlaps = new Map<string, Overlap>();
   readonly #baselines: BaselineCheck;
   /**
    * The resources that the last `assessFreeLocks` selected. The next call assesses them again to remove ended issues.
@@ -163,7 +163,7 @@ export class LockStore {
     if (before?.isUntouched(states, context)) return { kind: "same" };
     if (!states.some(({ key }) => key !== null && earliestEnd(key) > context.now))
       return this.#remove(resource, states, context, changes);
-    const counted = this.#count(resource, states, context);
+    const counted = this.#tallyReading(resource, states, context);
     const { verdict, proof } = counted;
     if (!this.#confirmations.isListed(resource, states, proof, counted.recognition !== null))
       return this.#remove(resource, states, context, changes);
@@ -171,7 +171,7 @@ export class LockStore {
     const isUnread = verdict.kind === "possibly_held" && verdict.fingerprint === null;
     if (before === undefined && isUnread && this.holds.listStates(resource).at(-1)?.isObserved === false)
       return { kind: "same" };
-    if (confirmed !== true && isInDoubt(counted)) {
+    if (confirmed !== true && needsSecondReading(counted)) {
       const finding = `${verdict.kind} ${states.map(({ silent, key }) => (silent === null ? key?.fingerprint : "?"))}`;
       if (finding !== confirmed) return { kind: "unconfirmed", finding };
     }
@@ -183,7 +183,7 @@ export class LockStore {
     this.holds.observe(resource, toReading(counted, context, isExpiryMoved, changes, this.holds.values, traced));
     context.holders?.attribute(resource);
     // Each extension gets time to reach all nodes, so an uneven period that is not yet a condition begins again with it.
-    const isNewPeriod = isExpiryMoved && !has(before.assessment.conditions, "uneven_expiry");
+    const isNewPeriod = isExpiryMoved && !hasUnexplained(before.assessment.conditions, "uneven_expiry");
     const { facts, uneven } = this.#gatherFacts(counted, isNewPeriod ? null : before?.uneven, context);
     const { claims } = counted.known;
     const assessment = this.#assess(facts);
@@ -192,8 +192,8 @@ export class LockStore {
     this.neighbors.noteLock(row);
     this.queues.noteLock(row);
     // An overlap that comes only from `recallRenewedOverlap` already has its incident.
-    const rivals = facts.rivals && this.#findRivals(resource, claims, context);
-    if (rivals && facts.certainty === "confirmed") this.#rivals.set(resource, rivals);
+    const rivals = facts.rivals && this.#findMasterListOverlap(resource, claims, context);
+    if (rivals && facts.certainty === "confirmed") this.#pendingOverlaps.set(resource, rivals);
     this.#placements.observe(facts.hold.family, before, row);
     const isSame = before !== undefined && !hasOtherCountdown(before.states, states) && row.isShownLike(before);
     this.rows.put(row, !isSame);
@@ -206,15 +206,15 @@ export class LockStore {
     const changed = this.lists.update(clients, isLock, now);
     for (const resource of changed) {
       const overlap = this.lists.findOverlap(resource);
-      if (overlap !== null) this.#rivals.set(resource, overlap);
+      if (overlap !== null) this.#pendingOverlaps.set(resource, overlap);
     }
     return changed;
   }
 
   /** The overlaps on different masters that were found since the last call. */
-  takeRivals(): Overlap[] {
-    const overlaps = [...this.#rivals.values()];
-    this.#rivals.clear();
+  takeMasterListOverlaps(): Overlap[] {
+    const overlaps = [...this.#pendingOverlaps.values()];
+    this.#pendingOverlaps.clear();
     return overlaps;
   }
 
@@ -238,11 +238,12 @@ export class LockStore {
 
   #isOutdated(row: LockRow, now: number): boolean {
     const { resource, assessment } = row;
-    if (has(assessment.conditions, "lost") && !findLostHold(this.holds.listRelevant(resource), now)) return true;
+    if (hasUnexplained(assessment.conditions, "lost") && !findLostHold(this.holds.listRelevant(resource), now))
+      return true;
     if (row.isKeyless) return row.family !== this.holds.families.find(resource);
     const hold = this.#findHoldFacts(resource, row.purpose, row.recognition);
     return (
-      row.expectation !== hashLimits(hold) ||
+      row.limitsHash !== hashLimits(hold) ||
       (this.#options.isShared === true && this.#placements.isOutdated(hold.family, row)) ||
       (row.confirmedBy === null &&
         row.states.some(({ key }) => isConfirmedByCycles(this.holds.familyRecords, resource, key)))
@@ -261,7 +262,7 @@ export class LockStore {
     const listed = before?.states === asRead ? before : undefined;
     const states = listed ? deferExpiries(completed, listed.at, context.now) : completed;
     // A deferred expiry must not count as a renewal.
-    const counted = this.#count(resource, states, context, states === completed ? undefined : listed?.claims);
+    const counted = this.#tallyReading(resource, states, context, states === completed ? undefined : listed?.claims);
     const proof = listed ?? counted.proof;
     const { facts } = this.#gatherFacts({ ...counted, proof }, before?.uneven, context);
     return { states, known: counted.known, confirmedBy: proof.confirmedBy, facts, assessment: this.#assess(facts) };
@@ -287,7 +288,7 @@ export class LockStore {
   }
 
   /** Calls `assessFreeLocks`, unless it ran within the last second. */
-  updateKeyless(nodes: readonly string[], context: ViewContext): void {
+  assessFreeLocksIfDue(nodes: readonly string[], context: ViewContext): void {
     if (context.now - this.#keylessAt >= REVIEW_EVERY_MS) this.assessFreeLocks(nodes, context);
   }
 
@@ -340,7 +341,7 @@ export class LockStore {
       family: this.holds.families.find(resource),
     };
     if (row !== undefined) this.#published.set(context, made.set(row, lock));
-    return nameHolder(
+    return addHolderDetails(
       lock,
       this.statesOf(resource),
       selectConnection(this.holds.findCurrent(resource)?.connections ?? []),
@@ -372,7 +373,12 @@ export class LockStore {
   }
 
   /** Counts the nodes' votes in a reading, and looks for the proof that the key is a lock. */
-  #count(resource: string, states: readonly NodeKeyState[], context: ViewContext, claims?: readonly Claim[]): Counted {
+  #tallyReading(
+    resource: string,
+    states: readonly NodeKeyState[],
+    context: ViewContext,
+    claims?: readonly PlacementClaim[],
+  ): TalliedReading {
     const before = this.rows.all.get(resource);
     const holds = this.holds.listStates(resource);
     const forced = listForced(holds);
@@ -401,7 +407,7 @@ export class LockStore {
   }
 
   #gatherFacts(
-    { resource, states, before, known, verdict, recognition, proof, vacancy }: Counted,
+    { resource, states, before, known, verdict, recognition, proof, vacancy }: TalliedReading,
     unevenBefore: Period | null | undefined,
     context: ViewContext,
   ): { readonly facts: LockFacts; readonly uneven: Period | null } {
@@ -470,7 +476,7 @@ export class LockStore {
       purpose,
       vacancy,
       rivals:
-        this.#findRivals(resource, known.claims, context) ??
+        this.#findMasterListOverlap(resource, known.claims, context) ??
         recallRenewedOverlap(this.holds.findCurrentState(resource), known.claims, now),
       listConflict: this.lists.findConflict(resource),
       isMinorityInUse:
@@ -502,7 +508,11 @@ export class LockStore {
    * The overlap of two holders on different masters, if any. The clients' reports take precedence: an overlap that is
    * inferred from the keys counts only if the reports do not cover the second token.
    */
-  #findRivals(resource: string, claims: readonly Claim[], { clients }: ViewContext): Overlap | null {
+  #findMasterListOverlap(
+    resource: string,
+    claims: readonly PlacementClaim[],
+    { clients }: ViewContext,
+  ): Overlap | null {
     const reported = this.lists.findOverlap(resource);
     if (reported !== null || claims.length < 2) return reported;
     const renewed = findRenewedOverlap(this.holds.findCurrent(resource), claims);
@@ -528,7 +538,8 @@ export class LockStore {
     if (this.rows.find(resource) ?? findLostHold(this.holds.listStates(resource), context.now)) {
       const nodes = states.map(({ node }) => node);
       // After a large loss, all holds are ended first. Those that are dropped from memory by then need no assessment.
-      const isDeferred = before !== undefined && context.isBehind === true && this.rows.keylessCount >= LOST_AT_ONCE;
+      const isDeferred =
+        before !== undefined && context.isBehind === true && this.rows.keylessCount >= LOST_UNDEFERRED_MAX;
       if (!isDeferred) this.#assessFree(resource, nodes, context);
       this.holds.setRevised(resource, isDeferred);
     }
@@ -547,12 +558,12 @@ export class LockStore {
     const remains = states.some(({ key }) => key !== null && earliestEnd(key) > context.now);
     const isRuledOut = this.#options.rules?.match(resource)?.kind === "not_locks";
     const fullMs = this.holds.findCurrentState(resource)?.fullMs ?? null;
-    const end = this.holds.remove(resource, toSight(resource, states, context, changes), isRuledOut);
+    const end = this.holds.remove(resource, toNodeKeys(resource, states, context, changes), isRuledOut);
     this.#confirmations.noteEnd(before, remains ? "unknown" : end, fullMs);
     if (!remains) this.onGone(before, context.now);
   }
 
-  #known(resource: string, before: LockRow | undefined, claims: readonly Claim[]): Known {
+  #known(resource: string, before: LockRow | undefined, claims: readonly PlacementClaim[]): LockKnowledge {
     const ruleOf = (layoutId: string) => this.#placements.ruleOf(this.holds.families.find(resource), layoutId);
     return { claims, holder: before?.fingerprint ?? null, isShared: this.#options.isShared === true, ruleOf };
   }
@@ -593,7 +604,7 @@ function mayBeHeld({ kind }: Verdict): boolean {
  * Whether a second reading must confirm a new verdict, because only some of the reachable nodes have the token. The
  * nodes are not read at one instant, so an acquire or a release may be under way.
  */
-function isInDoubt({ verdict: { kind, votes }, states, before }: Counted): boolean {
+function needsSecondReading({ verdict: { kind, votes }, states, before }: TalliedReading): boolean {
   if (before?.verdict === kind && before.votes === votes) return false;
   return votes > 0 && votes < states.filter(({ silent }) => silent === null).length;
 }
@@ -601,7 +612,7 @@ function isInDoubt({ verdict: { kind, votes }, states, before }: Counted): boole
 /**
  * Adds the claims from the audit log to those from the readings. An audited claim replaces only an inconclusive one.
  */
-function mergeClaims(read: readonly Claim[], audited: readonly Claim[]): readonly Claim[] {
+function mergeClaims(read: readonly PlacementClaim[], audited: readonly PlacementClaim[]): readonly PlacementClaim[] {
   let claims = read;
   for (const claim of audited) {
     const own = claims.find(({ fingerprint }) => fingerprint === claim.fingerprint);
@@ -617,8 +628,8 @@ function summarizeForHold(facts: LockFacts, { assessment, observedBy, holderName
   const { issue, status, conditions } = assessment;
   const { holderLabel, holderProcess = holderLabel } = facts.layout ?? {};
   const isOwn = (condition: Assessment["conditions"][number]): boolean => {
-    const { followsNodes, isOfSeries } = findRow(condition);
-    return condition.severity !== null && condition.explainedBy === null && !followsNodes && !isOfSeries;
+    const { followsNodes, appliesWhileFree } = findConditionRow(condition);
+    return condition.severity !== null && condition.explainedBy === null && !followsNodes && !appliesWhileFree;
   };
   return {
     kind: "assessment",
@@ -628,12 +639,12 @@ function summarizeForHold(facts: LockFacts, { assessment, observedBy, holderName
     isExempt: facts.isManual || PURPOSES[facts.purpose].age === null,
     purpose: facts.purpose,
     layoutPurpose: facts.layout?.usage?.purpose ?? "mutex",
-    isOverdue: has(conditions, "held_long"),
+    isOverdue: hasUnexplained(conditions, "held_long"),
     observedBy,
     isConfirmed: facts.certainty === "confirmed",
     label: holderProcess || null,
     holderName,
-    isHolderAbsent: has(conditions, "holder_disconnected"),
+    isHolderAbsent: hasUnexplained(conditions, "holder_disconnected"),
     condition: issue && {
       evidence: listEvidenceKinds(assessment, verdict.votes),
       verdict: verdict.kind,

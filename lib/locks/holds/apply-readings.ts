@@ -3,23 +3,32 @@
 import { createHold, findExactTtl, type HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { isRenewed } from "../observe/mirror/key-state";
-import type { Upset } from "../observe/servers/upset";
+import type { ServerDisruption } from "../observe/servers/server-disruption";
 import { endCondition } from "./apply-reports";
 import { doubtClosedConnection } from "./apply-traces";
 import { isTtlJump } from "./baselines/usual-ttls";
 import { hasToken, trackDepartures } from "./departures";
 import { decideEnd, replacesEnd } from "./ending";
 import { findEarliestEnd, findFate } from "./fates";
-import { isHeld, type Observation, type Reading, type Sight } from "./observation";
+import { isHeld, type NodeKeys, type Observation, type Reading } from "./observation";
 import { judgeOverwrite } from "./overwrite";
 import { proveActivity, proveByReading, proveByRelease } from "./proven-span";
 import { advanceRenewals, resumeRenewals } from "./renewal-times";
 import { isProbablySameHold } from "./same-hold";
 import { dateSharers, hasSharerOf } from "./sharers";
-import { append, createState, type Draft, type Ending, type HoldState, isDispossessed, isLasting, NONE } from "./state";
+import {
+  append,
+  createState,
+  type Ending,
+  type HoldDraft,
+  type HoldState,
+  isDispossessed,
+  isLasting,
+  NONE,
+} from "./state";
 import { MERGE_EVENTS_MS } from "./timeline";
 import { isLowerBound, type TtlRange } from "./ttl";
-import { FRESH_MS, recallWatched } from "./watched";
+import { FRESH_MS, recallProblems } from "./watched";
 
 /**
  * The state before the first reading of a token.
@@ -27,7 +36,7 @@ import { FRESH_MS, recallWatched } from "./watched";
  * @param before the lock's previous hold, as it was until this reading
  * @param overwrite how this reading has ended that hold
  */
-export function begin(
+export function beginHold(
   resource: string,
   seen: Reading,
   before: HoldState | undefined,
@@ -61,7 +70,7 @@ export function begin(
 }
 
 /** Whether a reading is about this hold. A value that repeats was taken again if its keys had expired or were lost before it was written. */
-export function continues(hold: HoldState, seen: Reading, upsets: readonly Upset[]): boolean {
+export function continuesHold(hold: HoldState, seen: Reading, disruptions: readonly ServerDisruption[]): boolean {
   const { record } = hold;
   // Some libraries reuse a holder's ID, so a matching ID proves nothing after a long gap in observation.
   if (
@@ -72,10 +81,10 @@ export function continues(hold: HoldState, seen: Reading, upsets: readonly Upset
     return true;
   if (!hold.isObserved) {
     // The expiry of a hold that is being renewed has always moved since it was stored.
-    const { from = 0, until = 0 } = seen.sight.stall ?? {};
+    const { from = 0, until = 0 } = seen.nodeKeys.stall ?? {};
     const stalledMs = from >= record.seenAt ? until - from : 0;
     const mayHaveRenewedSince = record.renewals > 0 && seen.at - record.seenAt - stalledMs <= FRESH_MS;
-    const isUnmoved = Math.abs(measureMove(hold, seen)) < MERGE_EVENTS_MS;
+    const isUnmoved = Math.abs(measureExpiryShiftMs(hold, seen)) < MERGE_EVENTS_MS;
     const isSameKey = isProbablySameHold("gap", seen.scope) || (seen.isFound && (isUnmoved || mayHaveRenewedSince));
     return record.kind !== "unseen" && record.fingerprint === seen.fingerprint && isSameKey;
   }
@@ -85,18 +94,18 @@ export function continues(hold: HoldState, seen: Reading, upsets: readonly Upset
   if (record.end !== null || (seen.isRenewed && !isProbablySameHold(seen.fate, seen.scope))) return false;
   // The keys may have expired or been lost before the write, which tracking does not report in time.
   if (!seen.isRenewed || isProbablySameHold("gap", seen.scope)) return true;
-  const gone = trackDepartures(hold, record.fingerprint, seen.sight, true).filter((key) => {
-    const { kind, upset } = findFate(key, record, upsets);
+  const gone = trackDepartures(hold, record.fingerprint, seen.nodeKeys, true).filter((key) => {
+    const { kind, disruption } = findFate(key, record, disruptions);
     if (kind === "expired") return key.isReported && key.at > key.endAt;
     // A restart or a failover that may have kept the key leaves a renewal as the explanation.
-    return upset?.isTotal === true;
+    return disruption?.isTotal === true;
   });
   return seen.votes - gone.length >= seen.quorum;
 }
 
-export function applyReading(hold: Draft, seen: Reading, upsets: readonly Upset[]): void {
+export function applyReading(hold: HoldDraft, seen: Reading, disruptions: readonly ServerDisruption[]): void {
   const { record } = hold;
-  const { at, verdict, votes, sight } = seen;
+  const { at, verdict, votes, nodeKeys } = seen;
   const hasQuorum = isHeld(verdict);
   if (!hold.isObserved) resume(hold, seen);
   record.fingerprint = seen.fingerprint ?? record.fingerprint;
@@ -113,14 +122,14 @@ export function applyReading(hold: Draft, seen: Reading, upsets: readonly Upset[
     hold.namesHolder =
       seen.namesHolder && seen.scope !== "reusable" && (seen.scope !== "random" || record.renewals > 0);
   if (record.end === null && hasQuorum) proveByReading(hold, seen);
-  followKeys(hold, sight, upsets);
+  followKeys(hold, nodeKeys, disruptions);
 
   // Nodes that are unreachable, or that no longer count, cannot explain that keys have gone.
   const isGone =
     verdict === "free" ||
     (!hasQuorum && verdict !== "possibly_held" && (hold.departures.length > 0 || !seen.hasSameKeys));
-  if (isGone && record.kind === "hold" && record.end === null) end(hold, sight, upsets);
-  else if (verdict === "possibly_held") endIfWiped(hold, sight, upsets);
+  if (isGone && record.kind === "hold" && record.end === null) end(hold, nodeKeys, disruptions);
+  else if (verdict === "possibly_held") endIfWiped(hold, nodeKeys, disruptions);
   if (record.end === null && (hasQuorum || isHeld(hold.verdict) || record.kind !== "hold")) record.seenAt = at;
   // An acquire reaches one node after another.
   if (votes > record.firstVotes && at - record.firstSeenAt < MERGE_EVENTS_MS && record.renewals === 0)
@@ -134,23 +143,23 @@ export function applyReading(hold: Draft, seen: Reading, upsets: readonly Upset[
 
 /** Applies a reading in which the lock has no key, has another hold, or is hidden by a rule. */
 export function applyAbsence(
-  hold: Draft,
-  { sight, isHidden = false, next }: Extract<Observation, { kind: "absence" }>,
-  upsets: readonly Upset[],
+  hold: HoldDraft,
+  { nodeKeys, isHidden = false, next }: Extract<Observation, { kind: "absence" }>,
+  disruptions: readonly ServerDisruption[],
 ): void {
   const { record } = hold;
-  const { at, states } = sight;
+  const { at, states } = nodeKeys;
   const wasLasting = record.end === null;
   const overwrite = next === undefined ? null : judgeOverwrite(hold, next);
   // A release reaches one node after another, so a verdict of that moment was never true.
   if (next === undefined && at - (record.verdicts.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < MERGE_EVENTS_MS)
     record.verdicts = record.verdicts.slice(0, -1);
-  followKeys(hold, sight, upsets, wasLasting && next?.fingerprint === record.fingerprint);
+  followKeys(hold, nodeKeys, disruptions, wasLasting && next?.fingerprint === record.fingerprint);
   if (wasLasting) {
     const isKnown = states.filter(({ silent }) => silent === null).length >= quorumOf(states.length);
     record.isHidden = isHidden;
     if (next?.isRevoked || (isKnown && !isHidden && next?.verdict !== "possibly_held"))
-      end(hold, sight, upsets, next?.isRevoked);
+      end(hold, nodeKeys, disruptions, next?.isRevoked);
     else hold.isObserved = false;
     if (record.end === "released") record.overwrite = overwrite;
     if (record.overwrite === "rewritten") hold.valueSince ??= record.firstSeenAt;
@@ -161,22 +170,22 @@ export function applyAbsence(
 }
 
 /** Decides again how the hold ended. */
-export function explainEnd(hold: Draft, upsets: readonly Upset[]): void {
+export function explainEnd(hold: HoldDraft, disruptions: readonly ServerDisruption[]): void {
   const { record, ending, departures } = hold;
   if (ending === null) return;
-  const decided = decideEnd(hold, ending, upsets);
+  const decided = decideEnd(hold, ending, disruptions);
   if (replacesEnd(decided, record)) {
     Object.assign(record, decided);
     if (record.end !== "released") record.overwrite = null;
     hold.lastedUntil = Math.min(
       decided.seenAt,
-      ...ending.departures.map((key) => findEarliestEnd(key, record, upsets)),
+      ...ending.departures.map((key) => findEarliestEnd(key, record, disruptions)),
     );
   }
   if (record.end === "released" && record.mayBeLostBy === null) proveByRelease(hold, ending.noticedAt);
   if (record.client !== null || !isDispossessed(record) || ending.kept.length === 0) return;
   // Another library shows its release only by deleting the keys that remain.
-  const released = departures.filter((key) => key.isReported && findFate(key, record, upsets).kind === "released");
+  const released = departures.filter((key) => key.isReported && findFate(key, record, disruptions).kind === "released");
   const isReleased = released.length > 0 && ending.kept.every((node) => departures.some((key) => key.node === node));
   record.releasedAt = isReleased ? Math.round(Math.min(...released.map(({ at }) => at))) : null;
   hold.finishedBy = isReleased ? Math.min(...released.map(({ at, foundAt }) => foundAt ?? at)) : null;
@@ -185,27 +194,27 @@ export function explainEnd(hold: Draft, upsets: readonly Upset[]): void {
 }
 
 /** Reconsiders the hold's end with the latest disruptions, which can be detected after a key was read as missing. */
-export function applyUpsets(hold: Draft, at: number, upsets: readonly Upset[]): void {
-  if (hold.ending !== null) explainEnd(hold, upsets);
-  else if (hold.verdict === "possibly_held") endIfWiped(hold, { at, states: hold.keys }, upsets);
+export function applyDisruptions(hold: HoldDraft, at: number, disruptions: readonly ServerDisruption[]): void {
+  if (hold.ending !== null) explainEnd(hold, disruptions);
+  else if (hold.verdict === "possibly_held") endIfWiped(hold, { at, states: hold.keys }, disruptions);
 }
 
-type KeysAt = Pick<Sight, "at" | "states">;
+type KeysAt = Pick<NodeKeys, "at" | "states">;
 
 /**
  * Ends a `possibly_held` hold if a server event took the keys of its quorum. Nodes that were unreachable when the hold
  * began cannot make up for those keys.
  */
-function endIfWiped(hold: Draft, sight: KeysAt, upsets: readonly Upset[]): void {
+function endIfWiped(hold: HoldDraft, nodeKeys: KeysAt, disruptions: readonly ServerDisruption[]): void {
   const { kind, isStartExact } = hold.record;
   if (kind !== "hold" || !isStartExact || !isLasting(hold) || hold.departures.length === 0) return;
-  if (decideEnd(hold, toEnding(hold, sight, false), upsets).loss?.event) end(hold, sight, upsets);
+  if (decideEnd(hold, toEnding(hold, nodeKeys, false), disruptions).loss?.event) end(hold, nodeKeys, disruptions);
 }
 
-function end(hold: Draft, sight: KeysAt, upsets: readonly Upset[], isRevoked = false): void {
-  hold.ending = toEnding(hold, sight, isRevoked);
+function end(hold: HoldDraft, nodeKeys: KeysAt, disruptions: readonly ServerDisruption[], isRevoked = false): void {
+  hold.ending = toEnding(hold, nodeKeys, isRevoked);
   hold.departures = NONE;
-  explainEnd(hold, upsets);
+  explainEnd(hold, disruptions);
 }
 
 function toEnding({ departures, record }: HoldState, { at, states }: KeysAt, isRevoked: boolean): Ending {
@@ -218,22 +227,27 @@ function toEnding({ departures, record }: HoldState, { at, states }: KeysAt, isR
 }
 
 /** Updates the hold's keys and departures. After its end, also records writes of its token as the holder's activity. */
-function followKeys(hold: Draft, sight: Sight, upsets: readonly Upset[], isTakenAgain = false): void {
+function followKeys(
+  hold: HoldDraft,
+  nodeKeys: NodeKeys,
+  disruptions: readonly ServerDisruption[],
+  isTakenAgain = false,
+): void {
   const { record, departures } = hold;
   // After the hold's end, a value that other holders use too says nothing about this holder.
   if (record.end !== null && !hold.namesHolder) return;
-  if (record.end !== null && isWritten(hold, sight)) {
-    hold.rewrittenAt = Math.min(sight.at, ...sight.changes.map(({ writtenAt }) => writtenAt));
+  if (record.end !== null && isWritten(hold, nodeKeys)) {
+    hold.rewrittenAt = Math.min(nodeKeys.at, ...nodeKeys.changes.map(({ writtenAt }) => writtenAt));
     record.provenFrom ??= hold.rewrittenAt;
     proveActivity(record, hold.rewrittenAt);
   }
-  hold.departures = trackDepartures(hold, record.fingerprint, sight, isTakenAgain);
-  hold.keys = sight.states;
-  if (hold.departures !== departures) explainEnd(hold, upsets);
+  hold.departures = trackDepartures(hold, record.fingerprint, nodeKeys, isTakenAgain);
+  hold.keys = nodeKeys.states;
+  if (hold.departures !== departures) explainEnd(hold, disruptions);
 }
 
 /** Whether its token was renewed or written since the last reading. A node that was unreachable may show a much earlier write. */
-function isWritten({ keys, record: { fingerprint } }: HoldState, { states }: Sight): boolean {
+function isWritten({ keys, record: { fingerprint } }: HoldState, { states }: NodeKeys): boolean {
   return states.some(({ key, silent }, index) => {
     const old = keys[index];
     if (key?.fingerprint !== fingerprint || silent !== null || old?.silent !== null) return false;
@@ -242,7 +256,7 @@ function isWritten({ keys, record: { fingerprint } }: HoldState, { states }: Sig
 }
 
 /** Updates the hold's expiry, TTL and renewals from a reading. */
-function followExpiry(hold: Draft, seen: Reading): void {
+function followExpiry(hold: HoldDraft, seen: Reading): void {
   const { record } = hold;
   const { at, remainingMs, expiry, ttl } = seen;
   const hasQuorum = isHeld(seen.verdict);
@@ -257,7 +271,7 @@ function followExpiry(hold: Draft, seen: Reading): void {
   if (hasQuorum || record.kind !== "hold") {
     record.expiresAt = seen.expiresAt;
     if (record.ttlMs === null) setTtl(record, ttl);
-  } else if (seen.verdict === "possibly_held" && record.expiresAt !== null && expiry && isWritten(hold, seen.sight))
+  } else if (seen.verdict === "possibly_held" && record.expiresAt !== null && expiry && isWritten(hold, seen.nodeKeys))
     // The holder may still reach a quorum that the console cannot, so this renewal may have succeeded.
     record.expiresAt = Math.max(record.expiresAt, Math.round(expiry.earliestEndAt));
   // An outage interrupts the renewals of a healthy holder, but does not explain those that had already stopped.
@@ -268,9 +282,9 @@ function followExpiry(hold: Draft, seen: Reading): void {
 }
 
 /** Continues a hold that was not observed for a while, as after an outage or a restart of the console. */
-function resume(hold: Draft, seen: Reading): void {
+function resume(hold: HoldDraft, seen: Reading): void {
   const { record } = hold;
-  const movedMs = measureMove(hold, seen);
+  const movedMs = measureExpiryShiftMs(hold, seen);
   // An expiry that has not moved proves that there was no renewal meanwhile.
   hold.renewalTimes = Math.abs(movedMs) < MERGE_EVENTS_MS ? resumeRenewals(record, seen.expiry) : null;
   if (movedMs >= MERGE_EVENTS_MS) {
@@ -284,14 +298,14 @@ function resume(hold: Draft, seen: Reading): void {
   );
   if (record.refusals?.waiting && seen.at - record.seenAt > FRESH_MS)
     record.refusals = { ...record.refusals, waiting: null, hosts: NONE };
-  hold.watched = recallWatched(record, seen.at);
+  hold.watched = recallProblems(record, seen.at);
   hold.departures = NONE;
   hold.isObserved = true;
   record.isHidden = false;
 }
 
 /** How much later the reading's expiry is than the recorded one, in milliseconds. */
-function measureMove({ record }: HoldState, seen: Reading): number {
+function measureExpiryShiftMs({ record }: HoldState, seen: Reading): number {
   return (seen.expiresAt ?? 0) - (record.expiresAt ?? 0);
 }
 

@@ -4,7 +4,7 @@ import { driftMs } from "@/lib/engine/core";
 import type { HolderFacts, HoldReport } from "../observe/clients/directory";
 import { decideEndByRelease } from "./ending";
 import type { Assessed, Waiter } from "./observation";
-import { append, type Draft, ENTRIES_MAX, isLasting } from "./state";
+import { append, ENTRIES_MAX, type HoldDraft, isLasting } from "./state";
 import { WAIT_GAP_MS } from "./watched";
 
 /** A holder that dies within this time of its process's start has crashed, rather than been replaced. */
@@ -18,7 +18,7 @@ const SAME_REPORT_MS = 500;
  */
 const ACQUIRE_MS = 1000;
 
-export function applyAssessment(hold: Draft, assessed: Assessed): void {
+export function applyAssessment(hold: HoldDraft, assessed: Assessed): void {
   const { record } = hold;
   const { at, holder, condition } = assessed;
   // A hold stays confirmed until its end, even if a restart has lost the proof that confirmed its lock.
@@ -45,12 +45,12 @@ export function applyAssessment(hold: Draft, assessed: Assessed): void {
   record.conditions = append(record.conditions, { evidence, verdict, status, severity, from: at, until: null });
 }
 
-export function endCondition({ record }: Draft, at: number): void {
+export function endCondition({ record }: HoldDraft, at: number): void {
   const last = record.conditions.at(-1);
   if (last?.until === null) record.conditions = record.conditions.with(-1, { ...last, until: Math.max(last.from, at) });
 }
 
-export function applyWaiters({ record }: Draft, waiters: readonly Waiter[], at: number): void {
+export function applyWaiters({ record }: HoldDraft, waiters: readonly Waiter[], at: number): void {
   if (record.end !== null) return;
   for (const { client, count, waitingMs } of waiters) {
     const { waits } = record;
@@ -66,14 +66,14 @@ export function applyWaiters({ record }: Draft, waiters: readonly Waiter[], at: 
 }
 
 /** Counts a report in which the client still lists the hold after its end. */
-export function applyClaim(hold: Draft, at: number): void {
+export function applyClaim(hold: HoldDraft, at: number): void {
   const goneAt = hold.ending?.noticedAt ?? hold.record.endedAt;
   if (goneAt === null || at <= goneAt || at - (hold.claimedAt ?? Number.NEGATIVE_INFINITY) < SAME_REPORT_MS) return;
   hold.claims += 1;
   hold.claimedAt = at;
 }
 
-export function applyLateRelease(hold: Draft, { at, latestAt }: Pick<HoldReport, "at" | "latestAt">): void {
+export function applyLateRelease(hold: HoldDraft, { at, latestAt }: Pick<HoldReport, "at" | "latestAt">): void {
   const { record } = hold;
   const { end, expiresAt, ttlMs } = record;
   // A request that reached the client late makes its release look earlier.
@@ -92,7 +92,7 @@ export function applyLateRelease(hold: Draft, { at, latestAt }: Pick<HoldReport,
 }
 
 /** Finalizes a hold shortly after its end: records what became of its holder, and marks the hold as counted. */
-export function applySettling(hold: Draft, holder: HolderFacts | null, at: number): void {
+export function applySettling(hold: HoldDraft, holder: HolderFacts | null, at: number): void {
   const { record } = hold;
   hold.findHolder = null;
   hold.isConfirmed ||= holder !== null && !record.isHidden;
@@ -103,7 +103,7 @@ export function applySettling(hold: Draft, holder: HolderFacts | null, at: numbe
   hold.isCounted ||= record.kind === "hold";
 }
 
-function applyHolder(hold: Draft, holder: HolderFacts, isAbsent: boolean, at: number): void {
+function applyHolder(hold: HoldDraft, holder: HolderFacts, isAbsent: boolean, at: number): void {
   const { record } = hold;
   const { id, name, host, pid, status } = holder.client;
   if (record.client?.id !== id) record.client = { id, name, host, pid };
@@ -119,7 +119,7 @@ function applyHolder(hold: Draft, holder: HolderFacts, isAbsent: boolean, at: nu
   else if (status === "responsive") setHolderLoss(hold, null);
 }
 
-function setHolderLoss({ record }: Draft, loss: HolderFacts["loss"]): void {
+function setHolderLoss({ record }: HoldDraft, loss: HolderFacts["loss"]): void {
   if ((record.holderLostAt === null) === (loss === null)) return;
   record.holderLostAt = loss?.at ?? null;
   record.isCrash = loss !== null && loss.processAgeMs <= CRASH_WITHIN_MS;

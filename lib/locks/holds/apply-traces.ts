@@ -2,19 +2,19 @@
 
 import { type HoldRecord, type RecordedConnection, selectConnection } from "@/lib/contract";
 import type { Observation } from "./observation";
-import type { Draft } from "./state";
+import type { HoldDraft } from "./state";
 
 /**
  * Sets the hold's start to the traced acquire. It skips a hold on several masters, which the readings date, and one
  * that may be stored already (it has a pattern), since the start identifies a stored hold.
  */
-export function applyTracedStart({ record, quorum }: Draft, at: number): void {
+export function applyTracedStart({ record, quorum }: HoldDraft, at: number): void {
   if (quorum > 1 || record.pattern !== "") return;
   record.startedAt = Math.round(Math.min(at, record.firstSeenAt));
   record.isStartExact = true;
 }
 
-export function applyConnections({ record, quorum }: Draft, connections: readonly RecordedConnection[]): void {
+export function applyConnections({ record, quorum }: HoldDraft, connections: readonly RecordedConnection[]): void {
   if (record.end !== null) return;
   record.connections = connections;
   // A trace dates the acquire more closely than the first reading does.
@@ -27,14 +27,14 @@ export function applyConnections({ record, quorum }: Draft, connections: readonl
  * Marks the hold's connections as unknown if the lock was renewed after its connection had closed. The close then says
  * nothing about the holder.
  */
-export function doubtClosedConnection({ record }: Draft, renewedAt: number): void {
+export function doubtClosedConnection({ record }: HoldDraft, renewedAt: number): void {
   const { status, closedAt } = selectConnection(record.connections) ?? {};
   if (status === "closed" && renewedAt > (closedAt ?? renewedAt))
     record.connections = record.connections.map((each) => ({ ...each, status: "unknown" }));
 }
 
 export function applyRefusals(
-  { record }: Draft,
+  { record }: HoldDraft,
   { count, lastAt, waiting, hosts, extendsTtl }: Extract<Observation, { kind: "refusals" }>,
 ): void {
   if (record.end !== null) return;

@@ -1,11 +1,11 @@
 import type { HoldRecord } from "@/lib/contract";
-import type { Draft, HoldState } from "./state";
+import type { HoldDraft, HoldState } from "./state";
 
 /**
  * A mutable copy of a hold's state and record. Lists are shared, since they are replaced and never changed. The fields
  * are written out, since a spread makes judging a lock about 50% more costly.
  */
-export function copyState(hold: HoldState): Draft {
+export function copyState(hold: HoldState): HoldDraft {
   return {
     record: copyRecord(hold.record),
     isObserved: hold.isObserved,
@@ -26,7 +26,7 @@ export function copyState(hold: HoldState): Draft {
     startedAfter: hold.startedAfter,
     lastedUntil: hold.lastedUntil,
     rewrittenAt: hold.rewrittenAt,
-    takeAways: hold.takeAways,
+    tokenRemovals: hold.tokenRemovals,
     verdict: hold.verdict,
     quorum: hold.quorum,
     fullMs: hold.fullMs,

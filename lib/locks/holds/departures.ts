@@ -1,17 +1,17 @@
 // Tracks when each node's key of a hold disappears, which is called its departure. Times are monotonic milliseconds.
 
 import { driftMs } from "@/lib/engine/core";
+import { CATCH_UP_MS, isGap } from "../observe/event-loop-delay";
 import {
+  EXPIRY_CHANGE_MS_MIN,
   earliestEnd,
   isRenewed,
-  JUMP_MS,
   type KeyState,
   latestEnd,
   type NodeKeyState,
 } from "../observe/mirror/key-state";
-import { CATCH_UP_MS, isGap } from "../observe/own-delay";
 import { isLastTtl } from "./ending";
-import type { Sight } from "./observation";
+import type { NodeKeys } from "./observation";
 
 /** A key that has gone, or will go early because its TTL was shortened. */
 export interface Departure {
@@ -47,19 +47,24 @@ export function hasToken({ key }: NodeKeyState, fingerprint: string | null, at: 
 export function trackDepartures(
   { keys, departures }: Keys,
   fingerprint: string | null,
-  sight: Sight,
+  nodeKeys: NodeKeys,
   isTakenAgain = false,
 ): readonly Departure[] {
   let all = departures;
-  for (const [index, state] of sight.states.entries()) {
+  for (const [index, state] of nodeKeys.states.entries()) {
     const before = keys[index];
     if (state.silent !== null || before === undefined) continue;
     const known = all.find(({ node }) => node === state.node);
     const old = before.key?.fingerprint === fingerprint && !Number.isFinite(known?.at) ? before.key : null;
-    const key = hasToken(state, fingerprint, sight.at) ? state.key : null;
+    const key = hasToken(state, fingerprint, nodeKeys.at) ? state.key : null;
     let departure = known;
     if (old !== null && (key === null || (isTakenAgain && isRenewed(old, key))))
-      departure = depart(known ?? describeKey(state.node, old), old, sight, before.silent !== null);
+      departure = completeDeparture(
+        known ?? createPendingDeparture(state.node, old),
+        old,
+        nodeKeys,
+        before.silent !== null,
+      );
     else if (key !== null) departure = old === null ? undefined : findShortening(state.node, old, key, known);
     if (departure === known) continue;
     if (known !== undefined) all = all.filter((each) => each !== known);
@@ -69,7 +74,7 @@ export function trackDepartures(
 }
 
 /** The departure of a key that is still there. */
-function describeKey(node: string, key: KeyState): Departure {
+function createPendingDeparture(node: string, key: KeyState): Departure {
   const { sentAt } = key;
   const [at, endAt] = [Number.POSITIVE_INFINITY, earliestEnd(key)];
   return {
@@ -91,10 +96,10 @@ function describeKey(node: string, key: KeyState): Departure {
 function findShortening(node: string, old: KeyState, key: KeyState, known?: Departure): Departure | undefined {
   if (old === key) return known;
   if (old.remainingMs === null || isRenewed(old, key)) return undefined;
-  const errorMs = 2 * JUMP_MS + driftMs(Math.max(0, old.remainingMs));
+  const errorMs = 2 * EXPIRY_CHANGE_MS_MIN + driftMs(Math.max(0, old.remainingMs));
   const change = { movedMs: latestEnd(key) - earliestEnd(old), errorMs, hadTtl: true, rewritesValue: false };
   if (!isLastTtl(change, key.recognition?.releasesByTtl)) return known;
-  return { ...(known ?? describeKey(node, old)), readAt: key.sentAt, shortenedTo: earliestEnd(key) };
+  return { ...(known ?? createPendingDeparture(node, old)), readAt: key.sentAt, shortenedTo: earliestEnd(key) };
 }
 
 /**
@@ -102,10 +107,10 @@ function findShortening(node: string, old: KeyState, key: KeyState, known?: Depa
  *
  * @param wasSilent its node was unreachable in the previous reading
  */
-function depart(
+function completeDeparture(
   key: Departure,
   old: KeyState,
-  { at: now, changes, stall: latestStall, readUntil }: Sight,
+  { at: now, changes, stall: latestStall, readUntil }: NodeKeys,
   wasSilent: boolean,
 ): Departure {
   const change = changes.find(

@@ -2,7 +2,7 @@
 // letting the key expire, instead of deleting it. Times are monotonic milliseconds.
 
 import { type HoldRecord, type Loss, TIMING_ERROR_MS } from "@/lib/contract";
-import type { Upset } from "../observe/servers/upset";
+import type { ServerDisruption } from "../observe/servers/server-disruption";
 import type { TracedEnd } from "./holders/traced-hold";
 import { findReadEnd, type ReadEnd } from "./read-ending";
 import type { Ending, HoldState } from "./state";
@@ -14,9 +14,9 @@ type End = ReadEnd & Pick<HoldRecord, "seenAt">;
  * Decides how and when a hold ended. Call it again when more is known: a server event, an action, a trace or a late
  * release can change the answer.
  */
-export function decideEnd(hold: HoldState, ending: Ending, upsets: readonly Upset[]): End {
+export function decideEnd(hold: HoldState, ending: Ending, disruptions: readonly ServerDisruption[]): End {
   const { record, tracedEnd, isReleasedAfterLastTtl } = hold;
-  const found = preferTrace(findReadEnd(hold, ending, upsets), hold, ending);
+  const found = preferTrace(findReadEnd(hold, ending, disruptions), hold, ending);
   const { lostBy, mayBeLostBy, loss, expiresAt, endedAt: seenAt } = found;
   // A holder that still sends a release did not mean its shorter TTL as one.
   const end = found.end === "released" && isReleasedAfterLastTtl ? "expired" : found.end;

@@ -1,7 +1,7 @@
 // Why one key of a hold has gone. Times are monotonic milliseconds.
 
 import type { HoldRecord, IncidentCause } from "@/lib/contract";
-import type { Upset } from "../observe/servers/upset";
+import type { ServerDisruption } from "../observe/servers/server-disruption";
 import type { Departure } from "./departures";
 
 /** The allowed error of an expiry, since a TTL is rounded to milliseconds. */
@@ -13,7 +13,7 @@ const EARLY_SHARE = 0.002;
  * The longest time before an expiry in which the console may have been unable to notice a release. After a longer one,
  * it cannot tell a release from an expiry.
  */
-const BLIND_MS_MAX = 750;
+const UNWATCHED_MS_MAX = 750;
 /** An action is recorded within this time of its effect. */
 const RECORD_LATE_MS = 5000;
 /** A reading can show a key to be missing this long before the flush or the end of the connection is reported. */
@@ -22,7 +22,7 @@ const NOTICE_LATE_MS = 250;
 const STEP_SLACK_MS = 1500;
 
 /** The disruptions that can remove many keys at once, with the cause of loss that each stands for. */
-const WIPES: Partial<Record<Upset["kind"], IncidentCause>> = {
+const WIPES: Partial<Record<ServerDisruption["kind"], IncidentCause>> = {
   restart: "restarted",
   failover: "failover",
   flush: "flushed",
@@ -35,30 +35,30 @@ export interface Fate {
   readonly at: number;
   /** The cause is not proven, since a release would look the same. */
   readonly isDoubtful?: boolean;
-  readonly upset?: Upset;
+  readonly disruption?: ServerDisruption;
 }
 
-export function findFate(key: Departure, hold: HoldRecord, upsets: readonly Upset[]): Fate {
+export function findFate(key: Departure, hold: HoldRecord, disruptions: readonly ServerDisruption[]): Fate {
   const { node, at, readAt } = key;
   const isForced = hold.actions.some(
     (each) => each.action !== "request_release" && each.nodes?.includes(node) && each.at > readAt - RECORD_LATE_MS,
   );
   if (isForced) return { key, kind: "forced", at };
-  const own = upsets.filter((upset) => upset.node === node && upset.to >= key.datedAt);
+  const own = disruptions.filter((disruption) => disruption.node === node && disruption.to >= key.datedAt);
   return findWipe(key, hold, own) ?? findEarlyExpiry(key, hold, own) ?? findExpiry(key) ?? findDeletion(key, own);
 }
 
 /** Until when a key that has gone is known to have existed. */
-export function findEarliestEnd(key: Departure, hold: HoldRecord, upsets: readonly Upset[]): number {
-  const { kind, at, upset } = findFate(key, hold, upsets);
+export function findEarliestEnd(key: Departure, hold: HoldRecord, disruptions: readonly ServerDisruption[]): number {
+  const { kind, at, disruption } = findFate(key, hold, disruptions);
   if (kind === "expired") return at;
-  return Math.min(at, key.stalledAt ?? at, upset?.from ?? (key.isReported ? at : key.readAt));
+  return Math.min(at, key.stalledAt ?? at, disruption?.from ?? (key.isReported ? at : key.readAt));
 }
 
 /** Whether the disruption may have happened between the key's last reading and its disappearance. */
 function isBetweenReadings(
   { readAt, at, isReported }: Departure,
-  { from, to, unread }: Upset,
+  { from, to, unread }: ServerDisruption,
   resource?: string,
 ): boolean {
   // A reported change that was still unread at the disruption may have been a renewal, and not the key's removal.
@@ -67,49 +67,53 @@ function isBetweenReadings(
 }
 
 /** The fate of a key that a restart, a failover or a flush may have removed. */
-function findWipe(key: Departure, hold: HoldRecord, upsets: readonly Upset[]): Fate | undefined {
+function findWipe(key: Departure, hold: HoldRecord, disruptions: readonly ServerDisruption[]): Fate | undefined {
   const { resource, startedAt, isStartExact } = hold;
   const endAt = key.shortenedTo ?? key.endAt;
-  const wipes = upsets.filter((upset) => upset.kind in WIPES && isBetweenReadings(key, upset, resource));
+  const wipes = disruptions.filter(
+    (disruption) => disruption.kind in WIPES && isBetweenReadings(key, disruption, resource),
+  );
   // A key whose change was reported after a flush of some database had probably survived it.
-  const upset =
+  const disruption =
     wipes.find(({ isTotal }) => isTotal) ??
     wipes.find(({ event }) => event !== null) ??
     wipes.find(({ to }) => !key.isReported || key.at <= to);
-  const kind = upset && WIPES[upset.kind];
-  if (upset === undefined || kind === undefined) return undefined;
+  const kind = disruption && WIPES[disruption.kind];
+  if (disruption === undefined || kind === undefined) return undefined;
   // A server that is down grants nothing, so a lock that expires meanwhile was not lost.
-  if ((kind === "flushed" && upset.event !== null ? upset.to : key.at) >= endAt) {
+  if ((kind === "flushed" && disruption.event !== null ? disruption.to : key.at) >= endAt) {
     // After a stall, the order of the event and the expiry is unknown.
     const { stalledAt = endAt } = key;
-    return upset.event !== null && stalledAt < endAt
-      ? { key, kind, at: stalledAt, upset, isDoubtful: true }
+    return disruption.event !== null && stalledAt < endAt
+      ? { key, kind, at: stalledAt, disruption, isDoubtful: true }
       : undefined;
   }
-  const { unread, prefixes, keptUntil, to } = upset;
+  const { unread, prefixes, keptUntil, to } = disruption;
   const isPolled = unread === null || prefixes?.every((prefix) => !resource.startsWith(prefix));
   const mayBeReleased = isPolled || (unread.get(resource) ?? key.readAt) > key.readAt;
   // A key can be read long after it was written, so the reading does not show that a replica lacked it.
   const mayBeKept =
-    (isStartExact ? startedAt : Number.NEGATIVE_INFINITY) < keptUntil || upset.covers?.(resource) === false;
-  return { key, kind, at: Math.min(key.at, to), upset, isDoubtful: mayBeReleased || mayBeKept };
+    (isStartExact ? startedAt : Number.NEGATIVE_INFINITY) < keptUntil || disruption.covers?.(resource) === false;
+  return { key, kind, at: Math.min(key.at, to), disruption, isDoubtful: mayBeReleased || mayBeKept };
 }
 
 /** The fate of a key that expired early, after a jump of the server's clock or with a shortened TTL. */
-function findEarlyExpiry(key: Departure, hold: HoldRecord, upsets: readonly Upset[]): Fate | undefined {
+function findEarlyExpiry(key: Departure, hold: HoldRecord, disruptions: readonly ServerDisruption[]): Fate | undefined {
   const { shortenedTo, endAt } = key;
   if (shortenedTo === null ? key.at >= endAt - EARLY_MS : key.at < shortenedTo - 4 * EARLY_MS) return undefined;
   const at = Math.min(key.at, shortenedTo ?? key.at);
-  const upset = upsets.find(
+  const disruption = disruptions.find(
     ({ kind, from, stepMs = 0 }) =>
       kind === "clock" && hold.firstSeenAt <= from && from <= at && endAt - at <= stepMs + STEP_SLACK_MS,
   );
-  if (upset !== undefined) return { key, kind: "clock", at, upset };
+  if (disruption !== undefined) return { key, kind: "clock", at, disruption };
   if (shortenedTo === null) return undefined;
   // A replica or a snapshot may lack the last renewal.
-  const rollback = upsets.find(({ kind, from }) => (kind === "failover" || kind === "restart") && from <= key.readAt);
+  const rollback = disruptions.find(
+    ({ kind, from }) => (kind === "failover" || kind === "restart") && from <= key.readAt,
+  );
   if (rollback !== undefined)
-    return { key, kind: WIPES[rollback.kind] ?? "unknown", at, upset: rollback, isDoubtful: true };
+    return { key, kind: WIPES[rollback.kind] ?? "unknown", at, disruption: rollback, isDoubtful: true };
   // Some libraries release by shortening the TTL, so this cause is doubtful.
   return hold.kind === "hold" ? { key, kind: "shortened", at, isDoubtful: true } : { key, kind: "expired", at };
 }
@@ -117,17 +121,21 @@ function findEarlyExpiry(key: Departure, hold: HoldRecord, upsets: readonly Upse
 function findExpiry(key: Departure): Fate | undefined {
   const { at, endAt, datedAt, watchedUntil } = key;
   if (!Number.isFinite(endAt) || at < endAt - EARLY_MS - EARLY_SHARE * (endAt - datedAt)) return undefined;
-  const isSeen = at >= endAt - ROUNDING_MS && endAt - watchedUntil <= BLIND_MS_MAX;
+  const isSeen = at >= endAt - ROUNDING_MS && endAt - watchedUntil <= UNWATCHED_MS_MAX;
   return isSeen ? { key, kind: "expired", at: endAt } : { key, kind: "unknown", at: watchedUntil };
 }
 
 /** The fate of a key that disappeared before its expiry: released, unless a gap or an eviction may explain it. */
-function findDeletion(key: Departure, upsets: readonly Upset[]): Fate {
+function findDeletion(key: Departure, disruptions: readonly ServerDisruption[]): Fate {
   const { at, isReported, readAt } = key;
-  const gap = upsets.find((upset) => upset.kind === "gap" && !isReported && isBetweenReadings(key, upset));
+  const gap = disruptions.find(
+    (disruption) => disruption.kind === "gap" && !isReported && isBetweenReadings(key, disruption),
+  );
   if (gap !== undefined) return { key, kind: "unknown", at: Math.min(at, gap.from) };
-  const upset = upsets.findLast(
+  const disruption = disruptions.findLast(
     ({ kind, from, to }) => kind === "eviction" && from <= at && (isReported ? at : readAt) <= to,
   );
-  return upset === undefined ? { key, kind: "released", at } : { key, kind: "evicted", at, upset, isDoubtful: true };
+  return disruption === undefined
+    ? { key, kind: "released", at }
+    : { key, kind: "evicted", at, disruption, isDoubtful: true };
 }

@@ -5,25 +5,25 @@ import type { Confirmation, Reading } from "@/lib/contract";
 import { quorumOf, type Verdict } from "@/lib/engine/core";
 import type { ViewContext } from "../observe/context";
 import { earliestEnd, type NodeKeyState } from "../observe/mirror/key-state";
-import { isRemoved, type TakeAway } from "./operator-actions";
+import { isRemoved, type TokenRemoval } from "./operator-actions";
 import { type HoldState, NONE } from "./state";
-import type { Claim } from "./verdict/claims";
+import type { PlacementClaim } from "./verdict/claims";
 
 /** Covers round trips and clock differences between two readings of one expiry. */
 const EXPIRY_READING_ERROR_MS = 1000;
 
 /** The force-expires and revokes that removed a key of a unique token, newest first. */
-type Forced = readonly TakeAway[];
+type Forced = readonly TokenRemoval[];
 
 export function listForced(holds: readonly HoldState[]): Forced {
-  if (holds.every(({ takeAways }) => takeAways.length === 0)) return NONE;
+  if (holds.every(({ tokenRemovals }) => tokenRemovals.length === 0)) return NONE;
   return holds
-    .flatMap(({ takeAways }) => takeAways)
+    .flatMap(({ tokenRemovals }) => tokenRemovals)
     .filter(({ tokenExpiresAt, nodes }) => tokenExpiresAt !== undefined && nodes.some(isRemoved))
     .sort((a, b) => b.at - a.at);
 }
 
-export function findForceExpire(forced: Forced, fingerprint: string | null): TakeAway | undefined {
+export function findForceExpire(forced: Forced, fingerprint: string | null): TokenRemoval | undefined {
   return forced.find((token) => token.action === "force_expire" && token.fingerprint === fingerprint);
 }
 
@@ -46,7 +46,7 @@ export function hasReturned(
   if (token === undefined) return false;
   const own = holds.filter(({ record }) => record.fingerprint === fingerprint);
   // A value that belongs to a process or a thread comes back with its next ordinary hold.
-  const isReused = own.some(({ record, takeAways }) => record.end === "released" && takeAways.length === 0);
+  const isReused = own.some(({ record, tokenRemovals }) => record.end === "released" && tokenRemovals.length === 0);
   if (isReused || !own.some(({ namesHolder }) => namesHolder)) return false;
   return states.some(({ node, key, silent }) => {
     if (silent !== null || key?.fingerprint !== fingerprint || key.sentAt <= token.at) return false;
@@ -60,20 +60,22 @@ export function findForcedClaims(
   forced: Forced,
   states: readonly NodeKeyState[],
   context: ViewContext,
-): readonly Claim[] {
+): readonly PlacementClaim[] {
   if (forced.length === 0 || context.singleServer) return NONE;
   const tokens = forced.filter(({ action }) => action === "force_expire");
   const masters = states.filter(({ node }) => !context.notCounted?.(node));
-  return [...new Set(tokens.flatMap(({ fingerprint }) => fingerprint ?? []))].flatMap((fingerprint): Claim[] => {
-    const present = masters.filter(({ key }) => key?.fingerprint === fingerprint);
-    if (present.every(({ key }) => key?.recognition?.locksOn === "one_server")) return [];
-    const results = tokens.flatMap((token) => (token.fingerprint === fingerprint ? token.nodes : []));
-    const deleted = results.filter(isRemoved).map(({ node }) => node);
-    const count = masters.filter((state) => present.includes(state) || deleted.includes(state.node)).length;
-    if (count < 2) return [];
-    const kind = count >= quorumOf(states.length) ? "majority" : "several";
-    return [{ fingerprint, kind, at: Number.NEGATIVE_INFINITY }];
-  });
+  return [...new Set(tokens.flatMap(({ fingerprint }) => fingerprint ?? []))].flatMap(
+    (fingerprint): PlacementClaim[] => {
+      const present = masters.filter(({ key }) => key?.fingerprint === fingerprint);
+      if (present.every(({ key }) => key?.recognition?.locksOn === "one_server")) return [];
+      const results = tokens.flatMap((token) => (token.fingerprint === fingerprint ? token.nodes : []));
+      const deleted = results.filter(isRemoved).map(({ node }) => node);
+      const count = masters.filter((state) => present.includes(state) || deleted.includes(state.node)).length;
+      if (count < 2) return [];
+      const kind = count >= quorumOf(states.length) ? "majority" : "several";
+      return [{ fingerprint, kind, at: Number.NEGATIVE_INFINITY }];
+    },
+  );
 }
 
 interface CurrentLock {

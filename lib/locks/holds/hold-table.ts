@@ -6,11 +6,11 @@ import { type HoldState, isDispossessed, NONE } from "./state";
 
 /**
  * The size limits of the three tiers of past holds. All past holds of a name are in one tier: `#taken` if a hold was
- * lost or an operator removed its keys, else `#troubled` if one was not released, else `#released`. A full tier drops
+ * lost or an operator removed its keys, else `#unreleased` if one was not released, else `#released`. A full tier drops
  * its least recently changed name.
  */
 const RELEASED_MAX = 4000;
-const TROUBLED_MAX = 10_000;
+const UNRELEASED_TIER_MAX = 10_000;
 const TAKEN_MAX = 40_000;
 const TAKEN_FROM_CLIENTS_MAX = 1000;
 /**
@@ -18,13 +18,13 @@ const TAKEN_FROM_CLIENTS_MAX = 1000;
  * taken. For each of the latter, the hold that followed it is kept too.
  */
 const LATEST_MAX = 12;
-const UNRELEASED_MAX = 6;
+const UNRELEASED_PER_NAME_MAX = 6;
 const FORGOTTEN_HASHES = 2 ** 17;
 /** A dropped hold without a TTL is remembered for a week. */
 const FORGOTTEN_MS_MAX = 7 * 24 * 3_600_000;
 
 /** One hold in the table. The entry keeps its identity, while each `step` replaces the state in `hold`. */
-export interface Slot {
+export interface HoldEntry {
   hold: HoldState;
   /** The same hold as the trace of each node shows it. */
   traced?: Map<string, TracedHold>;
@@ -35,21 +35,21 @@ export interface Slot {
 /** The holds in memory: the current one of each listed lock, and the latest ones before. */
 export class HoldTable {
   /** The current hold of each listed lock, by name. The hold has already ended if only keys without a quorum remain. */
-  readonly current = new Map<string, Slot>();
+  readonly current = new Map<string, HoldEntry>();
   /**
    * The tiers: past holds by name, oldest first. They are separate so that a stream of ordinary locks does not evict
    * the holds that a series, a loss or an action refers to.
    */
-  readonly #released = new RecentMap<readonly Slot[]>(RELEASED_MAX, ({ length }) => length);
-  readonly #troubled = new RecentMap<readonly Slot[]>(
-    TROUBLED_MAX,
+  readonly #released = new RecentMap<readonly HoldEntry[]>(RELEASED_MAX, ({ length }) => length);
+  readonly #unreleased = new RecentMap<readonly HoldEntry[]>(
+    UNRELEASED_TIER_MAX,
     ({ length }) => length + 1,
-    (slots) => this.#forget(slots),
+    (entries) => this.#forget(entries),
   );
-  readonly #taken = new RecentMap<readonly Slot[]>(
+  readonly #taken = new RecentMap<readonly HoldEntry[]>(
     TAKEN_MAX,
     ({ length }) => length + 1,
-    (slots) => this.#forget(slots),
+    (entries) => this.#forget(entries),
   );
   readonly #takenFromClients = new RecentMap<true>(TAKEN_FROM_CLIENTS_MAX);
   readonly #onForget: (resource: string) => void;
@@ -66,8 +66,8 @@ export class HoldTable {
     return this.#forgottenUntil.size > 0 && (this.#forgottenUntil.get(hashName(resource)) ?? now) > now;
   }
 
-  #forget(slots: readonly Slot[]): void {
-    for (const { hold } of slots) {
+  #forget(entries: readonly HoldEntry[]): void {
+    for (const { hold } of entries) {
       const { resource, seenAt } = hold.record;
       if (hold.record.end === "lost") this.#onForget(resource);
       const until = Math.min(findValidUntil(hold.record), seenAt + FORGOTTEN_MS_MAX);
@@ -78,13 +78,13 @@ export class HoldTable {
   }
 
   /** Oldest first. */
-  list(resource: string): readonly Slot[] {
+  list(resource: string): readonly HoldEntry[] {
     const [past, current] = [this.listPast(resource), this.current.get(resource)];
     return current === undefined ? past : [...past, current];
   }
 
-  listPast(resource: string): readonly Slot[] {
-    return this.#taken.get(resource) ?? this.#troubled.get(resource) ?? this.#released.get(resource) ?? NONE;
+  listPast(resource: string): readonly HoldEntry[] {
+    return this.#taken.get(resource) ?? this.#unreleased.get(resource) ?? this.#released.get(resource) ?? NONE;
   }
 
   /** The names of which a hold was lost, or had its keys removed by an operator. */
@@ -97,10 +97,10 @@ export class HoldTable {
     for (const [resource] of this.#takenFromClients.entries()) yield resource;
   }
 
-  *listAll(): Iterable<Slot> {
+  *listAll(): Iterable<HoldEntry> {
     yield* this.current.values();
-    for (const tier of [this.#taken, this.#troubled, this.#released])
-      for (const [, slots] of tier.entries()) yield* slots;
+    for (const tier of [this.#taken, this.#unreleased, this.#released])
+      for (const [, entries] of tier.entries()) yield* entries;
   }
 
   /** The holds of confirmed locks that are in memory. */
@@ -109,31 +109,31 @@ export class HoldTable {
   }
 
   /** Makes a hold the current one of its lock. */
-  open(slot: Slot): void {
-    const { resource } = slot.hold.record;
+  open(entry: HoldEntry): void {
+    const { resource } = entry.hold.record;
     const past = this.listPast(resource);
-    this.current.set(resource, slot);
-    if (past.includes(slot))
-      this.refile(
+    this.current.set(resource, entry);
+    if (past.includes(entry))
+      this.updateTier(
         resource,
-        past.filter((each) => each !== slot),
+        past.filter((each) => each !== entry),
       );
   }
 
   /** Makes a hold a past one. */
-  close(slot: Slot): void {
-    const { resource } = slot.hold.record;
-    if (this.current.get(resource) === slot) this.current.delete(resource);
-    const past = [...this.listPast(resource), slot].sort((a, b) => a.hold.record.startedAt - b.hold.record.startedAt);
-    this.refile(resource, trim(past));
+  close(entry: HoldEntry): void {
+    const { resource } = entry.hold.record;
+    if (this.current.get(resource) === entry) this.current.delete(resource);
+    const past = [...this.listPast(resource), entry].sort((a, b) => a.hold.record.startedAt - b.hold.record.startedAt);
+    this.updateTier(resource, trim(past));
   }
 
   /** Moves a name to the tier that its holds call for. */
-  refile(resource: string, past: readonly Slot[] = this.listPast(resource)): void {
+  updateTier(resource: string, past: readonly HoldEntry[] = this.listPast(resource)): void {
     const current = this.current.get(resource);
-    const hasTaken = past.some(isTaken) || (current !== undefined && isTaken(current));
-    const own = hasTaken ? this.#taken : past.some(isUnreleased) ? this.#troubled : this.#released;
-    for (const tier of [this.#taken, this.#troubled, this.#released]) if (tier !== own) tier.delete(resource);
+    const hasTaken = past.some(hadKeysTaken) || (current !== undefined && hadKeysTaken(current));
+    const own = hasTaken ? this.#taken : past.some(isUnreleased) ? this.#unreleased : this.#released;
+    for (const tier of [this.#taken, this.#unreleased, this.#released]) if (tier !== own) tier.delete(resource);
     own.set(resource, past);
     if (hasTaken && this.list(resource).some(({ hold }) => hold.record.client))
       this.#takenFromClients.set(resource, true);
@@ -145,19 +145,21 @@ function hashName(resource: string): number {
 }
 
 /** Whether the hold lost its keys without a release or an expiry, or an operator force-expired or revoked its token. */
-function isTaken({ hold }: Slot): boolean {
-  return isDispossessed(hold.record) || hold.takeAways.length > 0;
+function hadKeysTaken({ hold }: HoldEntry): boolean {
+  return isDispossessed(hold.record) || hold.tokenRemovals.length > 0;
 }
 
-function isUnreleased({ hold }: Slot): boolean {
+function isUnreleased({ hold }: HoldEntry): boolean {
   return hold.record.end !== "released";
 }
 
-function trim(slots: readonly Slot[]): readonly Slot[] {
-  if (slots.length <= LATEST_MAX) return slots;
-  const kept = [isTaken, isUnreleased].flatMap((test) => slots.filter(test).slice(-UNRELEASED_MAX));
-  const next = kept.map((slot) => slots.slice(slots.indexOf(slot) + 1).find(({ hold }) => hold.record.kind === "hold"));
-  return slots.filter(
-    (slot, index) => index >= slots.length - LATEST_MAX || kept.includes(slot) || next.includes(slot),
+function trim(entries: readonly HoldEntry[]): readonly HoldEntry[] {
+  if (entries.length <= LATEST_MAX) return entries;
+  const kept = [hadKeysTaken, isUnreleased].flatMap((test) => entries.filter(test).slice(-UNRELEASED_PER_NAME_MAX));
+  const next = kept.map((entry) =>
+    entries.slice(entries.indexOf(entry) + 1).find(({ hold }) => hold.record.kind === "hold"),
+  );
+  return entries.filter(
+    (entry, index) => index >= entries.length - LATEST_MAX || kept.includes(entry) || next.includes(entry),
   );
 }

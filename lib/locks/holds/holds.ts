@@ -1,12 +1,12 @@
 import {
   type AuditEntry,
+  areRecordsOfSameHold,
   createHold,
   findExactTtl,
   type HoldRecord,
   type InferredHold,
   type IsRetired,
   isRerun,
-  isSameHold,
   PURPOSES,
   type Purpose,
   pushBounded,
@@ -17,16 +17,16 @@ import { RecentMap } from "../common/recent-map";
 import type { HoldReport } from "../observe/clients/directory";
 import { ABSENT_MS, type HolderFacts } from "../observe/clients/directory";
 import type { NodeKeyState } from "../observe/mirror/key-state";
-import type { Upset } from "../observe/servers/upset";
+import type { ServerDisruption } from "../observe/servers/server-disruption";
 import { FamilyRecords } from "../recognize/family-records";
 import type { LockRules } from "../recognize/rules";
 import { ValueScopes } from "../recognize/value-scope";
-import { begin, continues } from "./apply-readings";
+import { beginHold, continuesHold } from "./apply-readings";
 import { findAlarmingClose } from "./apply-traces";
 import { Baselines, type ResourceFacts } from "./baselines/baselines";
-import { HoldTable, type Slot } from "./hold-table";
+import { type HoldEntry, HoldTable } from "./hold-table";
 import { HoldLedger } from "./ledger";
-import type { Assessed, Observation, Reading, Sight, Waiter } from "./observation";
+import type { Assessed, NodeKeys, Observation, Reading, Waiter } from "./observation";
 import { readAction } from "./operator-actions";
 import { listOverlaps, mayOverlap } from "./overlaps";
 import { Series } from "./series";
@@ -87,10 +87,10 @@ export class Holds {
   readonly #actedOn = new RecentMap<true>(20_000);
   readonly #rules: LockRules | undefined;
   readonly #isRetired: IsRetired;
-  readonly #settling: { readonly slot: Slot; readonly at: number }[] = [];
-  #upsets: readonly Upset[] = [];
+  readonly #settling: { readonly entry: HoldEntry; readonly at: number }[] = [];
+  #disruptions: readonly ServerDisruption[] = [];
   /** Holds whose end the latest disruptions may explain. */
-  readonly #unexplained = new Set<Slot>();
+  readonly #unexplained = new Set<HoldEntry>();
   #isBehind = false;
   #news = createNews();
 
@@ -121,12 +121,12 @@ export class Holds {
     return this.table.current.get(resource)?.hold;
   }
 
-  noteTraced(slot: Slot, observation: TracedObservation, now: number): void {
-    this.#step(slot, observation, now);
+  noteTraced(entry: HoldEntry, observation: TracedObservation, now: number): void {
+    this.#step(entry, observation, now);
   }
 
   /** Adds a hold that only a trace has shown, and that began before the holder of an earlier one had finished. It is counted with the short holds. */
-  noteUnreadSuccessor(first: Slot, fingerprint: string | null, startedAt: number, endedAt: number): void {
+  noteUnreadSuccessor(first: HoldEntry, fingerprint: string | null, startedAt: number, endedAt: number): void {
     const { resource, pattern, purpose } = first.hold.record;
     const hold = createEstimatedState({ resource, endedAt, heldMs: endedAt - startedAt }, pattern, purpose);
     Object.assign(hold.record, { fingerprint, provenFrom: Math.ceil(startedAt), provenUntil: Math.floor(endedAt) });
@@ -201,22 +201,22 @@ export class Holds {
 
   /** Adds a reading of a listed lock. */
   observe(resource: string, seen: Reading): void {
-    const absence = { kind: "absence", sight: seen.sight, next: seen } as const;
+    const absence = { kind: "absence", nodeKeys: seen.nodeKeys, next: seen } as const;
     this.#stepPast(resource, absence, seen.at);
-    let slot = this.table.current.get(resource);
-    if (slot === undefined || !continues(slot.hold, seen, this.#upsets)) {
-      const before = (slot ?? this.table.listPast(resource).at(-1))?.hold;
-      if (slot !== undefined) this.#close(slot, absence, seen.at);
-      const overwrite = slot?.hold.record.overwrite ?? null;
-      slot = this.#findResumable(resource, seen) ?? this.#begin(resource, seen, before, overwrite);
-      this.table.open(slot);
+    let entry = this.table.current.get(resource);
+    if (entry === undefined || !continuesHold(entry.hold, seen, this.#disruptions)) {
+      const before = (entry ?? this.table.listPast(resource).at(-1))?.hold;
+      if (entry !== undefined) this.#close(entry, absence, seen.at);
+      const overwrite = entry?.hold.record.overwrite ?? null;
+      entry = this.#findResumable(resource, seen) ?? this.#begin(resource, seen, before, overwrite);
+      this.table.open(entry);
     }
-    const { renewalTimes, record } = slot.hold;
-    this.#step(slot, seen, seen.at);
+    const { renewalTimes, record } = entry.hold;
+    this.#step(entry, seen, seen.at);
     // Commands learn of a jump of the TTL only from the stored hold.
-    const { renewedAt } = slot.hold.record;
-    if (renewedAt !== record.renewedAt && renewedAt.at(-1)?.fromMs !== undefined) this.#offer(slot, seen.at);
-    this.baselines.intervals.noteRenewals(this.families.find(resource), renewalTimes, slot.hold.renewalTimes);
+    const { renewedAt } = entry.hold.record;
+    if (renewedAt !== record.renewedAt && renewedAt.at(-1)?.fromMs !== undefined) this.#offer(entry, seen.at);
+    this.baselines.intervals.noteRenewals(this.families.find(resource), renewalTimes, entry.hold.renewalTimes);
   }
 
   /**
@@ -224,21 +224,21 @@ export class Holds {
    *
    * @returns how the hold ended
    */
-  remove(resource: string, sight: Sight, isHidden: boolean): HoldRecord["end"] {
-    const slot = this.table.current.get(resource);
-    if (slot === undefined) return null;
-    this.#stepPast(resource, { kind: "absence", sight }, sight.at);
-    this.#close(slot, { kind: "absence", sight, isHidden }, sight.at);
-    return toRecord(slot.hold).end;
+  remove(resource: string, nodeKeys: NodeKeys, isHidden: boolean): HoldRecord["end"] {
+    const entry = this.table.current.get(resource);
+    if (entry === undefined) return null;
+    this.#stepPast(resource, { kind: "absence", nodeKeys }, nodeKeys.at);
+    this.#close(entry, { kind: "absence", nodeKeys, isHidden }, nodeKeys.at);
+    return toRecord(entry.hold).end;
   }
 
   /** Adds the lock's assessment to its current hold. Call it after `observe`. */
   noteAssessment(resource: string, assessed: Assessed): void {
-    const slot = this.table.current.get(resource);
-    if (slot !== undefined) this.#step(slot, assessed, assessed.at);
-    if (slot?.hold.record.kind === "hold" && slot.hold.record.rerunAfterMs === null && assessed.purpose === "job") {
-      const first = this.#findFirstRun(resource, slot.hold.record.startedAt, slot);
-      if (first !== undefined) this.#noteRerun(first, slot, assessed.at);
+    const entry = this.table.current.get(resource);
+    if (entry !== undefined) this.#step(entry, assessed, assessed.at);
+    if (entry?.hold.record.kind === "hold" && entry.hold.record.rerunAfterMs === null && assessed.purpose === "job") {
+      const first = this.#findFirstRun(resource, entry.hold.record.startedAt, entry);
+      if (first !== undefined) this.#noteRerun(first, entry, assessed.at);
     }
     this.baselines.expectations.noteOverdue(resource, assessed.isOverdue);
     if (assessed.isConfirmed && assessed.layoutPurpose !== "mutex")
@@ -262,9 +262,9 @@ export class Holds {
     const first = purpose === "job" ? this.#findFirstRun(hold.resource, hold.endedAt - (hold.heldMs ?? 0)) : undefined;
     if (first === undefined) this.ledger.offerInferred(hold, pattern, purpose, now);
     else {
-      const slot = { hold: createEstimatedState(hold, pattern, purpose) };
-      this.table.close(slot);
-      this.#noteRerun(first, slot, now);
+      const entry = { hold: createEstimatedState(hold, pattern, purpose) };
+      this.table.close(entry);
+      this.#noteRerun(first, entry, now);
     }
     if (hold.heldMs !== null && age !== null && !isRewrite)
       this.baselines.expectations.count(hold.resource, hold.heldMs, age);
@@ -283,18 +283,18 @@ export class Holds {
     if (end !== "released" || renewals > 0 || !isStartExact || hold.isCounted || hold.tracedEnd !== null) return;
     // A message that waited for the console does not date the release.
     if (hold.ending?.departures.some(({ stalledAt }) => stalledAt !== undefined)) return;
-    const slots = this.table.list(resource);
-    const slot = slots.find((each) => each.hold === hold);
-    if (slot !== undefined && !slots.some((each) => mayOverlap(each.hold, startedAt)))
-      this.#step(slot, { kind: "timing", startedAt, endedAt }, endedAt);
+    const entries = this.table.list(resource);
+    const entry = entries.find((each) => each.hold === hold);
+    if (entry !== undefined && !entries.some((each) => mayOverlap(each.hold, startedAt)))
+      this.#step(entry, { kind: "timing", startedAt, endedAt }, endedAt);
   }
 
   /** Adds a sample of those who wait for a confirmed lock. @param forMs the time that the sample stands for */
   noteWaiting(resource: string, waiters: readonly Waiter[], now: number, forMs: number): void {
     const count = waiters.reduce((sum, waiter) => sum + waiter.count, 0);
     this.ledger.noteWaiting(this.families.assign(resource, now), count * forMs);
-    const slot = this.table.current.get(resource);
-    if (slot !== undefined) this.#step(slot, { kind: "waiters", at: now, waiters }, now);
+    const entry = this.table.current.get(resource);
+    if (entry !== undefined) this.#step(entry, { kind: "waiters", at: now, waiters }, now);
   }
 
   /**
@@ -303,40 +303,40 @@ export class Holds {
    * @param epochOffsetMs see `ViewContext`
    * @param isStored it was done before the start, so the stored hold has it
    */
-  noteAction(entry: AuditEntry, epochOffsetMs: number, isStored = false): void {
-    const done = readAction(entry, epochOffsetMs);
-    const slots = this.table.list(entry.target);
+  noteAction(auditEntry: AuditEntry, epochOffsetMs: number, isStored = false): void {
+    const done = readAction(auditEntry, epochOffsetMs);
+    const entries = this.table.list(auditEntry.target);
     if (done === null) return;
-    const { fingerprint, action, takeAway } = done;
-    const own = slots.filter(({ hold }) => hold.record.fingerprint === fingerprint);
-    if (own.some(({ hold }) => hold.takeAways.some(({ id }) => id === entry.id))) return;
+    const { fingerprint, action, tokenRemoval } = done;
+    const own = entries.filter(({ hold }) => hold.record.fingerprint === fingerprint);
+    if (own.some(({ hold }) => hold.tokenRemovals.some(({ id }) => id === auditEntry.id))) return;
     // The action of another process arrives late, possibly after the next holder, who may use the same value.
-    let slot = own.findLast(({ hold }) => hold.record.startedAt < action.at);
-    if (slot === undefined) {
-      const record: HoldRecord = { ...createHold(entry.target, fingerprint, action.at), kind: "unseen" };
-      slot = { hold: { ...createState(record), isObserved: false } };
-      this.table.close(slot);
+    let entry = own.findLast(({ hold }) => hold.record.startedAt < action.at);
+    if (entry === undefined) {
+      const record: HoldRecord = { ...createHold(auditEntry.target, fingerprint, action.at), kind: "unseen" };
+      entry = { hold: { ...createState(record), isObserved: false } };
+      this.table.close(entry);
     }
-    this.#step(slot, { kind: "action", action: isStored ? null : action, takeAway }, action.at);
-    this.table.refile(entry.target);
-    this.#actedOn.set(entry.target, true);
+    this.#step(entry, { kind: "action", action: isStored ? null : action, tokenRemoval }, action.at);
+    this.table.updateTier(auditEntry.target);
+    this.#actedOn.set(auditEntry.target, true);
   }
 
   /** Adds what a client reports of a hold. Most reports repeat what is known. */
   noteReport(resource: string, fingerprint: string, report: HoldReport, now: number): void {
-    const slot = this.table
+    const entry = this.table
       .list(resource)
       .findLast(({ hold: { record } }) => record.kind === "hold" && record.fingerprint === fingerprint);
-    if (slot === undefined) return;
-    const { record, finishedAt } = slot.hold;
+    if (entry === undefined) return;
+    const { record, finishedAt } = entry.hold;
     const isRepeated =
       record.releasedAt === null
         ? report.kind === "claim" &&
-          isLasting(slot.hold) &&
+          isLasting(entry.hold) &&
           record.provenFrom !== null &&
           this.table.listPast(resource).length === 0
         : report.kind === "claim" || report.at < (finishedAt ?? record.releasedAt) + TIMING_ERROR_MS;
-    if (!isRepeated) this.#step(slot, report, now);
+    if (!isRepeated) this.#step(entry, report, now);
   }
 
   /**
@@ -347,10 +347,10 @@ export class Holds {
   noteUnseenLoss(resource: string, fingerprint: string, report: HoldReport, event: string, now: number): void {
     const others = this.list(resource, true);
     if (others.length === 0 || others.some((each) => each.fingerprint === fingerprint)) return;
-    const slot = { hold: createUnseenLoss(resource, fingerprint, report, event) };
-    const { record } = slot.hold;
-    this.table.close(slot);
-    this.#offer(slot, now);
+    const entry = { hold: createUnseenLoss(resource, fingerprint, report, event) };
+    const { record } = entry.hold;
+    this.table.close(entry);
+    this.#offer(entry, now);
     this.#news.lost.push(record);
     this.#news.revised.add(resource);
     this.#news.overlapping.add(resource);
@@ -361,23 +361,23 @@ export class Holds {
    *
    * @param revisedFrom the holds that have ended since then, and those that lack keys, are explained again
    */
-  noteUpsets(upsets: readonly Upset[], revisedFrom: number, now: number): void {
-    this.#upsets = upsets;
+  noteDisruptions(disruptions: readonly ServerDisruption[], revisedFrom: number, now: number): void {
+    this.#disruptions = disruptions;
     if (revisedFrom > now) return;
-    for (const slot of this.table.listAll()) {
-      const { ending, departures } = slot.hold;
-      if (ending ? ending.noticedAt >= revisedFrom : departures.length > 0) this.#unexplained.add(slot);
+    for (const entry of this.table.listAll()) {
+      const { ending, departures } = entry.hold;
+      if (ending ? ending.noticedAt >= revisedFrom : departures.length > 0) this.#unexplained.add(entry);
     }
     this.#explain(now, SETTLED_AT_ONCE);
   }
 
   #explain(now: number, max: number): void {
     let left = max;
-    for (const slot of this.#unexplained) {
+    for (const entry of this.#unexplained) {
       if (left === 0) return;
       left -= 1;
-      this.#unexplained.delete(slot);
-      this.#step(slot, { kind: "upsets", at: now }, now);
+      this.#unexplained.delete(entry);
+      this.#step(entry, { kind: "disruptions", at: now }, now);
     }
   }
 
@@ -405,16 +405,16 @@ export class Holds {
         current.hold = { ...current.hold, isObserved: false, isCounted: true };
         this.table.current.delete(resource);
         due.push(resource);
-      } else if (this.list(resource).some((hold) => isSameHold(hold, stored))) continue;
-      const slot = { hold: restoreState(stored) };
-      this.table.close(slot);
-      this.ledger.noteStored(slot);
-      if (stored.end === "lost" && findLostHold([slot.hold], now)) due.push(resource);
+      } else if (this.list(resource).some((hold) => areRecordsOfSameHold(hold, stored))) continue;
+      const entry = { hold: restoreState(stored) };
+      this.table.close(entry);
+      this.ledger.noteStored(entry);
+      if (stored.end === "lost" && findLostHold([entry.hold], now)) due.push(resource);
       if (stored.isCrash) this.series.noteCrash(stored, now);
       if (stored.rerunAfterMs !== null) this.series.noteRerun(stored, findExactTtl(stored), now);
       if (stored.isEstimated) continue;
       this.baselines.intervals.learn(this.families.note(resource), stored);
-      this.vacancies.noteEnd(slot, this.#rules?.match(resource) ?? null);
+      this.vacancies.noteEnd(entry, this.#rules?.match(resource) ?? null);
       if (stored.end === null || stored.purpose === "shared") continue;
       this.baselines.noteStart(resource, recallTtl(stored));
       this.baselines.noteTtlAtEnd(stored);
@@ -442,21 +442,21 @@ export class Holds {
     if (this.#unexplained.size > 0) return;
     const waiting = this.#settling.findIndex(({ at }, index) => index === max || (at > now && !isLast));
     this.#isBehind = waiting === max;
-    for (const { slot } of this.#settling.splice(0, waiting === -1 ? this.#settling.length : waiting)) {
-      const { hold } = slot;
+    for (const { entry } of this.#settling.splice(0, waiting === -1 ? this.#settling.length : waiting)) {
+      const { hold } = entry;
       if (!isLasting(hold)) {
         if (!isLast && now - hold.record.seenAt < SETTLE_MS) continue;
-        this.#step(slot, { kind: "settled", at: now, holder: hold.findHolder?.() ?? null }, now);
+        this.#step(entry, { kind: "settled", at: now, holder: hold.findHolder?.() ?? null }, now);
       }
-      this.#offer(slot, now);
+      this.#offer(entry, now);
       this.#noteOverlapping(hold.record);
     }
   }
 
-  #step(slot: Slot, observation: Observation, now: number): void {
-    const { hold, events } = step(slot.hold, observation, this.#upsets);
-    slot.hold = hold;
-    for (const event of events) this.#handle(event, slot, now);
+  #step(entry: HoldEntry, observation: Observation, now: number): void {
+    const { hold, events } = step(entry.hold, observation, this.#disruptions);
+    entry.hold = hold;
+    for (const event of events) this.#handle(event, entry, now);
     this.#noteOverlapping(hold.record);
   }
 
@@ -465,8 +465,8 @@ export class Holds {
       this.#news.overlapping.add(resource);
   }
 
-  #handle(event: HoldEvent, slot: Slot, now: number): void {
-    const { record, isConfirmed, isCounted, isNotable } = slot.hold;
+  #handle(event: HoldEvent, entry: HoldEntry, now: number): void {
+    const { record, isConfirmed, isCounted, isNotable } = entry.hold;
     const { resource } = record;
     switch (event.kind) {
       case "confirmed":
@@ -476,9 +476,9 @@ export class Holds {
           this.ledger.countStart(this.families.find(resource), record.startedAt);
         if (event.kind === "left") {
           this.baselines.expectations.noteOverdue(resource, false);
-          this.vacancies.noteEnd(slot, this.#rules?.match(resource) ?? null);
+          this.vacancies.noteEnd(entry, this.#rules?.match(resource) ?? null);
         }
-        pushBounded(this.#settling, { slot, at: now + SETTLE_MS }, SETTLING_MAX, "settling_holds");
+        pushBounded(this.#settling, { entry, at: now + SETTLE_MS }, SETTLING_MAX, "settling_holds");
         break;
       case "lost":
       case "claimed":
@@ -486,9 +486,9 @@ export class Holds {
         this.#news.revised.add(resource);
         break;
       case "released_late":
-        this.series.noteLateRelease(resource, slot.hold.isReleasedAfterLastTtl);
-        if (isCounted && isConfirmed) this.#addToSeries(slot, now);
-        this.#revise(slot, now);
+        this.series.noteLateRelease(resource, entry.hold.isReleasedAfterLastTtl);
+        if (isCounted && isConfirmed) this.#addToSeries(entry, now);
+        this.#revise(entry, now);
         this.#noteOutlasted(resource, now);
         break;
       case "start_proven":
@@ -496,21 +496,21 @@ export class Holds {
           this.#noteOutlasted(resource, now);
         break;
       case "revised":
-        this.#revise(slot, now);
+        this.#revise(entry, now);
         break;
       case "outlasted_connection":
         this.familyRecords.openHabits(record).noteOutlasted(record.firstSeenAt, findAlarmingClose(record) ?? now);
         break;
       case "crash":
-        this.series.noteCrash(this.#assignPattern(slot, now), now);
+        this.series.noteCrash(this.#assignPattern(entry, now), now);
         break;
       case "counted":
         if (!isCountable(record.purpose, record.end === "released" ? record.seenAt - record.startedAt : null)) break;
         this.baselines.noteTtlAtEnd(record);
-        if (slot.hold.valueSince === null) this.baselines.expectations.learn(record, isConfirmed);
+        if (entry.hold.valueSince === null) this.baselines.expectations.learn(record, isConfirmed);
         if (!isConfirmed) break;
-        this.#addToSeries(slot, now);
-        this.ledger.count(slot);
+        this.#addToSeries(entry, now);
+        this.ledger.count(entry);
         break;
       case "condition_ended":
         this.ledger.endCondition(record, event, isNotable);
@@ -525,56 +525,61 @@ export class Holds {
    * quorum may still renew or release its other keys.
    */
   #stepPast(resource: string, observation: Observation, now: number): void {
-    for (const slot of this.table.listPast(resource))
-      if (mayOverlap(slot.hold, now)) this.#step(slot, observation, now);
+    for (const entry of this.table.listPast(resource))
+      if (mayOverlap(entry.hold, now)) this.#step(entry, observation, now);
   }
 
-  #close(slot: Slot, observation: Observation, now: number): void {
-    this.#step(slot, observation, now);
-    this.table.close(slot);
+  #close(entry: HoldEntry, observation: Observation, now: number): void {
+    this.#step(entry, observation, now);
+    this.table.close(entry);
   }
 
-  #begin(resource: string, seen: Reading, before: HoldState | undefined, overwrite: HoldRecord["overwrite"]): Slot {
+  #begin(
+    resource: string,
+    seen: Reading,
+    before: HoldState | undefined,
+    overwrite: HoldRecord["overwrite"],
+  ): HoldEntry {
     this.families.note(resource);
     this.baselines.noteStart(resource, seen.ttl);
-    return { hold: begin(resource, seen, before, overwrite) };
+    return { hold: beginHold(resource, seen, before, overwrite) };
   }
 
   /** The hold from before an outage or a restart of the console, if the lock still has its token. */
-  #findResumable(resource: string, seen: Reading): Slot | undefined {
-    const slot = this.table
+  #findResumable(resource: string, seen: Reading): HoldEntry | undefined {
+    const entry = this.table
       .listPast(resource)
       .findLast(({ hold: { record } }) => record.kind === "hold" || record.fingerprint === seen.fingerprint);
-    return slot?.hold.isObserved === false && continues(slot.hold, seen, this.#upsets) ? slot : undefined;
+    return entry?.hold.isObserved === false && continuesHold(entry.hold, seen, this.#disruptions) ? entry : undefined;
   }
 
   /** Offers a changed hold for storage. If it has ended, also updates its tier and asks for a new assessment. */
-  #revise(slot: Slot, now: number): void {
-    const { resource, end } = slot.hold.record;
-    this.#offer(slot, now);
+  #revise(entry: HoldEntry, now: number): void {
+    const { resource, end } = entry.hold.record;
+    this.#offer(entry, now);
     if (end === null) return;
-    this.table.refile(resource);
+    this.table.updateTier(resource);
     this.#news.revised.add(resource);
   }
 
-  #addToSeries(slot: Slot, now: number): void {
-    const record = this.#assignPattern(slot, now);
+  #addToSeries(entry: HoldEntry, now: number): void {
+    const record = this.#assignPattern(entry, now);
     if (this.series.noteEnd(record, this.list(record.resource), now))
-      this.#step(slot, { kind: "family", fields: { isInExpiringPattern: true } }, now);
+      this.#step(entry, { kind: "family", fields: { isInExpiringPattern: true } }, now);
   }
 
   /** The latest hold of a job, if a hold that starts at this time runs that job again. @param second that hold, if it is recorded */
-  #findFirstRun(resource: string, startedAt: number, second?: Slot): Slot | undefined {
-    const last = this.table.list(resource).findLast((slot) => slot !== second && slot.hold.record.kind === "hold");
+  #findFirstRun(resource: string, startedAt: number, second?: HoldEntry): HoldEntry | undefined {
+    const last = this.table.list(resource).findLast((entry) => entry !== second && entry.hold.record.kind === "hold");
     return last?.hold.isConfirmed && isRerun(last.hold.record, startedAt) ? last : undefined;
   }
 
-  #noteRerun(first: Slot, second: Slot, now: number): void {
+  #noteRerun(first: HoldEntry, second: HoldEntry, now: number): void {
     const { seenAt } = first.hold.record;
     this.#step(second, { kind: "family", fields: { rerunAfterMs: second.hold.record.startedAt - seenAt } }, now);
     this.series.noteRerun(this.#assignPattern(second, now), findExactTtl(first.hold.record), now);
     this.#assignPattern(first, now);
-    for (const slot of [first, second]) this.ledger.offer(slot, true, now);
+    for (const entry of [first, second]) this.ledger.offer(entry, true, now);
   }
 
   /** Tells `series` of the latest overlap, if any, in which a holder worked on after its lock had expired. */
@@ -588,22 +593,22 @@ export class Holds {
       this.series.noteOverlap(overlap.first, this.list(resource), now, overlap.activeAt !== null);
   }
 
-  #assignPattern(slot: Slot, now: number): HoldRecord {
-    const pattern = this.families.assign(slot.hold.record.resource, now);
-    if (pattern !== slot.hold.record.pattern) this.#step(slot, { kind: "family", fields: { pattern } }, now);
-    return toRecord(slot.hold);
+  #assignPattern(entry: HoldEntry, now: number): HoldRecord {
+    const pattern = this.families.assign(entry.hold.record.resource, now);
+    if (pattern !== entry.hold.record.pattern) this.#step(entry, { kind: "family", fields: { pattern } }, now);
+    return toRecord(entry.hold);
   }
 
   /** Offers a hold of a confirmed lock to the ledger for storage. */
-  #offer(slot: Slot, now: number): void {
-    const { record, isConfirmed, isNotable } = slot.hold;
+  #offer(entry: HoldEntry, now: number): void {
+    const { record, isConfirmed, isNotable } = entry.hold;
     if (!isConfirmed || (record.kind !== "hold" && record.actions.length === 0)) return;
-    if (record.pattern === "") this.#assignPattern(slot, now);
+    if (record.pattern === "") this.#assignPattern(entry, now);
     const isRemarkable =
       record.actions.length > 0 ||
       record.end === "lost" ||
       (record.holderLostAt ?? record.releasedAt ?? record.rerunAfterMs) !== null;
-    this.ledger.offer(slot, isNotable || isRemarkable, now);
+    this.ledger.offer(entry, isNotable || isRemarkable, now);
   }
 }
 

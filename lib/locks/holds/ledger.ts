@@ -10,7 +10,7 @@ import {
   shiftHold,
 } from "@/lib/contract";
 import { HoldBudget, type HoldClass } from "./budget";
-import type { Slot } from "./hold-table";
+import type { HoldEntry } from "./hold-table";
 import { createEstimatedState, toRecord } from "./state";
 
 /** The size limit of each queue of statistics. A CLI command never calls `take`, so its queues are never emptied. */
@@ -29,42 +29,42 @@ type Condition = Hold["conditions"][number];
 export class HoldLedger {
   readonly #budget = new HoldBudget();
   /** The class in which each hold was last offered; `stored` or `notable stored` once it was admitted. */
-  readonly #offers = new WeakMap<Slot, HoldClass | "stored" | "notable stored">();
+  readonly #offers = new WeakMap<HoldEntry, HoldClass | "stored" | "notable stored">();
   /** Stored holds that last, with the time of their last write. */
-  readonly #lasting = new Map<Slot, number>();
-  readonly #changed = new Set<Slot>();
-  readonly #ended: Slot[] = [];
+  readonly #lasting = new Map<HoldEntry, number>();
+  readonly #changed = new Set<HoldEntry>();
+  readonly #ended: HoldEntry[] = [];
   readonly #inferred: { readonly hold: InferredHold; readonly pattern: string }[] = [];
   readonly #started: { readonly pattern: string; readonly at: number }[] = [];
   #waitedMs = new Map<string, number>();
   /** The conditions that `takePeriods` has returned while they were still open. */
-  readonly #told = new WeakSet<Condition>();
+  readonly #reportedOpen = new WeakSet<Condition>();
   #closed: (readonly [HoldRecord, Condition])[] = [];
 
   /**
    * Queues a hold for storage if it is stored already or the budget admits it. Call it when the hold has lasted for a
    * while, has ended or has changed.
    */
-  offer(slot: Slot, isNotable: boolean, now: number): void {
-    const hold = slot.hold.record;
-    const before = this.#offers.get(slot);
+  offer(entry: HoldEntry, isNotable: boolean, now: number): void {
+    const hold = entry.hold.record;
+    const before = this.#offers.get(entry);
     const kind = isNotable ? "notable" : hold.end === "expired" ? "expired" : "ordinary";
     if (before === kind) return;
     if (this.#changed.size >= CHANGED_MAX && !isNotable) return void countDrops("hold_records");
-    const isStored = this.#isStored(slot) || this.#budget.admit(hold.pattern, kind, now);
-    this.#offers.set(slot, isStored ? (isNotable || before === "notable stored" ? "notable stored" : "stored") : kind);
-    if (isStored && this.#changed.size < 2 * CHANGED_MAX) this.#changed.add(slot);
-    else if (isStored && !this.#changed.has(slot)) countDrops("hold_records");
+    const isStored = this.#isStored(entry) || this.#budget.admit(hold.pattern, kind, now);
+    this.#offers.set(entry, isStored ? (isNotable || before === "notable stored" ? "notable stored" : "stored") : kind);
+    if (isStored && this.#changed.size < 2 * CHANGED_MAX) this.#changed.add(entry);
+    else if (isStored && !this.#changed.has(entry)) countDrops("hold_records");
   }
 
   /** Marks a hold that was read from the database as stored. */
-  noteStored(slot: Slot): void {
-    this.#offers.set(slot, "stored");
+  noteStored(entry: HoldEntry): void {
+    this.#offers.set(entry, "stored");
   }
 
   /** Queues an ended hold for the statistics. */
-  count(slot: Slot): void {
-    pushBounded(this.#ended, slot, ENDED_MAX, "hold_statistics");
+  count(entry: HoldEntry): void {
+    pushBounded(this.#ended, entry, ENDED_MAX, "hold_statistics");
   }
 
   countStart(pattern: string, at: number): void {
@@ -95,7 +95,7 @@ export class HoldLedger {
     { open, until }: { readonly open: Condition; readonly until: number },
     isNotable: boolean,
   ): void {
-    if (this.#told.has(open) || (isNotable && this.#closed.length < PERIODS_MAX))
+    if (this.#reportedOpen.has(open) || (isNotable && this.#closed.length < PERIODS_MAX))
       this.#closed.push([hold, { ...open, until }]);
     else if (isNotable) countDrops("hold_records");
   }
@@ -107,19 +107,20 @@ export class HoldLedger {
    * @param isLast returns all ended holds at once, and every stored hold that still lasts
    */
   take(now: number, epochOffsetMs: number, isLast = false): HoldChanges {
-    for (const [slot, writtenAt] of this.#lasting) if (isLast || now - writtenAt >= REFRESH_MS) this.#changed.add(slot);
-    const stored = [...this.#changed].map((slot) => {
-      const hold = toRecord(slot.hold);
-      if (hold.end === null && (this.#lasting.has(slot) || this.#lasting.size < LASTING_MAX))
-        this.#lasting.set(slot, now);
-      else this.#lasting.delete(slot);
-      const isNotable = this.#offers.get(slot) === "notable stored";
+    for (const [entry, writtenAt] of this.#lasting)
+      if (isLast || now - writtenAt >= REFRESH_MS) this.#changed.add(entry);
+    const stored = [...this.#changed].map((entry) => {
+      const hold = toRecord(entry.hold);
+      if (hold.end === null && (this.#lasting.has(entry) || this.#lasting.size < LASTING_MAX))
+        this.#lasting.set(entry, now);
+      else this.#lasting.delete(entry);
+      const isNotable = this.#offers.get(entry) === "notable stored";
       return { hold: shiftHold(hold.end === null ? { ...hold, seenAt: now } : hold, epochOffsetMs), isNotable };
     });
-    const ended = this.#ended.splice(0, isLast ? ENDED_MAX : ENDED_AT_ONCE).map((slot) => ({
-      hold: shiftHold(toRecord(slot.hold), epochOffsetMs),
-      isStored: this.#isStored(slot),
-      areWaitersKnown: slot.hold.areWaitersKnown,
+    const ended = this.#ended.splice(0, isLast ? ENDED_MAX : ENDED_AT_ONCE).map((entry) => ({
+      hold: shiftHold(toRecord(entry.hold), epochOffsetMs),
+      isStored: this.#isStored(entry),
+      areWaitersKnown: entry.hold.areWaitersKnown,
     }));
     const waitedMs = this.#waitedMs;
     this.#changed.clear();
@@ -141,7 +142,7 @@ export class HoldLedger {
       const condition = hold.conditions.at(-1);
       return condition?.until === null ? [[hold, condition] as const] : [];
     });
-    for (const [, condition] of lasting) this.#told.add(condition);
+    for (const [, condition] of lasting) this.#reportedOpen.add(condition);
     return [...this.#closed.splice(0), ...lasting].map(([{ resource, fingerprint, client, sharers }, condition]) => ({
       // The fingerprint of a shared lock changes with each holder, which would split the period.
       ...{ ...condition, resource, fingerprint: sharers.length > 0 ? null : fingerprint, client },
@@ -150,7 +151,7 @@ export class HoldLedger {
     }));
   }
 
-  #isStored(slot: Slot): boolean {
-    return this.#offers.get(slot)?.endsWith("stored") === true;
+  #isStored(entry: HoldEntry): boolean {
+    return this.#offers.get(entry)?.endsWith("stored") === true;
   }
 }

@@ -8,7 +8,7 @@ interface Words {
   /** What happened to the key, as a phrase that follows the word "Key". */
   readonly fate: string;
   /** Advice on how to prevent this kind of loss. */
-  readonly cure: string;
+  readonly prevention: string;
 }
 
 const MOVE_TOGETHER = "Move all clients at once: locks in two places do not exclude each other.";
@@ -17,42 +17,47 @@ export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
   forced: {
     cause: (nodes) => `an operator removed the key on ${nodes}.`,
     fate: "removed by an operator",
-    cure: "Where a lock can be revoked, that lowers this risk: it blocks other clients until the lock expires, but does not stop the holder.",
+    prevention:
+      "Where a lock can be revoked, that lowers this risk: it blocks other clients until the lock expires, but does not stop the holder.",
   },
   restarted: {
     cause: (nodes) => `${nodes} restarted and lost the key.`,
     fate: "lost in a restart",
-    cure: "A node that restarts empty must not grant locks for the longest TTL: persist locks (appendonly yes and appendfsync always; apply them with CONFIG SET first, or the next restart loses the data), or turn on the restart guard in every application that takes them.",
+    prevention:
+      "A node that restarts empty must not grant locks for the longest TTL: persist locks (appendonly yes and appendfsync always; apply them with CONFIG SET first, or the next restart loses the data), or turn on the restart guard in every application that takes them.",
   },
   failover: {
     cause: (nodes) => `${nodes} had a failover before the key was replicated.`,
     fate: "lost in a failover",
-    cure: "Replication is asynchronous, so any failover can lose a lock. Lock on independent masters, or protect the resource with fencing tokens.",
+    prevention:
+      "Replication is asynchronous, so any failover can lose a lock. Lock on independent masters, or protect the resource with fencing tokens.",
   },
   flushed: {
     cause: (nodes) => `the database was flushed (FLUSHDB or FLUSHALL) on ${nodes}.`,
     fate: "lost in a flush",
-    cure: `Clearing a cache often flushes its whole database. Keep locks in another database or server, and deny FLUSHALL to applications (ACL: -flushall). ${MOVE_TOGETHER}`,
+    prevention: `Clearing a cache often flushes its whole database. Keep locks in another database or server, and deny FLUSHALL to applications (ACL: -flushall). ${MOVE_TOGETHER}`,
   },
   evicted: {
     cause: (nodes) => `the key went without a release while ${nodes} evicted keys at the memory limit.`,
     fate: "evicted",
-    cure: `Keep locks on a server with maxmemory-policy noeviction, apart from the cache. ${MOVE_TOGETHER}`,
+    prevention: `Keep locks on a server with maxmemory-policy noeviction, apart from the cache. ${MOVE_TOGETHER}`,
   },
   deleted: {
     cause: (nodes) => `the key was deleted on ${nodes} before its holder released it.`,
     fate: "deleted without a release",
-    cure: "Find who deletes it with a trace of the lock. If that is an earlier holder whose work outlasted the TTL, raise the TTL (for ShedLock, lockAtMostFor). A release must compare the token before it deletes.",
+    prevention:
+      "Find who deletes it with a trace of the lock. If that is an earlier holder whose work outlasted the TTL, raise the TTL (for ShedLock, lockAtMostFor). A release must compare the token before it deletes.",
   },
   clock: {
     cause: (nodes, early) => `the clock of ${nodes} jumped forward by ${early}, so keys expired early.`,
     fate: "expired early after a clock jump",
-    cure: "Configure NTP to slew node clocks instead of stepping them: Redis expires keys by the wall clock.",
+    prevention: "Configure NTP to slew node clocks instead of stepping them: Redis expires keys by the wall clock.",
   },
   shortened: {
     cause: (nodes, early) => `the TTL was shortened by ${early} on ${nodes}.`,
     fate: "expired with a shortened TTL",
-    cure: "Unless the holder shortened the TTL itself, find the client that sent PEXPIRE with a trace of the lock.",
+    prevention:
+      "Unless the holder shortened the TTL itself, find the client that sent PEXPIRE with a trace of the lock.",
   },
 };
 

@@ -5,18 +5,18 @@ import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
 import type { HolderFacts, HoldReport } from "../observe/clients/directory";
 import { selectDeciding, type TracedChange, type ViewContext } from "../observe/context";
+import { isGap } from "../observe/event-loop-delay";
 import type { KeyChange } from "../observe/mirror/column";
 import type { KeyFate } from "../observe/mirror/continuity";
 import { earliestEnd, type KeyState, type NodeKeyState } from "../observe/mirror/key-state";
 import type { KeyWrite } from "../observe/mirror/key-write";
-import { isGap } from "../observe/own-delay";
 import type { ValueScope, ValueScopes } from "../recognize/value-scope";
 import type { TracedEnd } from "./holders/traced-hold";
-import type { Action, TakeAway } from "./operator-actions";
+import type { Action, TokenRemoval } from "./operator-actions";
 import { type ExpiryRead, expiryOf } from "./renewal-times";
 import { measureTtl, type TtlRange } from "./ttl";
 import { hasSameKeys, isExtended } from "./verdict/compare";
-import { type Judged, longestRemaining } from "./verdict/view";
+import { type JudgedLock, longestRemaining } from "./verdict/view";
 
 /** Two writes of a key within this time are taken for a release and an acquire, since no library renews that often. */
 const TWO_WRITES_MS = 300;
@@ -25,11 +25,11 @@ export type Observation =
   /** The lock has the hold's token, or no single one. */
   | Reading
   /** The lock has another token, has no key, or is hidden by a rule. */
-  | { readonly kind: "absence"; readonly sight: Sight; readonly isHidden?: boolean; readonly next?: Reading }
+  | { readonly kind: "absence"; readonly nodeKeys: NodeKeys; readonly isHidden?: boolean; readonly next?: Reading }
   | Assessed
   | { readonly kind: "waiters"; readonly at: number; readonly waiters: readonly Waiter[] }
   /** `action` is null for one that the stored hold has already. */
-  | { readonly kind: "action"; readonly action: Action | null; readonly takeAway: TakeAway | null }
+  | { readonly kind: "action"; readonly action: Action | null; readonly tokenRemoval: TokenRemoval | null }
   | HoldReport
   | { readonly kind: "connections"; readonly connections: HoldRecord["connections"] }
   /** `count` is that of the refusals since the last such observation. */
@@ -47,7 +47,7 @@ export type Observation =
   /** When the messages of its acquire and its release arrived. */
   | { readonly kind: "timing"; readonly startedAt: number; readonly endedAt: number }
   /** More is known about what happened to the servers. */
-  | { readonly kind: "upsets"; readonly at: number }
+  | { readonly kind: "disruptions"; readonly at: number }
   /** It ended long enough ago for the fate of its holder to be known. */
   | { readonly kind: "settled"; readonly at: number; readonly holder: HolderFacts | null }
   /** What only the comparison with other holds shows. */
@@ -61,7 +61,7 @@ export interface EndInTrace extends TracedEnd {
 }
 
 /** The keys of a resource at one time, with their reported changes, on the nodes that decide who holds the lock. */
-export interface Sight extends Pick<ViewContext, "readUntil" | "stall"> {
+export interface NodeKeys extends Pick<ViewContext, "readUntil" | "stall"> {
   readonly at: number;
   readonly states: readonly NodeKeyState[];
   readonly changes: readonly KeyChange[];
@@ -70,7 +70,7 @@ export interface Sight extends Pick<ViewContext, "readUntil" | "stall"> {
 /** What one reading of a listed lock showed. */
 export interface Reading {
   readonly kind: "reading";
-  readonly sight: Sight;
+  readonly nodeKeys: NodeKeys;
   readonly at: number;
   readonly verdict: VerdictKind;
   readonly fingerprint: string | null;
@@ -148,26 +148,26 @@ export function isHeld(verdict: VerdictKind): boolean {
   return verdict === "held" || verdict === "at_risk";
 }
 
-export function toSight(
+export function toNodeKeys(
   resource: string,
   states: readonly NodeKeyState[],
   context: ViewContext,
   changes: readonly KeyChange[],
-): Sight {
+): NodeKeys {
   const { now, stall } = context;
   const readUntil = context.readUntil && ((node: string) => context.readUntil?.(node, resource) ?? now);
   return { at: now, states: states.length === 1 ? states : selectDeciding(states, context), changes, readUntil, stall };
 }
 
 /** A judged lock, with its keys now and in the previous reading. */
-interface Read extends Judged {
+interface JudgedKeys extends JudgedLock {
   readonly resource: string;
   readonly states: readonly NodeKeyState[];
   readonly before: { readonly states: readonly NodeKeyState[]; readonly at: number } | undefined;
 }
 
 export function toReading(
-  { resource, states, before, verdict, recognition }: Read,
+  { resource, states, before, verdict, recognition }: JudgedKeys,
   context: ViewContext,
   isExpiryMoved: boolean,
   changes: readonly KeyChange[],
@@ -176,18 +176,18 @@ export function toReading(
 ): Reading {
   const { now } = context;
   const { fingerprint } = verdict;
-  const sight = toSight(resource, states, context, changes);
-  const keys = sight.states.map(({ key }) => key).filter((key): key is KeyState => key?.fingerprint === fingerprint);
+  const nodeKeys = toNodeKeys(resource, states, context, changes);
+  const keys = nodeKeys.states.map(({ key }) => key).filter((key): key is KeyState => key?.fingerprint === fingerprint);
   const ends = keys.map(earliestEnd).sort((a, b) => b - a);
   const endAt = ends[quorumOf(states.length) - 1] ?? ends[0] ?? now;
   const readAt = keys.length === 0 ? now : Math.max(...keys.map(({ receivedAt }) => receivedAt));
   const { type, valueKind, clientTag } = keys[0] ?? {};
   const hasKnownClient = Boolean(clientTag && context.clients?.findById(clientTag.clientId));
   const remainingMs = longestRemaining(states, now);
-  const writes = listWrites(sight, fingerprint);
+  const writes = listWrites(nodeKeys, fingerprint);
   return {
     kind: "reading",
-    sight,
+    nodeKeys,
     at: now,
     verdict: verdict.kind,
     fingerprint,
@@ -200,7 +200,7 @@ export function toReading(
     writtenAt: Math.min(now, readAt, ...writes.map(({ by }) => by)),
     writtenAfter: changes.length === 0 ? Number.NEGATIVE_INFINITY : Math.min(...changes.map(findEarliestWrite)),
     isRenewed: isExpiryMoved && !traced?.isByOthers && isExtended(before?.states ?? [], states, fingerprint),
-    expiry: expiryOf(states, fingerprint, sight.readUntil),
+    expiry: expiryOf(states, fingerprint, nodeKeys.readUntil),
     hasSilentNodes: states.some(({ silent }) => silent !== null),
     hasSameKeys: before !== undefined && hasSameKeys(before, { states, at: now }),
     isFound:
@@ -219,7 +219,7 @@ export function toReading(
 }
 
 /** The reported writes of this token. The other changes were those of earlier holders, and do not date this hold. */
-function listWrites({ states, changes }: Sight, fingerprint: string | null): KeyWrite[] {
+function listWrites({ states, changes }: NodeKeys, fingerprint: string | null): KeyWrite[] {
   const writes: KeyWrite[] = [];
   for (const { node, write } of changes) {
     const key = states.find((state) => state.node === node)?.key;

@@ -21,7 +21,7 @@ const detailsSchema = z
   .catch({ fingerprint: null, replacement: null, nodes: [] });
 
 /** A force-expire or a revoke of one token, with the ID of its audit entry and monotonic times. */
-export type TakeAway = z.infer<typeof detailsSchema> &
+export type TokenRemoval = z.infer<typeof detailsSchema> &
   Omit<Action, "nodes"> & { readonly id: string; readonly outcome: string };
 
 export type Action = Hold["actions"][number];
@@ -50,7 +50,7 @@ export function describeAction({ action, actor, reason }: Omit<Action, "at">, wh
 export function readAction(
   entry: AuditEntry,
   epochOffsetMs: number,
-): { readonly fingerprint: string | null; readonly action: Action; readonly takeAway: TakeAway | null } | null {
+): { readonly fingerprint: string | null; readonly action: Action; readonly tokenRemoval: TokenRemoval | null } | null {
   const { id, phase, outcome, actor, reason } = entry;
   const action = ACTIONS[entry.action];
   if (action === undefined || phase !== "outcome" || outcome === null) return null;
@@ -62,11 +62,11 @@ export function readAction(
   return {
     fingerprint: details.fingerprint,
     action: nodes.length > 0 ? { ...done, nodes } : done,
-    takeAway: action === "request_release" ? null : { ...details, ...done, id, outcome, tokenExpiresAt },
+    tokenRemoval: action === "request_release" ? null : { ...details, ...done, id, outcome, tokenExpiresAt },
   };
 }
 
-export function isRemoved({ result }: TakeAway["nodes"][number]): boolean {
+export function isRemoved({ result }: TokenRemoval["nodes"][number]): boolean {
   return result === "deleted" || result === "revoked";
 }
 
@@ -75,7 +75,7 @@ export function isRemoved({ result }: TakeAway["nodes"][number]): boolean {
  *
  * @param holds of the same lock, oldest first
  */
-export function listTakeAways(hold: HoldRecord, holds: readonly HoldRecord[]): readonly Action[] {
+export function listRemovalActions(hold: HoldRecord, holds: readonly HoldRecord[]): readonly Action[] {
   const actions = [...hold.actions];
   for (const later of holds.filter((each) => each !== hold && each.startedAt >= hold.startedAt)) {
     const isSameToken = later.fingerprint === hold.fingerprint;

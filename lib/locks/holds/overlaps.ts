@@ -8,11 +8,11 @@ import {
   TIMING_ERROR_MS,
   TRACED_ERROR_MS,
 } from "@/lib/contract";
-import { type Action, listTakeAways } from "./operator-actions";
+import { type Action, listRemovalActions } from "./operator-actions";
 import { type HoldState, isDispossessed, toRecord } from "./state";
 import { isUnseenLoss } from "./unseen-loss";
 import { findReturn } from "./validity";
-import type { Claim } from "./verdict/claims";
+import type { PlacementClaim } from "./verdict/claims";
 
 /** A holder that stops within this time of an operator's action did what its notice asked. */
 const NOTICE_MS = 2000;
@@ -90,7 +90,7 @@ export function listOverlaps(
         until: Math.min(findReliedUntil(hold), later.finishedAt ?? findReliedUntil(later)),
         longestMs: Math.min(findLatestEnd(hold), findLatestEnd(later)) - findEarliestStart(later, hold),
         activeAt: findActivity(hold, later.record),
-        actions: listTakeAways(first, records),
+        actions: listRemovalActions(first, records),
         followsLastTtl: hold.isReleasedAfterLastTtl,
       };
     });
@@ -131,7 +131,7 @@ export function findReportedOverlap(first: HoldRecord, second: HoldRecord): Over
  * The overlap of `holder`, which has a quorum, with a rival: a token that keeps being renewed on a minority. It is
  * never proven, since the keys cannot show whether those renewals succeed.
  */
-export function findRenewedOverlap(holder: HoldRecord | undefined, claims: readonly Claim[]): Overlap | null {
+export function findRenewedOverlap(holder: HoldRecord | undefined, claims: readonly PlacementClaim[]): Overlap | null {
   if (holder?.kind !== "hold" || holder.end !== null) return null;
   const { fingerprint, renewedBeside } =
     claims.find(
@@ -148,7 +148,7 @@ export function findRenewedOverlap(holder: HoldRecord | undefined, claims: reado
  */
 export function recallRenewedOverlap(
   hold: HoldState | undefined,
-  claims: readonly Claim[],
+  claims: readonly PlacementClaim[],
   now: number,
 ): Overlap | null {
   if (!hold?.watched?.hadRival || now - hold.watched.resumedAt > RECALLED_MS) return null;

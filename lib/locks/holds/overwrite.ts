@@ -17,7 +17,7 @@ export function judgeOverwrite(hold: HoldState, seen: Reading): HoldRecord["over
   if (!isLasting(hold) || hasExpired || seen.fate === "ended") return null;
   if (seen.fingerprint === record.fingerprint) return seen.fate === "rewritten" ? "rewritten" : null;
 
-  const [before, after] = [findKey(hold.keys, record.fingerprint), findKey(seen.sight.states, seen.fingerprint)];
+  const [before, after] = [findKey(hold.keys, record.fingerprint), findKey(seen.nodeKeys.states, seen.fingerprint)];
   const isHeldByClients = record.kind === "hold" && isHeld(seen.verdict) && !seen.isRevoked;
   if (!before || !after || !isHeldByClients || hold.releasesByTtl || hasOtherRandomId(before, after)) return null;
 
@@ -47,6 +47,6 @@ function isSharedCount({ recognition }: KeyState): boolean {
 }
 
 /** Whether each changed node reported a single write. That rules out a release and an acquire, which are two. */
-function isSingleWrite({ sight: { changes } }: Reading): boolean {
+function isSingleWrite({ nodeKeys: { changes } }: Reading): boolean {
   return changes.length > 0 && changes.every((change) => change.isSingleWrite);
 }

@@ -5,7 +5,7 @@ import { type HoldRecord, TIMING_ERROR_MS } from "@/lib/contract";
 import { quorumWaitMs } from "@/lib/engine/core";
 import type { HoldReport } from "../observe/clients/directory";
 import type { Reading } from "./observation";
-import type { Draft } from "./state";
+import type { HoldDraft } from "./state";
 
 const ALWAYS = Number.POSITIVE_INFINITY;
 /**
@@ -14,7 +14,7 @@ const ALWAYS = Number.POSITIVE_INFINITY;
 const NAMED_WITHIN_MS = 2000;
 
 /** Call it with each reading in which the hold has a quorum. */
-export function proveByReading(hold: Draft, seen: Reading): void {
+export function proveByReading(hold: HoldDraft, seen: Reading): void {
   const { record } = hold;
   hold.quorumAt ??= seen.at;
   // Of another library, only the keys are known. A key that a scan found may be a restored copy that nobody holds.
@@ -25,7 +25,7 @@ export function proveByReading(hold: Draft, seen: Reading): void {
 }
 
 /** Proves the start of a hold that was too short for a report: it had begun by the time of its release. */
-export function proveByRelease(hold: Draft, at: number): void {
+export function proveByRelease(hold: HoldDraft, at: number): void {
   const { record } = hold;
   // An attempt whose replies never came deletes its keys as well, when it gives up.
   const mayHaveFailed = Math.abs(record.seenAt - record.startedAt - findVoteWaitMs(record)) < TIMING_ERROR_MS / 2;
@@ -36,13 +36,13 @@ export function proveByRelease(hold: Draft, at: number): void {
  * Proves a hold's start from a renewal or a release, which only a holder sends. Some random tokens look like the
  * engine's but never get a client, and count as another library's.
  */
-function proveByUse(hold: Draft, at: number): void {
+function proveByUse(hold: HoldDraft, at: number): void {
   const { record, quorumAt } = hold;
   const isOtherLibrary = record.client === null && quorumAt !== null && at - quorumAt >= NAMED_WITHIN_MS;
   record.provenFrom ??= Math.ceil(isOtherLibrary ? quorumAt : Math.min(at, findGrantDeadline(hold)));
 }
 
-export function proveByReport(hold: Draft, { kind, at, receivedAt, startedAt, isExact }: HoldReport): void {
+export function proveByReport(hold: HoldDraft, { kind, at, receivedAt, startedAt, isExact }: HoldReport): void {
   const { record } = hold;
   // Earlier clients date a hold from before the votes on its acquire, and the release of a valid lock from after the votes on that.
   const errorMs = isExact ? 0 : findVoteWaitMs(record);
@@ -61,7 +61,7 @@ function proveStart(record: HoldRecord, at: number): void {
 }
 
 /** When the engine had either received the grant or given up. */
-function findGrantDeadline({ record, quorumAt }: Draft): number {
+function findGrantDeadline({ record, quorumAt }: HoldDraft): number {
   return (quorumAt ?? ALWAYS) + findVoteWaitMs(record);
 }
 

@@ -1,7 +1,7 @@
 // The part of `decideEnd` that rests on readings: what the fates of the keys on all nodes add up to.
 
 import { type HoldRecord, INCIDENT_CAUSES, type IncidentCause, type Loss, type LossCause } from "@/lib/contract";
-import type { Upset } from "../observe/servers/upset";
+import type { ServerDisruption } from "../observe/servers/server-disruption";
 import { type Fate, findFate } from "./fates";
 import type { Ending, HoldState } from "./state";
 
@@ -26,11 +26,11 @@ export type ReadEnd = Pick<HoldRecord, "end" | "lostBy" | "mayBeLostBy" | "loss"
 export function findReadEnd(
   { record, quorum, claims, releasesByTtl }: HoldState,
   ending: Ending,
-  upsets: readonly Upset[],
+  disruptions: readonly ServerDisruption[],
 ): ReadEnd {
   const { kept, silent, noticedAt, isRevoked } = ending;
   const fates = ending.departures
-    .map((key) => applyClaims(findFate(key, record, upsets), claims))
+    .map((key) => applyClaims(findFate(key, record, disruptions), claims))
     .sort((a, b) => a.at - b.at);
   // How many keys the hold could lose and still keep its quorum.
   const spare = Math.max(0, fates.length + kept.length + silent.length - quorum);
@@ -43,7 +43,10 @@ export function findReadEnd(
   const latest = fates.at(-1);
   // Its holder deleted its last key before a loss showed, as when the other nodes were still down.
   const isFinished =
-    kept.length === 0 && latest?.kind === "released" && latest.key.isReported && proven.every(({ upset }) => upset);
+    kept.length === 0 &&
+    latest?.kind === "released" &&
+    latest.key.isReported &&
+    proven.every(({ disruption }) => disruption);
   const isUnreleased = causes.length === fates.length || (kept.length + proven.length >= quorum && !isFinished);
   const toEnd = (end: ReadEnd["end"], at = noticedAt): ReadEnd => {
     const endedAt = Math.round(Math.max(record.startedAt, Math.min(at, noticedAt)));
@@ -83,8 +86,8 @@ export function findReadEnd(
  * report is enough after a server event other than an eviction; otherwise it takes two.
  */
 function applyClaims(fate: Fate, claims: number): Fate {
-  const { kind, upset, key } = fate;
-  if (claims < (upset?.event && kind !== "evicted" ? 1 : 2) || key.at >= key.endAt) return fate;
+  const { kind, disruption, key } = fate;
+  if (claims < (disruption?.event && kind !== "evicted" ? 1 : 2) || key.at >= key.endAt) return fate;
   return { ...fate, kind: kind === "released" || kind === "unknown" ? "deleted" : kind, isDoubtful: false };
 }
 
@@ -107,8 +110,8 @@ function toLoss(cause: IncidentCause, fates: readonly Fate[], { kept, silent }: 
   ];
   return {
     cause,
-    event: fates.findLast(({ kind }) => kind === cause)?.upset?.event ?? null,
+    event: fates.findLast(({ kind }) => kind === cause)?.disruption?.event ?? null,
     nodes: nodes.sort((a, b) => a.node.localeCompare(b.node)),
-    earlyMs: early === undefined ? null : Math.round(early.upset?.stepMs ?? early.key.endAt - early.at),
+    earlyMs: early === undefined ? null : Math.round(early.disruption?.stepMs ?? early.key.endAt - early.at),
   };
 }

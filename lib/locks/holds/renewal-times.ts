@@ -1,7 +1,7 @@
 import { findExactTtl, type HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { RecentMap } from "../common/recent-map";
-import { earliestEnd, JUMP_MS, latestEnd, type NodeKeyState } from "../observe/mirror/key-state";
+import { EXPIRY_CHANGE_MS_MIN, earliestEnd, latestEnd, type NodeKeyState } from "../observe/mirror/key-state";
 import { type Quantiles, Sample } from "./baselines/sample";
 
 /** Intervals between renewals that are kept per lock, and how many are needed to expect the next one. */
@@ -14,7 +14,7 @@ const PATTERN_LOCKS_MIN = 5;
 /** A renewal reaches one node after another, so all changes within this time are one renewal, milliseconds. */
 const SAME_RENEWAL_MS = 500;
 /** A TTL that is longer by this factor was set for other work, so the earlier renewal intervals do not apply to it. */
-const LONGER = 1.1;
+const LONGER_TTL_FACTOR = 1.1;
 /** A renewal is missed when it is late by this share of the interval or of the remaining time, and at least by this many milliseconds. */
 const LATE_SHARE = 0.5;
 const LATE_MS_MIN = 1000;
@@ -91,8 +91,8 @@ export function advanceRenewals(
   { at, isRenewed, expiry }: { readonly at: number; readonly isRenewed: boolean; readonly expiry: ExpiryRead | null },
 ): RenewalTimes | null {
   if (expiry === null) return null;
-  const isShortened = before !== null && expiry.latestEndAt < before.earliestEndAt - JUMP_MS;
-  const isLonger = before !== null && isRenewed && expiry.leftMs > LONGER * before.leftMs;
+  const isShortened = before !== null && expiry.latestEndAt < before.earliestEndAt - EXPIRY_CHANGE_MS_MIN;
+  const isLonger = before !== null && isRenewed && expiry.leftMs > LONGER_TTL_FACTOR * before.leftMs;
   if (before === null || isShortened || isLonger) {
     const { earliestEndAt, latestEndAt, leftMs, receivedAt, readUntil } = expiry;
     // Written out, since a spread takes ten times as long and this runs for every new lock.
@@ -117,7 +117,7 @@ export function resumeRenewals(hold: HoldRecord, expiry: ExpiryRead | null): Ren
 }
 
 /** When one hold was last renewed, how often until then, and when its next renewal counts as late. */
-export interface Rhythm {
+export interface RenewalTiming {
   readonly lastAt: number;
   /** Null until two renewals were timed. */
   readonly everyMs: number | null;
@@ -125,7 +125,7 @@ export interface Rhythm {
 }
 
 /** The timing of a recorded hold's renewals; null unless the time of one is known. */
-export function findRhythm(hold: HoldRecord): Rhythm | null {
+export function findRenewalTiming(hold: HoldRecord): RenewalTiming | null {
   const { renewals, renewedAt, expiresAt, ttlMs, firstSeenAt, seenAt } = hold;
   if (renewals === 0 || expiresAt === null || (renewedAt.length === 0 && findExactTtl(hold) === null)) return null;
   // A renewal while the hold was not observed shows only in its expiry, unless refused clients move that.
@@ -169,7 +169,7 @@ export class UsualIntervals {
   #usualOf(pattern: string | null, leftMs: number): Quantiles | null {
     const known = this.#patterns.get(pattern ?? "");
     if (known === undefined || known.everyMs.size < PATTERN_LOCKS_MIN) return null;
-    return leftMs > LONGER * known.leftMs.quantile(0.5) ? null : known.everyMs.quantiles();
+    return leftMs > LONGER_TTL_FACTOR * known.leftMs.quantile(0.5) ? null : known.everyMs.quantiles();
   }
 
   #note(pattern: string, everyMs: number, leftMs: number): void {

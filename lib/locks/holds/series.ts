@@ -105,11 +105,11 @@ export class Series {
     const { resource, pattern } = hold;
     // An expiry is how a queue recovers, so only its reruns count.
     if (hold.purpose === "job") return false;
-    if (isExpired(hold) || this.#byName.has(resource)) {
+    if (isUnexplainedExpiry(hold) || this.#byName.has(resource)) {
       const latest = ofName.filter(({ kind, end }) => kind === "hold" && end !== null).slice(-NAME_HOLDS);
-      const isSeries = isExpired(hold) && latest.filter(isUnintended).length >= SERIES_MIN;
+      const isSeries = isUnexplainedExpiry(hold) && latest.filter(isUnintended).length >= SERIES_MIN;
       if (isSeries && this.#byName.size < FLAGGED_MAX) this.#byName.set(resource, summarize(resource, latest, hold));
-      else if (!latest.some(isExpired)) this.#byName.delete(resource);
+      else if (!latest.some(isUnexplainedExpiry)) this.#byName.delete(resource);
       this.#update(resource, pattern, now);
     }
     return pattern !== OTHER_PATTERNS && this.#addToPattern(hold, now, isStored);
@@ -194,10 +194,12 @@ export class Series {
     const index = hold.releasedAt === null ? -1 : latest.findIndex(isSame);
     latest[index === -1 ? latest.length : index] = hold;
     if (latest.length > PATTERN_HOLDS) latest.shift();
-    if (isExpired(hold) && (isStored ? hold.isInExpiringPattern : isPatternExpiring(latest))) {
+    if (isUnexplainedExpiry(hold) && (isStored ? hold.isInExpiringPattern : isPatternExpiring(latest))) {
       known.expiries = summarize(pattern, latest, hold);
-      known.examples = [...new Set(latest.filter(isExpired).map(({ resource }) => resource))].slice(-EXAMPLES_MAX);
-    } else if (known.expiries !== null && !latest.some(isExpired)) {
+      known.examples = [...new Set(latest.filter(isUnexplainedExpiry).map(({ resource }) => resource))].slice(
+        -EXAMPLES_MAX,
+      );
+    } else if (known.expiries !== null && !latest.some(isUnexplainedExpiry)) {
       known.expiries = null;
       known.examples = [];
     } else return false;
@@ -232,7 +234,7 @@ export class Series {
 }
 
 /** Whether the hold expired, and no excuse, missing holder or operator's action explains that. */
-function isExpired({ end, isExcused, holderLostAt, actions }: HoldRecord): boolean {
+function isUnexplainedExpiry({ end, isExcused, holderLostAt, actions }: HoldRecord): boolean {
   return end === "expired" && !isExcused && holderLostAt === null && actions.length === 0;
 }
 
@@ -247,7 +249,7 @@ function isUnintended(hold: HoldRecord, index: number, holds: readonly HoldRecor
     before?.end === "expired" &&
     after !== undefined &&
     after.startedAt - (before.endedAt ?? 0) <= Math.min(SOON_MS_MAX, before.ttlMs ?? 0);
-  if (!isExpired(hold)) return false;
+  if (!isUnexplainedExpiry(hold)) return false;
   if (hold.renewals > 0 || hold.releasedAt !== null) return true;
   return isTakenSoon(holds[index - 1], hold) || isTakenSoon(hold, holds[index + 1]);
 }
@@ -257,13 +259,13 @@ function isUnintended(hold: HoldRecord, index: number, holds: readonly HoldRecor
  * are used once and left to expire are normal.
  */
 function isPatternExpiring(holds: readonly HoldRecord[]): boolean {
-  const expired = holds.filter(isExpired).length;
+  const expired = holds.filter(isUnexplainedExpiry).length;
   const released = holds.filter(({ end, releasedAt }) => end === "released" || releasedAt !== null).length;
   return expired >= Math.max(SERIES_MIN, EXPIRED_SHARE_MIN * holds.length) && released > holds.length / 2;
 }
 
 function summarize(name: string, holds: readonly HoldRecord[], { seenAt, client }: HoldRecord): Expiries {
-  const expired = holds.filter(isExpired);
+  const expired = holds.filter(isUnexplainedExpiry);
   const ttls = expired.flatMap((hold) => findExactTtl(hold) ?? []);
   // The median is used, since a single reading can be late.
   const ttlMs = ttls.sort((a, b) => a - b)[ttls.length >> 1] ?? null;

@@ -3,9 +3,9 @@ import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import type { NodeKeyState } from "../observe/mirror/key-state";
 import type { Departure } from "./departures";
 import type { EndInTrace, Reading } from "./observation";
-import type { TakeAway } from "./operator-actions";
+import type { TokenRemoval } from "./operator-actions";
 import type { RenewalTimes } from "./renewal-times";
-import type { Watched } from "./watched";
+import type { ResumedProblems } from "./watched";
 
 /** How many of its latest items each list in a hold keeps. */
 export const ENTRIES_MAX = 10;
@@ -25,7 +25,7 @@ export interface Ending {
  * The mutable form of `HoldState`, which `step` changes: a hold's record, and the state that only this process needs.
  * Times are monotonic milliseconds.
  */
-export interface Draft {
+export interface HoldDraft {
   record: HoldRecord;
   /** False if it was not seen to end, and nothing shows that it lasts, as during an outage or after a restart of the console. */
   isObserved: boolean;
@@ -62,7 +62,7 @@ export interface Draft {
   /** When its token was last written after its end. */
   rewrittenAt: number | null;
   /** The force-expires and revokes of its token. */
-  takeAways: readonly TakeAway[];
+  tokenRemovals: readonly TokenRemoval[];
   verdict: VerdictKind;
   quorum: number;
   /** The longest remaining TTL that was read; null if the key has no TTL. */
@@ -78,12 +78,12 @@ export interface Draft {
   isCounted: boolean;
   /** Its holder was a responsive client, so having no recorded waits means that no reporting client waited. */
   areWaitersKnown: boolean;
-  watched: Watched | null;
+  watched: ResumedProblems | null;
 }
 
-export type HoldState = Readonly<Draft>;
+export type HoldState = Readonly<HoldDraft>;
 
-export function createState(record: HoldRecord): Draft {
+export function createState(record: HoldRecord): HoldDraft {
   return {
     record,
     isObserved: true,
@@ -104,7 +104,7 @@ export function createState(record: HoldRecord): Draft {
     startedAfter: Number.NEGATIVE_INFINITY,
     lastedUntil: record.endedAt ?? Number.NEGATIVE_INFINITY,
     rewrittenAt: null,
-    takeAways: NONE,
+    tokenRemovals: NONE,
     verdict: record.verdicts.at(-1)?.verdict ?? record.firstVerdict,
     quorum: quorumOf(record.nodeCount),
     fullMs: record.ttlMs,
@@ -124,7 +124,7 @@ export function createEstimatedState(
   { resource, endedAt, heldMs, isRewrite }: InferredHold,
   pattern: string,
   purpose: Purpose,
-): Draft {
+): HoldDraft {
   const record = createHold(resource, null, Math.round(endedAt - (heldMs ?? 0)));
   record.pattern = pattern;
   record.purpose = purpose;

@@ -1,14 +1,14 @@
 // Each observation changes a recorded hold through this one function. A hold ends once: later observations may explain its end, but never reopen it.
 
 import type { Hold, HoldRecord } from "@/lib/contract";
-import type { Upset } from "../observe/servers/upset";
-import { applyAbsence, applyReading, applyUpsets, explainEnd } from "./apply-readings";
+import type { ServerDisruption } from "../observe/servers/server-disruption";
+import { applyAbsence, applyDisruptions, applyReading, explainEnd } from "./apply-readings";
 import { applyAssessment, applyClaim, applyLateRelease, applySettling, applyWaiters } from "./apply-reports";
 import { applyConnections, applyRefusals, applyTracedStart, findAlarmingClose } from "./apply-traces";
 import { copyState } from "./copy";
 import type { Observation } from "./observation";
 import { proveActivity, proveByReport } from "./proven-span";
-import { append, type Draft, type HoldState, isLasting } from "./state";
+import { append, type HoldDraft, type HoldState, isLasting } from "./state";
 
 export type HoldEvent =
   | { readonly kind: keyof typeof EVENTS }
@@ -20,10 +20,10 @@ export interface Step {
   readonly events: readonly HoldEvent[];
 }
 
-/** @param upsets what is known to have happened to the servers */
-export function step(before: HoldState, observation: Observation, upsets: readonly Upset[]): Step {
+/** @param disruptions what is known to have happened to the servers */
+export function step(before: HoldState, observation: Observation, disruptions: readonly ServerDisruption[]): Step {
   const hold = copyState(before);
-  apply(hold, observation, upsets);
+  apply(hold, observation, disruptions);
   const events: HoldEvent[] = [];
   for (const { event, hasHappened } of TESTS) if (hasHappened(before, hold)) events.push(event);
   const open = before.record.conditions.at(-1);
@@ -34,13 +34,13 @@ export function step(before: HoldState, observation: Observation, upsets: readon
   return { hold, events };
 }
 
-function apply(hold: Draft, observation: Observation, upsets: readonly Upset[]): void {
+function apply(hold: HoldDraft, observation: Observation, disruptions: readonly ServerDisruption[]): void {
   switch (observation.kind) {
     case "reading":
-      applyReading(hold, observation, upsets);
+      applyReading(hold, observation, disruptions);
       break;
     case "absence":
-      applyAbsence(hold, observation, upsets);
+      applyAbsence(hold, observation, disruptions);
       break;
     case "assessment":
       applyAssessment(hold, observation);
@@ -50,15 +50,15 @@ function apply(hold: Draft, observation: Observation, upsets: readonly Upset[]):
       break;
     case "action":
       if (observation.action) hold.record.actions = append(hold.record.actions, observation.action);
-      if (observation.takeAway) hold.takeAways = append(hold.takeAways, observation.takeAway);
-      explainEnd(hold, upsets);
+      if (observation.tokenRemoval) hold.tokenRemovals = append(hold.tokenRemovals, observation.tokenRemoval);
+      explainEnd(hold, disruptions);
       break;
     case "claim":
       // The same event may have taken the record that names the client.
       hold.record.client ??= observation.client;
       proveByReport(hold, observation);
       applyClaim(hold, observation.at);
-      explainEnd(hold, upsets);
+      explainEnd(hold, disruptions);
       break;
     case "late_release":
       proveByReport(hold, observation);
@@ -75,12 +75,12 @@ function apply(hold: Draft, observation: Observation, upsets: readonly Upset[]):
       break;
     case "traced_end":
       hold.tracedEnd = observation.end;
-      explainEnd(hold, upsets);
+      explainEnd(hold, disruptions);
       break;
     case "traced_release":
       hold.isReleasedAfterLastTtl = observation.followsLastTtl;
       // The shorter TTL may have been a cooldown, so such a release does not prove that the work lasted until then.
-      if (observation.followsLastTtl) explainEnd(hold, upsets);
+      if (observation.followsLastTtl) explainEnd(hold, disruptions);
       else if (observation.comparesToken) proveActivity(hold.record, observation.at);
       applyLateRelease(hold, { at: observation.at, latestAt: observation.at });
       break;
@@ -89,8 +89,8 @@ function apply(hold: Draft, observation: Observation, upsets: readonly Upset[]):
       hold.record.endedAt = Math.round(observation.endedAt);
       hold.record.seenAt = hold.record.endedAt;
       break;
-    case "upsets":
-      applyUpsets(hold, observation.at, upsets);
+    case "disruptions":
+      applyDisruptions(hold, observation.at, disruptions);
       break;
     case "settled":
       applySettling(hold, observation.holder, observation.at);

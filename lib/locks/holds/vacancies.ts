@@ -4,7 +4,7 @@ import { escapeGlob, type HoldRecord, type Rule } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { selectDeciding, toEpoch, type ViewContext } from "../observe/context";
 import type { NodeKeyState } from "../observe/mirror/key-state";
-import type { Slot } from "./hold-table";
+import type { HoldEntry } from "./hold-table";
 
 const LASTS_MS = 24 * 3_600_000;
 const VACANCIES_MAX = 1000;
@@ -21,15 +21,15 @@ export interface Vacancy {
 }
 
 export class Vacancies {
-  readonly #lastHolds = new Map<string, Slot>();
+  readonly #lastHolds = new Map<string, HoldEntry>();
 
   /** Call it when a hold has left the list or was restored, oldest first. */
-  noteEnd(slot: Slot, rule: Rule | null): void {
-    const { record, isConfirmed } = slot.hold;
+  noteEnd(entry: HoldEntry, rule: Rule | null): void {
+    const { record, isConfirmed } = entry.hold;
     if (record.kind !== "hold") return;
     this.#lastHolds.delete(record.resource);
     if (isConfirmed && expectsLeader(record, rule) && this.#lastHolds.size < VACANCIES_MAX)
-      this.#lastHolds.set(record.resource, slot);
+      this.#lastHolds.set(record.resource, entry);
   }
 
   list(now: number): Iterable<string> {

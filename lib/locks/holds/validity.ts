@@ -103,12 +103,16 @@ export function measureHolderValidityMs({
  *
  * @returns 0 if it never held or its time is over; infinite without an end; null when its past is not known
  */
-export function measurePromiseMs(holds: readonly HoldState[], fingerprint: string, now: number): number | null {
+export function measureBelievedValidityMs(
+  holds: readonly HoldState[],
+  fingerprint: string,
+  now: number,
+): number | null {
   const own = holds.filter(({ record }) => record.fingerprint === fingerprint);
   const held = own.findLast(({ record }) => record.kind === "hold" || record.kind === "marker")?.record;
   if (held !== undefined) return Math.max(0, (held.expiresAt ?? Number.POSITIVE_INFINITY) - now);
   const { kind, isStartExact, firstVerdict } = holds.at(-1)?.record ?? {};
   // A force-expired key that returns with its node looks like one that never had a quorum.
-  const wasForced = own.some(({ takeAways }) => takeAways.length > 0);
+  const wasForced = own.some(({ tokenRemovals }) => tokenRemovals.length > 0);
   return kind === "keys" && isStartExact && firstVerdict !== "possibly_held" && !wasForced ? 0 : null;
 }

@@ -10,7 +10,7 @@ export const WAIT_GAP_MS = 2500;
  * continue after the hold is resumed, but only if a new reading shows the same problem. Times are monotonic
  * milliseconds.
  */
-export interface Watched {
+export interface ResumedProblems {
   readonly resumedAt: number;
   readonly absence: { readonly status: ClientStatus; readonly since: number } | null;
   readonly waitingSince: number | null;
@@ -24,7 +24,7 @@ export interface Watched {
  *
  * @param hold the record before the hold is resumed
  */
-export function recallWatched(hold: HoldRecord, now: number): Watched | null {
+export function recallProblems(hold: HoldRecord, now: number): ResumedProblems | null {
   if (now - hold.seenAt > FRESH_MS) return null;
   const waits = hold.waits.filter(({ until }) => hold.seenAt - until <= WAIT_GAP_MS);
   const last = hold.conditions.at(-1);
@@ -40,7 +40,10 @@ export function recallWatched(hold: HoldRecord, now: number): Watched | null {
   };
 }
 
-function findAbsence({ conditions, seenAt }: HoldRecord, status: "disconnected" | "unresponsive"): Watched["absence"] {
+function findAbsence(
+  { conditions, seenAt }: HoldRecord,
+  status: "disconnected" | "unresponsive",
+): ResumedProblems["absence"] {
   let since: number | null = null;
   for (const { evidence, from, until } of conditions.toReversed()) {
     if (!evidence.includes(`holder_${status}`) || (until ?? seenAt) < (since ?? seenAt)) break;

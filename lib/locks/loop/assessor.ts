@@ -2,12 +2,12 @@ import { shareRuns } from "../common/shared-work";
 import { recordOverlaps } from "../diagnose/incidents/record-overlaps";
 import { Rotation } from "../diagnose/rows/rotation";
 import type { LockRow } from "../diagnose/rows/row";
-import { membershipOf } from "../observe/context";
+import { encodeNodeStates } from "../observe/context";
 import { TURN_MS } from "../observe/pace";
 import type { Parts } from "./wiring";
 
 /** This many locks are assessed at a time, in a few milliseconds. Requests are answered in between. */
-const SLICE = 100;
+const BATCH_SIZE = 100;
 /**
  * While the console is behind, locks on too few nodes are read again: at most this many in a turn, and each at most
  * once in `REREAD_EVERY_MS`.
@@ -73,14 +73,14 @@ export class Assessor {
     this.#addDue();
     for (;;) {
       // A flush is one event: its locks are judged when every flushed node has dropped them, not once for each node.
-      if (backlog.size > SLICE) await Promise.allSettled(mirror.columns.map(({ removal }) => removal));
-      const { changed, others } = backlog.take(SLICE);
+      if (backlog.size > BATCH_SIZE) await Promise.allSettled(mirror.columns.map(({ removal }) => removal));
+      const { changed, others } = backlog.take(BATCH_SIZE);
       await mirror.complete(changed, others);
       for (const resource of changed) backlog.drop(resource);
       publisher.publish([...changed, ...others]);
-      this.handleHoldNews();
+      this.handleHoldEvents();
       this.hasListed ||= store.rows.all.size > 0;
-      const isDone = changed.length + others.length < SLICE;
+      const isDone = changed.length + others.length < BATCH_SIZE;
       this.#busySince = isDone ? Number.POSITIVE_INFINITY : Math.min(this.#busySince, clock.now());
       if (isDone || clock.now() - startedAt >= TURN_MS || this.#parts.phase.current !== "open") return;
       await this.#parts.scheduler.pause("changes");
@@ -93,17 +93,17 @@ export class Assessor {
     const context = view.context();
     const nodes = mirror.columns.map(({ master }) => ({ node: master.id }));
     const problems = mirror.columns.map(({ isSilent, scan }) => isSilent && scan.problem);
-    const signature = `${membershipOf(nodes, context)} ${problems}`;
+    const signature = `${encodeNodeStates(nodes, context)} ${problems}`;
     if (signature !== this.#nodesSignature) backlog.addAll();
     this.#nodesSignature = signature;
-    this.handleHoldNews();
+    this.handleHoldEvents();
     for (const resource of publisher.takeFailed()) this.reassess(resource);
     for (const resource of mirror.expire(view.recentGap)) backlog.add(resource);
     for (const resource of store.takeDue(context.now)) backlog.add(resource);
   }
 
   /** Passes on what has happened to the holds: losses to their clients and to the server events, and overlaps to the incidents. */
-  handleHoldNews(): void {
+  handleHoldEvents(): void {
     const { options, store, mirror, serverEvents, poller, view, failures } = this.#parts;
     const { lost, forgotten, claimed, revised, overlapping } = store.holds.takeNews();
     for (const resource of forgotten) if (!store.rows.all.has(resource)) store.rows.remove(resource);
@@ -118,7 +118,7 @@ export class Assessor {
   /** Reads locks a second time where the nodes disagree. */
   async recheck(): Promise<void> {
     const { publisher, progress } = this.#parts;
-    await Promise.all([publisher.resolveDoubts(), progress.lagMs > 0 && this.#rereadMinorities()]);
+    await Promise.all([publisher.takeSecondReadings(), progress.lagMs > 0 && this.#rereadMinorities()]);
   }
 
   /**
@@ -170,7 +170,7 @@ export class Assessor {
       if (mirror.patterns.isMarkedAs("not_locks", row.resource)) hidden.push(row.resource);
     }
     // Streams do not wait for the next turn, so hidden locks leave the list at once, as far as that delays no request.
-    if (hidden.length > 0) failures.attempt("assessment", () => publisher.publish(hidden.slice(0, SLICE)));
+    if (hidden.length > 0) failures.attempt("assessment", () => publisher.publish(hidden.slice(0, BATCH_SIZE)));
     for (const resource of hidden) backlog.add(resource);
     for (const watch of mirror.watches) watch.rescan("the rules changed");
     backlog.addAll();

@@ -1,5 +1,5 @@
+import { waitAtMost } from "@/lib/engine/core";
 import type { SharedWork } from "../common/shared-work";
-import { waitAtMost } from "../common/timing";
 import type { ViewContext } from "../observe/context";
 import type { Freshness } from "../query/freshness";
 import type { Parts } from "./wiring";
@@ -66,14 +66,14 @@ export class CatchUp implements Freshness {
     const isRead = mirror.watches.every(({ followedUntil }) => followedUntil !== null && followedUntil >= since);
     await poller.nameNewClients();
     await this.assess();
-    return isRead && backlog.size === 0 && !publisher.hasDoubts;
+    return isRead && backlog.size === 0 && !publisher.needsSecondReading;
   }
 
   /** Assesses what has been read. */
   async assess(): Promise<void> {
     const { assessor, publisher, failures } = this.#parts;
     await assessor.assessBacklog();
-    await failures.settle("assessment", publisher.resolveDoubts());
+    await failures.settle("assessment", publisher.takeSecondReadings());
   }
 
   async #readAndAssess(): Promise<void> {

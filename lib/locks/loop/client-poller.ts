@@ -1,5 +1,5 @@
 import type { HoldRecord, ServerEvent } from "@/lib/contract";
-import { waitAtMost } from "../common/timing";
+import { waitAtMost } from "@/lib/engine/core";
 import type { QueueReader } from "../diagnose/waits/queues";
 import type { HoldState } from "../holds/state";
 import { listFormerHolders } from "../holds/validity";
@@ -40,13 +40,13 @@ export class ClientPoller {
     this.#polledAt = now;
     const polled = clients.poll().then(() => {
       this.#compareLists();
-      assessor.handleHoldNews();
+      assessor.handleHoldEvents();
       this.#updateWaits();
       store.sampleWaiters(view.context());
     });
     this.#poll = failures.settle("clients", polled);
     void failures.settle("clients", this.#pollQueues());
-    if (pace.isIdle || options.waitsForStatus) return;
+    if (pace.isIdle || options.isCliCommand) return;
     for (const resource of await store.accesses.poll(options.masters, now)) assessor.reassess(resource);
   }
 

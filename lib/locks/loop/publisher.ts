@@ -1,8 +1,7 @@
 import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/contract";
-import type { Clock } from "@/lib/engine/core";
+import { type Clock, sleep } from "@/lib/engine/core";
 import type { Failures } from "../common/failures";
 import { shareRuns } from "../common/shared-work";
-import { sleep } from "../common/timing";
 import type { LockStore } from "../diagnose/lock-store";
 import type { LockRow } from "../diagnose/rows/row";
 import type { ViewContext } from "../observe/context";
@@ -40,7 +39,7 @@ export class Publisher {
   readonly #setup: PublisherSetup;
   readonly #listeners = new Set<(difference: LockDifference) => void>();
   /** The findings that wait for a second reading, by resource. */
-  readonly #doubts = new Map<string, { readonly finding: string; readonly readings: number }>();
+  readonly #awaitingSecondReading = new Map<string, { readonly finding: string; readonly readings: number }>();
   /** The first change on each node that is not judged yet, with the latest write. */
   readonly #changes = new Map<string, KeyChange[]>();
   readonly #failed = new Set<string>();
@@ -56,8 +55,8 @@ export class Publisher {
   }
 
   /** Whether any lock waits for its second reading. */
-  get hasDoubts(): boolean {
-    return this.#doubts.size > 0;
+  get needsSecondReading(): boolean {
+    return this.#awaitingSecondReading.size > 0;
   }
 
   /** @returns unsubscribes */
@@ -85,7 +84,7 @@ export class Publisher {
   stop(): void {
     this.#isStopped = true;
     this.#listeners.clear();
-    this.#doubts.clear();
+    this.#awaitingSecondReading.clear();
   }
 
   /**
@@ -123,10 +122,13 @@ export class Publisher {
       if (judgement.kind === "changed") changed.push(resource);
       else if (judgement.kind === "removed") removed.push(resourceIdOf(resource));
       if (judgement.kind === "unconfirmed") {
-        this.#doubts.set(resource, { ...judgement, readings: (this.#doubts.get(resource)?.readings ?? 0) + 1 });
+        this.#awaitingSecondReading.set(resource, {
+          ...judgement,
+          readings: (this.#awaitingSecondReading.get(resource)?.readings ?? 0) + 1,
+        });
         return;
       }
-      this.#doubts.delete(resource);
+      this.#awaitingSecondReading.delete(resource);
       this.#changes.delete(resource);
     };
     for (const resource of resources) {
@@ -141,8 +143,8 @@ export class Publisher {
   }
 
   /** Rereads the locks that wait for a second reading, and publishes them. */
-  readonly resolveDoubts = shareRuns(async (): Promise<void> => {
-    const doubts = [...this.#doubts];
+  readonly takeSecondReadings = shareRuns(async (): Promise<void> => {
+    const doubts = [...this.#awaitingSecondReading];
     if (doubts.length > 0) await sleep(this.#setup.clock, SECOND_READING_MS);
     while (doubts.length > 0 && !this.#isStopped) {
       const slice = new Map(doubts.splice(0, READ_KEYS_MAX));

@@ -37,10 +37,10 @@ export class Reader {
     },
     keyRead: (resource, node, key, { sentAt, receivedAt }) => {
       const { shortHolds, cycles, failures } = this.#parts;
-      const sighting = { key, sentAt, receivedAt };
+      const reading = { key, sentAt, receivedAt };
       failures.attempt("estimates", () => {
-        shortHolds.noteReading(resource, node, sighting);
-        cycles.noteReading(resource, node, sighting);
+        shortHolds.noteReading(resource, node, reading);
+        cycles.noteReading(resource, node, reading);
       });
     },
     keySkipped: (key) => this.#parts.failures.attempt("clients", () => this.#parts.clients.records.noteKey(key)),
@@ -85,8 +85,8 @@ export class Reader {
     const now = options.clock.now();
     const { epochOffsetMs } = view;
     const revisedFrom = Math.min(...this.#servers.map((server) => server.observe(now, epochOffsetMs)));
-    const upsets = this.#servers.flatMap((server) => server.upsets);
-    store.holds.noteUpsets(upsets, revisedFrom, now);
+    const disruptions = this.#servers.flatMap((server) => server.disruptions);
+    store.holds.noteDisruptions(disruptions, revisedFrom, now);
   }
 
   stop(): void {

@@ -11,7 +11,7 @@ import {
 import type { LockRows } from "../diagnose/rows/lock-rows";
 import type { LockRow } from "../diagnose/rows/row";
 import { compareAges, selectFirst } from "../diagnose/rows/traits";
-import type { Traced } from "../diagnose/waits/traces";
+import type { TracedFinding } from "../diagnose/waits/traces";
 import { entriesByLock } from "../holds/operator-actions";
 import type { Parts } from "./wiring";
 
@@ -113,7 +113,7 @@ export class RecordExchange {
   }
 
   /** Adds a timed trace of this process, which has more than its entry in the audit log. */
-  noteTrace(traced: Omit<Traced, "at">): void {
+  noteTrace(traced: Omit<TracedFinding, "at">): void {
     const { options, store, assessor } = this.#parts;
     store.traces.add({ ...traced, at: options.clock.now() });
     assessor.reassess(traced.resource);

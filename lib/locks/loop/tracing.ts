@@ -20,7 +20,7 @@ export class Tracing {
   /** A CLI command runs no continuous trace. */
   get isContinuous(): boolean {
     const { options } = this.#parts;
-    return options.identifiesHolders?.() === true && !options.waitsForStatus;
+    return options.identifiesHolders?.() === true && !options.isCliCommand;
   }
 
   /** The state of *Identify holders* on a node; undefined for a CLI command, which cannot know the console's. */
@@ -53,7 +53,7 @@ export class Tracing {
       holders.sample(now);
     }
     if (this.#checking === null)
-      await this.checkConnections(holders.connections.hasNew ? NEW_CONNECTION_MS : SAMPLE_MS);
+      await this.checkConnections(holders.connections.hasNewConnection ? NEW_CONNECTION_MS : SAMPLE_MS);
   }
 
   /** Lists the clients of each server, unless that was done within `maxAgeMs`, and updates the holds. */

@@ -1,6 +1,6 @@
 import { contextOf, type ViewContext } from "../observe/context";
+import type { Stall } from "../observe/event-loop-delay";
 import type { NodeWatch } from "../observe/mirror/watch";
-import type { Stall } from "../observe/own-delay";
 import type { Parts } from "./wiring";
 
 /** A smaller difference between two readings of both clocks is not a step of the wall clock. */

@@ -7,9 +7,9 @@ import { Holders } from "../holds/holders/holders";
 import { selectTracedKeys } from "../holds/holders/select-keys";
 import { ShortHolds } from "../holds/short-holds/short-holds";
 import { ClientRegistry } from "../observe/clients/registry";
+import { EventLoopDelay } from "../observe/event-loop-delay";
 import type { Interest } from "../observe/interest";
 import { Mirror } from "../observe/mirror/mirror";
-import { OwnDelay } from "../observe/own-delay";
 import { IDLE_CHECK_MS, Pace } from "../observe/pace";
 import { ServerEvents } from "../observe/servers/server-events";
 import { ServerTraces } from "../observe/traces/server-traces";
@@ -38,7 +38,7 @@ export class Parts {
   readonly phase: { current: "starting" | "open" | "stopped" } = { current: "starting" };
 
   // observe
-  readonly delay: OwnDelay;
+  readonly delay: EventLoopDelay;
   readonly pace: Pace;
   readonly mirror: Mirror;
   readonly serverEvents = new ServerEvents();
@@ -78,7 +78,7 @@ export class Parts {
     this.options = options;
     this.failures = failures;
     this.scheduler = scheduler;
-    this.delay = new OwnDelay(clock);
+    this.delay = new EventLoopDelay(clock);
     this.pace = new Pace(clock, options.idleCheckMs ?? IDLE_CHECK_MS, () => applyPace(this));
     this.poller = new ClientPoller(this);
 
@@ -125,7 +125,7 @@ export class Parts {
       scheduler,
       layouts: options.layouts,
       rules: options.rules,
-      isCliCommand: options.waitsForStatus === true,
+      isCliCommand: options.isCliCommand === true,
       holds,
       traces: this.traces,
       isClient,

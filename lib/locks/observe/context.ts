@@ -3,8 +3,8 @@ import type { MasterStatus } from "@/lib/engine/redis";
 import type { Master } from "@/lib/masters";
 import type { Thread } from "@/lib/masters/layouts";
 import type { ClientDirectory } from "./clients/directory";
+import type { Stall } from "./event-loop-delay";
 import type { NodeKeyState } from "./mirror/key-state";
-import type { Stall } from "./own-delay";
 import { readTopology } from "./topology";
 import type { ThreadWait } from "./traces/thread-waits";
 
@@ -107,7 +107,7 @@ export function selectDeciding<Node extends { readonly node: string }>(
 }
 
 /** Describes a node that is not an independent master: a replica, a second address of a server, or a Cluster member. */
-interface NotCounted {
+interface UncountedNode {
   /** The reason in a few words, such as "a replica". */
   readonly why: string;
   /** It shows the keys of a master that is not in the list: each may be a vote. */
@@ -115,8 +115,8 @@ interface NotCounted {
 }
 
 /** Finds the nodes that are not independent masters. They count in no verdict, neither as a vote nor as free. */
-export function notCountedOf(statuses: ReadonlyMap<string, MasterStatus>): ReadonlyMap<string, NotCounted> {
-  const notCounted = new Map<string, NotCounted>();
+export function findUncountedNodes(statuses: ReadonlyMap<string, MasterStatus>): ReadonlyMap<string, UncountedNode> {
+  const notCounted = new Map<string, UncountedNode>();
   const servers = new Map<string, string>();
   const all = [...statuses.values()];
   for (const [node, { role, runId, replicationId = null, isCluster = false }] of statuses) {
@@ -142,7 +142,7 @@ export function contextOf(
 ): ViewContext {
   const { statuses, singleServer } = readTopology(masters);
   const isStale = statuses.get(singleServer ?? "")?.replica?.isLinked === false;
-  const notCounted = notCountedOf(statuses);
+  const notCounted = findUncountedNodes(statuses);
   const masterStatuses = [...statuses].flatMap(([node, status]) => (notCounted.has(node) ? [] : status));
   const writable = masterStatuses.filter((status) => canRenew(status) && !status.refusesWrites).length;
   const lacksQuorum = writable < quorumOf(singleServer ? 1 : masters.length);
@@ -173,7 +173,7 @@ function canRenew({ isVoting, state, condition, wrongServer }: MasterStatus): bo
  * Encodes the state of the nodes as a number, so that a change is cheap to detect. The low three bits say whether a
  * quorum could renew, whether one server decides, and whether writes are refused. Each node adds three more bits.
  */
-export function membershipOf(nodes: readonly { readonly node: string }[], context: ViewContext): number {
+export function encodeNodeStates(nodes: readonly { readonly node: string }[], context: ViewContext): number {
   const { votingNodes, isQuarantined, notCounted, isClockWrong } = context;
   let bits = votingNodes >= quorumOf(nodes.length) ? 1 : 0;
   if (context.singleServer) bits += 2;

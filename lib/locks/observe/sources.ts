@@ -23,7 +23,7 @@ export interface Sources {
   /** Whether a continuous trace runs on every master. The answer may change. */
   readonly identifiesHolders?: () => boolean;
   /** Set for a CLI command, which waits until all keys are read and the status of their clients is decided. */
-  readonly waitsForStatus?: boolean;
+  readonly isCliCommand?: boolean;
   /** The time between two scans for changes that tracking missed, in milliseconds; 30s by default. */
   readonly verifyEveryMs?: number;
   /** The most names that the mirror keeps. */

@@ -2,7 +2,7 @@ import type { Clock, NodeId } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
 import type { LockStore } from "../diagnose/lock-store";
 import type { Holders } from "../holds/holders/holders";
-import { measurePromiseMs } from "../holds/validity";
+import { measureBelievedValidityMs } from "../holds/validity";
 import type { KeyFate, KeyQuery } from "../observe/mirror/continuity";
 import { earliestEnd } from "../observe/mirror/key-state";
 import type { Mirror } from "../observe/mirror/mirror";
@@ -34,7 +34,7 @@ export class KeyHistory {
    * Converts an age to a monotonic time. The clock is read before the age is measured, so that a pause of the process
    * can only make the result earlier.
    */
-  dateBack(measureAgeMs: () => number): number {
+  ageToMonotonicTime(measureAgeMs: () => number): number {
     return this.#setup.clock.now() - measureAgeMs();
   }
 
@@ -95,7 +95,7 @@ export class KeyHistory {
   promisedForMs(resource: string, fingerprint: string): number | null {
     const { store, clock } = this.#setup;
     const shown = store.statesOf(resource).find(({ key }) => key?.ownFingerprint === fingerprint)?.key?.fingerprint;
-    return measurePromiseMs(store.holds.listStates(resource), shown ?? fingerprint, clock.now());
+    return measureBelievedValidityMs(store.holds.listStates(resource), shown ?? fingerprint, clock.now());
   }
 
   #findWatch(node: string): NodeWatch | undefined {

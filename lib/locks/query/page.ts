@@ -15,7 +15,7 @@ import {
 } from "@/lib/contract";
 import type { LockStore } from "../diagnose/lock-store";
 import { IDLE_MS_MAX } from "../diagnose/rows/kept-orders";
-import { encodeListing, firstPlace, isWhole, type Listing } from "../diagnose/rows/lock-rows";
+import { encodeListing, findFirstIndex, isUnfiltered, type Listing } from "../diagnose/rows/lock-rows";
 import type { LockRow } from "../diagnose/rows/row";
 import type { ViewContext } from "../observe/context";
 
@@ -43,7 +43,9 @@ interface Rows {
 export function pageOf(store: LockStore, query: LocksQuery & Listing, context: ViewContext): LockPage {
   const rows = store.rows.list(query, context);
   const order = orderOf(query.sort);
-  const { page, nextCursor } = order.isSteady ? steadyPage(rows, query, order) : keptPage(store, rows, query, context);
+  const { page, nextCursor } = order.isSteady
+    ? pageByLastName(rows, query, order)
+    : pageByKeptOrder(store, rows, query, context);
   return {
     locks: page.map((row) => store.published(row.resource, context, query.reader)),
     total: rows.length,
@@ -65,25 +67,25 @@ function countExcluded({ rows }: LockStore, listing: Listing, context: ViewConte
  * Pages through an order in which no lock ever changes its position. The cursor holds the last name of the page, so any
  * console can continue from it.
  */
-function steadyPage(rows: readonly LockRow[], query: LocksQuery, order: Order): Rows {
+function pageByLastName(rows: readonly LockRow[], query: LocksQuery, order: Order): Rows {
   const { cursor, offset = 0, limit } = query;
   const after = cursor === undefined ? null : readLastName(cursor, rows, query);
-  const start = after === null ? offset : firstPlace(rows, (row) => order.compareTo(row, after, after) > 0);
+  const start = after === null ? offset : findFirstIndex(rows, (row) => order.compareTo(row, after, after) > 0);
   const page = rows.slice(start, start + limit);
   const last = page.at(-1)?.resource;
   if (last === undefined || start + page.length >= rows.length) return { page, nextCursor: null };
-  const whole = cursorOf(order.name, hashListing(query), last);
+  const whole = encodePageCursor(order.name, hashListing(query), last);
   if (whole.length <= CURSOR_MAX) return { page, nextCursor: whole };
   // Drop trailing digits, since a truncated number would sort at a different position.
   const prefix = last.slice(0, CURSOR_NAME_MAX).replace(/\d+$/, "");
-  return { page, nextCursor: cursorOf(order.name, hashListing(query), prefix, hashName(last)) };
+  return { page, nextCursor: encodePageCursor(order.name, hashListing(query), prefix, hashName(last)) };
 }
 
 /** The name after which a page begins. A cursor has only the beginning and the hash of a very long one. */
 function readLastName(cursor: string, rows: readonly LockRow[], query: LocksQuery): string {
-  const [sort, listing, name, nameHash] = listIn(cursor);
+  const [sort, listing, name, nameHash] = decodePageCursor(cursor);
   // Also accept the older cursor of an unfiltered list, which has the name in place of the listing's hash.
-  const isSameList = listing === hashListing(query) || (isWhole(query) && listing === name);
+  const isSameList = listing === hashListing(query) || (isUnfiltered(query) && listing === name);
   if (sort !== query.sort || !isSameList || typeof name !== "string")
     throw cursorRefused("it belongs to another query");
   const alike = nameHash === undefined ? [] : rows.filter(({ resource }) => resource.startsWith(name));
@@ -101,16 +103,16 @@ function hashName(resource: string): string {
  * Pages through an order in which locks can move. This console stores the order in `KeptOrders`, and the cursor holds
  * its ID and a position in it.
  */
-function keptPage(store: LockStore, rows: readonly LockRow[], query: LocksQuery, context: ViewContext): Rows {
+function pageByKeptOrder(store: LockStore, rows: readonly LockRow[], query: LocksQuery, context: ViewContext): Rows {
   const { cursor, offset = 0, limit } = query;
   const { keptOrders } = store.rows;
   const listing = hashListing(query);
   if (cursor === undefined) {
     const page = rows.slice(offset, offset + limit);
     if (offset + page.length >= rows.length) return { page, nextCursor: null };
-    return { page, nextCursor: cursorOf(keptOrders.add(listing, offset, page, context.now), page.length) };
+    return { page, nextCursor: encodePageCursor(keptOrders.add(listing, offset, page, context.now), page.length) };
   }
-  const [id, from] = listIn(cursor);
+  const [id, from] = decodePageCursor(cursor);
   const order = typeof id === "string" ? keptOrders.follow(id, listing, rows, context.now) : undefined;
   // With an invalid position, such as a large negative number, the loop below would not end.
   if (order === undefined || typeof from !== "number" || !Number.isInteger(from) || from < 0) {
@@ -125,7 +127,7 @@ function keptPage(store: LockStore, rows: readonly LockRow[], query: LocksQuery,
     if (place >= order.resources.length && !keptOrders.complete(order, rows)) return { page, nextCursor: null };
     const row = find(order.resources[place] ?? "");
     if (row === undefined) continue;
-    if (page.length === limit) return { page, nextCursor: cursorOf(id, place) };
+    if (page.length === limit) return { page, nextCursor: encodePageCursor(id, place) };
     page.push(row);
   }
 }
@@ -135,7 +137,7 @@ function hashListing(listing: Listing): string {
   return hash("sha256", encodeListing(listing));
 }
 
-function cursorOf(...parts: readonly unknown[]): string {
+function encodePageCursor(...parts: readonly unknown[]): string {
   return Buffer.from(JSON.stringify(parts)).toString("base64url");
 }
 
@@ -146,7 +148,7 @@ function cursorRefused(why: string): AppError {
 }
 
 /** Decodes a cursor into its parts; empty if it is malformed. */
-function listIn(cursor: string): readonly unknown[] {
+function decodePageCursor(cursor: string): readonly unknown[] {
   try {
     const parsed: unknown = JSON.parse(Buffer.from(cursor, "base64url").toString("utf8"));
     return Array.isArray(parsed) ? parsed : [];
@@ -208,7 +210,7 @@ export class PageFeed {
   first(): Omit<StreamEvents["snapshot"], "cluster"> {
     this.#sent.clear();
     const { readAt, changed, scan, page } = this.#next();
-    return { readAt, locks: changed, total: allOf(page), scan, page };
+    return { readAt, locks: changed, total: sumCounts(page), scan, page };
   }
 
   /** What has changed for the page; null when nothing has. */
@@ -242,14 +244,14 @@ export class PageFeed {
     return row === undefined || reader === undefined || maySeeLock(reader, row) ? row : undefined;
   }
 
-  #changesIn(inSight: readonly LockRow[], context: ViewContext): Pick<Difference, "changed" | "removed"> {
+  #changesIn(visibleRows: readonly LockRow[], context: ViewContext): Pick<Difference, "changed" | "removed"> {
     const changed: LockRow[] = [];
     const removed: string[] = [];
-    for (const row of inSight) {
+    for (const row of visibleRows) {
       // A row that returns is sent again, since a viewer may have joined meanwhile.
       if (this.#sent.get(row.resource) !== row.version || !this.#shown.has(row.resource)) changed.push(row);
     }
-    this.#shown = new Set(inSight.map(({ resource }) => resource));
+    this.#shown = new Set(visibleRows.map(({ resource }) => resource));
     for (const resource of this.#shown) this.#sent.delete(resource);
     for (const [resource, version] of this.#sent) {
       const row = this.#find(resource);
@@ -262,7 +264,7 @@ export class PageFeed {
       }
     }
     // Moved to the end: rows on the page are removed last.
-    for (const { resource, version } of inSight) this.#sent.set(resource, version);
+    for (const { resource, version } of visibleRows) this.#sent.set(resource, version);
     this.#forget();
     const locks = [...new Set(changed)].map((row) => this.#store.published(row.resource, context, this.#view.reader));
     return { changed: locks, removed };
@@ -278,6 +280,6 @@ export class PageFeed {
 }
 
 /** The sum of a page's `counts`. */
-function allOf({ counts }: PageNow): number {
+function sumCounts({ counts }: PageNow): number {
   return Object.values(counts).reduce((sum, count) => sum + count, 0);
 }

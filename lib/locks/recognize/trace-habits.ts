@@ -32,7 +32,7 @@ interface Outlasted {
   /** The start of the hold, and when its connection was found closed. */
   readonly startedAt: number;
   readonly closedAt: number;
-  /** The value of `#position` when this hold was noted. */
+  /** The value of `#releasesWithConnection` when this hold was noted. */
   readonly position: number;
 }
 
@@ -51,7 +51,7 @@ export class TraceHabits {
   /** The number of consecutive releases from other hosts than the holder's. */
   #sinceOwnHost = 0;
   /** The number of releases with `showsConnection`. It measures how many holds ago an `Outlasted` hold was. */
-  #position = 0;
+  #releasesWithConnection = 0;
   #outlasted: readonly Outlasted[] = [];
   readonly #comparedTokens = new Set<string>();
   readonly #contendedNames = new Set<string>();
@@ -81,7 +81,7 @@ export class TraceHabits {
     const { keepsConnections, isReleasedElsewhere } = this;
     this.#releases = count;
     if (isFromOwnHost !== null) this.#sinceOwnHost = isFromOwnHost ? 0 : this.#sinceOwnHost + 1;
-    if (showsConnection) this.#position += 1;
+    if (showsConnection) this.#releasesWithConnection += 1;
     if (keepsConnections !== this.keepsConnections || isReleasedElsewhere !== this.isReleasedElsewhere)
       this.#onChange();
   }
@@ -91,13 +91,16 @@ export class TraceHabits {
     const isSame = (each: Outlasted): boolean =>
       each.startedAt === startedAt || Math.abs(each.closedAt - closedAt) < SAME_CLOSE_MS;
     if (this.#listOutlasted().some(isSame)) return;
-    this.#outlasted = [...this.#outlasted.slice(1 - OUTLASTED_MIN), { startedAt, closedAt, position: this.#position }];
+    this.#outlasted = [
+      ...this.#outlasted.slice(1 - OUTLASTED_MIN),
+      { startedAt, closedAt, position: this.#releasesWithConnection },
+    ];
     this.#onChange();
   }
 
   #listOutlasted(): readonly Outlasted[] {
     if (this.#outlasted.length === 0) return this.#outlasted;
-    return this.#outlasted.filter(({ position }) => this.#position - position <= RECENT_HOLDS);
+    return this.#outlasted.filter(({ position }) => this.#releasesWithConnection - position <= RECENT_HOLDS);
   }
 
   /** A token was set only if absent, and deleted after a comparison. @returns whether that has just confirmed the family */
@@ -128,7 +131,7 @@ export class TraceHabits {
       survivedIdleMs: 0,
       outlastedAt: null,
       releases: { count: Math.min(RECENT_HOLDS, this.#releases), sinceOwnHost: this.#sinceOwnHost },
-      outlasted: this.#listOutlasted().map(({ position }) => this.#position - position),
+      outlasted: this.#listOutlasted().map(({ position }) => this.#releasesWithConnection - position),
     };
   }
 
@@ -144,7 +147,7 @@ export class TraceHabits {
     this.#outlasted = (stored.outlasted ?? []).map((since) => ({
       startedAt: Number.NaN,
       closedAt: Number.NaN,
-      position: this.#position - since,
+      position: this.#releasesWithConnection - since,
     }));
   }
 }

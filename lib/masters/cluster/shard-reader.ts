@@ -1,6 +1,6 @@
 import { keyArgument, type TimeLimits, wholeMicroseconds, withinLimit } from "@/lib/engine/redis/node-api";
 import type { KeyReading, ReadAnswer, ScanAnswer, ScanStep } from "../master";
-import { NoAnswer, PLAIN_TRIPS, PlainReader, selectNames } from "../reading/plain-reader";
+import { NoAnswer, PLAIN_ROUND_TRIPS_MAX, PlainReader, selectNames } from "../reading/plain-reader";
 import { selectAll, selectByTtl } from "../reading/scan-selection";
 import type { Member } from "./member";
 import type { Members } from "./members";
@@ -118,7 +118,7 @@ export class ShardReader {
   async #waitFor<Result>(shard: Member, work: Promise<Result>): Promise<Result | string> {
     const done = work.then(() => true);
     for (
-      let leftMs = PLAIN_TRIPS * this.#limits.readMs;
+      let leftMs = PLAIN_ROUND_TRIPS_MAX * this.#limits.readMs;
       leftMs > 0 && shard.outage === null;
       leftMs -= OUTAGE_CHECK_MS
     ) {

@@ -4,13 +4,21 @@ import {
   type Identity,
   isComplete,
   jointOwner,
+  type KeySample,
   type Layout,
   type LocksOn,
   ownerOfMembers,
   pairsOf,
-  type Sighting,
 } from "./layout";
-import { compareAndDelete, type Release, type ReleaseStep, recipe, refused, removeMembers, TOO_MANY } from "./release";
+import {
+  compareAndDelete,
+  type Release,
+  type ReleaseStep,
+  recipe,
+  refused,
+  removeMembers,
+  TOO_MANY_HOLDERS,
+} from "./release";
 
 /**
  * An operator's expression is only applied to this many characters of a value. With several `.*` its time grows as a power of the length, and other
@@ -49,40 +57,40 @@ export function declaredLayout(declared: DeclaredLayout): Layout {
     label,
     type,
     locksOn,
-    identify(sighting) {
-      if (!fits(sighting.key)) return null;
-      const owner = ownerOf(sighting, declared);
+    identify(sample) {
+      if (!fits(sample.key)) return null;
+      const owner = ownerOf(sample, declared);
       return {
         confidence: "certain",
-        holderLabel: holderOf(sighting),
+        holderLabel: holderOf(sample),
         mayRepeat: true,
         owner,
         isRevocable: type === "string" && refusal === null,
-        release: () => (refusal === null ? releaseOf(sighting, declared, owner) : refused(refusal)),
+        release: () => (refusal === null ? releaseOf(sample, declared, owner) : refused(refusal)),
       };
     },
   };
 }
 
-function ownerOf(sighting: Sighting, { type, holder }: DeclaredLayout): Identity["owner"] {
+function ownerOf(sample: KeySample, { type, holder }: DeclaredLayout): Identity["owner"] {
   switch (type) {
     case "string":
-      return sighting.value;
+      return sample.value;
     case "hash": {
-      const fields = pairsOf(sighting);
+      const fields = pairsOf(sample);
       const named = holder?.kind === "field" ? fields.filter(([name]) => name === bytesOf(holder.name)) : fields;
       return named.length === 0 ? null : jointOwner(named.map(([name, value]) => `${name} ${value}`));
     }
     case "zset":
     case "set":
-      return ownerOfMembers(sighting, membersOf(sighting));
+      return ownerOfMembers(sample, membersOf(sample));
     default:
       return type satisfies never;
   }
 }
 
-function releaseOf(sighting: Sighting, declared: DeclaredLayout, owner: Identity["owner"]): Release {
-  const { key, value } = sighting;
+function releaseOf(sample: KeySample, declared: DeclaredLayout, owner: Identity["owner"]): Release {
+  const { key, value } = sample;
   const wake = wakeOf(key, declared);
   if (owner === null) return refused("The key does not identify its holder, so it cannot be compared.");
   switch (declared.type) {
@@ -90,21 +98,21 @@ function releaseOf(sighting: Sighting, declared: DeclaredLayout, owner: Identity
       return value === null ? refused("Its value is too long to be compared.") : compareAndDelete(key, value, wake);
     case "hash": {
       const { holder } = declared;
-      const named = pairsOf(sighting).filter(([name]) => holder?.kind !== "field" || name === bytesOf(holder.name));
+      const named = pairsOf(sample).filter(([name]) => holder?.kind !== "field" || name === bytesOf(holder.name));
       const own = bytesOf(key);
       const expects = named.map(([element, is]) => ({ kind: "element", key: own, element, value: is }) as const);
       return recipe(key, expects, [{ kind: "delete", key: own }, ...wake]);
     }
     case "zset":
     case "set":
-      return isComplete(sighting) ? withSteps(removeMembers(key, membersOf(sighting)), wake) : TOO_MANY;
+      return isComplete(sample) ? withSteps(removeMembers(key, membersOf(sample)), wake) : TOO_MANY_HOLDERS;
     default:
       return declared.type satisfies never;
   }
 }
 
-function membersOf(sighting: Sighting): readonly string[] {
-  return sighting.type === "zset" ? pairsOf(sighting).map(([member]) => member) : (sighting.elements?.words ?? []);
+function membersOf(sample: KeySample): readonly string[] {
+  return sample.type === "zset" ? pairsOf(sample).map(([member]) => member) : (sample.elements?.words ?? []);
 }
 
 function withSteps(release: Release, more: readonly ReleaseStep[]): Release {
@@ -119,7 +127,7 @@ function wakeOf(key: string, { publish }: DeclaredLayout): readonly ReleaseStep[
 }
 
 /** @returns a function that reads the holder's name from a key */
-function holderReader({ holder }: DeclaredLayout): (sighting: Sighting) => string | null {
+function holderReader({ holder }: DeclaredLayout): (sample: KeySample) => string | null {
   switch (holder?.kind) {
     case "regex": {
       const expression = new RegExp(holder.source);
@@ -131,7 +139,7 @@ function holderReader({ holder }: DeclaredLayout): (sighting: Sighting) => strin
     case "json":
       return ({ value }) => (value === null ? null : atPath(value, holder.path));
     case "field":
-      return (sighting) => pairsOf(sighting).find(([name]) => name === bytesOf(holder.name))?.[1] ?? null;
+      return (sample) => pairsOf(sample).find(([name]) => name === bytesOf(holder.name))?.[1] ?? null;
     case undefined:
       return () => null;
     default:

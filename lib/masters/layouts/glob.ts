@@ -1,5 +1,5 @@
 /** Matches one character of a key: a literal character, or a predicate for `?` or a `[…]` class. */
-type Place = string | ((character: string) => boolean);
+type CharacterMatcher = string | ((character: string) => boolean);
 
 /**
  * Redis's glob patterns (`*`, `?`, `[a-z]`, `[^a]`, `\x`) as a test of a key. The time is at most proportional to pattern length times key length:
@@ -12,20 +12,20 @@ type Place = string | ((character: string) => boolean);
 export function globMatcher(pattern: string): (key: string) => boolean {
   const [first = [], ...others] = partsOf(pattern);
   const last = others.pop();
-  if (last === undefined) return (key) => key.length === first.length && isAt(first, key, 0);
+  if (last === undefined) return (key) => key.length === first.length && matchesAt(first, key, 0);
   return (key) => {
-    if (!isAt(first, key, 0)) return false;
+    if (!matchesAt(first, key, 0)) return false;
     let from = first.length;
     for (const part of others) {
-      while (from + part.length <= key.length && !isAt(part, key, from)) from += 1;
+      while (from + part.length <= key.length && !matchesAt(part, key, from)) from += 1;
       from += part.length;
     }
     const lastAt = key.length - last.length;
-    return lastAt >= from && isAt(last, key, lastAt);
+    return lastAt >= from && matchesAt(last, key, lastAt);
   };
 }
 
-function isAt(part: readonly Place[], key: string, at: number): boolean {
+function matchesAt(part: readonly CharacterMatcher[], key: string, at: number): boolean {
   if (at + part.length > key.length) return false;
   for (let index = 0; index < part.length; index += 1) {
     const place = part[index];
@@ -36,8 +36,8 @@ function isAt(part: readonly Place[], key: string, at: number): boolean {
 }
 
 /** The parts between the stars of a pattern: one more than there are stars. */
-function partsOf(pattern: string): readonly (readonly Place[])[] {
-  let part: Place[] = [];
+function partsOf(pattern: string): readonly (readonly CharacterMatcher[])[] {
+  let part: CharacterMatcher[] = [];
   const parts = [part];
   for (let index = 0; index < pattern.length; index += 1) {
     const character = pattern.charAt(index);
@@ -58,7 +58,7 @@ function partsOf(pattern: string): readonly (readonly Place[])[] {
 }
 
 /** @param start index after the bracket @returns where the class ends: at its closing bracket, or at the end of the pattern */
-function classAt(pattern: string, start: number): { readonly place: Place; readonly end: number } {
+function classAt(pattern: string, start: number): { readonly place: CharacterMatcher; readonly end: number } {
   const isNegated = pattern.charAt(start) === "^";
   const ranges: (readonly [string, string])[] = [];
   let index = isNegated ? start + 1 : start;

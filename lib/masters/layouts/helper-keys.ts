@@ -4,7 +4,7 @@ import { isGuardKey } from "@/lib/engine/core";
  * Matches key names that suggest a lock, even inside a longer word. It excludes `block`, `clock`, `release` and
  * `leaderboard`.
  */
-export const TELLING_NAME = /(?<![bc])lock|mutex|(?<!re)lease|semaphore|leader(?!board)/i;
+export const LOCK_LIKE_NAME = /(?<![bc])lock|mutex|(?<!re)lease|semaphore|leader(?!board)/i;
 
 /** Keys that clients store in addition to their locks. They are not locks, and deleting them would do harm. */
 const HELPER_KEYS: readonly RegExp[] = [
@@ -33,7 +33,7 @@ const HELPER_KEY = new RegExp(HELPER_KEYS.map(({ source }) => source).join("|"))
 export const NAME_LENGTH_MAX = 8192;
 
 /** Whether the name of a key is longer than those of any known client. */
-export function isBeyondNames(key: string): boolean {
+export function isNameTooLong(key: string): boolean {
   return key.length > NAME_LENGTH_MAX;
 }
 
@@ -62,7 +62,7 @@ const TYPED_HELPER_KEYS: readonly { readonly key: RegExp; readonly type: string 
  */
 export function isHelperKey(key: string, type?: string): boolean {
   if (isGuardKey(key)) return true;
-  if (isBeyondNames(key)) return false;
+  if (isNameTooLong(key)) return false;
   return (
     (key.includes("uniquejobs:") && /(^|:)uniquejobs:/.test(key) && !isSidekiqLock(key)) ||
     HELPER_KEY.test(key) ||

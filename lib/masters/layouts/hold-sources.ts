@@ -1,7 +1,7 @@
 // Where each layout states when a hold began, and which other key describes it.
 
 import type { Bytes } from "./bytes";
-import { isComplete, pairsOf, type Sighting } from "./layout";
+import { isComplete, type KeySample, pairsOf } from "./layout";
 import { REDIS_PY_TOKEN } from "./random-tokens";
 import { isEpochMs, uuid1Ms } from "./times";
 
@@ -17,7 +17,7 @@ interface HoldSource {
    * Reads when the hold began, in epoch milliseconds on the client's clock; NaN if the key does not say. It must not
    * return a deadline, or a time that each renewal replaces.
    */
-  readonly start?: (sighting: Sighting) => number;
+  readonly start?: (sample: KeySample) => number;
   readonly neighbor?: Neighbor;
 }
 
@@ -57,8 +57,8 @@ const HOLD_SOURCES: ReadonlyMap<string, HoldSource> = new Map(
   }),
 );
 
-export function readStatedStart(layoutId: string, sighting: Sighting): number | undefined {
-  const start = HOLD_SOURCES.get(layoutId)?.start?.(sighting);
+export function readStatedStart(layoutId: string, sample: KeySample): number | undefined {
+  const start = HOLD_SOURCES.get(layoutId)?.start?.(sample);
   return start !== undefined && isEpochMs(start) ? Math.round(start) : undefined;
 }
 
@@ -74,10 +74,10 @@ function inValue(time: RegExp, parse: (text: string) => number = Number): HoldSo
  * The earliest time in a sidekiq-unique-jobs hash, in epoch milliseconds. Each job's field holds epoch seconds: alone,
  * or from version 9 on as `time` in a JSON object.
  */
-function readOldestJobTime(sighting: Sighting): number {
-  if (!isComplete(sighting)) return Number.NaN;
+function readOldestJobTime(sample: KeySample): number {
+  if (!isComplete(sample)) return Number.NaN;
   try {
-    const times = pairsOf(sighting).map(([, text]) => Number(text.startsWith("{") ? JSON.parse(text).time : text));
+    const times = pairsOf(sample).map(([, text]) => Number(text.startsWith("{") ? JSON.parse(text).time : text));
     return 1000 * Math.min(...times);
   } catch {
     return Number.NaN; // Invalid JSON states no time.

@@ -1,9 +1,9 @@
 import { type Bytes, bytesOf } from "./bytes";
-import { TELLING_NAME } from "./helper-keys";
+import { LOCK_LIKE_NAME } from "./helper-keys";
 import { compareAndDelete, type Release, type ReleaseStep, refused } from "./release";
 
 /** What was read of one key on one node: the input from which a layout identifies a lock. */
-export interface Sighting {
+export interface KeySample {
   readonly key: string;
   /** Redis type name. */
   readonly type: string;
@@ -106,7 +106,7 @@ export interface Identity {
  * What `Layout.identify` returns for one key. `Layouts.identify` adds the fields that are the same for all keys of the
  * layout.
  */
-interface Identified
+interface LayoutMatch
   extends Omit<Recognition, "id" | "label" | "locksOn" | "sharers">,
     Pick<Identity, "owner" | "sharers" | "release"> {
   /** Default false. */
@@ -162,7 +162,7 @@ export interface Layout {
   /** Whether a deleted lock can reappear, because some of these clients extend with SET even if the key is gone. */
   readonly mayReturn?: boolean;
   /** @returns null when the key does not belong to this family */
-  identify(sighting: Sighting): Identified | null;
+  identify(sample: KeySample): LayoutMatch | null;
   /** Where the waiters for a lock can be read. Left out where they cannot. */
   waiters?(key: string): WaiterProbe | null;
   /**
@@ -187,7 +187,7 @@ export interface StringLayout
   /** Derives `Recognition.heldUntil` from the match of `value`. */
   readonly heldUntil?: (match: RegExpExecArray) => number | undefined;
   /** A further condition that the patterns cannot express. */
-  readonly isLikely?: (sighting: Sighting & { readonly value: Bytes }) => boolean;
+  readonly isLikely?: (sample: KeySample & { readonly value: Bytes }) => boolean;
   /** Steps after the key was deleted, to notify waiters. */
   readonly wake?: (key: string, value: Bytes) => readonly ReleaseStep[];
   /** Why it must not be released from outside. */
@@ -211,17 +211,17 @@ export function stringLayout(layout: StringLayout): Layout {
     locksOn,
     mayReturn,
     ...(waiters === undefined ? {} : { waiters }),
-    identify(sighting) {
-      const match = matchOf(layout, sighting);
+    identify(sample) {
+      const match = matchOf(layout, sample);
       if (match === null) return null;
-      const { key, value } = sighting;
+      const { key, value } = sample;
       const holderLabel = match === "key" ? null : (layout.holder?.(match) ?? null);
-      const isTelling = layout.counts === "if_agreed" && (sighting.hasExpiry || TELLING_NAME.test(key));
+      const hasLockEvidence = layout.counts === "if_agreed" && (sample.hasExpiry || LOCK_LIKE_NAME.test(key));
       return {
         confidence,
         holderLabel,
         holderProcess: match === "key" ? undefined : layout.holderProcess?.(match),
-        counts: isTelling ? undefined : layout.counts,
+        counts: hasLockEvidence ? undefined : layout.counts,
         mayRepeat: layout.mayRepeat,
         releasesByTtl: layout.releasesByTtl,
         ignoresToken: layout.ignoresToken,
@@ -243,17 +243,17 @@ export function stringLayout(layout: StringLayout): Layout {
 }
 
 /** @returns the match of the value; `key` when the layout has no pattern for it; otherwise null */
-function matchOf({ key, value, isLikely }: StringLayout, sighting: Sighting): RegExpExecArray | "key" | null {
-  if (key !== undefined && !key.test(sighting.key)) return null;
+function matchOf({ key, value, isLikely }: StringLayout, sample: KeySample): RegExpExecArray | "key" | null {
+  if (key !== undefined && !key.test(sample.key)) return null;
   if (value === undefined) return "key";
-  if (sighting.value === null) return null;
-  const match = value.exec(sighting.value);
-  const fits = match !== null && (isLikely?.({ ...sighting, value: sighting.value }) ?? true);
+  if (sample.value === null) return null;
+  const match = value.exec(sample.value);
+  const fits = match !== null && (isLikely?.({ ...sample, value: sample.value }) ?? true);
   return fits ? match : null;
 }
 
 /** Fields with their values, or members with their scores. */
-export function pairsOf({ elements }: Sighting): readonly (readonly [Bytes, Bytes])[] {
+export function pairsOf({ elements }: KeySample): readonly (readonly [Bytes, Bytes])[] {
   const words = elements?.words ?? [];
   return words.flatMap((word, index) => (index % 2 === 0 ? [[word, words[index + 1] ?? ""] as const] : []));
 }
@@ -264,23 +264,23 @@ export function jointOwner(owners: readonly Bytes[]): Bytes {
 }
 
 /** Whether the whole content was read, so that it can be compared. */
-export function isComplete({ type, elements }: Sighting): boolean {
+export function isComplete({ type, elements }: KeySample): boolean {
   return elements !== null && elements.words.length === elements.size * (type === "set" ? 1 : 2);
 }
 
 /** The owner of a key with several holders: all of them, or the key itself when there are too many to read. */
-export function ownerOfMembers(sighting: Sighting, members: readonly Bytes[]): Bytes | null {
-  if (!isComplete(sighting)) return bytesOf(sighting.key);
+export function ownerOfMembers(sample: KeySample, members: readonly Bytes[]): Bytes | null {
+  if (!isComplete(sample)) return bytesOf(sample.key);
   return members.length === 0 ? null : jointOwner(members);
 }
 
 /** What a shared lock that lists its holders adds to its identity. */
 export function sharedBy(
-  sighting: Sighting,
+  sample: KeySample,
   owners: readonly Bytes[],
   nameOf?: (owner: Bytes) => string | null,
-): Pick<Identified, "usage" | "sharers"> {
-  const known = isComplete(sighting) ? owners : [];
+): Pick<LayoutMatch, "usage" | "sharers"> {
+  const known = isComplete(sample) ? owners : [];
   return { usage: SHARED, sharers: known.map((owner) => ({ owner, label: nameOf?.(owner) ?? null })) };
 }
 

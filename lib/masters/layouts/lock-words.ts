@@ -1,5 +1,5 @@
 import type { Bytes } from "./bytes";
-import { isBeyondNames } from "./helper-keys";
+import { isNameTooLong } from "./helper-keys";
 import { type Layout, SHARED, stringLayout } from "./layout";
 import { SEMAPHORE_REASON } from "./release";
 
@@ -18,7 +18,7 @@ const ASSET_FILE =
 /** Whole words in any naming convention: `job:lock`, `JOB_LOCK` and `jobLock`, but not `sherlock`, `locked` or `yarn.lock`. */
 export function hasLockWord(name: string): boolean {
   // The first test spares most keys of a scan the split.
-  if (isBeyondNames(name) || !/lock|mutex|semaphore/i.test(name)) return false;
+  if (isNameTooLong(name) || !/lock|mutex|semaphore/i.test(name)) return false;
   const words = name.replace(DEPENDENCY_FILE, " ").replace(ASSET_FILE, " ").split(WORD_BOUNDARY);
   return words.some((word) => LOCK_WORD.test(word));
 }

@@ -1,9 +1,9 @@
 import { type Bytes, bytesOf, isText } from "./bytes";
-import { TELLING_NAME } from "./helper-keys";
+import { LOCK_LIKE_NAME } from "./helper-keys";
 import {
+  type KeySample,
   type Layout,
   MUTEX_WITHOUT_TTL,
-  type Sighting,
   type StringLayout,
   stringLayout,
   type WaiterSource,
@@ -57,10 +57,10 @@ export const hexTokens: readonly Layout[] = [
     // Its fair lock stores the waiters in another key, including the holder.
     wake: (key, value) => [{ kind: "remove", key: `${bytesOf(key)}:queue`, element: value }],
     waiters: (key) => ({
-      sources: [ownQueue(key), { kind: "sorted_set", key: `${bytesOf(key)}:queue` }],
+      sources: [engineQueue(key), { kind: "sorted_set", key: `${bytesOf(key)}:queue` }],
       isComplete: false,
       note: "From the fair lock queue of redlock-console or redlock4j, which other clients do not use.",
-      nameOf: ownWaiter,
+      nameOf: describeEngineWaiter,
     }),
   }),
   randomToken({
@@ -69,10 +69,10 @@ export const hexTokens: readonly Layout[] = [
     confidence: "probable",
     value: /^[0-9a-f]{32}$/,
     waiters: (key) => ({
-      sources: [ownQueue(key)],
+      sources: [engineQueue(key)],
       isComplete: false,
       note: "From redlock-console's fair lock queue, which other clients do not use.",
-      nameOf: ownWaiter,
+      nameOf: describeEngineWaiter,
     }),
   }),
 ];
@@ -94,8 +94,8 @@ export const alphabetTokens: readonly Layout[] = [
     confidence: "possible",
     // 16 bytes, so the last character has only two significant bits. The caller's own text follows.
     value: /^(?=[\w-]*[A-Z])[\w-]{21}[AQgw]([ -~]*)$/,
-    isLikely: ({ key, value }) => value.length === REDISLOCK_TOKEN_LENGTH || TELLING_NAME.test(key),
-    holder: ([value, metadata = ""]) => (isOwnText(metadata, value) ? metadata : null),
+    isLikely: ({ key, value }) => value.length === REDISLOCK_TOKEN_LENGTH || LOCK_LIKE_NAME.test(key),
+    holder: ([value, metadata = ""]) => (isCallerMetadata(metadata, value) ? metadata : null),
   }),
   randomToken({
     id: "symfony-string",
@@ -156,7 +156,7 @@ function springRegistries(key: string): readonly Bytes[] {
   return words.slice(1, REGISTRY_WORDS_MAX + 1).map((_, index) => words.slice(0, index + 1).join(":"));
 }
 
-function ownQueue(key: string): WaiterSource {
+function engineQueue(key: string): WaiterSource {
   return { kind: "sorted_set", key: `redlock:{guard}:queue:${bytesOf(key)}` };
 }
 
@@ -164,7 +164,7 @@ function ownQueue(key: string): WaiterSource {
  * Labels an entry of this engine's fair queue; null for an entry of another format. `since` is the entry's score: when
  * it began to wait, on the clocks of the nodes.
  */
-function ownWaiter(entry: Bytes, since: number | null): string | null {
+function describeEngineWaiter(entry: Bytes, since: number | null): string | null {
   const [, client, number] = /^([0-9a-f]{8})[0-9a-f]{8}-(\d+)$/.exec(entry) ?? [];
   return client === undefined ? null : `client ${client}, wait ${number}, since ${isoTime(since ?? Number.NaN)}`;
 }
@@ -173,7 +173,7 @@ function ownWaiter(entry: Bytes, since: number | null): string | null {
  * Whether the time in a version 1 UUID fits a recent acquire. One random token in 64 has the digits of such a UUID, but
  * its time lies anywhere in 3,650 years.
  */
-function hasPlausibleTime({ value, at, hasExpiry, remainingMs }: Sighting & { readonly value: Bytes }): boolean {
+function hasPlausibleTime({ value, at, hasExpiry, remainingMs }: KeySample & { readonly value: Bytes }): boolean {
   const madeAt = uuid1Ms(value);
   if (at === undefined) return madeAt > UUID1_FROM_MS && madeAt < UUID1_TO_MS;
   const ageMsMax = hasExpiry ? DAY_MS + (remainingMs ?? 0) : YEAR_MS;
@@ -181,7 +181,7 @@ function hasPlausibleTime({ value, at, hasExpiry, remainingMs }: Sighting & { re
 }
 
 /** Whether what follows a token of bsm/redislock is the caller's text, and not the rest of a longer random token. */
-function isOwnText(metadata: string, value: string): boolean {
+function isCallerMetadata(metadata: string, value: string): boolean {
   if (!BASE64.test(value)) return /^(?:[{["]|[A-Z]?[a-z]{2}[a-z\d_-]*[ .,:=@])/.test(metadata);
   return !RANDOM_TOKEN_LENGTHS.includes(value.length) && /^[a-z]{3,}(?:[-_][a-z\d]+)+$/.test(metadata);
 }

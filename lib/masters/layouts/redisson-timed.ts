@@ -1,13 +1,13 @@
 import { type Bytes, bytesOf, isText } from "./bytes";
 import { countOf, isComplete, type Layout, ownerOfMembers, pairsOf, sharedBy } from "./layout";
-import { describeClient, HOLDER, nameOf, notify, PROBE } from "./redisson";
+import { describeClient, HOLDER, nameOf, notify, WAITER_PROBE_DEFAULTS } from "./redisson";
 import { NOBODY_HOLDS, recipe, refused, SEMAPHORE_REASON } from "./release";
-import { livesUntil, livingAt } from "./times";
+import { findUnexpiredHolders, livesUntil } from "./times";
 
 // Objects of Redisson that store in the key when each holder's time ends, by the clocks of the clients.
 
 /** One lock of a FasterMultiLock. */
-interface Locked {
+interface MultiLockEntry {
   /** The hash field that stores the owner. Its name is a digest of the locked value. */
   readonly name: Bytes;
   /** Client and thread. */
@@ -25,24 +25,24 @@ const multiLock: Layout = {
   label: "Redisson multi-lock",
   type: "hash",
   locksOn: "one_server",
-  identify(sighting) {
-    const { key, elements, at } = sighting;
-    const fields = new Map(pairsOf(sighting));
-    const locked = lockedIn(fields);
+  identify(sample) {
+    const { key, elements, at } = sample;
+    const fields = new Map(pairsOf(sample));
+    const locked = listMultiLockEntries(fields);
     if (!locked.some(({ owner, expiryField }) => HOLDER.test(owner) || fields.has(expiryField))) return null;
     const own = bytesOf(key);
-    const isWhole = isComplete(sighting);
+    const isWhole = isComplete(sample);
     // Of a hash with many locks only one is read, and the others may be held.
-    const untilOf = ({ expiryField }: Locked) => livesUntil(fields.get(expiryField));
-    const { holders, heldUntil } = isWhole ? livingAt(locked, untilOf, at) : { holders: locked };
+    const untilOf = ({ expiryField }: MultiLockEntry) => livesUntil(fields.get(expiryField));
+    const { holders, heldUntil } = isWhole ? findUnexpiredHolders(locked, untilOf, at) : { holders: locked };
     const members = holders.map(({ name, owner }) => `${name} ${owner}`);
     return {
       confidence: "certain",
-      ...sharedBy(sighting, members, (member) => PROBE.nameOf(member.slice(member.lastIndexOf(" ") + 1))),
+      ...sharedBy(sample, members, (member) => WAITER_PROBE_DEFAULTS.nameOf(member.slice(member.lastIndexOf(" ") + 1))),
       holderLabel: isWhole ? holdersOf(holders) : `${Math.floor((elements?.size ?? 0) / 3)} locks in one hash`,
       holderProcess: isWhole ? findSoleClient(holders) : undefined,
       heldUntil,
-      owner: ownerOfMembers(sighting, members),
+      owner: ownerOfMembers(sample, members),
       release() {
         if (!isWhole) return refused("The key has too many locks to compare.");
         if (holders.length === 0) return NOBODY_HOLDS;
@@ -65,14 +65,14 @@ const multiLock: Layout = {
  * Lists the locks in a FasterMultiLock hash. A lock's count field is named after lock and owner, or in older versions
  * after the lock only.
  */
-function lockedIn(fields: ReadonlyMap<Bytes, Bytes>): readonly Locked[] {
+function listMultiLockEntries(fields: ReadonlyMap<Bytes, Bytes>): readonly MultiLockEntry[] {
   return [...fields].flatMap(([name, owner]) => {
     const countField = [`${name}:${owner}:lock_count`, `${name}:lock_count`].find((field) => fields.has(field));
     return countField === undefined ? [] : [{ name, owner, expiryField: `${name}:${owner}:expire_time`, countField }];
   });
 }
 
-function holdersOf(locked: readonly Locked[]): string {
+function holdersOf(locked: readonly MultiLockEntry[]): string {
   const owners = [...new Set(locked.map(({ owner }) => owner))];
   const [only] = owners;
   if (only === undefined) return "no holder: the last one expired";
@@ -81,7 +81,7 @@ function holdersOf(locked: readonly Locked[]): string {
   return locked.length === 1 ? who : `${who}, ${locked.length} locks in one hash`;
 }
 
-function findSoleClient(locked: readonly Locked[]): string | undefined {
+function findSoleClient(locked: readonly MultiLockEntry[]): string | undefined {
   const match = HOLDER.exec(locked[0]?.owner ?? "");
   return match !== null && locked.every(({ owner }) => owner === match.input) ? describeClient(match) : undefined;
 }
@@ -92,29 +92,29 @@ const permits: Layout = {
   label: "Redisson expirable permits",
   type: "zset",
   locksOn: "one_server",
-  identify(sighting) {
-    const { key, elements, at } = sighting;
+  identify(sample) {
+    const { key, elements, at } = sample;
     // Redisson always puts a hash tag in this name.
     if (!key.endsWith(":timeout") || !key.includes("{")) return null;
-    const members = pairsOf(sighting);
+    const members = pairsOf(sample);
     if (members.length === 0 || !members.every(([member]) => isPermit(member))) return null;
-    const isWhole = isComplete(sighting);
+    const isWhole = isComplete(sample);
     const untilOf = ([, end]: readonly [Bytes, Bytes]) => livesUntil(end);
-    const { holders, heldUntil } = isWhole ? livingAt(members, untilOf, at) : { holders: members };
+    const { holders, heldUntil } = isWhole ? findUnexpiredHolders(members, untilOf, at) : { holders: members };
     const taken = holders.map(([member]) => member);
     const count = isWhole ? holders.length : (elements?.size ?? 0);
     return {
       confidence: "probable",
-      ...sharedBy(sighting, taken),
+      ...sharedBy(sample, taken),
       holderProcess: null,
       holderLabel: count === 0 ? "no permit taken" : `${countOf(count, "permit")} taken`,
       heldUntil,
-      owner: ownerOfMembers(sighting, taken),
+      owner: ownerOfMembers(sample, taken),
       release: () => refused(SEMAPHORE_REASON),
     };
   },
   waiters: (key) => ({
-    ...PROBE,
+    ...WAITER_PROBE_DEFAULTS,
     sources: [{ kind: "subscribers", channel: `redisson_sc:${bytesOf(key).slice(0, -":timeout".length)}` }],
   }),
 };

@@ -1,6 +1,6 @@
 import { type Bytes, bytesOf } from "./bytes";
 import { jointOwner, type Layout, pairsOf, sharedBy, type WaiterProbe } from "./layout";
-import { type ReleaseStep, recipe, refused, TOO_MANY } from "./release";
+import { type ReleaseStep, recipe, refused, TOO_MANY_HOLDERS } from "./release";
 
 // Redisson: a hash with the lock's name, on one server or, as a RedLock, on a majority of several. Each Redisson client has its own id, and a RedLock
 // uses one client per server. So the owner is different on each node, but the thread is the same.
@@ -22,9 +22,9 @@ const lock: Layout = {
   label: "Redisson lock",
   type: "hash",
   locksOn: "either",
-  identify(sighting) {
-    const { key, elements } = sighting;
-    const [[field, count] = ["", ""]] = pairsOf(sighting);
+  identify(sample) {
+    const { key, elements } = sample;
+    const [[field, count] = ["", ""]] = pairsOf(sample);
     const match = HOLDER.exec(field);
     if (elements?.size !== 1 || match === null || !/^\d+$/.test(count)) return null;
     return {
@@ -45,23 +45,23 @@ const lock: Layout = {
             {
               ...notify("redisson_lock__channel", key),
               kind: "publish_to_each",
-              queue: beside("redisson_lock_queue", key),
+              queue: relatedName("redisson_lock_queue", key),
             },
           ],
         ),
     };
   },
   waiters: (key) => ({
-    ...PROBE,
+    ...WAITER_PROBE_DEFAULTS,
     sources: [
-      { kind: "list", key: beside("redisson_lock_queue", key) },
-      { kind: "subscribers", channel: beside("redisson_lock__channel", key) },
+      { kind: "list", key: relatedName("redisson_lock_queue", key) },
+      { kind: "subscribers", channel: relatedName("redisson_lock__channel", key) },
     ],
   }),
   fairQueue: (key) => ({
-    queue: beside("redisson_lock_queue", key),
-    timeouts: beside("redisson_lock_timeout", key),
-    channel: beside("redisson_lock__channel", key),
+    queue: relatedName("redisson_lock_queue", key),
+    timeouts: relatedName("redisson_lock_timeout", key),
+    channel: relatedName("redisson_lock__channel", key),
   }),
 };
 
@@ -71,15 +71,15 @@ const readLock: Layout = {
   label: "Redisson read lock",
   type: "hash",
   locksOn: "either",
-  identify(sighting) {
-    const { key, elements } = sighting;
-    if (!hasMode(sighting, "read")) return null;
-    const readers = pairsOf(sighting).flatMap(([field, count]) => {
+  identify(sample) {
+    const { key, elements } = sample;
+    if (!hasMode(sample, "read")) return null;
+    const readers = pairsOf(sample).flatMap(([field, count]) => {
       const match = HOLDER.exec(field);
       return match === null ? [] : [{ field, match, count: Math.min(Number(count), REENTRIES_MAX) }];
     });
     // Sessions and settings have a `mode` field too.
-    if (readers.length === 0 && pairsOf(sighting).length > 1) return null;
+    if (readers.length === 0 && pairsOf(sample).length > 1) return null;
     const size = (elements?.size ?? 1) - 1;
     const own = bytesOf(key);
     const one = readers.length === 1 && size === 1 ? readers[0] : undefined;
@@ -87,16 +87,16 @@ const readLock: Layout = {
     return {
       confidence: readers.length > 0 ? "certain" : "possible",
       ...sharedBy(
-        sighting,
+        sample,
         readers.map(({ field }) => field),
-        PROBE.nameOf,
+        WAITER_PROBE_DEFAULTS.nameOf,
       ),
       holderLabel: one === undefined ? `${size} readers` : nameOf(one.match),
       holderProcess: one ? describeClient(one.match) : null,
       ...(areAll ? { group: jointOwner(readers.map(({ match }) => `read ${match[2]}`)) } : {}),
       owner: areAll ? jointOwner(readers.map(({ field }) => field)) || null : own,
       release() {
-        if (!areAll) return TOO_MANY;
+        if (!areAll) return TOO_MANY_HOLDERS;
         // A release could not compare anything before it deletes.
         if (readers.length === 0) return refused("The key has no reader to compare. Let it expire.");
         return recipe(
@@ -107,7 +107,7 @@ const readLock: Layout = {
               { kind: "remove" as const, key: own, element: field },
               ...Array.from({ length: count }, (_, index) => ({
                 kind: "delete" as const,
-                key: `${braced(key)}:${field}:rwlock_timeout:${index + 1}`,
+                key: `${withHashTag(key)}:${field}:rwlock_timeout:${index + 1}`,
               })),
             ]),
             { kind: "delete_if_only", key: own, field: "mode" },
@@ -126,10 +126,10 @@ const writeLock: Layout = {
   label: "Redisson write lock",
   type: "hash",
   locksOn: "either",
-  identify(sighting) {
-    const { key } = sighting;
-    if (!hasMode(sighting, "write")) return null;
-    const [field] = pairsOf(sighting).find(([name]) => WRITER.test(name)) ?? [""];
+  identify(sample) {
+    const { key } = sample;
+    if (!hasMode(sample, "write")) return null;
+    const [field] = pairsOf(sample).find(([name]) => WRITER.test(name)) ?? [""];
     const match = WRITER.exec(field);
     if (match === null) return null;
     return {
@@ -155,7 +155,7 @@ const writeLock: Layout = {
 export const redisson: readonly Layout[] = [lock, readLock, writeLock];
 
 /** The fields that the `WaiterProbe`s of all Redisson layouts share. */
-export const PROBE = {
+export const WAITER_PROBE_DEFAULTS = {
   isComplete: true,
   note: "Counts subscribed processes or fair queue entries, which may be dead, but no waiters of a spin lock.",
   nameOf(entry: Bytes): string | null {
@@ -170,11 +170,11 @@ export function notify(
   key: string,
   message: Bytes = UNLOCK_MESSAGE,
 ): Extract<ReleaseStep, { kind: "publish" }> {
-  return { kind: "publish", channel: beside(prefix, key), message, isSharded: true };
+  return { kind: "publish", channel: relatedName(prefix, key), message, isSharded: true };
 }
 
 function readWriteWaiters(key: string): WaiterProbe {
-  return { ...PROBE, sources: [{ kind: "subscribers", channel: beside("redisson_rwlock", key) }] };
+  return { ...WAITER_PROBE_DEFAULTS, sources: [{ kind: "subscribers", channel: relatedName("redisson_rwlock", key) }] };
 }
 
 /** @param match of `HOLDER` */
@@ -217,16 +217,16 @@ export function parseFairChannel(channel: Bytes): { readonly names: readonly Byt
   return thread && { names: [name.slice(1, -1), name], thread };
 }
 
-function hasMode(sighting: Parameters<typeof pairsOf>[0], mode: "read" | "write"): boolean {
-  return pairsOf(sighting).some(([field, value]) => field === "mode" && value === mode);
+function hasMode(sample: Parameters<typeof pairsOf>[0], mode: "read" | "write"): boolean {
+  return pairsOf(sample).some(([field, value]) => field === "mode" && value === mode);
 }
 
 /** The name that Redisson gives to a key or channel that belongs to another key: with hash-tag braces, unless the key has some already. */
-function beside(prefix: string, key: string): Bytes {
-  return `${prefix}:${braced(key)}`;
+function relatedName(prefix: string, key: string): Bytes {
+  return `${prefix}:${withHashTag(key)}`;
 }
 
-function braced(key: string): Bytes {
+function withHashTag(key: string): Bytes {
   const own = bytesOf(key);
   return own.includes("{") ? own : `{${own}}`;
 }

@@ -88,7 +88,7 @@ export const SEMAPHORE_REASON =
   "This is a semaphore: removing a permit admits another client while the old holder keeps working. Let it expire, or stop the holder if it makes no progress.";
 
 /** Why the console does not release a lock if only some of its holders were read. */
-export const TOO_MANY = refused(
+export const TOO_MANY_HOLDERS = refused(
   "The key has too many holders to compare. Let it expire, or stop a holder if it makes no progress.",
 );
 

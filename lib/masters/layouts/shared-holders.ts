@@ -1,19 +1,19 @@
 import { type Bytes, bytesOf } from "./bytes";
 import { isSidekiqLock } from "./helper-keys";
+import { MACHINE_ID, startsWithHostName } from "./holder-naming-tokens";
 import {
   countOf,
   isComplete,
   jointOwner,
+  type KeySample,
   type Layout,
   ownerOfMembers,
   pairsOf,
-  type Sighting,
   sharedBy,
   type Usage,
 } from "./layout";
-import { NOBODY_HOLDS, refused, removeMembers, SEMAPHORE_REASON, TOO_MANY } from "./release";
-import { MACHINE_ID, startsWithHostName } from "./telling-tokens";
-import { type Living, livesUntil, livingAt } from "./times";
+import { NOBODY_HOLDS, refused, removeMembers, SEMAPHORE_REASON, TOO_MANY_HOLDERS } from "./release";
+import { findUnexpiredHolders, livesUntil, type UnexpiredHolders } from "./times";
 
 // Sorted sets, sets and hashes with one element per holder: several clients may hold at the same time.
 
@@ -29,24 +29,24 @@ const symfony: Layout = {
   label: "Symfony Lock",
   type: "zset",
   locksOn: "either",
-  identify(sighting) {
-    const members = pairsOf(sighting).map(([member]) => member);
+  identify(sample) {
+    const members = pairsOf(sample).map(([member]) => member);
     const isWrite = members.includes(SYMFONY_WRITE);
     const tokens = members.filter((member) => member !== SYMFONY_WRITE);
     if (tokens.length === 0 || !tokens.every((token) => SYMFONY_TOKEN.test(token))) return null;
-    const { holders, heldUntil } = membersAlive(sighting, tokens);
+    const { holders, heldUntil } = membersAlive(sample, tokens);
     const label = isWrite ? "held exclusively" : countOf(holders.length, "reader");
     return {
-      confidence: isWrite ? "certain" : expiresWithLastMember(sighting) ? "probable" : "possible",
+      confidence: isWrite ? "certain" : expiresWithLastMember(sample) ? "probable" : "possible",
       holderLabel: holders.length === 0 ? NO_HOLDER : label,
-      ...(isWrite ? {} : sharedBy(sighting, holders)),
+      ...(isWrite ? {} : sharedBy(sample, holders)),
       holderProcess: null,
       heldUntil,
-      owner: ownerOfMembers(sighting, holders),
+      owner: ownerOfMembers(sample, holders),
       release() {
-        if (!isComplete(sighting)) return TOO_MANY;
+        if (!isComplete(sample)) return TOO_MANY_HOLDERS;
         const others = members.filter((member) => !holders.includes(member));
-        return holders.length === 0 ? NOBODY_HOLDS : removeMembers(sighting.key, holders, others);
+        return holders.length === 0 ? NOBODY_HOLDS : removeMembers(sample.key, holders, others);
       },
     };
   },
@@ -59,12 +59,12 @@ const SCORE_TO_EXPIRY_TOLERANCE_MS = 5000;
  * Whether the key expires at its highest score, as Symfony's do. An index of sessions or hashes has similar members,
  * but not this expiry.
  */
-function expiresWithLastMember(sighting: Sighting): boolean {
-  const { at, remainingMs, hasExpiry } = sighting;
-  const lastMs = Math.max(...pairsOf(sighting).map(([, score]) => livesUntil(score)));
+function expiresWithLastMember(sample: KeySample): boolean {
+  const { at, remainingMs, hasExpiry } = sample;
+  const lastMs = Math.max(...pairsOf(sample).map(([, score]) => livesUntil(score)));
   if (!hasExpiry || !Number.isFinite(lastMs)) return false;
   if (at === undefined || typeof remainingMs !== "number") return true;
-  return isComplete(sighting) ? Math.abs(at + remainingMs - lastMs) < SCORE_TO_EXPIRY_TOLERANCE_MS : lastMs > at;
+  return isComplete(sample) ? Math.abs(at + remainingMs - lastMs) < SCORE_TO_EXPIRY_TOLERANCE_MS : lastMs > at;
 }
 
 const redisSemaphore: Layout = {
@@ -72,16 +72,16 @@ const redisSemaphore: Layout = {
   label: "redis-semaphore semaphore",
   type: "zset",
   locksOn: "either",
-  identify(sighting) {
-    const permits = pairsOf(sighting);
-    if (!sighting.key.startsWith("semaphore:") || permits.length === 0) return null;
-    const living = permitsAlive(permits, sighting);
+  identify(sample) {
+    const permits = pairsOf(sample);
+    if (!sample.key.startsWith("semaphore:") || permits.length === 0) return null;
+    const living = permitsAlive(permits, sample);
     return {
       confidence: permits.every(([member]) => /^[0-9a-f]{8}-[0-9a-f-]{27}/.test(member)) ? "probable" : "possible",
-      holderLabel: permitsTaken(sighting, living),
+      holderLabel: permitsTaken(sample, living),
       holderProcess: null,
-      ...sharedBy(sighting, living),
-      owner: ownerOfMembers(sighting, living),
+      ...sharedBy(sample, living),
+      owner: ownerOfMembers(sample, living),
       release: () => refused(SEMAPHORE_REASON),
     };
   },
@@ -92,7 +92,7 @@ const redisSemaphore: Layout = {
  * the key's TTL to a permit's lifetime. So a permit has expired if it is older than the latest one by more than the
  * key's remaining TTL.
  */
-function permitsAlive(permits: readonly (readonly [Bytes, Bytes])[], { remainingMs }: Sighting): readonly Bytes[] {
+function permitsAlive(permits: readonly (readonly [Bytes, Bytes])[], { remainingMs }: KeySample): readonly Bytes[] {
   const latest = Math.max(...permits.map(([, score]) => Number(score)));
   const living = permits.filter(([, score]) => latest - Number(score) <= (remainingMs ?? Number.POSITIVE_INFINITY));
   return living.map(([member]) => member);
@@ -103,17 +103,17 @@ const distributedLockSemaphore: Layout = {
   label: "DistributedLock (.NET) semaphore",
   type: "zset",
   locksOn: "one_server",
-  identify(sighting) {
-    const members = pairsOf(sighting).map(([member]) => member);
+  identify(sample) {
+    const members = pairsOf(sample).map(([member]) => member);
     if (!areMachines(members)) return null;
-    const { holders, heldUntil } = membersAlive(sighting, members);
-    const size = isComplete(sighting) ? holders.length : (sighting.elements?.size ?? 0);
+    const { holders, heldUntil } = membersAlive(sample, members);
+    const size = isComplete(sample) ? holders.length : (sample.elements?.size ?? 0);
     return {
       confidence: members.some(startsWithHostName) ? "certain" : "possible",
       holderLabel: holders.length === 0 ? NO_PERMIT : machinesOf(holders, size),
-      ...sharedBy(sighting, holders, nameMachine),
+      ...sharedBy(sample, holders, nameMachine),
       heldUntil,
-      owner: ownerOfMembers(sighting, holders),
+      owner: ownerOfMembers(sample, holders),
       release: () => refused(SEMAPHORE_REASON),
     };
   },
@@ -124,18 +124,18 @@ const distributedLockReaders: Layout = {
   label: "DistributedLock (.NET) readers",
   type: "set",
   locksOn: "either",
-  identify(sighting) {
-    const members = sighting.elements?.words ?? [];
+  identify(sample) {
+    const members = sample.elements?.words ?? [];
     // Of a large set no member is read. A large set without an expiry is more likely a list of people.
-    const isLarge = members.length === 0 && sighting.hasExpiry && sighting.key.endsWith(".readers");
+    const isLarge = members.length === 0 && sample.hasExpiry && sample.key.endsWith(".readers");
     if (!isLarge && !areMachines(members)) return null;
-    const size = sighting.elements?.size ?? 0;
+    const size = sample.elements?.size ?? 0;
     return {
       confidence: members.some(startsWithHostName) ? "certain" : "possible",
       holderLabel: isLarge ? countOf(size, "reader") : machinesOf(members, size),
-      ...sharedBy(sighting, members, nameMachine),
-      owner: ownerOfMembers(sighting, members),
-      release: () => (isComplete(sighting) ? removeMembers(sighting.key, members) : TOO_MANY),
+      ...sharedBy(sample, members, nameMachine),
+      owner: ownerOfMembers(sample, members),
+      release: () => (isComplete(sample) ? removeMembers(sample.key, members) : TOO_MANY_HOLDERS),
     };
   },
 };
@@ -154,16 +154,16 @@ const sidekiq: Layout = {
   label: "sidekiq-unique-jobs",
   type: "hash",
   locksOn: "one_server",
-  identify(sighting) {
-    if (!isSidekiqLock(sighting.key)) return null;
-    const jobs = pairsOf(sighting).map(([job]) => job);
+  identify(sample) {
+    if (!isSidekiqLock(sample.key)) return null;
+    const jobs = pairsOf(sample).map(([job]) => job);
     // Under another prefix, the content must show that this is not an application's own hash.
-    if (!sighting.key.includes("uniquejobs:") && !jobs.some((job) => SIDEKIQ_JOB_ID.test(job))) return null;
+    if (!sample.key.includes("uniquejobs:") && !jobs.some((job) => SIDEKIQ_JOB_ID.test(job))) return null;
     return {
       confidence: "certain",
-      holderLabel: jobs.length === 1 ? `job ${jobs[0]}` : countOf(sighting.elements?.size ?? 0, "job"),
-      usage: sighting.key.endsWith(":RUN:LOCKED") ? WHILE_EXECUTING : UNIQUE_JOB,
-      owner: jobs.length === 0 ? bytesOf(sighting.key) : jointOwner(jobs),
+      holderLabel: jobs.length === 1 ? `job ${jobs[0]}` : countOf(sample.elements?.size ?? 0, "job"),
+      usage: sample.key.endsWith(":RUN:LOCKED") ? WHILE_EXECUTING : UNIQUE_JOB,
+      owner: jobs.length === 0 ? bytesOf(sample.key) : jointOwner(jobs),
       release: () =>
         refused(
           "Several keys of sidekiq-unique-jobs must change together. If the job is gone, delete the digest in the gem's web UI or with `SidekiqUniqueJobs::Digests`.",
@@ -198,13 +198,13 @@ function machinesOf(members: readonly Bytes[], size: number): string {
  * Returns the unexpired members of a sorted set whose scores are expiry times. In a large set only the members that
  * expire first are read, so all of them count as holders.
  */
-function membersAlive(sighting: Sighting, members: readonly Bytes[]): Living<Bytes> {
-  if (!isComplete(sighting)) return { holders: members };
-  const scores = new Map(pairsOf(sighting));
-  return livingAt(members, (member) => livesUntil(scores.get(member)), sighting.at);
+function membersAlive(sample: KeySample, members: readonly Bytes[]): UnexpiredHolders<Bytes> {
+  if (!isComplete(sample)) return { holders: members };
+  const scores = new Map(pairsOf(sample));
+  return findUnexpiredHolders(members, (member) => livesUntil(scores.get(member)), sample.at);
 }
 
-function permitsTaken(sighting: Sighting, living: readonly Bytes[]): string {
-  const count = isComplete(sighting) ? living.length : (sighting.elements?.size ?? 0);
+function permitsTaken(sample: KeySample, living: readonly Bytes[]): string {
+  const count = isComplete(sample) ? living.length : (sample.elements?.size ?? 0);
   return count === 0 ? NO_PERMIT : `${countOf(count, "permit")} taken`;
 }

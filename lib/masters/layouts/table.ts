@@ -1,15 +1,16 @@
 import { type DeclaredLayout, declaredLayout } from "./declared";
 import { frameworkLocks } from "./frameworks";
 import { globMatcher } from "./glob";
-import { isBeyondNames, TELLING_NAME } from "./helper-keys";
+import { isNameTooLong, LOCK_LIKE_NAME } from "./helper-keys";
 import { readStatedStart } from "./hold-sources";
+import { holderNamingTokens } from "./holder-naming-tokens";
 import { jobQueueLocks } from "./job-queues";
 import {
   type FairQueueKeys,
   type Identity,
+  type KeySample,
   type Layout,
   type Recognition,
-  type Sighting,
   stringLayout,
   type WaiterProbe,
 } from "./layout";
@@ -20,7 +21,6 @@ import { redisson } from "./redisson";
 import { timedRedisson } from "./redisson-timed";
 import { sharedHolders } from "./shared-holders";
 import { syncguard } from "./syncguard";
-import { tellingTokens } from "./telling-tokens";
 import { wellKnownKeys } from "./well-known-keys";
 
 /**
@@ -52,7 +52,7 @@ export const BUILT_IN_LAYOUTS: readonly Layout[] = [
   ...sharedHolders,
   ...jobQueueLocks,
   ...frameworkLocks,
-  ...tellingTokens,
+  ...holderNamingTokens,
   syncguard,
   ...wellKnownKeys,
   ...hexTokens,
@@ -66,7 +66,7 @@ export const BUILT_IN_LAYOUTS: readonly Layout[] = [
 const RECOGNISED_BY_NAME =
   /lock|mutex|semaphore|lease|leader|^syncguard:|:readers$|framework.(?:schedule|command)-|^arq:in-progress:|^asynq:[^}]*\}:unique:|bull\}?:[^:]+:de:/i;
 
-/** Matches the key names of built-in layouts that `TELLING_NAME` does not match. */
+/** Matches the key names of built-in layouts that `LOCK_LIKE_NAME` does not match. */
 const LIBRARY_NAME =
   /^syncguard:|^arq:in-progress:|^asynq:[^}]*\}:unique:|^uniquejobs:|^qo_|:readers$|:permit:|:de:|framework.(?:schedule|command)-|laravel(?:_unique_job|-queue-overlap):/;
 
@@ -75,10 +75,10 @@ export interface Layouts {
   /**
    * The client that wrote a key, and how the lock can be released.
    *
-   * @param sighting the key on one node
+   * @param sample the key on one node
    * @returns null when the key does not look like a lock
    */
-  identify(sighting: Sighting): Identity | null;
+  identify(sample: KeySample): Identity | null;
   /** Whether a string with this name can be a lock even if its value is too short or too long for a token. A scan may skip other such strings. */
   needsAnyValue(key: string): boolean;
   /** Whether the name alone suggests a lock, by a word or by a layout. */
@@ -97,8 +97,8 @@ export interface Layouts {
 
 /** @param declared layouts that an operator has described, which come before all others */
 export function layoutsWith(declared: readonly DeclaredLayout[]): Layouts {
-  const ofOperator = declared.map(declaredLayout);
-  const layouts = [...ofOperator, ...BUILT_IN_LAYOUTS];
+  const operatorLayouts = declared.map(declaredLayout);
+  const layouts = [...operatorLayouts, ...BUILT_IN_LAYOUTS];
   const declaredMatchers = declared.map(({ pattern }) => globMatcher(pattern));
   const byType = new Map<string, readonly Layout[]>();
   for (const { type } of layouts)
@@ -107,17 +107,17 @@ export function layoutsWith(declared: readonly DeclaredLayout[]): Layouts {
       layouts.filter((layout) => layout.type === type),
     );
   return {
-    identify(sighting) {
-      const isBeyond = isBeyondNames(sighting.key);
-      for (const layout of byType.get(sighting.type) ?? []) {
+    identify(sample) {
+      const isTooLong = isNameTooLong(sample.key);
+      for (const layout of byType.get(sample.type) ?? []) {
         // Any client can write a key whose name makes an expression run very long. The layouts of an operator are still used, since they have
         // patterns.
-        if (isBeyond && !ofOperator.includes(layout)) return null;
-        const found = layout.identify(sighting);
+        if (isTooLong && !operatorLayouts.includes(layout)) return null;
+        const found = layout.identify(sample);
         if (found === null) continue;
         const { owner, sharers, isRevocable = false, release, ...recognised } = found;
         const { id, label, locksOn } = layout;
-        const statedStart = readStatedStart(id, sighting);
+        const statedStart = readStatedStart(id, sample);
         return {
           recognition: { id, label, locksOn, statedStart, ...recognised },
           owner,
@@ -130,7 +130,7 @@ export function layoutsWith(declared: readonly DeclaredLayout[]): Layouts {
     },
     needsAnyValue: (key) => RECOGNISED_BY_NAME.test(key) || declaredMatchers.some((matches) => matches(key)),
     mayNameLock: (key) =>
-      TELLING_NAME.test(key) || LIBRARY_NAME.test(key) || declaredMatchers.some((matches) => matches(key)),
+      LOCK_LIKE_NAME.test(key) || LIBRARY_NAME.test(key) || declaredMatchers.some((matches) => matches(key)),
     isOneServer: (layoutId) => layouts.some(({ id, locksOn }) => id === layoutId && locksOn === "one_server"),
     mayReturn: (layoutId) => layouts.some(({ id, mayReturn }) => id === layoutId && mayReturn === true),
     waiters({ layoutId, key }) {

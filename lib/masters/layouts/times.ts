@@ -5,7 +5,7 @@ const TICKS_PER_MS = 10_000n;
 /**
  * The assumed maximum skew between client and server clocks. A holder still counts for this long after its end time.
  */
-const CLOCKS_APART_MS = 1000;
+const CLOCK_SKEW_MAX_MS = 1000;
 /** September 2001 to the year 2286. A number outside of this range is not a time in milliseconds since 1970. */
 const [EPOCH_MS_MIN, EPOCH_MS_MAX] = [1e12, 1e13];
 
@@ -37,22 +37,22 @@ export function uuid1Ms(hex: string): number {
  */
 export function livesUntil(text: string | undefined): number {
   const endMs = Number(text);
-  return isEpochMs(endMs) ? endMs + CLOCKS_APART_MS : Number.POSITIVE_INFINITY;
+  return isEpochMs(endMs) ? endMs + CLOCK_SKEW_MAX_MS : Number.POSITIVE_INFINITY;
 }
 
 /** The holders whose time has not ended. */
-export interface Living<Holder> {
+export interface UnexpiredHolders<Holder> {
   readonly holders: readonly Holder[];
   /** When the last of them ends, epoch milliseconds; 0 without holders, left out when no end is known. */
   readonly heldUntil?: number;
 }
 
 /** @param at epoch milliseconds; left out, all holders count */
-export function livingAt<Holder>(
+export function findUnexpiredHolders<Holder>(
   holders: readonly Holder[],
   untilOf: (holder: Holder) => number,
   at: number | undefined,
-): Living<Holder> {
+): UnexpiredHolders<Holder> {
   const living = at === undefined ? holders : holders.filter((holder) => untilOf(holder) > at);
   const heldUntil = Math.max(0, ...living.map(untilOf));
   return Number.isFinite(heldUntil) ? { holders: living, heldUntil } : { holders: living };

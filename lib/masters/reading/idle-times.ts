@@ -8,7 +8,7 @@ import { toRemainingMs } from "./ttl";
  * How long to wait after a refusal before reading idle times again. An LFU policy or a missing permission rarely
  * changes, and each refusal is an entry in the server's ACL log.
  */
-const AGAIN_MS = 10 * 60_000;
+const RETRY_AFTER_REFUSAL_MS = 10 * 60_000;
 
 interface IdleSource {
   readonly send: Connection["send"];
@@ -36,7 +36,7 @@ export class IdleTimes {
   async read(resources: readonly string[], source: IdleSource): Promise<readonly (IdleTime | null)[] | null> {
     const { send, limitMs, isCluster, doReadsTouch } = source;
     const sentAt = performance.now();
-    if (sentAt - this.#refusedAt < AGAIN_MS) return null;
+    if (sentAt - this.#refusedAt < RETRY_AFTER_REFUSAL_MS) return null;
     this.#readAt = new Map(resources.map((resource) => [resource, this.#readAt.get(resource) ?? sentAt]));
     const batches = isCluster ? resources.map((resource) => [resource]) : [resources];
     const [replies, hasOtherReader] = await Promise.all([

@@ -23,7 +23,7 @@ interface KnownKey {
 }
 
 /** A flush or restart that may have lost keys, with the keys that are read again to find out. */
-interface Suspicion {
+interface SuspectedLoss {
   readonly cause: LossCause;
   readonly keys: ReadonlyMap<string, KnownKey>;
   /** The new `completeUntil` after the keys were checked, monotonic. */
@@ -42,9 +42,9 @@ export class KeyLosses extends Losses {
   readonly #keys = new Map<string, KnownKey>();
   #read: ((resources: readonly string[]) => Promise<ReadAnswer>) | null = null;
   /** When the last two complete scans of the database ended, newest first; monotonic. */
-  #readingsEndedAt = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY] as const;
+  #scansEndedAt = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY] as const;
   #flushReportedAt = Number.NEGATIVE_INFINITY;
-  #suspicion: Suspicion | null = null;
+  #suspectedLoss: SuspectedLoss | null = null;
 
   /**
    * Sets the function that reads keys again. The caller must also pass its other read and scan answers to `noteKeys`.
@@ -63,7 +63,7 @@ export class KeyLosses extends Losses {
       const known = this.#keys.get(resource);
       if (known !== undefined) this.#keys.set(resource, { ...known, readAt: now });
     }
-    if (answer.cursor === "0") this.#endReading(now);
+    if (answer.cursor === "0") this.#noteScanEnd(now);
     return answer;
   }
 
@@ -82,12 +82,12 @@ export class KeyLosses extends Losses {
   }
 
   protected override get isBlind(): boolean {
-    return this.#readingsEndedAt[0] === Number.NEGATIVE_INFINITY;
+    return this.#scansEndedAt[0] === Number.NEGATIVE_INFINITY;
   }
 
   protected override verify(cause: LossCause | null, sentAt: number, lastProbeAt: number): void {
     if (cause !== null) this.#suspect(cause, lastProbeAt, sentAt);
-    else if (this.#suspicion === null) this.completeUntil = sentAt;
+    else if (this.#suspectedLoss === null) this.completeUntil = sentAt;
     else void this.#check();
   }
 
@@ -108,10 +108,10 @@ export class KeyLosses extends Losses {
    * Records the end of a complete scan, and forgets the keys that two complete scans did not find. Without change
    * notifications there is no other way to know that they are gone.
    */
-  #endReading(now: number): void {
-    const [last, oneBefore] = this.#readingsEndedAt;
+  #noteScanEnd(now: number): void {
+    const [last, oneBefore] = this.#scansEndedAt;
     for (const [resource, { readAt }] of this.#keys) if (readAt < oneBefore) this.#keys.delete(resource);
-    this.#readingsEndedAt = [now, last];
+    this.#scansEndedAt = [now, last];
   }
 
   /** @param before keys first read after this time prove nothing, monotonic */
@@ -123,19 +123,19 @@ export class KeyLosses extends Losses {
       ([, { since, isChanged }]) => (cause === "emptied" || since < before) && !(isReported && isChanged),
     );
     // Keep the keys of an earlier check that is still pending: `#keys` may have dropped or replaced them since.
-    const earlier = this.#suspicion?.keys ?? [];
-    this.#suspicion = { cause, keys: new Map([...keys, ...earlier]), completeUntil, isTracked };
+    const earlier = this.#suspectedLoss?.keys ?? [];
+    this.#suspectedLoss = { cause, keys: new Map([...keys, ...earlier]), completeUntil, isTracked };
     void this.#check();
   }
 
   /** Reads the remembered keys again. Without a reply the next probe repeats it. */
   async #check(): Promise<void> {
-    const suspicion = this.#suspicion;
+    const suspicion = this.#suspectedLoss;
     if (suspicion === null || this.#read === null) return;
     const sentAt = performance.now();
     const answer = await this.#read([...suspicion.keys.keys()]);
-    if (answer.kind !== "readings" || this.#suspicion !== suspicion) return;
-    this.#suspicion = null;
+    if (answer.kind !== "readings" || this.#suspectedLoss !== suspicion) return;
+    this.#suspectedLoss = null;
     const now = performance.now();
     const kept: KnownKey[] = [];
     const gone: KnownKey[] = [];

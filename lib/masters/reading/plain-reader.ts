@@ -4,7 +4,7 @@ import { ELEMENT_BYTES_MAX, ELEMENTS_MAX, type KeyReading, VALUE_BYTES_MAX } fro
 import { toRemainingMs } from "./ttl";
 
 /** Most round trips that one reading takes. */
-export const PLAIN_TRIPS = 7;
+export const PLAIN_ROUND_TRIPS_MAX = 7;
 
 /** No elements are read if the first `ELEMENTS_MAX` are estimated to take more memory than this: a lock is small. */
 const LOCK_BYTES_MAX = 16 * ELEMENT_BYTES_MAX;
@@ -42,9 +42,9 @@ export class PlainReader {
    */
   #isMixed = false;
   /** False once GETRANGE was refused. The fallback is GET, which transfers even a long value whole. */
-  #mayReadPart = true;
+  #canUseGetRange = true;
   /** False once MEMORY USAGE was refused. */
-  #hasMemory = true;
+  #canUseMemoryUsage = true;
   /** Types whose content the user may not read. Each refusal is an entry in the server's ACL log. */
   readonly #unreadTypes = new Set<string>();
 
@@ -93,14 +93,14 @@ export class PlainReader {
 
   async #valueOf(key: Argument): Promise<Pick<KeyReading, "value">> {
     // Copied, because a refusal for another key may clear the flag while this reply is pending.
-    const isPart = this.#mayReadPart;
+    const isPart = this.#canUseGetRange;
     try {
       const value = await (isPart ? this.#ask("GETRANGE", key, 0, VALUE_BYTES_MAX) : this.#ask("GET", key));
       const isShort = value instanceof Buffer && value.length <= VALUE_BYTES_MAX;
       return { value: isShort ? value.toString("latin1") : null };
     } catch (error) {
       if (!isPart || !isRefusal(error)) throw error;
-      this.#mayReadPart = false;
+      this.#canUseGetRange = false;
       return this.#valueOf(key);
     }
   }
@@ -111,9 +111,9 @@ export class PlainReader {
     try {
       const [size, bytes] = await Promise.all([this.#ask(command, key).then(Number), this.#measure(key)]);
       if (bytes === null)
-        return { elements: { size, words: beginningOf(await this.#readUnmeasured(key, type, size)) } };
+        return { elements: { size, words: truncateWords(await this.#readUnmeasured(key, type, size)) } };
       const isSmall = bytes * Math.min(1, ELEMENTS_MAX / size) <= LOCK_BYTES_MAX;
-      return { elements: { size, words: isSmall ? beginningOf(await this.#wordsOf(key, type, size)) : [] } };
+      return { elements: { size, words: isSmall ? truncateWords(await this.#wordsOf(key, type, size)) : [] } };
     } catch (error) {
       if (!isRefusal(error)) throw error;
       this.#unreadTypes.add(type);
@@ -123,12 +123,12 @@ export class PlainReader {
 
   /** The memory that a key takes, bytes; null where the server does not tell, as some managed ones. */
   async #measure(key: Argument): Promise<number | null> {
-    if (!this.#hasMemory) return null;
+    if (!this.#canUseMemoryUsage) return null;
     try {
       return Number(await this.#ask("MEMORY", "USAGE", key, "SAMPLES", ELEMENTS_MAX));
     } catch (error) {
       if (!isRefusal(error)) throw error;
-      this.#hasMemory = false;
+      this.#canUseMemoryUsage = false;
       return null;
     }
   }
@@ -218,7 +218,7 @@ function bytesIn(reply: unknown): readonly Bytes[] {
 }
 
 /** Returns the leading words that together fit in `ELEMENT_BYTES_MAX`. */
-function beginningOf(words: readonly Bytes[]): readonly Bytes[] {
+function truncateWords(words: readonly Bytes[]): readonly Bytes[] {
   let bytes = 0;
   const end = words.findIndex((word) => {
     bytes += word.length;

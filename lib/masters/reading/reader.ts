@@ -11,16 +11,16 @@ import {
   wholeMicroseconds,
   withinLimit,
 } from "@/lib/engine/redis/node-api";
-import type { Bytes, Sighting } from "@/lib/masters/layouts";
+import type { Bytes, KeySample } from "@/lib/masters/layouts";
 import { READ, READ_TTLS } from "../lua/scripts.generated";
 import type { KeyReading, ReadAnswer, ScanAnswer, ScanStep } from "../master";
 import type { NoTouch } from "./no-touch";
-import { KEY_REFUSED, NoAnswer, PLAIN_TRIPS, PlainReader, selectNames } from "./plain-reader";
+import { KEY_REFUSED, NoAnswer, PLAIN_ROUND_TRIPS_MAX, PlainReader, selectNames } from "./plain-reader";
 import { type ScanSelection, selectAll, selectByTtl } from "./scan-selection";
 import { toRemainingMs } from "./ttl";
 
 /** After a refusal, scripts are tried again after this time, since an operator may have granted the right, milliseconds. */
-const SCRIPTS_AGAIN_MS = 60_000;
+const SCRIPT_RETRY_MS = 60_000;
 
 /** One value of a script's reply; null for false. */
 type Word = Bytes | number | null | readonly Word[];
@@ -182,7 +182,7 @@ export class KeyReader {
     }
     const reader = known ?? new PlainReader(this.#connection);
     const answer = await this.#readPlainly(reader, resources);
-    if (known === null && answer.kind === "readings") this.#plain = { reader, until: now + SCRIPTS_AGAIN_MS };
+    if (known === null && answer.kind === "readings") this.#plain = { reader, until: now + SCRIPT_RETRY_MS };
     if (answer.kind !== "readings" || !this.#isKeyRefused || this.#isSharded) return answer;
     return { ...answer, readings: await this.#addElements(answer.readings) };
   }
@@ -207,7 +207,7 @@ export class KeyReader {
 
   async #awaitPlain<Result>(request: Promise<Result>): Promise<Result | Fault> {
     try {
-      return await withinLimit(request, PLAIN_TRIPS * this.#limits.readMs);
+      return await withinLimit(request, PLAIN_ROUND_TRIPS_MAX * this.#limits.readMs);
     } catch (error) {
       if (error instanceof NoAnswer) return faultOf(error.reply);
       throw error;
@@ -272,11 +272,11 @@ function exists({ type }: KeyReading): boolean {
 }
 
 /**
- * Converts a reading to the input of `Layouts.identify`. `@/lib/redis` exports this function, so its name must stay.
+ * Converts a reading to the input of `Layouts.identify`.
  *
  * @param at when the key was read, epoch milliseconds on the node's clock
  */
-export function asSighting({ resource, type, value, elements, remainingMs }: KeyReading, at?: number): Sighting {
+export function toKeySample({ resource, type, value, elements, remainingMs }: KeyReading, at?: number): KeySample {
   return { key: resource, type, value, elements, hasExpiry: remainingMs !== null, remainingMs, at };
 }
 

@@ -24,7 +24,7 @@ const CHANNEL = "__redis__:invalidate";
 /** After so many keys the next ones wait for a turn of the event loop, so that requests and timers also run during a burst of changes. */
 const KEYS_PER_TURN = 1000;
 /** Memory limit for queued messages, enough for about 400,000 keys. Beyond it the whole queue is dropped. */
-const ARRIVED_BYTES_MAX = 64 * 2 ** 20;
+const QUEUED_BYTES_MAX = 64 * 2 ** 20;
 /** Estimated memory overhead of one queued message or key, excluding the key's name. */
 const ENTRY_BYTES = 128;
 /** Permissions and limits can change while the connection is open. */
@@ -52,8 +52,8 @@ export class Tracking implements ChangeFeed {
   /** Counts how often tracking was enabled, so that a fence cannot span two connections. */
   #epoch = 0;
   /** Messages that are not passed on yet, and fences that wait for those before them. */
-  #arrived: (readonly unknown[] | null | (() => void))[] = [];
-  #arrivedBytes = 0;
+  #queue: (readonly unknown[] | null | (() => void))[] = [];
+  #queuedBytes = 0;
   #keysLeft = KEYS_PER_TURN;
   #nextTurn: NodeJS.Immediate | null = null;
 
@@ -82,8 +82,8 @@ export class Tracking implements ChangeFeed {
       if (reply.kind !== "answer") return false;
     }
     await new Promise<void>((resolve) => {
-      this.#arrived.push(resolve);
-      this.#passOn();
+      this.#queue.push(resolve);
+      this.#drainQueue();
     });
     return this.#isArmed && this.#epoch === epoch;
   }
@@ -102,17 +102,17 @@ export class Tracking implements ChangeFeed {
     this.#refusal = null;
     const isResp3 = await switchToResp3(client, send, (keys) => this.#received(keys));
     const id = isResp3 ? null : await send("client", "ID");
-    if (id !== null && id.kind !== "answer") return this.#unarmed(id, "CLIENT ID");
+    if (id !== null && id.kind !== "answer") return this.#noteRefusal(id, "CLIENT ID");
     const redirect = id === null ? [] : ["REDIRECT", Number(id.value)];
     const prefixes = this.#setup.prefixes.flatMap((prefix) => ["PREFIX", prefix]);
     const tracking = await send("client", "TRACKING", "ON", ...redirect, "BCAST", ...prefixes);
-    if (tracking.kind !== "answer") return this.#unarmed(tracking, "CLIENT TRACKING");
+    if (tracking.kind !== "answer") return this.#noteRefusal(tracking, "CLIENT TRACKING");
     const limits = await readBufferLimits(send);
     // RESP3 needs no subscription, but the server limits a subscriber's output buffer and does not close it as idle.
     const subscribed = await send("subscribe", CHANNEL);
     this.#isSubscribed = subscribed.kind === "answer";
     if (!this.#isSubscribed && !(isResp3 && isRefusal(subscribed)))
-      return this.#unarmed(subscribed, `SUBSCRIBE ${CHANNEL}`);
+      return this.#noteRefusal(subscribed, `SUBSCRIBE ${CHANNEL}`);
     this.#nextBufferCheckAt = isResp3 ? performance.now() + BUFFER_CHECK_EVERY_MS : Number.POSITIVE_INFINITY;
     this.#setup.listener.bufferChecked?.(describeUnboundedBuffer(limits, this.#isSubscribed));
     return tracking;
@@ -129,7 +129,7 @@ export class Tracking implements ChangeFeed {
     this.#setup.listener.bufferChecked?.(describeUnboundedBuffer(limits, isSubscribed));
   }
 
-  #unarmed(reply: Reply, command: string): Reply {
+  #noteRefusal(reply: Reply, command: string): Reply {
     if (reply.kind === "error") this.#refusal = `${command} is refused: ${reply.reason}`;
     return reply;
   }
@@ -153,22 +153,22 @@ export class Tracking implements ChangeFeed {
   #received(message: unknown): void {
     // Any other message was published to this channel by a client.
     if (message !== null && !Array.isArray(message)) return;
-    this.#arrived.push(message);
-    this.#arrivedBytes += measureBytes(message);
-    if (this.#arrivedBytes > ARRIVED_BYTES_MAX) this.#dropArrived();
-    else this.#passOn();
+    this.#queue.push(message);
+    this.#queuedBytes += measureBytes(message);
+    if (this.#queuedBytes > QUEUED_BYTES_MAX) this.#dropQueue();
+    else this.#drainQueue();
   }
 
   /**
    * Discards all queued messages. The listener is told as for a lost connection, and pending fences resolve to false.
    */
-  #dropArrived(): void {
+  #dropQueue(): void {
     let keys = 0;
-    for (const next of this.#arrived.splice(0)) {
+    for (const next of this.#queue.splice(0)) {
       if (typeof next === "function") next();
       else keys += next?.length ?? 1;
     }
-    this.#arrivedBytes = 0;
+    this.#queuedBytes = 0;
     if (!this.#isArmed) return;
     this.#isArmed = false;
     this.#setup.listener.dropped?.(keys);
@@ -176,23 +176,23 @@ export class Tracking implements ChangeFeed {
     this.#review();
   }
 
-  #passOn(): void {
-    while (this.#arrived.length > 0 && this.#keysLeft > 0) {
-      const next = this.#arrived.shift();
+  #drainQueue(): void {
+    while (this.#queue.length > 0 && this.#keysLeft > 0) {
+      const next = this.#queue.shift();
       if (typeof next === "function") next();
-      else if (next !== undefined) this.#tell(next);
+      else if (next !== undefined) this.#reportChanges(next);
     }
     if (this.#keysLeft > 0) return;
     this.#nextTurn ??= setImmediate(() => {
       this.#nextTurn = null;
       this.#keysLeft = KEYS_PER_TURN;
-      this.#passOn();
+      this.#drainQueue();
     });
   }
 
   /** @param keys null: the node was flushed */
-  #tell(keys: readonly unknown[] | null): void {
-    this.#arrivedBytes -= measureBytes(keys);
+  #reportChanges(keys: readonly unknown[] | null): void {
+    this.#queuedBytes -= measureBytes(keys);
     this.#keysLeft -= keys?.length ?? 0;
     if (!this.#isArmed) return;
     if (keys === null) {

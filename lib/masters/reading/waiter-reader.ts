@@ -22,7 +22,7 @@ export async function readWaiters(
     case "list":
       return queueOf(await Promise.all([send("LRANGE", bytes(source.key), 0, last), send("LLEN", bytes(source.key))]));
     case "sorted_set":
-      return ranked(
+      return parseSortedSetQueue(
         await Promise.all([send("ZRANGE", bytes(source.key), 0, last, "WITHSCORES"), send("ZCARD", bytes(source.key))]),
       );
     case "subscribers":
@@ -58,7 +58,7 @@ function queueOf([range, size]: readonly [Reply, Reply]): WaiterAnswer {
 }
 
 /** Parses the replies for a sorted-set queue, in which entries and scores alternate. */
-function ranked(replies: readonly [Reply, Reply]): WaiterAnswer {
+function parseSortedSetQueue(replies: readonly [Reply, Reply]): WaiterAnswer {
   const answer = queueOf(replies);
   if (answer.kind !== "waiters" || answer.entries === null) return answer;
   return {

@@ -72,7 +72,7 @@ export function unescapeBytes(printed: string): Bytes {
 }
 
 /** Copies a string that will be stored. A substring would keep its whole chunk of input in memory. */
-export function copy(text: Bytes): Bytes {
+export function copyText(text: Bytes): Bytes {
   return Buffer.from(text, "latin1").toString("latin1");
 }
 
@@ -159,7 +159,7 @@ export class CallReader {
     }
     const unit = this.#transactions.get(address) ?? ++this.#units;
     if (command.name === "multi" && this.#transactions.size < CONNECTIONS_MAX)
-      this.#transactions.set(copy(address), unit);
+      this.#transactions.set(copyText(address), unit);
     else if (command.name === "exec" || command.name === "discard") this.#transactions.delete(address);
     const call = { name: command.name, args, address, at, serverAt, unit, inner: [], isTruncated: false };
     if (isScript(call)) this.#script = call;
@@ -183,7 +183,7 @@ export class CallReader {
     const given = args.find((_, index) => /^setname$/i.test(args[index - 1] ?? ""));
     if (!given) return;
     if (this.names.size >= CONNECTIONS_MAX) this.names.delete(this.names.keys().next().value ?? "");
-    this.names.set(copy(address), copy(unescapeBytes(given.slice(0, NAME_LENGTH_MAX))));
+    this.names.set(copyText(address), copyText(unescapeBytes(given.slice(0, NAME_LENGTH_MAX))));
   }
 
   #isFromConsole(address: string, { name, args: [script = ""] }: Command): boolean {

@@ -1,5 +1,5 @@
 import { CONNECTION_NAME } from "../own-connections";
-import { copy } from "./calls";
+import { copyText } from "./calls";
 
 /** One line of CLIENT LIST. The server counts both times in whole seconds. */
 export interface ListedClient {
@@ -56,7 +56,7 @@ export class ClientList {
 
 function parseClient(line: string): ListedClient {
   const readText = (name: string): string =>
-    copy(
+    copyText(
       readField(line, name)
         .slice(0, NAME_LENGTH_MAX)
         .replace(/[^!-~]/g, "?"),

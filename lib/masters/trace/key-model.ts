@@ -1,7 +1,7 @@
 // Replays the uses of one key on a model of it, to infer the replies that MONITOR does not show. Times are milliseconds since the start of the trace.
 
 import type { Effect } from "./commands";
-import { hasEffect, hasOnlyLooked, type KeyUse, mayBeToken } from "./key-uses";
+import { hasEffect, isLikeRefusedScript, type KeyUse, mayBeToken } from "./key-uses";
 
 /** A key as it was read. Values are as MONITOR prints them. */
 export interface Snapshot {
@@ -11,7 +11,7 @@ export interface Snapshot {
 }
 
 /** One hold as the model infers it: a period in which the key had one holder, or one group of shared holders. */
-export interface Tenure {
+export interface ReplayedHold {
   readonly from: number;
   /** Its expiry, or when it was deleted. */
   until: number;
@@ -30,7 +30,7 @@ export interface Step {
   /** `missed`: a release or renewal came when the key was gone or had another holder. */
   readonly kind: "acquired" | "refused" | "renewed" | "deleted" | "missed";
   readonly use: KeyUse;
-  readonly tenure: Tenure;
+  readonly tenure: ReplayedHold;
   /** The client read or compared the key's value before it acted. */
   readonly isChecked: boolean;
   /** The connection's last refusal, which an earlier `replay` returned, was part of this renewal and does not count. */
@@ -72,7 +72,7 @@ export function findOutcomes(uses: readonly KeyUse[], last: Snapshot | null): Re
       if (tokens.includes(value)) {
         outcomes.set(effect, true);
         tokens = [];
-      } else if (isAmong(value, tokens)) tokens = [];
+      } else if (startsWithToken(value, tokens)) tokens = [];
       else outcomes.set(effect, false);
     }
   }
@@ -83,7 +83,7 @@ export function findOutcomes(uses: readonly KeyUse[], last: Snapshot | null): Re
  * Whether the value begins with one of the tokens, since some libraries append metadata to the token that they compare.
  * A match is no proof, because one name may also begin with another.
  */
-function isAmong(value: string, tokens: readonly string[]): boolean {
+function startsWithToken(value: string, tokens: readonly string[]): boolean {
   return tokens.some(
     (token) =>
       value.startsWith(token) && (token.length >= RANDOM_LENGTH_MIN || !/[\w-]/.test(value.charAt(token.length))),
@@ -102,7 +102,7 @@ function meetsTtlConditions({ ttlConditions = [], ttlMs = NEVER }: Effect, remai
 
 export class KeyModel {
   /** The latest hold, which may have ended. */
-  latest: Tenure | undefined;
+  latest: ReplayedHold | undefined;
   /** How often an attempt without a TTL was followed by a command that sets one. */
   lateTtls = 0;
   /** A write had an effect that the model cannot infer. */
@@ -115,7 +115,7 @@ export class KeyModel {
   /** Scripts that have acquired the key. */
   readonly #acquiring = new Set<string>();
   /** The latest hold of each value; null if the value was only attempted, or its hold was forgotten. */
-  readonly #byValue = new Map<string, Tenure | null>();
+  readonly #byValue = new Map<string, ReplayedHold | null>();
   /** Connections whose last use read the value. */
   readonly #comparing = new Set<string>();
   /** By connection: the `unit` of its last use, if that was a refused attempt without a TTL. */
@@ -128,13 +128,13 @@ export class KeyModel {
   #acquiredIn: number | null = null;
   #lacksTtl = false;
   /** The hold that a fair lock's release last created for the next waiter. */
-  #handedOver: Tenure | null = null;
+  #handedOver: ReplayedHold | null = null;
   readonly #rememberedMax: number;
 
   /** @param first the key at the start; null without one */
   constructor(first: Snapshot | null, rememberedMax: number = REMEMBERED_MAX) {
     this.#rememberedMax = rememberedMax;
-    if (first !== null) this.#open(0, first.expiresAt, first.values);
+    if (first !== null) this.#startHold(0, first.expiresAt, first.values);
   }
 
   /** Applies the next uses to the model and returns their steps. @param outcomes the result of `findOutcomes` */
@@ -162,7 +162,7 @@ export class KeyModel {
    * Drops the references to a hold whose late releases and renewals no longer matter. Its values stay known, so that
    * such commands are not mistaken for refusals.
    */
-  forget(tenure: Tenure): void {
+  forget(tenure: ReplayedHold): void {
     for (const value of tenure.values) if (this.#byValue.get(value) === tenure) this.#byValue.set(value, null);
   }
 
@@ -182,7 +182,7 @@ export class KeyModel {
     const isComparing = hasEffect(use, "compare");
     const isChecked = this.#comparing.has(use.address) || isComparing;
     for (const effect of use.effects) this.#applyEffect(effect, use, isChecked || effect.only !== undefined);
-    if (use.script !== null && this.#steps.length === count) this.#applyLook(use, use.script.tokens);
+    if (use.script !== null && this.#steps.length === count) this.#applyScriptWithoutStep(use, use.script.tokens);
     if (!hasEffect(use, "create", "other")) this.#refusedIn.delete(use.address);
     if (isComparing && use.script === null) this.#comparing.add(use.address);
     else if (!hasEffect(use, "other")) this.#comparing.delete(use.address);
@@ -190,7 +190,7 @@ export class KeyModel {
 
   #applyEffect(effect: Effect, use: KeyUse, isChecked: boolean): void {
     const { kind, value = "", ttlMs, only, field } = effect;
-    const note = (step: Step["kind"], tenure: Tenure): void => this.#note({ kind: step, use, tenure, isChecked });
+    const note = (step: Step["kind"], tenure: ReplayedHold): void => this.#note({ kind: step, use, tenure, isChecked });
     // A script changes a key after a comparison only if that succeeded.
     const isProven = use.script !== null && hasEffect(use, "compare") && (kind === "delete" || kind === "expire");
     const held = isProven ? this.#assumeHeld(use.at) : this.#findHeld(use.at);
@@ -207,7 +207,7 @@ export class KeyModel {
     }
     if (kind === "count" || kind === "change") {
       // The key is there, but no longer with its holder's value.
-      if (!held || held.values.size + held.addresses.size > 0) this.#open(use.at, held?.until ?? NEVER, []);
+      if (!held || held.values.size + held.addresses.size > 0) this.#startHold(use.at, held?.until ?? NEVER, []);
       this.hasUnknownWrite = true;
       return;
     }
@@ -234,7 +234,7 @@ export class KeyModel {
         else if (use.script === null && (mayBeToken(value) || HOST_AND_PID.test(value)))
           this.#attempts.set(use.address, { use, value });
       } else {
-        note("acquired", this.#open(use.at, use.at + (ttlMs ?? NEVER), [field ?? value]));
+        note("acquired", this.#startHold(use.at, use.at + (ttlMs ?? NEVER), [field ?? value]));
         this.#lacksTtl = ttlMs === NEVER;
       }
     } else if (kind === "delete" || kind === "leave" || (ttlMs !== undefined && ttlMs <= 0)) {
@@ -253,7 +253,7 @@ export class KeyModel {
       held.values.size > 0 &&
       !held.values.has(value)
     )
-      note("acquired", this.#open(use.at, ttlMs === undefined ? held.until : use.at + ttlMs, [value]));
+      note("acquired", this.#startHold(use.at, ttlMs === undefined ? held.until : use.at + ttlMs, [value]));
     else if (held && (kind === "expire" || kind === "update")) {
       if (kind === "update") {
         held.values.clear();
@@ -296,7 +296,7 @@ export class KeyModel {
   #applyWrite(
     { kind, value = "", ttlMs }: Effect,
     use: KeyUse,
-    note: (step: Step["kind"], tenure: Tenure) => void,
+    note: (step: Step["kind"], tenure: ReplayedHold) => void,
   ): void {
     // Beside its holder's token, a lock may keep a marker such as `__write__`.
     if (kind === "join" && !mayBeToken(value) && use.script?.tokens.length) return;
@@ -307,9 +307,10 @@ export class KeyModel {
     const isOwn = held !== undefined && (held.values.has(value) || (held.values.size === 0 && isComparing));
     const isKept = isOwn || kind === "join";
     // A fair lock's release writes the token of the next waiter, who then claims it.
-    const isHandover = held && !isKept && isComparing && mayBeToken(value) && !isAmong(value, use.script?.tokens ?? []);
+    const isHandover =
+      held && !isKept && isComparing && mayBeToken(value) && !startsWithToken(value, use.script?.tokens ?? []);
     if (isHandover) held.isDeleted = true;
-    const tenure = held && isKept ? held : this.#open(use.at, held?.until ?? NEVER, [value]);
+    const tenure = held && isKept ? held : this.#startHold(use.at, held?.until ?? NEVER, [value]);
     tenure.values.add(value);
     if (ttlMs !== undefined) tenure.until = use.at + ttlMs;
     if (isHandover) {
@@ -326,19 +327,19 @@ export class KeyModel {
    * Interprets a script whose commands produced no step: a refused attempt, a late release or renewal, or a check by
    * the holder.
    */
-  #applyLook(use: KeyUse, tokens: readonly string[]): void {
+  #applyScriptWithoutStep(use: KeyUse, tokens: readonly string[]): void {
     const held = this.#findHeld(use.at);
     // Some clients use one token for all attempts, so an earlier hold does not make an attempt a late renewal.
     const isAttempt =
       hasEffect(use, "probe") ||
       (this.#acquiring.has(use.script?.id ?? "") &&
-        hasOnlyLooked(use) &&
+        isLikeRefusedScript(use) &&
         !tokens.some((token) => held?.values.has(token)));
     const known = isAttempt ? undefined : tokens.find((token) => this.#byValue.has(token));
     const own = known === undefined ? undefined : this.#byValue.get(known);
     if (own && own === held) own.addresses.add(use.address);
     else if (own) this.#note({ kind: "missed", use, tenure: own, isChecked: true });
-    else if (known === undefined && hasOnlyLooked(use) && (held || this.#isNearExpiry(use.at)))
+    else if (known === undefined && isLikeRefusedScript(use) && (held || this.#isNearExpiry(use.at)))
       this.#note({ kind: "refused", use, tenure: this.#assumeHeld(use.at), isChecked: false });
   }
 
@@ -359,7 +360,7 @@ export class KeyModel {
     return last?.isDeleted === false && Math.abs(at - last.until) <= EXPIRY_ERROR_MS;
   }
 
-  #findHeld(at: number): Tenure | undefined {
+  #findHeld(at: number): ReplayedHold | undefined {
     const last = this.latest;
     return last?.isDeleted === false && at < last.until ? last : undefined;
   }
@@ -367,12 +368,12 @@ export class KeyModel {
   /**
    * The hold at a time when the key is known to have existed. Starts one with an unknown holder if the model has none.
    */
-  #assumeHeld(at: number): Tenure {
-    return (this.#isNearExpiry(at) ? this.latest : this.#findHeld(at)) ?? this.#open(at, NEVER, []);
+  #assumeHeld(at: number): ReplayedHold {
+    return (this.#isNearExpiry(at) ? this.latest : this.#findHeld(at)) ?? this.#startHold(at, NEVER, []);
   }
 
   /** Ends the latest hold and starts a new one. */
-  #open(from: number, until: number, values: readonly string[]): Tenure {
+  #startHold(from: number, until: number, values: readonly string[]): ReplayedHold {
     const before = this.latest;
     const isDisplaced = this.#findHeld(from) !== undefined && !this.#isNearExpiry(from);
     if (before !== undefined && !isDisplaced) before.until = Math.min(before.until, from);

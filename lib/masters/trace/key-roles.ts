@@ -1,9 +1,9 @@
 // Decides which acquires, renewals and refusals of one key count, and so who holds and who waits. Timed and continuous traces both use it.
 
-import type { Step, Tenure } from "./key-model";
+import { setBounded } from "@/lib/engine/core";
+import type { ReplayedHold, Step } from "./key-model";
 import { hasEffect, type KeyUse, mayBeToken } from "./key-uses";
 import { Retries } from "./retries";
-import { setBounded } from "./set-bounded";
 
 const CONNECTIONS_MAX = 1000;
 /**
@@ -23,7 +23,7 @@ export class KeyRoles {
   #refused: Map<string, boolean> | null = null;
   #refusedWithoutTtlAt = Number.NEGATIVE_INFINITY;
   /** The connections whose acquire or renewal of the latest hold was accepted. */
-  #holders: { readonly tenure: Tenure; readonly addresses: Map<string, true> } | null = null;
+  #holders: { readonly tenure: ReplayedHold; readonly addresses: Map<string, true> } | null = null;
 
   /**
    * Updates the roles with one step.
@@ -63,7 +63,7 @@ export class KeyRoles {
   }
 
   /** @param current the hold that lasts; undefined while the key is free */
-  findRole(address: string, current: Tenure | undefined): Role {
+  findRole(address: string, current: ReplayedHold | undefined): Role {
     const isWaiting = this.#refused?.get(address) === true;
     // Threads can share a connection, so an accepted holder may also be refused.
     const isAccepted = this.#holders?.tenure === current && this.#holders?.addresses.has(address);
@@ -73,12 +73,12 @@ export class KeyRoles {
     return isWaiting ? "waiter" : "other";
   }
 
-  #addHolder(address: string, tenure: Tenure): void {
+  #addHolder(address: string, tenure: ReplayedHold): void {
     if (this.#holders?.tenure !== tenure) this.#holders = { tenure, addresses: new Map() };
     setBounded(this.#holders.addresses, address, true, CONNECTIONS_MAX);
   }
 
-  #noteRefusal(use: KeyUse, tenure: Tenure, at: number): boolean {
+  #noteRefusal(use: KeyUse, tenure: ReplayedHold, at: number): boolean {
     const created = use.effects.find(({ kind }) => kind === "create");
     const token = (created ? [created.value ?? ""] : use.script?.tokens)?.find(mayBeToken) ?? null;
     // Some holders renew by trying to acquire first.

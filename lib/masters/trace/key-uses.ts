@@ -3,7 +3,7 @@
 import { hash } from "node:crypto";
 import { isUnlockKey } from "../layouts";
 import { COMPARE_AND_SWAP, RELEASE_BY_RECIPE } from "../lua/scripts.generated";
-import { type Call, copy, isScript, READING_SCRIPTS, unescapeBytes } from "./calls";
+import { type Call, copyText, isScript, READING_SCRIPTS, unescapeBytes } from "./calls";
 import { type Effect, listEffects } from "./commands";
 
 /** What one call (a command or a script) did to one key. */
@@ -95,11 +95,11 @@ export function shorten(value: string): string {
 
 /** A copy to keep, with short values and no reference to the input. */
 export function copyUse({ key: printed, address, at, unit, effects, script }: KeyUse): KeyUse {
-  const key = copy(printed);
-  const keep = (value: string): string => copy(shorten(value));
+  const key = copyText(printed);
+  const keep = (value: string): string => copyText(shorten(value));
   return {
     key,
-    address: copy(address),
+    address: copyText(address),
     at,
     unit,
     effects: effects.map(({ kind, value, ttlMs, ttlConditions, only, unless, field, entries }) => ({
@@ -145,7 +145,7 @@ export function hasEffect({ effects }: KeyUse, ...kinds: readonly Effect["kind"]
 }
 
 /** A script with a TTL looked at the key and left it as it was, as a refused acquire does. */
-export function hasOnlyLooked(use: KeyUse): boolean {
+export function isLikeRefusedScript(use: KeyUse): boolean {
   const { script, effects } = use;
   if (!script?.hasTtl || effects.some(isWrite)) return false;
   // A script that only asks whether the key exists, and goes on to write others, has read a flag.

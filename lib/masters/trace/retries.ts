@@ -1,6 +1,6 @@
 // Who keeps retrying one key. Times are milliseconds.
 
-import { setBounded } from "./set-bounded";
+import { setBounded } from "@/lib/engine/core";
 
 /** A client counts as waiting after this many refusals that are at most `PAUSE_MS_MAX` apart. */
 const ATTEMPTS_MIN = 3;

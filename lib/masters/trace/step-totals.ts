@@ -1,6 +1,6 @@
 // Sums up the steps of one key in bounded memory. Times are milliseconds since the start of the trace.
 
-import type { Step, Tenure } from "./key-model";
+import type { ReplayedHold, Step } from "./key-model";
 import { KeyRoles } from "./key-roles";
 import { hasEffect, type KeyUse, mayBeToken } from "./key-uses";
 import { UncheckedDeleteFinder } from "./unchecked-deletes";
@@ -46,10 +46,10 @@ export class StepTotals {
   isReleased = false;
   readonly roles = new KeyRoles();
   readonly deletes = new UncheckedDeleteFinder();
-  readonly #late = new WeakSet<Tenure>();
+  readonly #late = new WeakSet<ReplayedHold>();
 
   /** @param current the hold after these steps */
-  add(uses: readonly KeyUse[], steps: readonly Step[], current: Tenure | undefined): void {
+  add(uses: readonly KeyUse[], steps: readonly Step[], current: ReplayedHold | undefined): void {
     for (const { address } of uses) this.#getUser(address).commands += 1;
     for (const step of steps) this.#addStep(step);
     // Nobody releases a cooldown, and a flag for pending work is cleared by a consumer that never sets it.

@@ -3,7 +3,7 @@ import type { KeyReading, Master } from "../master";
 import { isRefusal } from "../refusal";
 import type { CallReader } from "./calls";
 import { ClientList } from "./client-list";
-import type { KeyStory, KeyUser } from "./key-story";
+import type { KeyTraceSummary, KeyUser } from "./key-trace";
 import type { MonitorEnd, MonitorFailure, MonitorLimits } from "./monitor";
 import { checkMonitorBuffer, NOT_SUBSCRIBED } from "./monitor-buffer";
 import { withConnection } from "./own-connection";
@@ -18,7 +18,7 @@ export interface TraceRequest extends MonitorLimits {
   listen?(serverId: string): CallListener | undefined;
 }
 
-export interface TracedKey extends KeyStory {
+export interface TracedKey extends KeyTraceSummary {
   readonly resource: string;
   /** The field of a hash that clients try to set. */
   readonly field: string | null;

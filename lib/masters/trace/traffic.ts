@@ -1,10 +1,10 @@
 import { keyFromBytes } from "@/lib/engine/core";
 import { keyArgument } from "@/lib/engine/redis/node-api";
-import { isBeyondNames, isHelperKey } from "@/lib/masters/layouts";
-import { type Call, copy, escapeBytes, unescapeBytes } from "./calls";
+import { isHelperKey, isNameTooLong } from "@/lib/masters/layouts";
+import { type Call, copyText, escapeBytes, unescapeBytes } from "./calls";
 import { affectsAllKeys } from "./commands";
-import { KeyTrace, type TraceContext } from "./key-story";
-import { copyUse, hasEffect, hasOnlyLooked, type KeyUse, listKeyUses, NUMBER } from "./key-uses";
+import { KeyTrace, type TraceContext } from "./key-trace";
+import { copyUse, hasEffect, isLikeRefusedScript, type KeyUse, listKeyUses, NUMBER } from "./key-uses";
 
 /** The most keys that one trace follows at a time. */
 const FOLLOWED_MAX = 10_000;
@@ -21,7 +21,7 @@ interface Followed {
   attempts: number;
   releases: number;
   /** A command such as INCR or DECR was used on the key. */
-  isCounted: boolean;
+  hasCounterCommand: boolean;
   /** A client tried to create the key with a value that is not a number. */
   offersText: boolean;
 }
@@ -68,7 +68,7 @@ export class Traffic {
     if (this.isFull) return;
     followed.attempts += Number(isAttempt(use));
     followed.releases += Number(hasEffect(use, "delete"));
-    followed.isCounted ||= hasEffect(use, "count");
+    followed.hasCounterCommand ||= hasEffect(use, "count");
     followed.offersText ||= !NUMBER.test(
       (use.effects.find(({ kind }) => kind === "create") ?? use.script?.offer)?.value ?? "0",
     );
@@ -82,11 +82,11 @@ export class Traffic {
       trace: new KeyTrace(this.#context),
       attempts: 0,
       releases: 0,
-      isCounted: false,
+      hasCounterCommand: false,
       offersText: false,
     };
     this.#keys.delete(name);
-    this.#keys.set(copy(name), followed);
+    this.#keys.set(copyText(name), followed);
     if (this.#keys.size <= FOLLOWED_MAX) return;
     const [oldest = ""] = this.#keys.keys();
     this.#bytes -= this.#keys.get(oldest)?.trace.bytes ?? 0;
@@ -95,16 +95,16 @@ export class Traffic {
 
   list(): FollowedKey[] {
     const decode = (printed: string): string => keyFromBytes(Buffer.from(unescapeBytes(printed), "latin1"));
-    const keys = Array.from(this.#keys, ([name, { trace, attempts, releases, isCounted, offersText }]) => {
+    const keys = Array.from(this.#keys, ([name, { trace, attempts, releases, hasCounterCommand, offersText }]) => {
       const [resource = "", field = null] = name.split("\n").map(decode);
       // A rate limiter creates its counter as a client takes a lock.
-      return { resource, field, trace, attempts, releases, isCounter: isCounted && !offersText };
+      return { resource, field, trace, attempts, releases, isCounter: hasCounterCommand && !offersText };
     });
     if (this.#only !== null) return keys;
     return keys
       .filter(
         ({ resource, isCounter, attempts }) =>
-          attempts > 1 && !isCounter && !isHelperKey(resource) && !isBeyondNames(resource),
+          attempts > 1 && !isCounter && !isHelperKey(resource) && !isNameTooLong(resource),
       )
       .sort((a, b) => b.attempts - b.releases - (a.attempts - a.releases))
       .slice(0, READ_MAX);
@@ -112,5 +112,5 @@ export class Traffic {
 }
 
 function isAttempt(use: KeyUse): boolean {
-  return hasEffect(use, "create") || hasOnlyLooked(use);
+  return hasEffect(use, "create") || isLikeRefusedScript(use);
 }

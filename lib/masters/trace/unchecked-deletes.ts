@@ -22,9 +22,9 @@ export interface UncheckedDeletes {
 }
 
 /** A step with its neighbors on the same connection. */
-interface Turn extends Step {
-  readonly before: Turn | undefined;
-  next?: Turn;
+interface LinkedStep extends Step {
+  readonly before: LinkedStep | undefined;
+  next?: LinkedStep;
 }
 
 /** An attempt this early may have found the key released since its reading. */
@@ -94,10 +94,10 @@ function findUncheckedDeletes(steps: readonly Step[], from: number, until: numbe
   const isPooled = deletions.some(
     (turn) =>
       !missed.has(turn.tenure) &&
-      (unreleased.has(turn.tenure) || (isOthers(turn) && !isHolding(turn.before) && !isCleanUp(turn))),
+      (unreleased.has(turn.tenure) || (isFromNonHolder(turn) && !isHolding(turn.before) && !isCleanUp(turn))),
   );
 
-  const suspect = (turn: Turn): Suspicion | null => {
+  const suspect = (turn: LinkedStep): Suspicion | null => {
     const { tenure, use, before } = turn;
     // The holder's own release or renewal found the key gone.
     const isMissed = missed.has(tenure);
@@ -111,12 +111,12 @@ function findUncheckedDeletes(steps: readonly Step[], from: number, until: numbe
   const after = due.map(suspect).find((suspicion) => suspicion !== null);
   if (after === undefined) return null;
   // A holder whose lock was deleted goes on to delete that of its successor.
-  const found = due.filter((turn) => suspect(turn) !== null || (!isPooled && isOthers(turn)));
+  const found = due.filter((turn) => suspect(turn) !== null || (!isPooled && isFromNonHolder(turn)));
   return { kind: "unchecked_delete", count: found.length, moments: found.map(({ use }) => use.at), after };
 }
 
-function linkByConnection(steps: readonly Step[]): Turn[] {
-  const latest = new Map<string, Turn>();
+function linkByConnection(steps: readonly Step[]): LinkedStep[] {
+  const latest = new Map<string, LinkedStep>();
   return steps.map((step) => {
     const { kind, use, tenure, isChecked } = step;
     const turn = { kind, use, tenure, isChecked, before: latest.get(use.address) };
@@ -130,7 +130,7 @@ function linkByConnection(steps: readonly Step[]): Turn[] {
  * Whether a deletion looks like a refused client's cleanup. A `finally` block runs right after the last refusal,
  * whereas a holder releases when its work ends, regardless of when others were refused.
  */
-function isCleanUp({ use, before: refusal, next }: Turn): boolean {
+function isCleanUp({ use, before: refusal, next }: LinkedStep): boolean {
   if (refusal?.kind !== "refused") return false;
   const { tenure, before: earlier } = refusal;
   if (tenure.addresses.size === 0 && refusal.use.at < UNSURE_START_MS) return false;
@@ -143,7 +143,7 @@ function isCleanUp({ use, before: refusal, next }: Turn): boolean {
 }
 
 /** Whether the hold's connections are known, and the step came from none of them. */
-function isOthers({ tenure, use }: Step): boolean {
+function isFromNonHolder({ tenure, use }: Step): boolean {
   return tenure.addresses.size > 0 && !tenure.addresses.has(use.address);
 }
 

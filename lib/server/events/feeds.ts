@@ -6,8 +6,8 @@ import {
   type StreamEvents,
   type StreamTopic,
 } from "@/lib/contract";
-import { repeat } from "@/lib/engine/core";
-import { type PageFeed, type PageView, sleep } from "@/lib/locks";
+import { repeat, sleep } from "@/lib/engine/core";
+import type { PageFeed, PageView } from "@/lib/locks";
 import type { ClusterRuntime } from "../cluster";
 import type { EventWriter, OutgoingEvent } from "./writer";
 

@@ -1,5 +1,5 @@
 import { readableKey } from "@/lib/contract";
-import { type Figures, findRange, listDurations } from "@/lib/history";
+import { type Figures, findDurationBucket, listDurations } from "@/lib/history";
 import type { Family, Series } from "./exposition";
 
 const MS_PER_S = 1000;
@@ -49,7 +49,7 @@ function toSeconds(ms: number | null): Sample[] {
 function toHistogram(figures: Figures): Sample[] {
   const durations = listDurations(figures);
   const countUpTo = (ms: number): number =>
-    durations.reduce((sum, [range, count]) => (range <= findRange(ms) ? sum + count : sum), 0);
+    durations.reduce((sum, [range, count]) => (range <= findDurationBucket(ms) ? sum + count : sum), 0);
   const count = countUpTo(Number.POSITIVE_INFINITY);
   return [
     ...BUCKETS_MS.map((ms) => ({ suffix: "_bucket", labels: { le: `${ms / MS_PER_S}` }, value: countUpTo(ms) })),

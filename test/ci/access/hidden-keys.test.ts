@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { ENDPOINTS } from "@/lib/api/actions";
 import { resourceIdOf, STREAM_TOPICS } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { Measurements } from "@/lib/history";
+import { MeasurementRecorder } from "@/lib/history";
 import { getCluster } from "@/lib/server";
 import { metrics } from "@/lib/server/http/health";
 import { callApi } from "../../support/console/api";
@@ -73,7 +73,7 @@ beforeAll(async () => {
     .insertInto("double_holders")
     .values({ ...store.owner, id: incident.id, at, resource: SESSION, incident: JSON.stringify(incident) })
     .execute();
-  const measurements = new Measurements(store);
+  const measurements = new MeasurementRecorder(store);
   const holds = [{ ...incident.lock, fingerprint: claim.fingerprint }];
   measurements.addServerEvents([{ id: "1", kind: "flush", nodes: ["a"], at, until: at, lost: 1, holds }]);
   await measurements.flush();

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { countDropsFromNow, createHold, DROP_LIMITS } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { VirtualClock } from "@/lib/engine/testing";
-import { Measurements } from "@/lib/history";
+import { MeasurementRecorder } from "@/lib/history";
 import { IncidentLog, Scheduler } from "@/lib/locks";
 import { LateReleases } from "@/lib/locks/holds/holders/late-releases";
 import { createTracedHold } from "@/lib/locks/holds/holders/traced-hold";
@@ -54,7 +54,7 @@ test("a read too many is refused, and that is no outage of the database", async 
 });
 
 test("rows that wait for the database are bounded", async () => {
-  const measurements = new Measurements(await openStore());
+  const measurements = new MeasurementRecorder(await openStore());
   expect(fill("history_rows", 20_002, (name) => measurements.addHold(createHold(name, null, 0)))).toBe(2);
   expect(measurements.pending).toHaveLength(20_000);
 });

@@ -30,9 +30,9 @@ import { withConnection } from "@/lib/database/database";
 import { readDeletions } from "@/lib/database/deletions";
 import { readSchemaVersion } from "@/lib/database/migrator";
 import {
-  ActionRecord,
+  DatabaseAuditLog,
   HoldRecorder,
-  Measurements,
+  MeasurementRecorder,
   readHolds,
   readHoldsOf,
   readHoldTrend,
@@ -71,13 +71,13 @@ function loadSample(place: StorePlace, commit: string): void {
 
 async function withStore<Result>(
   place: StorePlace,
-  work: (store: Store, audit: ActionRecord) => Promise<Result>,
+  work: (store: Store, audit: DatabaseAuditLog) => Promise<Result>,
 ): Promise<Result> {
   const store = await Store.open(place, OWNER);
-  return work(store, await ActionRecord.open(store, null)).finally(() => store.close());
+  return work(store, await DatabaseAuditLog.open(store, null)).finally(() => store.close());
 }
 
-async function fill(store: Store, audit: ActionRecord): Promise<void> {
+async function fill(store: Store, audit: DatabaseAuditLog): Promise<void> {
   const recorder = new HoldRecorder(store, Date.now);
   for (const [index, name] of NAMES.entries()) {
     const id = String(index);
@@ -103,7 +103,7 @@ async function fill(store: Store, audit: ActionRecord): Promise<void> {
   const periods = NAMES.map((resource) => ({ ...stuck, resource }));
   const doubleHolders = periods.map((lock) => ({ id: lock.resource, at: NOW, lock }) as unknown as DoubleHolder);
   const nodes = NAMES.map((node) => ({ node, state: "admitted" }));
-  const measurements = new Measurements(store);
+  const measurements = new MeasurementRecorder(store);
   measurements.addServerEvents([
     { id: "1", kind: "flush", nodes: [...NAMES], at: NOW, until: NOW, lost: 0, holds: [] },
   ]);

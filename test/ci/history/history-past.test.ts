@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Store } from "@/lib/database";
-import { ActionRecord, Measurements, readHistory, readMoment } from "@/lib/history";
+import { DatabaseAuditLog, MeasurementRecorder, readHistory, readMoment } from "@/lib/history";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { describeStores, entry, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 
@@ -9,7 +9,7 @@ import { describeStores, entry, measurement, NOW, OWNER, stuck } from "../../sup
 describeStores("the past", (newPlace) => {
   test("names revokes and force-expires separately in the summary", async () => {
     const store = await Store.open(await newPlace(), OWNER);
-    const record = await ActionRecord.open(store, "");
+    const record = await DatabaseAuditLog.open(store, "");
     for (const id of ["1", "2"]) {
       await record.append({ ...entry(`f${id}`), target: id, action: "lock.force_expired", outcome: "expired" });
       await record.append({ ...entry(`r${id}`), target: id, action: "lock.revoked", outcome: "revoked" });
@@ -22,7 +22,7 @@ describeStores("the past", (newPlace) => {
 
   test("counts a lock once in the summary when its force-expire is repeated", async () => {
     const store = await Store.open(await newPlace(), OWNER);
-    const record = await ActionRecord.open(store, "");
+    const record = await DatabaseAuditLog.open(store, "");
     const forced = (id: string) => ({ ...entry(id), action: "lock.force_expired", details: {} });
     const items = Object.entries({ a: "partial", b: "partial", c: "none" }).map(([resource, outcome]) => ({
       resource,
@@ -38,10 +38,10 @@ describeStores("the past", (newPlace) => {
 
   test("tells a night: outages, times without a console, who freed locks", async () => {
     const store = await Store.open(await newPlace(), OWNER);
-    const record = await ActionRecord.open(store, "");
+    const record = await DatabaseAuditLog.open(store, "");
     const freed = { ...entry("1"), action: "lock.force_expired", outcome: "expired", reason: "INC-4711" };
     await record.append({ ...freed, at: NOW + 100_000 });
-    const measurements = new Measurements(store);
+    const measurements = new MeasurementRecorder(store);
     const at = async (fromS: number, toS: number, voting: number) => {
       for (let second = fromS; second < toS; second += 10) {
         await writeMeasurement(measurements, measurement(NOW + 1000 * second, { voting }));
@@ -80,8 +80,8 @@ describeStores("the past", (newPlace) => {
 
   test("shows the seconds between a crash and the next start, also right after it", async () => {
     const store = await Store.open(await newPlace(), OWNER);
-    await writeMeasurement(new Measurements(store), measurement(NOW, { voting: 1 }));
-    await writeMeasurement(new Measurements(store), measurement(NOW + 4000));
+    await writeMeasurement(new MeasurementRecorder(store), measurement(NOW, { voting: 1 }));
+    await writeMeasurement(new MeasurementRecorder(store), measurement(NOW + 4000));
     const { events } = await readHistory(store, { from: NOW, to: NOW + 10_000, tz: "UTC" }, Date.now());
     expect(events).toMatchObject([
       { kind: "gap", at: NOW + 1, until: NOW + 4000 },
@@ -93,13 +93,13 @@ describeStores("the past", (newPlace) => {
 
   test("finds events by word, resource, person and kind", async () => {
     const store = await Store.open(await newPlace(), OWNER);
-    const record = await ActionRecord.open(store, "");
+    const record = await DatabaseAuditLog.open(store, "");
     const more = { correlationId: "2", actor: "ben", target: "50%_off", reason: "Deploy", details: {} };
     await record.append({ ...entry("1"), action: "lock.force_expired" });
     await record.append({ ...entry("2"), ...more, phase: "intent", outcome: null });
     const run = { problems: 1, periods: [stuck] };
     for (let second = 0; second <= 60; second += 10)
-      await writeMeasurement(new Measurements(store), measurement(NOW + 1000 * second, run));
+      await writeMeasurement(new MeasurementRecorder(store), measurement(NOW + 1000 * second, run));
     const find = async (filter: object) => {
       const { events } = await readHistory(
         store,
@@ -121,7 +121,7 @@ describeStores("the past", (newPlace) => {
 
   test("shows nodes and problem locks as they were", async () => {
     const store = await Store.open(await newPlace(), OWNER);
-    const measurements = new Measurements(store);
+    const measurements = new MeasurementRecorder(store);
     const nodes = [{ node: "a", state: "unreachable" }];
     await writeMeasurement(measurements, measurement(NOW, { problems: 1, periods: [stuck] }));
     await writeMeasurement(

@@ -3,8 +3,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { type DoubleHolder, historySchema, isServerEvent, type ServerEvent } from "@/lib/contract";
 import { Notes, Store } from "@/lib/database";
 import {
-  ActionRecord,
-  Measurements,
+  DatabaseAuditLog,
+  MeasurementRecorder,
   readHistory,
   readIncidents,
   readMoment,
@@ -19,11 +19,11 @@ import { DAY_MS, describeStores, entry, measurement, NOW, OWNER, stuck } from ".
 // Measurements and their limits, on a file of SQLite and on a PostgreSQL server.
 
 describeStores("the store", (newPlace) => {
-  async function openTwoConsoles(): Promise<[Store, Measurements, Measurements]> {
+  async function openTwoConsoles(): Promise<[Store, MeasurementRecorder, MeasurementRecorder]> {
     const place = await newPlace();
     const [store, other] = [await Store.open(place, OWNER), await Store.open(place, { ...OWNER, console: "other" })];
     for (const each of [store, other]) onTestFinished(() => each.close());
-    return [store, new Measurements(store), new Measurements(other)];
+    return [store, new MeasurementRecorder(store), new MeasurementRecorder(other)];
   }
 
   test("has each server event once, in its latest form, until the retention ends", async () => {
@@ -76,7 +76,7 @@ describeStores("the store", (newPlace) => {
 
   test("keeps what changed of the nodes, counts per ten seconds, and locks with a problem", async () => {
     const store = await Store.open(await newPlace(), OWNER);
-    const measurements = new Measurements(store);
+    const measurements = new MeasurementRecorder(store);
     await writeMeasurement(measurements, measurement(NOW));
     await writeMeasurement(
       measurements,
@@ -111,7 +111,7 @@ describeStores("the store", (newPlace) => {
 
   test("keeps each status of a lock with its time", async () => {
     const store = await Store.open(await newPlace(), OWNER);
-    const measurements = new Measurements(store);
+    const measurements = new MeasurementRecorder(store);
     const ratings = [
       { status: "blocking", severity: "warning" },
       { status: "stuck", severity: "critical" },
@@ -152,14 +152,14 @@ describeStores("the store", (newPlace) => {
     const store = await Store.open(place, OWNER);
     // Its last row is older, and says what it still sees.
     const other = await Store.open(place, { ...OWNER, console: "another" });
-    await writeMeasurement(new Measurements(other), measurement(NOW - 25 * DAY_MS, { voting: 3 }));
+    await writeMeasurement(new MeasurementRecorder(other), measurement(NOW - 25 * DAY_MS, { voting: 3 }));
     await other.write(
       async (transaction) => void (await transaction.updateTable("runs").set({ until: NOW }).execute()),
     );
     await other.close();
-    const record = await ActionRecord.open(store, "");
+    const record = await DatabaseAuditLog.open(store, "");
     await record.append({ ...entry("old"), at: 1 });
-    const measurements = new Measurements(store);
+    const measurements = new MeasurementRecorder(store);
     for (const days of [30, 20, 1])
       await writeMeasurement(measurements, measurement(NOW - days * DAY_MS, { voting: days % 3 }));
     await trimHistory(store, NOW - 7 * DAY_MS);
@@ -179,8 +179,8 @@ describeStores("the store", (newPlace) => {
   test("loses its oldest actions when it is too large, and those of another cluster only in a shared file", async () => {
     const place = await newPlace();
     const store = await Store.open(place, OWNER);
-    const record = await ActionRecord.open(store, "");
-    const other = await ActionRecord.open(await Store.open(place, { ...OWNER, cluster: "other" }), "");
+    const record = await DatabaseAuditLog.open(store, "");
+    const other = await DatabaseAuditLog.open(await Store.open(place, { ...OWNER, cluster: "other" }), "");
     await other.append({ ...entry("other"), at: 0 });
     // PostgreSQL compresses text that repeats itself.
     const details = () => ({ long: randomBytes(1000).toString("hex") });

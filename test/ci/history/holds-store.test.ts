@@ -5,10 +5,10 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { createHold, type HoldRecord } from "@/lib/contract";
 import { Store, type StorePlace } from "@/lib/database";
 import {
-  ActionRecord,
+  DatabaseAuditLog,
   HistorySpool,
   HoldRecorder,
-  Measurements,
+  MeasurementRecorder,
   readHolds,
   readHoldsOf,
   readHoldTrend,
@@ -141,7 +141,7 @@ describeStores("holds", (newPlace) => {
 
     const actions = [{ action: "force_expire" as const, at: now, actor: "ann", reason: "dead" }];
     const forced = ended("orders:1", now - 8950, 8950, { end: "force_expired", actions });
-    const measurements = new Measurements(store);
+    const measurements = new MeasurementRecorder(store);
     measurements.addHold(forced);
     const options = { dataDir, place, warn: (message: string) => expect.fail(message) };
     await new HistorySpool(store, "main", options).save(measurements.pending);
@@ -156,7 +156,7 @@ describeStores("holds", (newPlace) => {
       onTestFinished(() => rmSync(dataDir, { recursive: true }));
       const [store, start] = [await open(place), Date.now() - 30_000];
       const [stopped, next] = [new HoldRecorder(store, Date.now), new HoldRecorder(store, Date.now)];
-      const measurements = new Measurements(store);
+      const measurements = new MeasurementRecorder(store);
       for (let second = 0; second <= 13; second += 1) {
         const at = start + 1000 * second;
         measurements.observe(measurement(at));
@@ -187,7 +187,7 @@ describeStores("holds", (newPlace) => {
 
   test("the version of a hold that knows more wins, in either order", async () => {
     const [store, now] = [await open(await newPlace()), Date.now()];
-    const measurements = new Measurements(store);
+    const measurements = new MeasurementRecorder(store);
     const versions: Partial<HoldRecord>[] = [
       { end: "unknown" },
       { end: "released" },
@@ -239,7 +239,7 @@ describeStores("holds", (newPlace) => {
 
   test("the time of a version that recorded no holds is a gap", async () => {
     const store = await open(await newPlace());
-    const [recorder, measurements] = [new HoldRecorder(store, () => Date.now()), new Measurements(store)];
+    const [recorder, measurements] = [new HoldRecorder(store, () => Date.now()), new MeasurementRecorder(store)];
     const now = Math.floor(Date.now() / 60_000) * 60_000;
     for (let at = now - 180_000; at <= now; at += 10_000) measurements.observe(measurement(at));
     await measurements.flush();
@@ -252,7 +252,7 @@ describeStores("holds", (newPlace) => {
   test("old holds go after the retention, and all of them before an audit entry", async () => {
     const store = await open(await newPlace());
     const [recorder, now] = [new HoldRecorder(store, () => Date.now()), Date.now()];
-    const audit = await ActionRecord.open(store, null);
+    const audit = await DatabaseAuditLog.open(store, null);
     await audit.append(entry("1"));
     const label = (index: number) => Array.from({ length: 150 }, (_, each) => Math.sin(index + each)).join();
     const recent = Array.from({ length: 700 }, (_, index) =>

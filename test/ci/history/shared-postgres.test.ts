@@ -9,7 +9,7 @@ import { isTransient } from "@/lib/database/availability";
 import { countRows } from "@/lib/database/copy";
 import type { StoreDatabase } from "@/lib/database/database";
 import { createPool } from "@/lib/database/postgres-pool";
-import { ActionRecord, Measurements } from "@/lib/history";
+import { DatabaseAuditLog, MeasurementRecorder } from "@/lib/history";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { entry, filePlace, measurement, NOW, OWNER } from "../../support/servers/both-stores";
 import { Authority } from "../../support/servers/certificates";
@@ -27,8 +27,8 @@ const insert = (database: StoreDatabase, name: string) =>
 async function record(url: string, id = "new"): Promise<number> {
   const store = await Store.open(at(url), OWNER);
   try {
-    await (await ActionRecord.open(store, null)).append(entry(id));
-    await writeMeasurement(new Measurements(store), measurement(NOW));
+    await (await DatabaseAuditLog.open(store, null)).append(entry(id));
+    await writeMeasurement(new MeasurementRecorder(store), measurement(NOW));
     return await countRows(store.database, "actions");
   } finally {
     await store.close();

@@ -13,7 +13,15 @@ import {
   maskIds,
 } from "@/lib/contract";
 import { addRows, createBackup, restoreBackup, Store, type StorePlace } from "@/lib/database";
-import { ActionRecord, findHoldsNamed, readHistory, readHolds, readStats, trimHistory, trimStore } from "@/lib/history";
+import {
+  DatabaseAuditLog,
+  findHoldsNamed,
+  readHistory,
+  readHolds,
+  readStats,
+  trimHistory,
+  trimStore,
+} from "@/lib/history";
 import { createFigures } from "@/lib/history/holds/figures";
 import { encodeHold } from "@/lib/history/holds/hold-rows";
 import { createSlice, writeSlices } from "@/lib/history/holds/stats-rows";
@@ -164,7 +172,7 @@ describeStores("trimming", (newPlace) => {
       await newPlace(),
       spread(6, () => "nightly", { end: "lost" }),
     );
-    const audit = await ActionRecord.open(store, null);
+    const audit = await DatabaseAuditLog.open(store, null);
     await Promise.all(Array.from({ length: 20 }, (_, at) => audit.append({ ...entry(`${at}`), at: START + at })));
     expect(await trimStore(store, NOW, { ...LIMITS, maxBytes: 1 })).toBe(2);
     const details = { entries: 2, oldestAt: START, newestAt: START + 1 };
@@ -181,7 +189,7 @@ test("the rows of a removed connection make room before the holds or the audit l
     filePlace(),
     spread(6, () => "nightly"),
   );
-  const audit = await ActionRecord.open(store, null);
+  const audit = await DatabaseAuditLog.open(store, null);
   await Promise.all(Array.from({ length: 20 }, (_, at) => audit.append({ ...entry(`${at}`), at: START + at })));
   const addStatistics = (cluster: string, at: number) =>
     store.write((transaction) => {
@@ -204,8 +212,8 @@ test("the rows of a removed connection make room before the holds or the audit l
 test("when audit logs fill a file, the oldest entries go, whichever cluster has them", async () => {
   const store = await open(filePlace());
   const [live, removed] = [
-    await ActionRecord.open(store, null),
-    await ActionRecord.open(store.forCluster("removed"), null),
+    await DatabaseAuditLog.open(store, null),
+    await DatabaseAuditLog.open(store.forCluster("removed"), null),
   ];
   for (let at = 0; at < 20; at += 1) {
     await removed.append({ ...entry(`old ${at}`), at: START + at });

@@ -111,7 +111,7 @@ describe.each([
     });
     const cluster = await getCluster();
     const second = inventoryOver(cluster.masters, { identifiesHolders: () => isTraced });
-    const command = inventoryOver(cluster.masters, { waitsForStatus: true });
+    const command = inventoryOver(cluster.masters, { isCliCommand: true });
     onTestFinished(() => {
       second.stop();
       command.stop();

@@ -1,7 +1,7 @@
 // Work follows change. Each read of a row's name, verdict, token, proof or assessment counts as a visit.
 
 import { expect, onTestFinished, test, vi } from "vitest";
-import { sightOf } from "@/lib/alerts/problems";
+import { observeProblems } from "@/lib/alerts/problems";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { LockRows } from "@/lib/locks/diagnose/rows/lock-rows";
 import type { LockRow } from "@/lib/locks/diagnose/rows/row";
@@ -49,7 +49,9 @@ async function countVisits(locks: number, isIdentified: boolean) {
       lockOf: () => undefined,
       incidents: [],
     };
-    expect(sightOf(facts, { alerts: [], mutes: [], maintenance: [], seenHere: new Set() }).problems).toHaveLength(1);
+    expect(
+      observeProblems(facts, { alerts: [], mutes: [], maintenance: [], seenHere: new Set() }).problems,
+    ).toHaveLength(1);
     await simulation.clock.until(inventory.listFamilies(false));
     await simulation.clock.until(inventory.review({ role: "viewer", patterns: null }, false));
     inventory.follow({ q: "", sort: "verdict", offset: 0, limit: 0, watch: [] }).first();

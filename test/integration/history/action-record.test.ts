@@ -2,12 +2,12 @@ import { rename, stat } from "node:fs/promises";
 import { expect, test } from "vitest";
 import type { AuditEntry } from "@/lib/contract";
 import { Store, type StorePlace } from "@/lib/database";
-import { ActionRecord } from "@/lib/history";
+import { DatabaseAuditLog } from "@/lib/history";
 import { describeStores, filePlace, OWNER, testPostgres } from "../../support/servers/both-stores";
 import { skipWithoutPostgres } from "../../support/servers/postgres";
 
-async function recordAt(place: StorePlace): Promise<ActionRecord> {
-  return ActionRecord.open(await Store.open(place, OWNER), null);
+async function recordAt(place: StorePlace): Promise<DatabaseAuditLog> {
+  return DatabaseAuditLog.open(await Store.open(place, OWNER), null);
 }
 
 function entry(id: string, more: Partial<AuditEntry> = {}): AuditEntry {
@@ -26,7 +26,7 @@ function entry(id: string, more: Partial<AuditEntry> = {}): AuditEntry {
   };
 }
 
-const idsOf = async (record: ActionRecord, filter: object = {}) =>
+const idsOf = async (record: DatabaseAuditLog, filter: object = {}) =>
   (await record.list({ limit: 500, ...filter })).map(({ id }) => id);
 
 describeStores("a record", (newPlace) => {
@@ -75,7 +75,10 @@ describeStores("a record", (newPlace) => {
 test("clusters that share a store have a record each, also after the file was moved away", async () => {
   const place = filePlace();
   const store = await Store.open(place, OWNER);
-  const records = [await ActionRecord.open(store, ""), await ActionRecord.open(store.forCluster("other"), null)];
+  const records = [
+    await DatabaseAuditLog.open(store, ""),
+    await DatabaseAuditLog.open(store.forCluster("other"), null),
+  ];
   const appendToEach = (ids: readonly string[]) =>
     Promise.all(records.map((record, index) => record.append(entry(ids[index] ?? ""))));
   await appendToEach(["1", "2"]);

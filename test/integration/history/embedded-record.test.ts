@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { readEnvironment } from "@/lib/config";
 import { Store, StoredRules } from "@/lib/database";
-import { ActionRecord } from "@/lib/history";
+import { DatabaseAuditLog } from "@/lib/history";
 import { SYSTEM_CLOCKS } from "@/lib/server/console";
 import { type OpenRecord, openRecords } from "@/lib/server/record";
 
@@ -40,7 +40,11 @@ async function write({ audit, storedRules }: Pick<OpenRecord, "audit" | "storedR
 
 async function writeEarlier(folder: string, cluster: string) {
   const store = await Store.open({ kind: "file", path: join(folder, "console.db") }, { cluster, console: "old" });
-  await write({ audit: await ActionRecord.open(store, null), storedRules: new StoredRules(store, () => {}) }, "old", 1);
+  await write(
+    { audit: await DatabaseAuditLog.open(store, null), storedRules: new StoredRules(store, () => {}) },
+    "old",
+    1,
+  );
   await store.write((database) =>
     database
       .insertInto("runs")

@@ -1,6 +1,6 @@
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { asSighting, type MasterNode } from "@/lib/masters";
+import { type MasterNode, toKeySample } from "@/lib/masters";
 import { isHelperKey, KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { MasterWorld } from "../../support/engine/test-master";
 import type { TestServer } from "../../support/servers/redis-server";
@@ -200,7 +200,7 @@ test.each(Object.entries(ROWS))("%s", async (_client, { key, layout, holder = nu
   const filter = { mustRead: KNOWN_LAYOUTS.needsAnyValue, readsExpiring: false };
   const page = await node.scan({ cursor: "0", match: "*", count: 1000, filter });
   const locks = (page.kind === "page" ? page.readings : []).flatMap((reading) => {
-    const identity = KNOWN_LAYOUTS.identify(asSighting(reading));
+    const identity = KNOWN_LAYOUTS.identify(toKeySample(reading));
     const isLock = identity !== null && identity.recognition.counts === undefined;
     return isLock && !isHelperKey(reading.resource, reading.type) ? [{ reading, identity }] : [];
   });

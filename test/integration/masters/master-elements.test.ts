@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { asSighting, type KeyReading, type MasterNode } from "@/lib/masters";
+import { type KeyReading, type MasterNode, toKeySample } from "@/lib/masters";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { MasterWorld } from "../../support/engine/test-master";
 import type { TestServer } from "../../support/servers/redis-server";
@@ -80,7 +80,7 @@ test("of many Redisson locks in one hash one is read, by which all are recognise
   // Small ones are kept in another form than large ones.
   for (const count of [5, 6, 42, 400]) {
     await client.hset(`orders:${count}`, ...names(count).flatMap(entry));
-    const identity = KNOWN_LAYOUTS.identify(asSighting(await read(`orders:${count}`)));
+    const identity = KNOWN_LAYOUTS.identify(toKeySample(await read(`orders:${count}`)));
     expect(identity?.recognition).toMatchObject({
       id: "redisson-multi",
       holderLabel: expect.stringContaining(`${count} locks in one hash`),

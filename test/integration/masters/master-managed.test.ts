@@ -1,5 +1,5 @@
 import { afterAll, afterEach, describe, expect, test } from "vitest";
-import { asSighting, type MasterNode } from "@/lib/masters";
+import { type MasterNode, toKeySample } from "@/lib/masters";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { MasterWorld, RELEASE, request, TOKEN } from "../../support/engine/test-master";
 import type { TestServer } from "../../support/servers/redis-server";
@@ -144,7 +144,7 @@ test("a one-shard cluster without MEMORY has its hashes read, but not their long
     [holder, "1"],
     ["photo", ""],
   ]);
-  const [release] = readings.map((reading) => KNOWN_LAYOUTS.identify(asSighting(reading))?.release());
+  const [release] = readings.map((reading) => KNOWN_LAYOUTS.identify(toKeySample(reading))?.release());
   expect(release?.kind === "recipe" && (await node.releaseLock(release.recipe))).toEqual({ kind: "done" });
   expect(await client.exists("orders")).toBe(0);
 });

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { asSighting, type KeyReading, type MasterNode } from "@/lib/masters";
+import { type KeyReading, type MasterNode, toKeySample } from "@/lib/masters";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { MasterWorld, TOKEN } from "../../support/engine/test-master";
 import type { TestServer } from "../../support/servers/redis-server";
@@ -68,7 +68,7 @@ describe("a user who may not run scripts", () => {
       await server.client.hset("orders", ...entry);
     }
     const [reading] = await read(await nodeWith("%R~*", "+@read"), ["orders"]);
-    const identity = reading === undefined ? null : KNOWN_LAYOUTS.identify(asSighting(reading));
+    const identity = reading === undefined ? null : KNOWN_LAYOUTS.identify(toKeySample(reading));
     expect(identity?.recognition).toMatchObject({ id: "redisson-multi", holderLabel: "20 locks in one hash" });
   });
 

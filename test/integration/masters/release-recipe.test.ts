@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
-import { asSighting, type MasterNode } from "@/lib/masters";
+import { type MasterNode, toKeySample } from "@/lib/masters";
 import { KNOWN_LAYOUTS, type ReleaseRecipe } from "@/lib/masters/layouts";
 import { MasterWorld } from "../../support/engine/test-master";
 import { requireDeclaredKeys } from "../../support/servers/declared-keys";
@@ -22,7 +22,7 @@ const OTHER = "11111111-2222-4333-8444-555555555555";
 async function recipeFor(key: string): Promise<ReleaseRecipe> {
   const answer = await node.read([key]);
   const [reading] = answer.kind === "readings" ? answer.readings : [];
-  const release = reading === undefined ? undefined : KNOWN_LAYOUTS.identify(asSighting(reading))?.release();
+  const release = reading === undefined ? undefined : KNOWN_LAYOUTS.identify(toKeySample(reading))?.release();
   if (release?.kind !== "recipe") throw new Error(`no recipe for ${key}`);
   return release.recipe;
 }

@@ -29,7 +29,7 @@ async function openConsole(options: Partial<InventoryOptions> = {}, url: string 
     await Promise.all(masters.map((master) => master.close()));
   });
   await until(() => masters.every((master) => master.status().state === "up"), "the node");
-  if (!options.waitsForStatus) await inventory.start();
+  if (!options.isCliCommand) await inventory.start();
   return inventory;
 }
 
@@ -140,13 +140,13 @@ test.each(["*", "app_job*"])("finds a crashed client under a key prefix with the
 
 test("a one-shot read has the status of a crashed holder", async () => {
   await leaveLock("job", "app:");
-  const { holder } = await (await openConsole({ waitsForStatus: true })).lookup.detail("app:job");
+  const { holder } = await (await openConsole({ isCliCommand: true })).lookup.detail("app:job");
   expect(holder?.client).toMatchObject({ name: "crashed", status: "disconnected" });
 });
 
 test("a one-shot list has the status of a crashed holder", async () => {
   await leaveLock("job", "app:");
-  const inventory = await openConsole({ waitsForStatus: true, patterns: ["app:job*"] });
+  const inventory = await openConsole({ isCliCommand: true, patterns: ["app:job*"] });
   await inventory.start();
   expect(await search(inventory, "")).toMatchObject([{ holder: { client: { status: "disconnected" } } }]);
 });

@@ -3,7 +3,7 @@ import { type AlertState, type Message, type Mute, readState } from "@/lib/alert
 import { StateRow } from "@/lib/alerts/state-row";
 import type { Rule } from "@/lib/contract";
 import { createBackup, FIRST_CLUSTER, restoreBackup, Store, StoredRules, type StorePlace } from "@/lib/database";
-import { ActionRecord } from "@/lib/history";
+import { DatabaseAuditLog } from "@/lib/history";
 import { describeStores, entry, filePlace, OWNER } from "../../support/servers/both-stores";
 
 const RULE: Rule = {
@@ -63,13 +63,13 @@ describeStores("a restore into a used database", (newPlace) => {
         messages: [PENDING],
       });
       await new StoredRules(source, () => {}).save(RULE);
-      await (await ActionRecord.open(source, null)).append(entry("1"));
+      await (await DatabaseAuditLog.open(source, null)).append(entry("1"));
       await createBackup(from, path);
 
       const target = (await open(to, first)).forCluster(storedName);
       const row = await saveAlerts(target, { leader: "running", mutes: [own] });
       await new StoredRules(target, () => {}).save({ ...RULE, expectedHoldMs: 900 });
-      const audit = await ActionRecord.open(target, null);
+      const audit = await DatabaseAuditLog.open(target, null);
       await audit.append({
         ...entry("2"),
         action: "alerts.unmuted",

@@ -5,7 +5,7 @@ import { getHeapStatistics } from "node:v8";
 import { afterAll, expect, test } from "vitest";
 import type { AuditEntry, IssuePeriod } from "@/lib/contract";
 import { Store } from "@/lib/database";
-import { ActionRecord, Measurements, readHistory } from "@/lib/history";
+import { DatabaseAuditLog, MeasurementRecorder, readHistory } from "@/lib/history";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { paced } from "../../support/paced";
 import { heapBytes } from "../../tools/bench/support/bench";
@@ -38,8 +38,8 @@ test(
       { kind: "file", path: join(folder, "console.db") },
       { cluster: "main", console: "a" },
     );
-    const record = await ActionRecord.open(store, null);
-    const measurements = new Measurements(store);
+    const record = await DatabaseAuditLog.open(store, null);
+    const measurements = new MeasurementRecorder(store);
     const entry = (index: number): AuditEntry => ({
       ...{ id: String(index), correlationId: String(index), at: Date.now(), phase: "outcome", actor: "ann" },
       ...{ action: "lock.acquired", target: `orders:${index}`, reason: null, outcome: "acquired", details: {} },

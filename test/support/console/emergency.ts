@@ -4,7 +4,7 @@ import { afterAll, beforeAll } from "vitest";
 import type { AuditEntry } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { ActionRecord } from "@/lib/history";
+import { DatabaseAuditLog } from "@/lib/history";
 import { startPostgres, type TestPostgres } from "../servers/postgres";
 import { type CommandLine, makeCommandLine } from "./command-line";
 
@@ -34,7 +34,7 @@ export async function setLock(key: string, value = TOKEN): Promise<string[]> {
 }
 
 export async function readAudit(url: string): Promise<readonly AuditEntry[]> {
-  const audit = await ActionRecord.open(
+  const audit = await DatabaseAuditLog.open(
     await Store.open({ kind: "postgres", url }, { cluster: "main", console: "test" }),
     null,
   );

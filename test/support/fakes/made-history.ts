@@ -1,7 +1,7 @@
 import type { Insertable } from "kysely";
 import type { Store } from "@/lib/database";
 import type { Tables } from "@/lib/database/tables";
-import { BUCKET_MS, type Measurement, type Measurements } from "@/lib/history";
+import { BUCKET_MS, type Measurement, type MeasurementRecorder } from "@/lib/history";
 
 // Measurements and actions as a console would have written them, without waiting for the time to pass.
 
@@ -26,7 +26,7 @@ interface MadeHistory {
   readonly actionsPerHour?: number;
 }
 
-export function writeMeasurement(measurements: Measurements, measurement: Measurement): Promise<void> {
+export function writeMeasurement(measurements: MeasurementRecorder, measurement: Measurement): Promise<void> {
   measurements.observe(measurement);
   return measurements.flush();
 }

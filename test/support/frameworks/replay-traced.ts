@@ -1,6 +1,6 @@
 // Plays a recording with its trace beside a console without an open page. All times are those of the console's wall clock.
 
-import { append, type DoubleHolder, type HoldRecord, isSameHold, type LockDetail } from "@/lib/contract";
+import { append, areRecordsOfSameHold, type DoubleHolder, type HoldRecord, type LockDetail } from "@/lib/contract";
 import type { Inventory } from "@/lib/locks";
 import { unescapeBytes } from "@/lib/masters";
 import { CONNECTION_NAME } from "@/lib/masters/own-connections";
@@ -90,7 +90,9 @@ export async function replayTraced(recording: TracedRecording, settings: TracedS
 
 /** As in the database. */
 function isReplacedBy(stored: HoldRecord, next: HoldRecord): boolean {
-  return stored.resource === next.resource && (stored.startedAt === next.startedAt || isSameHold(stored, next));
+  return (
+    stored.resource === next.resource && (stored.startedAt === next.startedAt || areRecordsOfSameHold(stored, next))
+  );
 }
 
 function scheduleCalls(

@@ -1,4 +1,4 @@
-import { sightOf } from "@/lib/alerts/problems";
+import { observeProblems } from "@/lib/alerts/problems";
 import { progress } from "@/lib/alerts/progress";
 import { type AlertState, readState } from "@/lib/alerts/state";
 import { ALERT_CAUSES, type IsRetired } from "@/lib/contract";
@@ -25,7 +25,7 @@ export async function evaluate(
     lockOf: (resource: string) => inventory.findListed([resource])[0],
   };
   const channels = [{ id: "browsers", causes: ALERT_CAUSES, afterMs: 0 }];
-  const { alerts } = progress(state.alerts, sightOf(facts, { ...state, seenHere: new Set() }), {
+  const { alerts } = progress(state.alerts, observeProblems(facts, { ...state, seenHere: new Set() }), {
     now,
     channels,
     isMuted: () => false,

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { sql } from "kysely";
 import { createHold } from "@/lib/contract";
 import { addRows, Store } from "@/lib/database";
-import { ActionRecord, readHoldsOf, trimStore } from "@/lib/history";
+import { DatabaseAuditLog, readHoldsOf, trimStore } from "@/lib/history";
 import { encodeHold } from "@/lib/history/holds/hold-rows";
 import { rounded } from "./support/bench";
 import { benchWords, numberOf } from "./support/bench-words";
@@ -32,7 +32,7 @@ export async function run(words: readonly string[]): Promise<readonly Record<str
     const now = Date.now();
     await fill(store, holds, now - WEEK_MS);
     const bytes = await measureBytes(store);
-    const audit = await ActionRecord.open(store, null);
+    const audit = await DatabaseAuditLog.open(store, null);
     const [startedAt, done] = [performance.now(), new AbortController()];
     const [waits] = await Promise.all([
       timeActions(audit, done.signal),
@@ -81,7 +81,7 @@ async function fill(store: Store, holds: number, from: number): Promise<void> {
 }
 
 /** Counts from when each action was due, so a blocked event loop is included. @returns milliseconds, shortest first */
-async function timeActions(audit: ActionRecord, done: AbortSignal): Promise<number[]> {
+async function timeActions(audit: DatabaseAuditLog, done: AbortSignal): Promise<number[]> {
   const waits: number[] = [];
   while (!done.aborted) {
     const [id, dueAt] = [randomUUID(), performance.now() + ACTION_PAUSE_MS];

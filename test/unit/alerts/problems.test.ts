@@ -3,7 +3,7 @@ import type { Before, Facts } from "@/lib/alerts/facts";
 import { alertListOf, recheckAlerts } from "@/lib/alerts/list";
 import { maintenanceIn } from "@/lib/alerts/node-rules";
 import { withNews } from "@/lib/alerts/outbox";
-import { sightOf } from "@/lib/alerts/problems";
+import { observeProblems } from "@/lib/alerts/problems";
 import { progress } from "@/lib/alerts/progress";
 import { isAlertSilenced } from "@/lib/alerts/silences";
 import { type Mute, readState, type StoredAlert } from "@/lib/alerts/state";
@@ -39,16 +39,16 @@ function facts({ causes = [], ...over }: Partial<Facts> & { readonly causes?: re
 
 const NOTHING: Before = { alerts: [], mutes: [], maintenance: [], seenHere: new Set() };
 const problemsIn = (now: Facts, before: Partial<Before> = {}) =>
-  sightOf(now, { ...NOTHING, ...before }).problems.map(({ cause }) => cause);
+  observeProblems(now, { ...NOTHING, ...before }).problems.map(({ cause }) => cause);
 
 /** The alert that these facts give rise to. */
 function alertIn(now: Facts): StoredAlert {
-  const [problem] = sightOf(now, NOTHING).problems;
+  const [problem] = observeProblems(now, NOTHING).problems;
   if (problem === undefined) throw new Error("There is no problem.");
   return { ...problem, since: NOW, goneAt: null, told: {} };
 }
 const isOver = (alert: StoredAlert, now: Facts, before: Partial<Before> = {}) =>
-  sightOf(now, { ...NOTHING, alerts: [alert], ...before }).isOver(alert);
+  observeProblems(now, { ...NOTHING, alerts: [alert], ...before }).isOver(alert);
 
 const muteOf = (node: string): Mute => ({
   ...{ id: "1", at: NOW, until: NOW + 1, person: "ann", reason: null, cause: null, node },
@@ -68,7 +68,7 @@ describe("when issues merge", () => {
         }));
         return causeOf({ id: `stuck-${id}`, kind: "stuck", severity: "critical", locks: items.length, items });
       });
-      const next = progress(alerts, sightOf(facts({ causes }), { ...NOTHING, alerts, mutes }), {
+      const next = progress(alerts, observeProblems(facts({ causes }), { ...NOTHING, alerts, mutes }), {
         channels: [{ id: "chat", causes: ["stuck"], afterMs: 0 }],
         isMuted: (alert) => isAlertSilenced(alert, mutes),
         now: NOW,
@@ -146,7 +146,7 @@ describe("a quarantined node", () => {
     const alert = alertIn(facts({ cluster: cluster({ c: QUARANTINED }) }));
     const now = facts({ cluster: cluster({ c: DOWN, d: QUARANTINED }) });
     expect(
-      sightOf(now, { ...NOTHING, alerts: [alert] }).problems.find(({ id }) => id === "quarantined")?.nodes,
+      observeProblems(now, { ...NOTHING, alerts: [alert] }).problems.find(({ id }) => id === "quarantined")?.nodes,
     ).toEqual(["d", "c"]);
   });
 
@@ -351,7 +351,7 @@ test("an alert states the connection, and only webhooks and operators get its ho
     lockOf: () => lock,
     findConnection: () => ({ ...connection, address: "192.0.2.7:4000" }),
   });
-  const { alerts, news } = progress([], sightOf(now, NOTHING), {
+  const { alerts, news } = progress([], observeProblems(now, NOTHING), {
     channels: [{ id: "chat", causes: ["stuck"], afterMs: 0 }],
     isMuted: () => false,
     now: NOW,

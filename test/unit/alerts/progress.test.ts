@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { alertListOf } from "@/lib/alerts/list";
-import type { Sight } from "@/lib/alerts/problems";
+import type { ObservedProblems } from "@/lib/alerts/problems";
 import { type Channel, progress } from "@/lib/alerts/progress";
 import { type Problem, readState, type StoredAlert } from "@/lib/alerts/state";
 
@@ -23,9 +23,9 @@ function told(plan: string, problem = PROBLEM): readonly string[] {
   for (const part of plan.split(", ")) {
     const [seen, seconds, muted] = part.split(" ");
     for (const end = now + Number(seconds) * 1000; now < end; now += 5000) {
-      const sight: Sight = { problems: seen === "there" ? [problem] : [], isOver: () => seen === "gone" };
+      const observed: ObservedProblems = { problems: seen === "there" ? [problem] : [], isOver: () => seen === "gone" };
       const isMuted = () => muted !== undefined;
-      const after = progress(alerts, sight, { channels: [CHAT], isMuted, now });
+      const after = progress(alerts, observed, { channels: [CHAT], isMuted, now });
       alerts = after.alerts;
       for (const { event } of after.news) messages.push(`${event} ${now / 1000}`);
     }
@@ -91,8 +91,8 @@ test("no quorum replaces one failure away, without an all-clear or a new message
 test("an alert that returns keeps the time at which it first began", () => {
   let alerts: readonly StoredAlert[] = [];
   const times = [true, true, false, true, false, true].map((isSeen, index) => {
-    const sight: Sight = { problems: isSeen ? [PROBLEM] : [], isOver: () => !isSeen };
-    ({ alerts } = progress(alerts, sight, { channels: [CHAT], isMuted: () => false, now: 1000 + index * 60_000 }));
+    const observed: ObservedProblems = { problems: isSeen ? [PROBLEM] : [], isOver: () => !isSeen };
+    ({ alerts } = progress(alerts, observed, { channels: [CHAT], isMuted: () => false, now: 1000 + index * 60_000 }));
     return alerts[0]?.firstSince;
   });
   expect(times).toEqual([undefined, undefined, undefined, 1000, 1000, 1000]);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type AuditEntry, auditEntrySchema } from "@/lib/contract";
 import { Store } from "@/lib/database";
-import { ActionRecord } from "@/lib/history";
+import { DatabaseAuditLog } from "@/lib/history";
 
 let folder: string;
 let path: string;
@@ -37,12 +37,12 @@ async function shown(text: string | Buffer) {
   return shown;
 }
 
-async function open(): Promise<ActionRecord> {
+async function open(): Promise<DatabaseAuditLog> {
   const store = await Store.open(
     { kind: "file", path: join(folder, "console.db") },
     { cluster: "main", console: "a:1" },
   );
-  return ActionRecord.open(store, path);
+  return DatabaseAuditLog.open(store, path);
 }
 
 test("a record of commit 3823f10 opens whole, and every entry is as it was written", async () => {

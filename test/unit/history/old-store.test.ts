@@ -5,7 +5,7 @@ import { gunzipSync } from "node:zlib";
 import { sql } from "kysely";
 import { afterAll, expect, test } from "vitest";
 import { openDatabase, Store } from "@/lib/database";
-import { ActionRecord, readHistory } from "@/lib/history";
+import { DatabaseAuditLog, readHistory } from "@/lib/history";
 
 const folder = mkdtempSync(join(tmpdir(), "redlock-old-store-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -16,7 +16,7 @@ test("a store of commit 4265af9 opens whole", async () => {
   const path = join(folder, "console.db");
   writeFileSync(path, gunzipSync(readFileSync(join(import.meta.dirname, "store-of-4265af9.db.gz"))));
   const store = await Store.open({ kind: "file", path }, { cluster: "main", console: "console-1:3000" });
-  const record = await ActionRecord.open(store, "");
+  const record = await DatabaseAuditLog.open(store, "");
   expect(await record.list({ limit: 9 })).toMatchObject([
     { id: "a-3", target: "a", details: { resources: ["a", "b"] } },
     { id: "a-2", outcome: "expired", details: { nodes: [{ node: "a", result: "deleted" }] } },

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { Store } from "@/lib/database";
 import { systemClock } from "@/lib/engine/redis";
-import { AuditSpool, HistorySpool, Measurements } from "@/lib/history";
+import { AuditSpool, HistorySpool, MeasurementRecorder } from "@/lib/history";
 import { measurement, NOW, OWNER } from "../../support/servers/both-stores";
 
 // Stored formats: later versions must read these samples unchanged.
@@ -55,7 +55,7 @@ test("a history file is imported once, and an older copy shortens nothing", asyn
 });
 
 test("a full history buffer drops the oldest samples and keeps an older outage", async () => {
-  const measurements = new Measurements((await setUp()).store);
+  const measurements = new MeasurementRecorder((await setUp()).store);
   for (let step = 0; step < 20_100; step += 1)
     measurements.observe(measurement(NOW + step * 10_000, { voting: step === 1 ? 1 : 3 }));
   const { pending } = measurements;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { DoubleHolder, History } from "@/lib/contract";
 import { Store } from "@/lib/database";
-import { ActionRecord, Measurements, readHistory } from "@/lib/history";
+import { DatabaseAuditLog, MeasurementRecorder, readHistory } from "@/lib/history";
 import { nodeFailuresIn, outagesIn } from "@/lib/history/past/outages";
 import { summaryOf } from "@/lib/history/past/summary";
 import { writeMeasurement } from "../../support/fakes/made-history";
@@ -117,7 +117,7 @@ test("the summary adds up the downtime of nodes that are no longer known to be u
 
 test("summarizes stuck locks and release requests, whatever the event filter", async () => {
   const store = await Store.open(filePlace(), OWNER);
-  const record = await ActionRecord.open(store, "");
+  const record = await DatabaseAuditLog.open(store, "");
   for (const outcome of ["released", "still_held", "refused"])
     await record.append({ ...entry(outcome), at: NOW, action: "lock.release_requested", outcome });
   const lock = {
@@ -125,7 +125,7 @@ test("summarizes stuck locks and release requests, whatever the event filter", a
     status: "stuck" as const,
     evidence: ["stopped_renewing" as const],
   };
-  await writeMeasurement(new Measurements(store), measurement(NOW, { problems: 1, periods: [lock] }));
+  await writeMeasurement(new MeasurementRecorder(store), measurement(NOW, { problems: 1, periods: [lock] }));
   const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC", kind: "gap" }, Date.now());
   expect(summary).toContain(
     `1 stuck lock: ${stuck.resource}. Still stuck at the last sample: ${stuck.resource}. 2 release requests by ann (1 confirmed released).`,
@@ -178,7 +178,7 @@ test("actions and overlaps that are not named are counted", () => {
 
 test("a node that was started without its data is told apart from one that kept it", async () => {
   const store = await Store.open(filePlace(), OWNER);
-  const record = await ActionRecord.open(store, "");
+  const record = await DatabaseAuditLog.open(store, "");
   for (const data of ["keep", "empty"])
     await record.append({ ...entry(data), at: NOW, action: "node.healed", target: "b", details: { data } });
   const { events } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC", kind: "action" }, Date.now());

@@ -179,11 +179,11 @@ export const LOST_WORLDS: readonly World[] = [
     }),
   ),
   ...Object.entries(HARMLESS).map(
-    ([name, [events, upset]]): World => ({
+    ([name, [events, disrupt]]): World => ({
       row: 35,
       name: `${name} loses no lock`,
       story(simulation) {
-        upset(simulation);
+        disrupt(simulation);
         simulation.worker("report").acquire(OTHER, { ttl: 60 });
         simulation.worker("first").acquire(LOCK, { ttl: 60, releaseAfter: 12 });
         simulation.worker("second").wait(LOCK, { ttl: 60, releaseAfter: 2, repeats: true });

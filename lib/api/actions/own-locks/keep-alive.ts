@@ -9,6 +9,7 @@ import {
   type LockLostError,
   quorumOf,
   type RedlockEngine,
+  waitAtMost,
 } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import type { ActionContext } from "../context";
@@ -56,8 +57,9 @@ export function keepAlive(context: ActionContext, lock: Lock, { engine, clock, t
     if (clock.now() - validUntil > LATE_MS) return [];
     // The first attempt may still be waiting for nodes that hang.
     if (failed === null)
-      await within(
+      await waitAtMost(
         clock,
+        WAIT_MS_MAX,
         new Promise<void>((resolve) => {
           onLateFailure = resolve;
         }),
@@ -89,16 +91,18 @@ async function recordLoss(context: ActionContext, clock: Clock, lock: Lock, vote
   const reads = lock.resources.map((resource) =>
     cluster.audit.list({ ...OWN_LOCK_END_FILTER, resource }).catch(() => []),
   );
-  const removal = findRemoval((await within(clock, Promise.all(reads)))?.flat() ?? [], fingerprint);
+  const removal = findRemoval((await waitAtMost(clock, WAIT_MS_MAX, Promise.all(reads)))?.flat() ?? [], fingerprint);
   // Another console or the CLI was given the token.
   if (removal?.kind === "released") return;
   const details = { resources: [...lock.resources], fingerprint, acquiredBy: caller.actor };
   const [target = ""] = lock.resources;
-  const state = await within(
+  const state = await waitAtMost(
     clock,
+    WAIT_MS_MAX,
     cluster.inventory.lookup.detail(target).catch(() => null),
   );
-  const reason = removal?.why ?? [explainLoss(votes), explainKeyLoss(state, fingerprint)].filter(Boolean).join(" ");
+  const reason =
+    removal?.why ?? [explainLoss(votes), explainKeyLoss(state ?? null, fingerprint)].filter(Boolean).join(" ");
   await recorded(
     { ...context, caller: { ...caller, actor: "console" } },
     { action: "lock.lost", target, reason, details, spooling: "fallback" },
@@ -119,11 +123,4 @@ function explainLoss(votes: Votes): string {
   if (extended >= quorum) return "The validity ended before the extension was confirmed.";
   if (n === 1) return "The validity ended: the node did not confirm an extension.";
   return `The validity ended without a quorum: ${extended} of ${n} nodes extended it, ${quorum} needed.`;
-}
-
-function within<Result>(clock: Clock, work: Promise<Result>): Promise<Result | null> {
-  return new Promise((resolve, reject) => {
-    const cancel = clock.schedule(WAIT_MS_MAX, () => resolve(null));
-    void work.then(resolve, reject).finally(cancel);
-  });
 }

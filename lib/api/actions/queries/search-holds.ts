@@ -1,5 +1,6 @@
 import * as z from "zod";
 import {
+  areRecordsOfSameHold,
   closeAsUnknown,
   endpoint,
   type Hold,
@@ -7,7 +8,6 @@ import {
   hasRole,
   holderSearchSchema,
   isFilterWord,
-  isSameHold,
   listSecretWords,
   lockIdsOf,
   locksQuerySchema,
@@ -79,7 +79,7 @@ export const searchHolds = endpoint("POST /holds/search", {
     ]);
     const own = byHolder?.holds ?? [];
     const isListed = (hold: HoldRecord): boolean =>
-      own.some((other) => other.resource === hold.resource && isSameHold(other, hold));
+      own.some((other) => other.resource === hold.resource && areRecordsOfSameHold(other, hold));
     const isPresent = ({ end, resource, fingerprint }: HoldRecord): boolean =>
       end === null && locks.some((lock) => lock.resource === resource && lock.holder?.fingerprint === fingerprint);
     const holds = [...own, ...(byName?.holds ?? []).filter((hold) => !isListed(hold))]

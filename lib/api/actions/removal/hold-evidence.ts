@@ -55,7 +55,8 @@ export async function collectEvidence(context: ActionContext, check: HoldCheck):
   );
   const isDated = context.cluster.masters.some((master) => nameClock(master) === previewed?.clock);
   const history = context.cluster.inventory.keys;
-  const since = previewed && isDated ? history.dateBack(() => measureAgeMs(context, previewed) + CLOCK_ERROR_MS) : null;
+  const since =
+    previewed && isDated ? history.ageToMonotonicTime(() => measureAgeMs(context, previewed) + CLOCK_ERROR_MS) : null;
   // A console that names its nodes differently cannot date another's preview, so it cannot keep the promise of a watch.
   const undated = previewed?.isWatched && history.watchesFrom === Number.NEGATIVE_INFINITY ? "gap" : "unwatched";
   const nodes = await Promise.all(

@@ -4,7 +4,7 @@ import { AppError, describeRefusals, readableKey } from "@/lib/contract";
 import { type Fault, type NodeReading, quorumOf } from "@/lib/engine/core";
 import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { PAUSE_ATTEMPTS } from "@/lib/locks";
-import { asSighting, type KeyReading, type Master } from "@/lib/masters";
+import { type KeyReading, type Master, toKeySample } from "@/lib/masters";
 import type { Identity } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
 
@@ -40,9 +40,9 @@ export async function readNode(
   if (key === undefined || key.type === "none") return { ...nothing, reading: { kind: "free" } };
   if (key.type === "unknown") return { ...nothing, reading: { kind: "unknown", reason: KEY_DENIED }, fault: "error" };
   const { type, remainingMs } = key;
-  const sighting = asSighting(key, Date.now() + (master.status().clockOffsetMs ?? 0));
-  const identity = layouts.identify(sighting);
-  const owner = identity?.owner ?? sighting.value;
+  const sample = toKeySample(key, Date.now() + (master.status().clockOffsetMs ?? 0));
+  const identity = layouts.identify(sample);
+  const owner = identity?.owner ?? sample.value;
   const reading: NodeReading =
     owner === null
       ? { kind: "foreign", type, remainingMs }

@@ -2,7 +2,7 @@
 
 import { countOf, formatDuration, type StoredConclusion } from "@/lib/contract";
 import { WRITTEN_ONCE } from "@/lib/locks";
-import { asSighting, type Mistake, type TracedKey } from "@/lib/masters";
+import { type Mistake, type TracedKey, toKeySample } from "@/lib/masters";
 import { confirmKey, type Layouts } from "@/lib/masters/layouts";
 
 const DELETERS = {
@@ -18,7 +18,7 @@ export function conclude(
   durationMs: number,
   layouts: Layouts,
 ): StoredConclusion[] {
-  const recognition = reading && (layouts.identify(asSighting(reading))?.recognition ?? null);
+  const recognition = reading && (layouts.identify(toKeySample(reading))?.recognition ?? null);
   const isLibraryLock = confirmKey(resource, { recognition, valueKind: "other" }) !== null;
   return mistakes
     .filter(({ kind }) => kind !== "data_key" || !(isLibraryLock || WRITTEN_ONCE.test(resource)))

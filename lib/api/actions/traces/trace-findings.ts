@@ -2,7 +2,7 @@
 
 import type { LockState, TraceFinding } from "@/lib/contract";
 import { contentOf, isProbablyUnique, mayProve, PROOFS } from "@/lib/locks";
-import { asSighting, type Span, type TracedKey } from "@/lib/masters";
+import { type Span, type TracedKey, toKeySample } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
 import type { ClusterServices } from "../context";
 
@@ -13,7 +13,7 @@ const DURATION_MS_MIN = 900;
 /** Whether a client can have been refused this key. Scripts also look at settings and queues without writing them. */
 export function mayRefuse({ reading, field, mistakes }: TracedKey, layouts: Layouts): boolean {
   if (reading === null || field !== null || reading.type === "string" || reading.type === "none") return true;
-  return mistakes.length > 0 || layouts.identify(asSighting(reading)) !== null;
+  return mistakes.length > 0 || layouts.identify(toKeySample(reading)) !== null;
 }
 
 /** Null unless one holder had the key throughout. @param lock as read after the trace */

@@ -232,7 +232,7 @@ export function isProvenOverlap(first: ProvenSpan, second: ProvenSpan, errorMs: 
 type Span = Pick<HoldRecord, "fingerprint" | "sharers" | "startedAt" | "seenAt" | "isEstimated">;
 
 /** Two consoles time one hold slightly differently, and some libraries use one token for all holds. So the middle of one must lie in the other. */
-export function isSameHold(one: Span, other: Span): boolean {
+export function areRecordsOfSameHold(one: Span, other: Span): boolean {
   const isWithin = (inner: Span, outer: Span): boolean => {
     const middle = (inner.startedAt + inner.seenAt) / 2;
     return outer.startedAt <= middle && middle <= outer.seenAt;
@@ -247,7 +247,7 @@ export function isSameHold(one: Span, other: Span): boolean {
 /** The stored holds of a lock together with those in memory, which are more recent, unless another console saw how one ended. Oldest first. */
 export function mergeHolds(stored: readonly HoldRecord[], recent: readonly HoldRecord[]): HoldRecord[] {
   const isAmong = (hold: HoldRecord, others: readonly HoldRecord[]): boolean =>
-    others.some((other) => isSameHold(hold, other));
+    others.some((other) => areRecordsOfSameHold(hold, other));
   const ended = stored.filter(({ end }) => end !== null && end !== "unknown");
   const kept = recent.filter((hold) => hold.end !== "unknown" || !isAmong(hold, ended));
   const older = stored.filter((hold) => !isAmong(hold, kept)).map(closeAsUnknown);

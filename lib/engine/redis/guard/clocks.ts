@@ -1,4 +1,4 @@
-import type { NodeId } from "@/lib/engine/core";
+import { medianOf, type NodeId } from "@/lib/engine/core";
 import type { ClockReading } from "./server-time";
 
 /** Default of how far a clock may be from the others, milliseconds. */
@@ -115,12 +115,4 @@ export class Clocks {
     this.#found.add(suspect);
     this.#members.get(suspect)?.foundWrong();
   }
-}
-
-/** @param values at least one */
-function medianOf(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  const upper = sorted[sorted.length >> 1] ?? 0;
-  const lower = sorted[(sorted.length - 1) >> 1] ?? 0;
-  return (lower + upper) / 2;
 }

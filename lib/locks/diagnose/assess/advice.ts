@@ -4,11 +4,19 @@ import { type Advice, capitalize, expectsRenewal, isImpliedIntent, PURPOSES, RES
 import { quorumOf } from "@/lib/engine/core";
 import { measureHolderValidityMs } from "../../holds/validity";
 import { findRefusal } from "./actions";
-import { findRow, listEvidenceKinds } from "./assess";
+import { findConditionRow, listEvidenceKinds } from "./assess";
 import { CLEARS_SOON_MS } from "./conditions/stuck";
 import type { DataSign } from "./data-signs";
 import { ESCALATION } from "./escalation";
-import { type Assessment, type ConditionKind, has, isHeld, isSilent, type LockFacts, measureTimeLeft } from "./facts";
+import {
+  type Assessment,
+  type ConditionKind,
+  hasUnexplained,
+  isHeld,
+  isHolderUnreachable,
+  type LockFacts,
+  measureTimeLeft,
+} from "./facts";
 import { findHolderState } from "./holder-state";
 import { listHolderSteps } from "./holder-steps";
 import { offerRules } from "./offer-rules";
@@ -16,6 +24,7 @@ import { adviseOnEndedHolds, countExpiries, hasEndedHolds, listApplicationSteps 
 import {
   addStep,
   EXPIRES_SOON_MS,
+  escapeClientText,
   explainFairQueue,
   forceExpire,
   investigate,
@@ -23,7 +32,6 @@ import {
   none,
   type SafeAdvice,
   wait,
-  withoutCode,
   workStopped,
 } from "./phrases";
 import { type AdviceRow, type Situation, toSituation } from "./situation";
@@ -46,7 +54,7 @@ const ADVICE_FOR_DATA: Readonly<Record<DataSign, SafeAdvice>> = {
 };
 
 /** The rows that take precedence: the key may be data, two clients may hold it, or the nodes cannot tell its state. */
-const FIRST: readonly AdviceRow[] = [
+const OVERRIDING_ADVICE: readonly AdviceRow[] = [
   ...Object.entries(ADVICE_FOR_DATA).map(
     ([sign, advice]): AdviceRow => ({ when: ({ dataSign }) => dataSign === sign, advise: () => advice }),
   ),
@@ -63,7 +71,7 @@ const FIRST: readonly AdviceRow[] = [
     advise: ({ facts }) =>
       investigate(
         "A node's address does not lead to a master.",
-        `${capitalize(withoutCode(facts.wrongServer ?? ""))}.`,
+        `${capitalize(escapeClientText(facts.wrongServer ?? ""))}.`,
       ),
   },
   {
@@ -85,7 +93,7 @@ const FIRST: readonly AdviceRow[] = [
 ];
 
 /** The rows about earlier holds, and about locks that are free or revoked. */
-const PAST: readonly AdviceRow[] = [
+const PAST_OR_FREE_ADVICE: readonly AdviceRow[] = [
   {
     when: ({ facts }) => facts.fairQueue !== undefined,
     advise: ({ facts: { fairQueue } }) =>
@@ -159,7 +167,7 @@ const PAST: readonly AdviceRow[] = [
       facts.certainty === "confirmed" &&
       facts.areRulesLoaded &&
       !facts.verdict.noExpiry &&
-      has(raised, "queue_stalled") &&
+      hasUnexplained(raised, "queue_stalled") &&
       !expiresSoon(facts),
     advise: () =>
       forceExpire(
@@ -180,14 +188,14 @@ const PAST: readonly AdviceRow[] = [
 ];
 
 const WITHOUT_CONDITION: readonly AdviceRow[] = [
-  { when: ({ conditions }) => has(conditions, "leftover"), advise: adviseOn("leftover") },
+  { when: ({ conditions }) => hasUnexplained(conditions, "leftover"), advise: adviseOn("leftover") },
   {
     when: ({ facts }) => facts.isInOutage,
     advise: () =>
       wait("Too few nodes accept writes for the holder to renew or release the lock. Restore the nodes first."),
   },
   {
-    when: ({ facts }) => listApplicationSteps(facts).length > 0 && !isSilent(facts),
+    when: ({ facts }) => listApplicationSteps(facts).length > 0 && !isHolderUnreachable(facts),
     advise({ facts }) {
       const isNormal =
         facts.purpose === "expire" || (facts.certainty === "confirmed" && describeNormalUse(facts) !== null);
@@ -201,12 +209,12 @@ const WITHOUT_CONDITION: readonly AdviceRow[] = [
   },
   { when: ({ facts }) => facts.purpose === "expire", advise: () => none(PURPOSES.expire.meaning) },
   {
-    when: ({ facts }) => isSilent(facts) && expiresSoon(facts),
+    when: ({ facts }) => isHolderUnreachable(facts) && expiresSoon(facts),
     advise: ({ facts }) =>
       wait(`The holder is ${facts.holder?.client.status}. Wait: the lock expires soon unless it is renewed.`),
   },
   {
-    when: ({ facts }) => isSilent(facts) || (isUnverified(facts) && !expiresSoon(facts)),
+    when: ({ facts }) => isHolderUnreachable(facts) || (isUnverified(facts) && !expiresSoon(facts)),
     advise: ({ facts }) =>
       investigate(
         "The holder cannot be reached, possibly only for a moment.",
@@ -241,7 +249,8 @@ const WITH_CONDITION: readonly AdviceRow[] = [
     advise: ({ facts }) => adviseWithSteps(facts, true),
   },
   {
-    when: ({ facts, raised }) => has(raised, "connection_closed") && !facts.hasReturned && facts.purpose !== "unique",
+    when: ({ facts, raised }) =>
+      hasUnexplained(raised, "connection_closed") && !facts.hasReturned && facts.purpose !== "unique",
     advise: adviseOn("connection_closed"),
   },
   {
@@ -249,15 +258,15 @@ const WITH_CONDITION: readonly AdviceRow[] = [
     when: ({ facts, worst }) =>
       facts.purpose === "unique" &&
       worst !== undefined &&
-      ["stuck", "client", "deadlock"].includes(findRow(worst).issue),
-    advise: (situation) => addDoubt(investigate("", ...listHolderSteps(situation.facts)), situation),
+      ["stuck", "client", "deadlock"].includes(findConditionRow(worst).issue),
+    advise: (situation) => addCaveat(investigate("", ...listHolderSteps(situation.facts)), situation),
   },
   ...ESCALATION,
 ];
 
 const TABLE: readonly AdviceRow[] = [
-  ...FIRST,
-  ...PAST,
+  ...OVERRIDING_ADVICE,
+  ...PAST_OR_FREE_ADVICE,
   ...only(({ worst }) => worst === undefined, WITHOUT_CONDITION),
   ...only(({ worst }) => worst !== undefined, WITH_CONDITION),
 ];
@@ -265,7 +274,7 @@ const TABLE: readonly AdviceRow[] = [
 export function advise(facts: LockFacts, assessment: Assessment): Advice {
   const situation = toSituation(facts, assessment);
   const row = TABLE.find(({ when }) => when(situation));
-  const advice = row?.advise(situation) ?? addDoubt(adviseOnWorst(situation), situation);
+  const advice = row?.advise(situation) ?? addCaveat(adviseOnWorst(situation), situation);
   const refusal = advice.check === null ? undefined : findRefusal(facts);
   const allowed = refusal === undefined ? advice : investigate("", advice.check ?? "", refusal);
   const rules =
@@ -278,7 +287,7 @@ function only(applies: AdviceRow["when"], rows: readonly AdviceRow[]): AdviceRow
 }
 
 function adviseOn(kind: ConditionKind): AdviceRow["advise"] {
-  return ({ facts, conditions }) => findRow({ kind }).advice(facts, conditions);
+  return ({ facts, conditions }) => findConditionRow({ kind }).advice(facts, conditions);
 }
 
 /** The worst condition's own advice, or without one the steps for any held key. */
@@ -289,7 +298,7 @@ function adviseOnWorst(situation: Situation): SafeAdvice {
 }
 
 /** Prefixes a caveat if the hold may be in normal use, or if only its cycles suggest that the key is a lock. */
-function addDoubt(advice: SafeAdvice, { facts, worst }: Situation): SafeAdvice {
+function addCaveat(advice: SafeAdvice, { facts, worst }: Situation): SafeAdvice {
   const doubt =
     worst?.severity === null
       ? `${describeAgeDoubt(facts)}, so it may be in normal use. Act only if work is blocked.`

@@ -13,10 +13,10 @@ import { CONDITIONS } from "./conditions/table";
 import {
   type Assessment,
   type Condition,
+  type DetectedConditions,
   type Explanation,
-  type Found,
   findRaised,
-  has,
+  hasUnexplained,
   type LockFacts,
   type LockIssue,
   type Rating,
@@ -33,7 +33,7 @@ export const HOLDER_ISSUES: readonly LockIssue["kind"][] = ["stuck", "client", "
 
 const ROWS = new Map(CONDITIONS.map((row) => [row.kind, row]));
 
-export function findRow({ kind }: Pick<Condition, "kind">): ConditionRow {
+export function findConditionRow({ kind }: Pick<Condition, "kind">): ConditionRow {
   return ROWS.get(kind) as ConditionRow;
 }
 
@@ -58,7 +58,7 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
   const unconfirmed = new Map<Condition["kind"], Condition>();
   let dueInMs = NEVER;
   for (const row of CONDITIONS) {
-    if (facts.verdict.kind === "free" && row.isOfSeries !== true) continue;
+    if (facts.verdict.kind === "free" && row.appliesWhileFree !== true) continue;
     const result = row.detect(facts, found);
     const isDetected = result === true || (result !== false && result <= 0);
     const known = facts.isInOutage ? recallFromBeforeOutage(row, facts, isDetected) : undefined;
@@ -71,7 +71,7 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
   const conditions = found.map((condition): Condition => {
     const known = unconfirmed.get(condition.kind);
     if (known !== undefined) return known;
-    const { rating, worsensIn } = findRow(condition);
+    const { rating, worsensIn } = findConditionRow(condition);
     const worsensInMs = worsensIn?.(facts);
     if (typeof worsensInMs === "number") dueInMs = Math.min(dueInMs, worsensInMs);
     const rated = limitRating(typeof rating === "function" ? rating(facts, found) : rating, facts);
@@ -129,7 +129,7 @@ const EXPLAINS: Readonly<Record<Exclude<Explanation, "purpose">, (facts: LockFac
   manual: ({ isManual, hold }) => isManual && hold.expected === undefined,
 };
 
-function findExplanation(row: ConditionRow, facts: LockFacts, found: Found): Explanation | null {
+function findExplanation(row: ConditionRow, facts: LockFacts, found: DetectedConditions): Explanation | null {
   if (isNormalForPurpose(row, facts, found)) return "purpose";
   return row.explainedBy?.find((why) => EXPLAINS[why](facts)) ?? null;
 }
@@ -138,15 +138,15 @@ function findExplanation(row: ConditionRow, facts: LockFacts, found: Found): Exp
  * Whether the lock's purpose makes a condition normal. That holds only while the lock behaves as its purpose implies.
  */
 function isNormalForPurpose(
-  { kind, isOfSeries }: ConditionRow,
+  { kind, appliesWhileFree }: ConditionRow,
   { purpose, holder, hold, rule }: LockFacts,
-  found: Found,
+  found: DetectedConditions,
 ): boolean {
   if (!PURPOSES[purpose].ignores.some((each) => each === kind)) return false;
-  if (isOfSeries) return true;
+  if (appliesWhileFree) return true;
   // A rule's hold time overrides the purpose that a layout gave.
   if (kind === "held_long" && hold.expected && !(holder?.holding.intent ?? rule?.intent)) return false;
-  if (purpose !== "expire") return !has(found, ...ABANDONED);
+  if (purpose !== "expire") return !hasUnexplained(found, ...ABANDONED);
   // A single extension may just set the final expiry.
   return (holder?.client.status ?? "responsive") !== "responsive" || hold.renewals <= 1 || hasMissedRenewal(hold);
 }
@@ -168,7 +168,7 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
   const alerting = isForceExpireUnfinished
     ? raised.find((each) => each.severity === "critical" || each.status === "stuck")
     : undefined;
-  const kind = alerting?.status === "stuck" ? "stuck" : findRow(alerting ?? worst).issue;
+  const kind = alerting?.status === "stuck" ? "stuck" : findConditionRow(alerting ?? worst).issue;
   const isOfConnection = worst.kind === "connection_closed";
   const lost = kind === "lost" ? facts.lost : null;
   return {
@@ -185,10 +185,10 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
       lost?.record.seenAt ??
       (kind === "no_leader" ? facts.vacancy?.last.seenAt : null) ??
       Math.min(...raised.map(({ since }) => since)),
-    followsNodes: raised.every((condition) => findRow(condition).followsNodes === true),
+    followsNodes: raised.every((condition) => findConditionRow(condition).followsNodes === true),
     isForceExpireUnfinished,
     isUnconfirmed:
-      raised.every((each) => each.isUnconfirmed || each.severity !== severity || findRow(each).followsNodes) &&
+      raised.every((each) => each.isUnconfirmed || each.severity !== severity || findConditionRow(each).followsNodes) &&
       raised.some((each) => each.isUnconfirmed),
     past: findOccurrence(kind, facts),
     loss: lost && {
@@ -249,6 +249,6 @@ export function listEvidenceKinds(assessment: Assessment, votes: number): Eviden
 export function describeEvidence(facts: LockFacts, assessment: Assessment): Evidence[] {
   if (assessment.conditions.length === 0) return [];
   return listShownConditions(assessment)
-    .flatMap((condition) => findRow(condition).evidence?.(facts, assessment.conditions) ?? [])
+    .flatMap((condition) => findConditionRow(condition).evidence?.(facts, assessment.conditions) ?? [])
     .sort((a, b) => EVIDENCE_KINDS.indexOf(a.kind) - EVIDENCE_KINDS.indexOf(b.kind));
 }

@@ -10,7 +10,7 @@ import {
   readableKey,
   summarizeHolder,
 } from "@/lib/contract";
-import { findRow, listShownConditions } from "./assess";
+import { findConditionRow, listShownConditions } from "./assess";
 import {
   type Assessment,
   type Condition,
@@ -21,7 +21,7 @@ import {
 } from "./facts";
 import { findHolderState } from "./holder-state";
 import { findBaseline } from "./limits";
-import { describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "./owner-advice";
+import { describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY_HOLDS } from "./owner-advice";
 import { describeImpact } from "./phrases";
 import { measureStatedAgeMs } from "./stated-age";
 
@@ -118,11 +118,11 @@ export function diagnose(
 /** The position of a condition in the diagnosis, lowest first. Equal ranks keep the order of the assessment. */
 function rank(condition: Condition): number {
   if (condition.severity === null || condition.explainedBy !== null) return 3;
-  return findRow(condition).followsNodes ? 2 : (RANKS[condition.kind] ?? 0);
+  return findConditionRow(condition).followsNodes ? 2 : (RANKS[condition.kind] ?? 0);
 }
 
 function describeCondition(condition: Condition, facts: LockFacts, { conditions }: Assessment): string[] {
-  const evidence = findRow(condition).evidence?.(facts, conditions)?.text ?? null;
+  const evidence = findConditionRow(condition).evidence?.(facts, conditions)?.text ?? null;
   const [main, ...support] = STATEMENTS[condition.kind]?.(facts, evidence) ?? [];
   const sentences = main === undefined ? (evidence?.split(/(?<=\.) (?=[A-Z])/) ?? []) : [`${main}.`, ...support];
   return sentences.filter((sentence) => sentence !== null);
@@ -137,7 +137,7 @@ function describeLongHold(facts: LockFacts): Statement {
       `${age}, expected at most ${formatDuration(hold.expected.holdMs)}`,
       impact,
       `The rule ${readableKey(hold.expected.pattern)} sets the expected hold time.`,
-      hold.maybeRetakenAt === undefined ? null : ONE_OR_MANY,
+      hold.maybeRetakenAt === undefined ? null : ONE_OR_MANY_HOLDS,
     ];
   const baseline = findBaseline(hold);
   if (baseline === null)

@@ -2,10 +2,10 @@
 
 import { expectsRenewal } from "@/lib/contract";
 import { listActions } from "./actions";
-import { has, type LockFacts } from "./facts";
+import { hasUnexplained, type LockFacts } from "./facts";
 import { findHolderState } from "./holder-state";
 import { listHolderSteps } from "./holder-steps";
-import { investigate, nameHolder, restate, type SafeAdvice, wait, workStopped } from "./phrases";
+import { investigate, nameHolder, prefixReason, type SafeAdvice, wait, workStopped } from "./phrases";
 import type { AdviceRow, Situation } from "./situation";
 
 /** How long a holder gets to clean up before a release request counts as ignored. */
@@ -26,9 +26,9 @@ export const ESCALATION: readonly AdviceRow[] = [
     advise: ({ facts }) => stopOrRevoke(facts, "The holder has ignored a release request."),
   },
   {
-    when: (s) => wouldRevokeHelp(s) && has(s.conditions, "deadlock"),
+    when: (s) => wouldRevokeHelp(s) && hasUnexplained(s.conditions, "deadlock"),
     advise: ({ facts }) =>
-      restate(
+      prefixReason(
         "Possible deadlock.",
         stopOrRevoke(facts, "The holder cannot be asked to release. Ending one hold breaks the cycle."),
       ),
@@ -36,7 +36,7 @@ export const ESCALATION: readonly AdviceRow[] = [
   {
     when: (s) => wouldRevokeHelp(s) && isOverdue(s),
     advise: ({ facts }) =>
-      restate("The lock has been renewed for unusually long while others wait.", stopOrRevoke(facts, "")),
+      prefixReason("The lock has been renewed for unusually long while others wait.", stopOrRevoke(facts, "")),
   },
 ];
 
@@ -48,9 +48,12 @@ function isOverdue({ conditions }: Situation): boolean {
 
 function isBlocking(situation: Situation): boolean {
   const { facts, conditions } = situation;
-  if (facts.verdict.noExpiry || has(conditions, "token_returned")) return false;
+  if (facts.verdict.noExpiry || hasUnexplained(conditions, "token_returned")) return false;
   // A trace shows a few seconds, so it only counts against a holder that is overdue anyway.
-  return has(conditions, "queue_stalled", "deadlock") || (has(conditions, "clients_refused") && isOverdue(situation));
+  return (
+    hasUnexplained(conditions, "queue_stalled", "deadlock") ||
+    (hasUnexplained(conditions, "clients_refused") && isOverdue(situation))
+  );
 }
 
 /**
@@ -66,12 +69,12 @@ function findRequestAgeMs({ holder }: LockFacts): number | null {
 }
 
 function adviseRequest({ facts, conditions }: Situation): SafeAdvice {
-  if (!has(conditions, "deadlock"))
-    return restate(
+  if (!hasUnexplained(conditions, "deadlock"))
+    return prefixReason(
       "The holder responds, but has kept others waiting for a long time.",
       investigate("", ...listHolderSteps(facts)),
     );
-  return restate(
+  return prefixReason(
     "Possible deadlock.",
     investigate("", {
       check: "If the logs of these processes show no progress",

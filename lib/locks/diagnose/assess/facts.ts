@@ -28,7 +28,7 @@ import type { HolderFacts } from "../../observe/clients/directory";
 import type { KeyState } from "../../observe/mirror/key-state";
 import type { NeighborFacts } from "../neighbors";
 import type { FairQueue } from "../waits/fair-queues";
-import type { Traced } from "../waits/traces";
+import type { TracedFinding } from "../waits/traces";
 import type { Deadlock } from "../waits/wait-graph";
 
 /** Everything that is known about one lock at one moment. Times are monotonic milliseconds. */
@@ -122,7 +122,7 @@ export interface LockFacts {
   /** When its last trace ended, also if that saw nothing. */
   readonly tracedAt?: number | undefined;
   /** The latest trace of this hold. */
-  readonly trace: Traced | null;
+  readonly trace: TracedFinding | null;
   /** A trace found data under this name, and the key still holds no token. */
   readonly isData: boolean;
   /** Some client keeps accessing the key without changing it, as `AccessWatch` infers from its idle time. */
@@ -164,7 +164,7 @@ export interface Condition extends Rating {
 }
 
 /** The conditions that apply to a lock, before they are rated. */
-export type Found = readonly Pick<Condition, "kind" | "explainedBy">[];
+export type DetectedConditions = readonly Pick<Condition, "kind" | "explainedBy">[];
 
 export interface Assessment {
   readonly status: LockStatusKind;
@@ -203,7 +203,7 @@ export interface LockIssue {
 }
 
 /** Whether a condition applies and nothing explains it. */
-export function has(conditions: Found, ...kinds: readonly ConditionKind[]): boolean {
+export function hasUnexplained(conditions: DetectedConditions, ...kinds: readonly ConditionKind[]): boolean {
   return conditions.some(({ kind, explainedBy }) => explainedBy === null && kinds.includes(kind));
 }
 
@@ -235,6 +235,6 @@ export function wasTraced({ trace, tracedAt, hold, now }: LockFacts): boolean {
 }
 
 /** Whether a holder that reports itself is disconnected or unresponsive. */
-export function isSilent({ holder }: Pick<LockFacts, "holder">): boolean {
+export function isHolderUnreachable({ holder }: Pick<LockFacts, "holder">): boolean {
   return holder?.client.status === "disconnected" || holder?.client.status === "unresponsive";
 }

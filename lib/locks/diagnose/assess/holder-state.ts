@@ -3,7 +3,7 @@
 import type { HolderState } from "@/lib/contract";
 import { findDataSign } from "./data-signs";
 import { isHeld, type LockFacts } from "./facts";
-import { UNPROVEN_MS } from "./limits";
+import { RECHECK_MS_MIN } from "./limits";
 
 /** The longest pause that slower renewals can explain: this share of the TTL, up to `SLOW_RENEWAL_MS_MAX`. */
 const SLOW_RENEWAL_SHARE = 1 / 3;
@@ -29,7 +29,7 @@ export function findHolderState(facts: LockFacts): HolderState | null {
  * Whether enough renewals were seen to know their interval. A single interval is measured too short if the console read
  * its start late.
  */
-export function hasRhythm({ hold }: LockFacts): boolean {
+export function hasKnownRenewalInterval({ hold }: LockFacts): boolean {
   return hold.renewals > 2;
 }
 
@@ -88,5 +88,5 @@ function findSlowRenewalMs({ hold }: LockFacts): number {
 function detectUnrenewedFor({ now, heldMs, hold: { unrenewed } }: LockFacts, leastMs: number): boolean | number {
   if (heldMs === null || unrenewed === null) return false;
   const limitMs = Math.max(unrenewed.limitMs, leastMs);
-  return unrenewed.forMs >= limitMs || Math.max(UNPROVEN_MS, limitMs - (now - unrenewed.shownAt));
+  return unrenewed.forMs >= limitMs || Math.max(RECHECK_MS_MIN, limitMs - (now - unrenewed.shownAt));
 }

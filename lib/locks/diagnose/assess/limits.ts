@@ -12,7 +12,7 @@ const YEAR_MS = 366 * 24 * 60 * 60_000;
 export const UNEVEN_MS = 250;
 const UNEVEN_SHARE = 0.05;
 /** The shortest delay before a lock is assessed again while unread changes could disprove a condition. */
-export const UNPROVEN_MS = 250;
+export const RECHECK_MS_MIN = 250;
 
 export function findBaseline({ usual }: ResourceFacts): Normal | null {
   return usual.normal;

@@ -1,7 +1,7 @@
 // The rules that would explain a lock's issue, as the last step of its advice.
 
-import { findRow } from "./assess";
-import { type Condition, type ConditionKind, has, type LockFacts } from "./facts";
+import { findConditionRow } from "./assess";
+import { type Condition, type ConditionKind, hasUnexplained, type LockFacts } from "./facts";
 import type { Step } from "./phrases";
 
 const MAY_BE_NORMAL: readonly ConditionKind[] = [
@@ -21,12 +21,12 @@ export function offerRules(facts: LockFacts, raised: readonly Condition[]): Step
       text: "To get alerts for it, mark it as a lock.",
       buttons: ["mark"],
     };
-  if (has(raised, "expiring"))
+  if (hasUnexplained(raised, "expiring"))
     return (series?.expiries?.releasedLate && !series.hasShortenedTtl) || series?.expiries?.reruns
       ? null
       : { text: "If the lock is left to expire on purpose, add a rule that says so.", buttons: ["expire"] };
   const own = raised.filter(
-    (each) => each.kind !== "no_expiry" && each.kind !== "long_expiry" && !findRow(each).followsNodes,
+    (each) => each.kind !== "no_expiry" && each.kind !== "long_expiry" && !findConditionRow(each).followsNodes,
   );
   if (own.length === 0 || !own.every(({ kind }) => MAY_BE_NORMAL.includes(kind))) return null;
   // Every rule below would make it a lock for good, and a retried idempotency key looks the same.

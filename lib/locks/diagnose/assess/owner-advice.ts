@@ -7,7 +7,7 @@ import { investigate, type SafeAdvice } from "./phrases";
 
 const THREADS_NAMED_MAX = 4;
 
-export const ONE_OR_MANY = "This is one long hold, or many in a row.";
+export const ONE_OR_MANY_HOLDS = "This is one long hold, or many in a row.";
 
 export function nameDeadlocked({ clients, threads }: Deadlock): string {
   if (threads.length === 0) return `${clients} clients`;
@@ -63,9 +63,9 @@ export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
     );
   if (facts.hold.maybeRetakenAt === undefined) return null;
   if (wasTraced(facts) || facts.connection !== undefined || facts.hold.hasChangedValue)
-    return investigate(ONE_OR_MANY, ...listHolderSteps(facts));
+    return investigate(ONE_OR_MANY_HOLDS, ...listHolderSteps(facts));
   return investigate(
-    `${ONE_OR_MANY} Only a trace tells a renewal from a release and a new acquire.`,
+    `${ONE_OR_MANY_HOLDS} Only a trace tells a renewal from a release and a new acquire.`,
     { text: "Trace the lock (admin role), or turn on Identify holders.", buttons: ["trace"] },
     {
       check: "If nobody releases it and its holder makes no progress",

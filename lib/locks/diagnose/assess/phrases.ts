@@ -64,7 +64,7 @@ export function investigate(summary: string, ...steps: readonly (string | Step)[
  * Prefixes the advice's `reason` with a fact that the diagnosis also states. `summary` does not get it, because only
  * `reason` is also read without the diagnosis.
  */
-export function restate(fact: string, advice: SafeAdvice): SafeAdvice {
+export function prefixReason(fact: string, advice: SafeAdvice): SafeAdvice {
   return { ...advice, reason: `${fact} ${advice.reason}`, summary: advice.summary ?? advice.reason };
 }
 
@@ -133,16 +133,16 @@ export function processExited(holder: string): string {
 }
 
 export function nameHolder({ holder }: LockFacts): string {
-  return holder === null ? "the holder" : withoutCode(describeClient(holder.client));
+  return holder === null ? "the holder" : escapeClientText(describeClient(holder.client));
 }
 
 export function nameHost({ connection, showsAddresses }: LockFacts): string {
   if (!connection || !showsAddresses) return "the holder's host";
-  return `${hostOf(connection.address)}${connection.name === null ? "" : ` (${withoutCode(connection.name)})`}`;
+  return `${hostOf(connection.address)}${connection.name === null ? "" : ` (${escapeClientText(connection.name)})`}`;
 }
 
 /** Escapes text that a client chose, and replaces its backticks, which would make it appear as a command to run. */
-export function withoutCode(text: string): string {
+export function escapeClientText(text: string): string {
   return escapeInvisible(text).replaceAll("`", "'");
 }
 
@@ -188,7 +188,7 @@ export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvi
 export function describeFairQueue({ key, dead }: FairQueue): string {
   const head =
     dead === 0 ? "a connected waiter, which acquires next" : `${countOf(dead, "waiter")} with no known connection`;
-  return `The fair lock queue ${withoutCode(readableKey(key))} is headed by ${head}.`;
+  return `The fair lock queue ${escapeClientText(readableKey(key))} is headed by ${head}.`;
 }
 
 export function explainFairQueue(queue: FairQueue): string {

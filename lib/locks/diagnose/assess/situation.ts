@@ -1,6 +1,6 @@
 // What the rows of the advice table test.
 
-import { findRow } from "./assess";
+import { findConditionRow } from "./assess";
 import { type DataSign, findDataSign } from "./data-signs";
 import type { Assessment, Condition, LockFacts } from "./facts";
 import type { SafeAdvice } from "./phrases";
@@ -28,9 +28,11 @@ export function toSituation(facts: LockFacts, assessment: Assessment): Situation
   const active = conditions.filter(({ explainedBy }) => explainedBy === null);
   const raised = active.filter(({ severity }) => severity !== null);
   const own = raised.filter(({ kind }) => kind !== "force_expire_unfinished");
-  const series = own.find((condition) => findRow(condition).isOfSeries);
+  const series = own.find((condition) => findConditionRow(condition).appliesWhileFree);
   // The current hold comes before earlier ones, and those before a node's failure.
-  const current = own.find((each) => !findRow(each).isOfSeries && !(series && findRow(each).followsNodes));
+  const current = own.find(
+    (each) => !findConditionRow(each).appliesWhileFree && !(series && findConditionRow(each).followsNodes),
+  );
   const mayBeOrphan = !facts.hold.isStartExact || facts.certainty === "possible";
   return {
     facts,

@@ -2,11 +2,11 @@
 // without an issue is not necessarily healthy.
 
 import { PURPOSES } from "@/lib/contract";
-import { isSilent, type LockFacts, measureValueAgeMs } from "./facts";
-import { findHolderState, hasRhythm } from "./holder-state";
+import { isHolderUnreachable, type LockFacts, measureValueAgeMs } from "./facts";
+import { findHolderState, hasKnownRenewalInterval } from "./holder-state";
 import { listHolderSteps } from "./holder-steps";
 import { findBaseline, hasBaseline } from "./limits";
-import { ONE_OR_MANY } from "./owner-advice";
+import { ONE_OR_MANY_HOLDS } from "./owner-advice";
 import { listExpirySteps } from "./past-advice";
 import { investigate, type SafeAdvice } from "./phrases";
 import { describeAgeDoubt } from "./stated-age";
@@ -16,7 +16,7 @@ const FAR_BEYOND_FACTOR = 3;
 const FAR_BEYOND_MS_MIN = 30_000;
 
 const ONLY_IF_BLOCKED = "Act only if work is blocked.";
-const NOT_SEEN_FREE = `The key was written again without being seen free. ${ONE_OR_MANY}`;
+const NOT_SEEN_FREE = `The key was written again without being seen free. ${ONE_OR_MANY_HOLDS}`;
 const LOCK_OR_DATA = "This may be a lock, or data such as an idempotency key.";
 export const CHECK_NAME = "Check that your application uses this name as a lock.";
 
@@ -27,7 +27,7 @@ function describeConcern(facts: LockFacts): string | null {
   if (connection === "disconnected" && !PURPOSES[purpose].ignores.includes("connection_closed"))
     return "The holder disconnected, which also happens to holders that are still working.";
   if (holder?.client.status !== "responsive" && purpose !== "shared") {
-    if ((renewal === "late" && hasRhythm(facts)) || renewal === "stopped")
+    if ((renewal === "late" && hasKnownRenewalInterval(facts)) || renewal === "stopped")
       return "Its next renewal is overdue. The holder may have exited or hung, or only renew less often now.";
     if (purpose === "leader" && hold.renewals === 0 && !hold.isStartExact)
       return "No renewal by this leader was seen yet, which does not prove that it has stopped.";
@@ -42,7 +42,7 @@ function describeConcern(facts: LockFacts): string | null {
 /** The observation that shows a lock to be in normal use; null without one. */
 export function describeNormalUse(facts: LockFacts): string | null {
   const { purpose, hold, holder } = facts;
-  if (describeConcern(facts) !== null || isSilent(facts)) return null;
+  if (describeConcern(facts) !== null || isHolderUnreachable(facts)) return null;
   if (purpose === "leader")
     return findHolderState(facts)?.renewal === "renewing" ? `It is renewed on time. ${PURPOSES.leader.meaning}` : null;
   if (hold.occupiedSince !== undefined) return null;

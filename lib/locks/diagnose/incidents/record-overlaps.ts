@@ -21,7 +21,7 @@ export function recordOverlaps(
   overlapping: Iterable<string>,
   { now, epochOffsetMs }: Required<Pick<ViewContext, "now" | "epochOffsetMs">>,
 ): void {
-  for (const overlap of store.takeRivals())
+  for (const overlap of store.takeMasterListOverlaps())
     failures.attempt("incidents", () => incidents?.note(overlap, now, epochOffsetMs));
   for (const resource of overlapping)
     failures.attempt("incidents", () => {

@@ -4,7 +4,7 @@ import { describeAction } from "../../holds/operator-actions";
 import type { Overlap } from "../../holds/overlaps";
 
 const CHECK = "Check what both clients did to the resource.";
-export const ONE_LIST =
+export const USE_SAME_MASTERS =
   "Give every client the same list of masters. If one has another, let its work finish before you restart it. Add or remove only one master at a time.";
 export const SHORTENED_TTL = {
   text: "A holder shortened its TTL, and sent its release after the lock had expired. Either its work outlasted the shorter TTL, or that TTL was a cooldown after the work.",
@@ -57,7 +57,11 @@ export function describeOverlap(overlap: Overlap, epochOffsetMs: number): Omit<D
 function describeCause(overlap: Overlap): DoubleHolder["cause"] {
   const { first, activeAt, actions } = overlap;
   if (overlap.hasOtherMasters)
-    return { kind: "different_masters", text: describeRivals(overlap), nextStep: `${CHECK} ${ONE_LIST}` };
+    return {
+      kind: "different_masters",
+      text: describeMasterListOverlap(overlap),
+      nextStep: `${CHECK} ${USE_SAME_MASTERS}`,
+    };
   const activity = activeAt === null ? [] : [describeActivity(overlap)];
   if (overlap.followsLastTtl) return { kind: "shortened", ...SHORTENED_TTL };
   if (first.end === "expired") {
@@ -77,19 +81,19 @@ function describeCause(overlap: Overlap): DoubleHolder["cause"] {
   const byOperator = kind === "forced" ? actions.map((action) => describeAction(action, THROUGH)).join(" ") : undefined;
   if (first.releasedAt !== null && first.releasedAt <= overlap.second.startedAt) {
     const text = `${describeLoss(loss, byOperator)} The first holder later reported that it had released before the second acquired.`;
-    return { kind, text, nextStep: LOSS_WORDS[kind].cure };
+    return { kind, text, nextStep: LOSS_WORDS[kind].prevention };
   }
   const check =
     activeAt === null ? "If the first holder was still running, check what both clients did to the resource." : CHECK;
   const cure =
     kind === "forced" && activeAt !== null
       ? "The work must stop when its lock is lost. Until it does, remove a lock only after its holder's process has exited."
-      : LOSS_WORDS[kind].cure;
+      : LOSS_WORDS[kind].prevention;
   return { kind, text: [describeLoss(loss, byOperator), ...activity].join(" "), nextStep: `${check} ${cure}` };
 }
 
 /** Describes an overlap in which both holders kept their keys, on different masters. */
-export function describeRivals({ first, second }: Overlap): string {
+export function describeMasterListOverlap({ first, second }: Overlap): string {
   const [one, other] = [nameFormerHolder(first) ?? "another holder", nameFormerHolder(second)];
   return other === null
     ? `A second token kept being renewed on a minority of the nodes while ${one} had a quorum. Its client may use another list of masters, and have a quorum there.`

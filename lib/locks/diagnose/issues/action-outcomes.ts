@@ -1,7 +1,7 @@
 // What followed the latest force-expires and revokes, according to the holds. Times are monotonic milliseconds.
 
 import { type Followed, groupedBy, type HoldRecord, type StillBlockedKind } from "@/lib/contract";
-import type { TakeAway } from "../../holds/operator-actions";
+import type { TokenRemoval } from "../../holds/operator-actions";
 import { type HoldState, toRecord } from "../../holds/state";
 
 const SHOWN_MS = 60_000;
@@ -17,7 +17,7 @@ const RECORD_LATE_MS = 5000;
 /** What followed an action on one lock. */
 export interface ActionOutcome {
   readonly resource: string;
-  readonly takeAway: TakeAway;
+  readonly tokenRemoval: TokenRemoval;
   /** When another client got the lock; null if none has. */
   readonly acquiredAt: number | null;
   /** It is held with the removed value again. */
@@ -27,18 +27,18 @@ export interface ActionOutcome {
 
 /** @param holds of one lock, oldest first */
 export function listActionOutcomes(holds: readonly HoldState[], now: number): ActionOutcome[] {
-  const isShown = ({ at, outcome }: TakeAway): boolean =>
+  const isShown = ({ at, outcome }: TokenRemoval): boolean =>
     now - at < BLOCKED_MS_MAX && ["expired", "revoked", "partial"].includes(outcome);
-  return holds.flatMap(({ takeAways, record: { resource } }) =>
-    takeAways.filter(isShown).map((takeAway) => {
-      const { at, fingerprint, stillBlocked } = takeAway;
+  return holds.flatMap(({ tokenRemovals, record: { resource } }) =>
+    tokenRemovals.filter(isShown).map((tokenRemoval) => {
+      const { at, fingerprint, stillBlocked } = tokenRemoval;
       const records = holds.map(toRecord);
-      const acquiredAt = findNextAcquire(records, takeAway);
+      const acquiredAt = findNextAcquire(records, tokenRemoval);
       const last = records.at(-1);
       const hasReturned =
         last?.kind === "hold" && last.end === null && last.fingerprint === fingerprint && last.startedAt >= at;
       const isBlocked = stillBlocked && acquiredAt === null && now - at < (stillBlocked.forMs ?? BLOCKED_MS_MAX);
-      return { resource, takeAway, acquiredAt, hasReturned, stillBlocked: isBlocked ? stillBlocked.kinds : [] };
+      return { resource, tokenRemoval, acquiredAt, hasReturned, stillBlocked: isBlocked ? stillBlocked.kinds : [] };
     }),
   );
 }
@@ -49,27 +49,29 @@ export function summarizeActions(
   now: number,
   toEpoch: (at: number) => number,
 ): Followed[] {
-  const actions = [...groupedBy(outcomes, ({ takeAway }) => takeAway.id).values()].flatMap((locks): Followed[] => {
-    const [{ resource, takeAway }] = locks;
-    const { id, at, actor, reason } = takeAway;
-    const stillBlocked = [...new Set(locks.flatMap((lock) => lock.stillBlocked))];
-    if (now - at >= SHOWN_MS && stillBlocked.length === 0) return [];
-    const takenAt = locks.flatMap(({ acquiredAt }) => acquiredAt ?? []);
-    const firstAfterMs = Math.round(Math.min(...takenAt) - at);
-    return [
-      {
-        ...{ id, at: toEpoch(at), actor, reason, locks: locks.length, resource, taken: takenAt.length },
-        action: takeAway.action === "revoke" ? "lock.revoked" : "lock.force_expired",
-        returned: locks.filter(({ hasReturned }) => hasReturned).length || undefined,
-        stillBlocked: stillBlocked.length === 0 ? undefined : stillBlocked,
-        firstAfterMs: takenAt.length > 0 && firstAfterMs > -RECORD_LATE_MS ? Math.max(0, firstAfterMs) : null,
-      },
-    ];
-  });
+  const actions = [...groupedBy(outcomes, ({ tokenRemoval }) => tokenRemoval.id).values()].flatMap(
+    (locks): Followed[] => {
+      const [{ resource, tokenRemoval }] = locks;
+      const { id, at, actor, reason } = tokenRemoval;
+      const stillBlocked = [...new Set(locks.flatMap((lock) => lock.stillBlocked))];
+      if (now - at >= SHOWN_MS && stillBlocked.length === 0) return [];
+      const takenAt = locks.flatMap(({ acquiredAt }) => acquiredAt ?? []);
+      const firstAfterMs = Math.round(Math.min(...takenAt) - at);
+      return [
+        {
+          ...{ id, at: toEpoch(at), actor, reason, locks: locks.length, resource, taken: takenAt.length },
+          action: tokenRemoval.action === "revoke" ? "lock.revoked" : "lock.force_expired",
+          returned: locks.filter(({ hasReturned }) => hasReturned).length || undefined,
+          stillBlocked: stillBlocked.length === 0 ? undefined : stillBlocked,
+          firstAfterMs: takenAt.length > 0 && firstAfterMs > -RECORD_LATE_MS ? Math.max(0, firstAfterMs) : null,
+        },
+      ];
+    },
+  );
   return actions.sort((a, b) => b.at - a.at).slice(0, ACTIONS_MAX);
 }
 
-function findNextAcquire(holds: readonly HoldRecord[], { at, fingerprint, replacement }: TakeAway): number | null {
+function findNextAcquire(holds: readonly HoldRecord[], { at, fingerprint, replacement }: TokenRemoval): number | null {
   const isOld = (hold: HoldRecord): boolean =>
     hold.fingerprint !== null && [fingerprint, replacement].includes(hold.fingerprint);
   // A waiter can acquire before the action is recorded, and an old token can return with its nodes long after.

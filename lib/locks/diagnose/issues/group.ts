@@ -18,7 +18,7 @@ import {
 import { fingerprintOf } from "@/lib/engine/redis";
 import { HOLDER_ISSUES } from "../assess/assess";
 import { ABANDONED } from "../assess/conditions/stuck";
-import { has, type LockIssue } from "../assess/facts";
+import { hasUnexplained, type LockIssue } from "../assess/facts";
 import { EXPIRES_SOON_MS, investigate } from "../assess/phrases";
 import type { LockRow } from "../rows/row";
 import { joinRows, type RowGroup } from "../rows/row-groups";
@@ -55,7 +55,7 @@ export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
 }
 
 /** What `listIssues` needs besides the rows: the time, the ages of issues, and functions that inspect a lock. */
-export interface Grouping {
+export interface IssueContext {
   /** Monotonic milliseconds. */
   readonly now: number;
   readonly ages: IssueAges;
@@ -78,14 +78,20 @@ const LEADING_ACTIONS: Partial<Record<Cause["kind"], readonly Advice["action"][]
 };
 const BY_ATTENTION = orderOf("attention").compare;
 const NAMES_MAX = 3;
-const OWN_HOLDERS = investigate("Some of these locks may still be in use.", "Open each lock, and follow its advice.");
-const EACH_LOCK = investigate("Advice may differ between these locks.", "Open each lock to see its advice.");
+const MAY_BE_IN_USE_ADVICE = investigate(
+  "Some of these locks may still be in use.",
+  "Open each lock, and follow its advice.",
+);
+const OPEN_EACH_LOCK_ADVICE = investigate(
+  "Advice may differ between these locks.",
+  "Open each lock to see its advice.",
+);
 
 /** Groups the assessed locks by their cause, most urgent first. A lock whose only conditions follow from a node's failure belongs to that node's issue. */
 export function listIssues(
   alike: readonly Pick<RowGroup, "first" | "rows" | "sample">[],
   cluster: Cluster,
-  grouping: Grouping,
+  grouping: IssueContext,
 ): Issue[] {
   const { now } = grouping;
   const troubled = listNodeIssues(cluster).map(
@@ -179,7 +185,7 @@ function idOf({ kind, key }: Group): string {
   return `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`;
 }
 
-function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, grouping: Grouping): Cause {
+function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, grouping: IssueContext): Cause {
   const { kind, pattern, trouble } = group;
   const locks = group.sample.sort(BY_ATTENTION);
   const freeAt = locks.reduce((latest, lock) => Math.max(latest, lock.freeAt), 0);
@@ -205,7 +211,8 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
   const holder = client ? describeClient(client) : pattern === null ? null : findProcess(locks);
   const connection = trouble === null ? findCommonConnection(locks) : undefined;
   const isClosed =
-    connection !== undefined && locks.every(({ assessment }) => has(assessment.conditions, "connection_closed"));
+    connection !== undefined &&
+    locks.every(({ assessment }) => hasUnexplained(assessment.conditions, "connection_closed"));
   const isShared = isClosed || sharesEvidence(group, holder !== null);
   return {
     id: idOf(group),
@@ -272,7 +279,7 @@ function findCommonHolderState(locks: readonly LockRow[]): Cause["holderState"] 
   return state && locks.every(({ assessment }) => assessment.issue?.holderState === state) ? state : undefined;
 }
 
-function describePast(locks: readonly LockRow[], { now, toEpoch }: Grouping): Cause["past"] {
+function describePast(locks: readonly LockRow[], { now, toEpoch }: IssueContext): Cause["past"] {
   let [lastAt, until] = [Number.NEGATIVE_INFINITY, now];
   for (const { assessment } of locks) {
     lastAt = Math.max(lastAt, assessment.issue?.past?.lastAt ?? lastAt);
@@ -311,7 +318,11 @@ function sumWaiting(all: readonly (Waiting | null)[]): Waiting | null {
  */
 function sharesEvidence({ kind, sample, forceExpireUnfinished }: Group, hasOneHolder: boolean): boolean {
   if (forceExpireUnfinished || kind === "split" || kind === "leftover") return true;
-  return hasOneHolder && kind !== "lost" && sample.every(({ assessment }) => has(assessment.conditions, ...ABANDONED));
+  return (
+    hasOneHolder &&
+    kind !== "lost" &&
+    sample.every(({ assessment }) => hasUnexplained(assessment.conditions, ...ABANDONED))
+  );
 }
 
 /**
@@ -321,7 +332,7 @@ function sharesEvidence({ kind, sample, forceExpireUnfinished }: Group, hasOneHo
 function adviseGroup(
   sample: readonly LockRow[],
   locks: readonly LockRow[],
-  adviseLock: Grouping["adviseLock"],
+  adviseLock: IssueContext["adviseLock"],
   isShared: boolean,
 ): Advice | null {
   const [worst] = sample;
@@ -329,11 +340,11 @@ function adviseGroup(
   const advice = adviseLock(worst);
   // Such advice says whether the holder is connected, which must not be taken for the state of the others.
   const mayMislead = worst.connection != null && findCommonConnection(sample) === undefined;
-  if (advice.action === "investigate") return mayMislead ? EACH_LOCK : advice;
-  if (advice.check !== null && locks.length > 1 && !isShared) return OWN_HOLDERS;
-  if (locks.length > BULK_ITEMS_MAX) return EACH_LOCK;
+  if (advice.action === "investigate") return mayMislead ? OPEN_EACH_LOCK_ADVICE : advice;
+  if (advice.check !== null && locks.length > 1 && !isShared) return MAY_BE_IN_USE_ADVICE;
+  if (locks.length > BULK_ITEMS_MAX) return OPEN_EACH_LOCK_ADVICE;
   const isSame = ({ reason, check }: Advice): boolean => reason === advice.reason && check === advice.check;
-  return locks.every((lock) => lock === worst || isSame(adviseLock(lock))) ? advice : EACH_LOCK;
+  return locks.every((lock) => lock === worst || isSame(adviseLock(lock))) ? advice : OPEN_EACH_LOCK_ADVICE;
 }
 
 function adviseOnService(advice: Advice | null): Advice {
@@ -348,7 +359,7 @@ function adviseOnService(advice: Advice | null): Advice {
 function pickByAdvice(
   locks: readonly LockRow[],
   order: readonly Advice["action"][],
-  adviseLock: Grouping["adviseLock"],
+  adviseLock: IssueContext["adviseLock"],
 ): LockRow | undefined {
   const actions = locks.slice(0, BULK_ITEMS_MAX).map((lock) => adviseLock(lock).action);
   const best = order.find((action) => actions.includes(action));

@@ -149,14 +149,14 @@ export class LockRows {
     const isHidden = (row: LockRow): boolean => !maySeeLock(reader, row);
     const list = (): LockRow[] => [...this.groups.select(({ confirmedBy }) => confirmedBy === null)].filter(isHidden);
     const make = (): SortedRows => new SortedRows(order, isHidden, list().sort(order.compare));
-    return this.#kept(JSON.stringify([reader.role, reader.patterns]), make).rows;
+    return this.#getCachedList(JSON.stringify([reader.role, reader.patterns]), make).rows;
   }
 
   /** The rows that match a listing's filter, in its order, at the time of `context`. */
   list(listing: Listing, context: ViewContext): readonly LockRow[] {
     const order = orderOf(listing.sort);
-    const listAll = (): readonly LockRow[] => this.#whole(order, includesFree(listing)).rows;
-    if (isWhole(listing) && this.#listHidden(listing.reader).length === 0) return listAll();
+    const listAll = (): readonly LockRow[] => this.#getUnfilteredList(order, includesFree(listing)).rows;
+    if (isUnfiltered(listing) && this.#listHidden(listing.reader).length === 0) return listAll();
     const fits = filterOf(listing, this.#families);
     // Such a list is valid at one moment only, or would keep a token in memory.
     if (dependsOnTime(listing) || mayContainToken(listing.q) || mayContainToken(listing.exclude ?? ""))
@@ -166,12 +166,12 @@ export class LockRows {
     const version = family ? this.#families.version : null;
     const key = JSON.stringify([encodeListing(listing), version, reader?.role, reader?.patterns]);
     const fitsAlways = (row: LockRow) => fits(row, context);
-    return this.#kept(key, () => new SortedRows(order, fitsAlways, listAll().filter(fitsAlways))).rows;
+    return this.#getCachedList(key, () => new SortedRows(order, fitsAlways, listAll().filter(fitsAlways))).rows;
   }
 
   /** The length of a list, which takes no sorting unless it has a filter. */
   count(listing: Listing, context: ViewContext): number {
-    if (!isWhole(listing)) return this.list(listing, context).length;
+    if (!isUnfiltered(listing)) return this.list(listing, context).length;
     return this.#rows.size + (includesFree(listing) ? this.#keyless.size : 0) - this.#listHidden(listing.reader).length;
   }
 
@@ -184,13 +184,13 @@ export class LockRows {
     };
   }
 
-  #whole(order: Order, hasKeyless: boolean): SortedRows {
+  #getUnfilteredList(order: Order, hasKeyless: boolean): SortedRows {
     const fits = (row: LockRow): boolean => hasKeyless || !row.isKeyless;
     const sort = (): LockRow[] => [...this.#rows.values(), ...this.#keyless.values()].filter(fits).sort(order.compare);
-    return this.#kept(`${order.name} ${hasKeyless}`, () => new SortedRows(order, fits, sort()));
+    return this.#getCachedList(`${order.name} ${hasKeyless}`, () => new SortedRows(order, fits, sort()));
   }
 
-  #kept(key: string, make: () => SortedRows): SortedRows {
+  #getCachedList(key: string, make: () => SortedRows): SortedRows {
     const list = this.#lists.get(key) ?? make();
     setBounded(this.#lists, key, list, LISTS_MAX);
     return list;
@@ -202,7 +202,7 @@ export class LockRows {
     row.isCurrent = change === 1;
     for (const [key, list] of this.#lists) {
       list.note(row);
-      if (list.isWornOut) this.#lists.delete(key);
+      if (list.needsRebuild) this.#lists.delete(key);
     }
     if (row.isKeyless) return;
     this.#counts[verdict] += change;
@@ -231,7 +231,7 @@ export function encodeListing({
 }
 
 /** Whether a listing has no filter. */
-export function isWhole({ q, exclude, family, pattern, verdict, certainty, layout, node }: Listing): boolean {
+export function isUnfiltered({ q, exclude, family, pattern, verdict, certainty, layout, node }: Listing): boolean {
   return (
     !q &&
     !exclude &&
@@ -264,7 +264,7 @@ function filterOf(listing: Listing, families: Families): (row: LockRow, at: Mome
 }
 
 /** Binary search for the index of the first row that passes `isBehind`. All later rows must pass it too. */
-export function firstPlace(rows: readonly LockRow[], isBehind: (row: LockRow) => boolean): number {
+export function findFirstIndex(rows: readonly LockRow[], isBehind: (row: LockRow) => boolean): number {
   let [low, high] = [0, rows.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
@@ -294,7 +294,7 @@ class SortedRows {
   }
 
   /** Whether so many rows were added that rebuilding the list is cheaper than merging them. */
-  get isWornOut(): boolean {
+  get needsRebuild(): boolean {
     return this.#added.length > CHANGES_MIN + this.#rows.length / 2;
   }
 
@@ -321,7 +321,7 @@ class SortedRows {
     let from = 0;
     // Sorting is stable, so a new row comes before the one that it replaces.
     for (const row of changed.sort(compare)) {
-      const at = firstPlace(rows, (other) => compare(other, row) >= 0);
+      const at = findFirstIndex(rows, (other) => compare(other, row) >= 0);
       if (at > from) pieces.push({ rows: rows.slice(from, at) });
       if (row.isCurrent) pieces.push({ rows: [row] });
       from = Math.max(from, rows[at] === row ? at + 1 : at);

@@ -14,11 +14,11 @@ import {
 import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
 import { isHeld } from "../../holds/observation";
 import { listFormerHolders } from "../../holds/validity";
-import type { Claim } from "../../holds/verdict/claims";
+import type { PlacementClaim } from "../../holds/verdict/claims";
 import type { Period } from "../../holds/verdict/compare";
-import { nextHoldersEnd, readingAt } from "../../holds/verdict/view";
+import { findNextHolderExpiry, readingAt } from "../../holds/verdict/view";
 import type { ClientDirectory } from "../../observe/clients/directory";
-import { membershipOf, type ViewContext } from "../../observe/context";
+import { encodeNodeStates, type ViewContext } from "../../observe/context";
 import { earliestEnd, findHolderName, type NodeKeyState } from "../../observe/mirror/key-state";
 import type { Proof } from "../../recognize/confirmations";
 import { listEvidenceKinds } from "../assess/assess";
@@ -77,8 +77,8 @@ export class LockRow implements Searched<Moment>, Proof {
   /**
    * The result of `hashLimits` when the row was made. A different result means that the lock must be assessed again.
    */
-  readonly expectation: number;
-  readonly claims: readonly Claim[];
+  readonly limitsHash: number;
+  readonly claims: readonly PlacementClaim[];
   /** The period during which its token's expiry times were seen to differ between the nodes; null if they do not. */
   readonly uneven: Period | null;
   readonly lostVotes: LostVotes | null;
@@ -97,13 +97,13 @@ export class LockRow implements Searched<Moment>, Proof {
   /** When it was made. */
   readonly at: number;
   /** `endAt` on the nodes that are reachable. */
-  readonly #heardEndAt: number;
+  readonly #reachableEndAt: number;
   /** The result of `summarizeActivity`, which changes with the reported waiters and with what the holder reports. */
   readonly #activity: number;
   readonly #isRenewing: boolean;
   readonly #predatesConsole: boolean;
   readonly #formerHolders: number;
-  /** The states of the nodes, as the bits of `membershipOf`. */
+  /** The states of the nodes, as the bits of `encodeNodeStates`. */
   readonly #membership: number;
   /** The name of the token's client, if this process issued the token itself; otherwise null. */
   readonly #owner: string | null;
@@ -135,12 +135,12 @@ export class LockRow implements Searched<Moment>, Proof {
     this.renewals = hold.renewals;
     this.waiting = facts.waiting;
     this.shownWaiters = countWaiting(facts, context)?.count ?? null;
-    this.expectation = hashLimits(hold);
+    this.limitsHash = hashLimits(hold);
     this.claims = claims;
     this.uneven = uneven;
     this.lostVotes = findLostVotes(facts);
     this.at = context.now;
-    this.#membership = membershipOf(states, context);
+    this.#membership = encodeNodeStates(states, context);
     this.#owner = ownerIn(context, verdict.fingerprint);
     let [endAt, heardEndAt] = [0, 0];
     for (const { key, silent } of states) {
@@ -149,10 +149,10 @@ export class LockRow implements Searched<Moment>, Proof {
       if (silent === null) heardEndAt = Math.max(heardEndAt, earliestEnd(key));
     }
     this.endAt = Number.isFinite(endAt) ? Math.round(endAt) : Number.MAX_SAFE_INTEGER;
-    this.#heardEndAt = heardEndAt;
+    this.#reachableEndAt = heardEndAt;
     this.#isRenewing = findHolderState(facts)?.renewal === "renewing";
     const lateAt = this.#isRenewing && hold.rhythm !== null ? hold.rhythm.lateAt : Number.POSITIVE_INFINITY;
-    this.nextChangeAt = Math.min(assessment.reassessAt, lateAt, nextHoldersEnd(states, context.now));
+    this.nextChangeAt = Math.min(assessment.reassessAt, lateAt, findNextHolderExpiry(states, context.now));
   }
 
   /** A free lock that is only shown because of its issue. */
@@ -257,7 +257,7 @@ export class LockRow implements Searched<Moment>, Proof {
   }
 
   remainingMs({ now }: Moment): number {
-    return Math.max(0, this.#heardEndAt - now);
+    return Math.max(0, this.#reachableEndAt - now);
   }
 
   seenForMs({ now }: Moment): number {
@@ -311,7 +311,7 @@ export class LockRow implements Searched<Moment>, Proof {
    */
   isUntouched(states: readonly NodeKeyState[], context: ViewContext): boolean {
     if (this.isOutdated || this.nextChangeAt <= context.now) return false;
-    if (this.states.length !== states.length || this.#membership !== membershipOf(states, context)) return false;
+    if (this.states.length !== states.length || this.#membership !== encodeNodeStates(states, context)) return false;
     if (this.#owner !== ownerIn(context, this.fingerprint)) return false;
     if (context.clients !== undefined && !this.hasSameClients(context.clients)) return false;
     return states.every(({ key, silent }, index) => {

@@ -73,14 +73,14 @@ export class QueueWatch {
 
   measure(resource: string, hold: Pick<LockRow, "firstSeenAt">): Waiting | null {
     const queue = this.#queues.get(resource);
-    if (queue === undefined || !isSameHold(queue, hold)) return null;
+    if (queue === undefined || !isQueueOfHold(queue, hold)) return null;
     return { count: queue.waiters, longestMs: Math.round(queue.checkedAt - queue.since) };
   }
 
   #choose(reader: QueueReader, now: number): LockRow[] {
     for (const [resource, queue] of this.#queues) {
       const row = this.#rows.all.get(resource);
-      if (row === undefined || !isSameHold(queue, row)) this.#queues.delete(resource);
+      if (row === undefined || !isQueueOfHold(queue, row)) this.#queues.delete(resource);
     }
     for (const resource of this.#resumed)
       if (this.#findWaitingSince(resource, now) >= now) this.#resumed.delete(resource);
@@ -114,6 +114,6 @@ export class QueueWatch {
 }
 
 /** Compares `firstSeenAt`, which a rewritten key keeps, while its fingerprint changes. */
-function isSameHold(queue: Queue, lock: Pick<LockRow, "firstSeenAt">): boolean {
+function isQueueOfHold(queue: Queue, lock: Pick<LockRow, "firstSeenAt">): boolean {
   return queue.firstSeenAt === lock.firstSeenAt;
 }

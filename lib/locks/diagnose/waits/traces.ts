@@ -6,12 +6,12 @@ const RESOURCES_MAX = 1000;
 /** The console lists a key within this time of a trace that found it. */
 const LISTED_WITHIN_MS = 10_000;
 /** The tolerance for comparing durations: two traces that were meant to be equally long differ by a smaller factor. */
-const LONGER = 1.1;
+const DURATION_TOLERANCE_FACTOR = 1.1;
 
 const detailsSchema = z.object({ node: z.string(), durationMs: z.number(), findings: z.array(traceFindingSchema) });
 
 /** What one trace found about one lock, with the time, node and duration of that trace. */
-export interface Traced extends TraceFinding {
+export interface TracedFinding extends TraceFinding {
   /** Its end, monotonic milliseconds. */
   readonly at: number;
   readonly node: string;
@@ -24,7 +24,7 @@ export interface Traced extends TraceFinding {
 export class Traces {
   /** The end of each lock's latest trace, also of one that found nothing. Monotonic milliseconds. */
   readonly endedAt = new RecentMap<number>(RESOURCES_MAX);
-  readonly #byResource = new RecentMap<Traced>(RESOURCES_MAX);
+  readonly #byResource = new RecentMap<TracedFinding>(RESOURCES_MAX);
 
   /** @param epochOffsetMs see `ViewContext` @returns the locks that the entry is about */
   note({ action, phase, at, target, outcome, details }: AuditEntry, epochOffsetMs: number): readonly string[] {
@@ -41,7 +41,7 @@ export class Traces {
   }
 
   /** Adds what this process has traced, which includes more than the audit log. */
-  add(traced: Traced): void {
+  add(traced: TracedFinding): void {
     const confirms = traced.confirms || this.confirms(traced.resource, traced.fingerprint);
     this.#byResource.set(traced.resource, { ...traced, confirms });
   }
@@ -51,7 +51,7 @@ export class Traces {
    */
   listBlocking(node: string, durationMs: number): TraceFinding[] {
     return [...this.#byResource.entries()].flatMap(([, traced]) =>
-      traced.isBlocking && traced.node === node && traced.durationMs <= durationMs * LONGER
+      traced.isBlocking && traced.node === node && traced.durationMs <= durationMs * DURATION_TOLERANCE_FACTOR
         ? traceFindingSchema.parse(traced)
         : [],
     );
@@ -67,7 +67,7 @@ export class Traces {
    * The latest finding about this hold; null without one. If the value can repeat, an equal fingerprint is not enough:
    * the hold must also have been seen by about the end of the trace.
    */
-  find(resource: string, fingerprint: string | null, firstSeenAt: number | null): Traced | null {
+  find(resource: string, fingerprint: string | null, firstSeenAt: number | null): TracedFinding | null {
     const traced = this.#byResource.get(resource);
     if (traced?.fingerprint !== fingerprint) return null;
     return traced.isUnique || (firstSeenAt ?? Number.POSITIVE_INFINITY) <= traced.at + LISTED_WITHIN_MS ? traced : null;

@@ -5,7 +5,7 @@ import type { Recognition } from "@/lib/masters/layouts";
 import type { Families } from "../../recognize/families";
 import type { LockRules } from "../../recognize/rules";
 import { findAgeLimits } from "../age-limits";
-import { findRhythm, type Rhythm, type Unrenewed, UsualIntervals } from "../renewal-times";
+import { findRenewalTiming, type RenewalTiming, type Unrenewed, UsualIntervals } from "../renewal-times";
 import type { HoldState } from "../state";
 import type { TtlRange } from "../ttl";
 import { Expectations } from "./expectations";
@@ -41,7 +41,7 @@ export interface ResourceFacts {
   readonly renewals: number;
   /** When the present token was last seen renewed on a quorum; null if it never was. */
   readonly lastRenewedAt: number | null;
-  readonly rhythm: Rhythm | null;
+  readonly rhythm: RenewalTiming | null;
   /** Set if one of the latest renewals raised the TTL far above the one before. */
   readonly ttlJump?: { readonly fromMs: number; readonly toMs: number } | undefined;
   /** Largest remaining time seen of the present token, milliseconds. */
@@ -106,7 +106,7 @@ export class Baselines {
       hasChangedValue: hold?.hasChangedValue,
       renewals,
       lastRenewedAt,
-      rhythm: record === undefined ? null : findRhythm(record),
+      rhythm: record === undefined ? null : findRenewalTiming(record),
       ttlJump: record && findTtlJump(record),
       fullMs,
       unrenewed,

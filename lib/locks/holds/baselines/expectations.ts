@@ -15,12 +15,12 @@ const STORED_MAX = 1000;
  * When this many locks of a family are overdue at once, they have a common cause, and the comparison with the family is
  * no longer tentative.
  */
-const SEVERAL = 3;
+const COMMON_CAUSE_LOCKS_MIN = 3;
 
 /** In a family with fewer names, each may be a job of its own. */
 const MANY_NAMES = 20;
 
-const NOTHING: Expectation = { normal: null, isTentative: false, longestMs: 0 };
+const NO_EXPECTATION: Expectation = { normal: null, isTentative: false, longestMs: 0 };
 
 /**
  * Learns the normal holds at up to three *levels*: the name, the name with its IDs masked, and its learned family.
@@ -61,7 +61,7 @@ export class Expectations {
   }
 
   find(resource: string, age: AgeLimits | null): Expectation {
-    if (age === null) return NOTHING;
+    if (age === null) return NO_EXPECTATION;
     this.#followMerges();
     const levels = this.#listLevels(resource, age);
     const own = this.#isOwnJob(resource, age) ? resource : this.#families.mask(resource);
@@ -72,7 +72,8 @@ export class Expectations {
       raisedMs = Math.max(raisedMs, holds?.longestMs ?? 0);
       const normal = index < levels.indexOf(own) ? null : holds?.summarize();
       if (!normal) continue;
-      const isCommon = age.byFamily === "critical" && (this.#overdue.get(levels.at(-1) ?? "")?.size ?? 0) >= SEVERAL;
+      const isCommon =
+        age.byFamily === "critical" && (this.#overdue.get(levels.at(-1) ?? "")?.size ?? 0) >= COMMON_CAUSE_LOCKS_MIN;
       return {
         normal: raisedMs > normal.longestMs ? { ...normal, longestMs: raisedMs } : normal,
         wider: this.#get(levels[index + 1] ?? "")?.summarize(),
@@ -108,14 +109,14 @@ export class Expectations {
     const shape = { isUnbounded: age.isUnbounded || hold.expiresAt === null, isStartExact: true };
     const limits = findHoldLimits({ ...expected, longestMs: this.#get(resource)?.longestMs ?? 0 }, age, shape);
     const wasCritical = hold.conditions.some(({ status, severity }) => status === "stuck" && severity === "critical");
-    const learners = this.#listLearners(resource, age, isConfirmed, wasCritical || heldMs > limits.unusualMs);
+    const learners = this.#openLevels(resource, age, isConfirmed, wasCritical || heldMs > limits.unusualMs);
     for (const [name, holds] of learners) {
       // A hold that is normal for its name can be unusual for its family.
       const normal = name === resource ? null : holds.summarize();
       const { unusualMs, stuckMs } =
         normal === null
           ? limits
-          : findHoldLimits({ ...NOTHING, normal, isTentative: age.byFamily !== "critical" }, age, shape);
+          : findHoldLimits({ ...NO_EXPECTATION, normal, isTentative: age.byFamily !== "critical" }, age, shape);
       const isStuck = wasCritical || heldMs > stuckMs;
       if (isStuck || heldMs > unusualMs) holds.addUnusual(seenAt, heldMs, renewals, { name: resource, isStuck });
       else holds.add(seenAt, heldMs, renewals);
@@ -127,7 +128,7 @@ export class Expectations {
    */
   count(resource: string, heldMs: number, age: AgeLimits): void {
     this.noteName(resource);
-    for (const [, holds] of this.#listLearners(resource, age, true)) holds.count(heldMs);
+    for (const [, holds] of this.#openLevels(resource, age, true)) holds.count(heldMs);
   }
 
   /**
@@ -169,7 +170,7 @@ export class Expectations {
   }
 
   /** The levels that learn from a hold of this lock, each with its `NormalHolds`. Missing ones are created. */
-  #listLearners(resource: string, age: AgeLimits, isConfirmed: boolean, isUnusual = false): [string, NormalHolds][] {
+  #openLevels(resource: string, age: AgeLimits, isConfirmed: boolean, isUnusual = false): [string, NormalHolds][] {
     this.#followMerges();
     this.#isChanged ||= isConfirmed;
     const masked = this.#families.mask(resource);

@@ -14,9 +14,9 @@ const STORED_QUANTILES = 20;
 
 type Stored = Learned["expectations"][number];
 /** One hold: when it ended, its length in milliseconds, and its sequence number. */
-type Entry = Stored["longest"][number];
+type LearnedHold = Stored["longest"][number];
 /** The name of the lock that had an unusual hold, and whether the hold was stuck. */
-type Origin = NonNullable<Stored["unusualOf"]>[number];
+type UnusualHoldOrigin = NonNullable<Stored["unusualOf"]>[number];
 
 export type Normal = Usual & { readonly longestMs: number };
 
@@ -29,8 +29,8 @@ export class NormalHolds {
   readonly #name: string;
   #holds = 0;
   /** The holds that no later one has exceeded, oldest and so longest first. */
-  #longest: Entry[] = [];
-  #unusual: (Origin & { readonly entry: Entry })[] = [];
+  #longest: LearnedHold[] = [];
+  #unusual: (UnusualHoldOrigin & { readonly entry: LearnedHold })[] = [];
   readonly #heldMs = new Sample(SAMPLED_MAX);
   readonly #renewals = new Sample(SAMPLED_MAX);
   #summary: Normal | null = null;
@@ -83,7 +83,7 @@ export class NormalHolds {
    * Adds a hold that was unusual or stuck. Holds that overlap count once, since one incident makes many holds long at
    * the same time. In a family, the holds of one name also count once, because they raise only that name's limit.
    */
-  addUnusual(endedAt: number, heldMs: number, renewals: number, origin: Origin): void {
+  addUnusual(endedAt: number, heldMs: number, renewals: number, origin: UnusualHoldOrigin): void {
     const earlier = this.#unusual.filter(({ entry }) => this.#isRecent(entry, endedAt));
     const isRepeated = origin.name !== this.#name && earlier.some(({ name }) => name === origin.name);
     if (isRepeated || earlier.some(({ entry: [at] }) => at > endedAt - heldMs)) return;
@@ -131,17 +131,17 @@ export class NormalHolds {
     for (const entry of all.sort(([a], [b]) => a - b)) this.#addLongest(entry);
   }
 
-  #addLongest(entry: Entry): void {
+  #addLongest(entry: LearnedHold): void {
     const [endedAt, heldMs] = entry;
     const longer = this.#longest.filter((each) => each[1] > heldMs && this.#isRecent(each, endedAt));
     this.#longest = [...longer.slice(0, LONGEST_MAX - 1), entry];
   }
 
-  #isRecent([at, , number]: Entry, now: number): boolean {
+  #isRecent([at, , number]: LearnedHold, now: number): boolean {
     return now - at <= WEEK_MS || this.#holds - number < LATEST_HOLDS;
   }
 }
 
-function shift(entries: readonly Entry[], byMs: number, byHolds: number): Entry[] {
+function shift(entries: readonly LearnedHold[], byMs: number, byHolds: number): LearnedHold[] {
   return entries.map(([at, heldMs, number]) => [Math.round(at + byMs), heldMs, number + byHolds]);
 }

@@ -8,7 +8,7 @@ const TTLS_MAX = 100;
 /** The usual TTL of a family is this quantile of its locks' TTLs. The locks above it may be stuck. */
 const USUAL_SHARE = 0.8;
 /** If only a lower bound of a TTL is known, the TTL is assumed to be up to this many times as long. */
-const FOUND_FACTOR = 10;
+const LOWER_BOUND_FACTOR = 10;
 
 /** A TTL is long from this multiple of the usual one on, and at least this much above it. */
 export const LONG_TTL_FACTOR = 10;
@@ -22,7 +22,7 @@ export interface UsualTtl {
   /** `ms` rests on locks of which only the remaining time is known. */
   readonly isLowerBound?: boolean;
   /**
-   * As `ms`, but with each lower bound raised by up to `FOUND_FACTOR`. This estimate prevents false alarms; never
+   * As `ms`, but with each lower bound raised by up to `LOWER_BOUND_FACTOR`. This estimate prevents false alarms; never
    * display it.
    */
   readonly baselineMs: number;
@@ -57,7 +57,7 @@ export class UsualTtls {
     if (ttl === null) return;
     samples.observed.add(ttl.minMs);
     if (!isLowerBound(ttl)) samples.exact.add(ttl.minMs);
-    samples.baseline.add(Math.min(ttl.maxMs, FOUND_FACTOR * ttl.minMs));
+    samples.baseline.add(Math.min(ttl.maxMs, LOWER_BOUND_FACTOR * ttl.minMs));
   }
 
   noteReleasedWithoutTtl(family: string): void {

@@ -44,14 +44,14 @@ export function hasSameExpiry({ expiresAt }: TracedKeyView, key: KeyState): bool
 }
 
 /** One key as the trace shows it (`traced`) and as the mirror read it (`key`). */
-interface Compared {
+interface ComparedKey {
   readonly resource: string;
   readonly traced: TracedKeyView;
   readonly key: KeyState;
   readonly layouts: Layouts;
 }
 
-function hasValue(values: Iterable<string>, { resource, key, layouts }: Compared): boolean {
+function hasValue(values: Iterable<string>, { resource, key, layouts }: ComparedKey): boolean {
   const fingerprint = key.ownFingerprint ?? key.fingerprint;
   return [...values].some(
     (value) =>
@@ -67,7 +67,7 @@ function hasValue(values: Iterable<string>, { resource, key, layouts }: Compared
  */
 export function findTracedHold(
   { latest, recent }: KeyHolds,
-  compared: Compared,
+  compared: ComparedKey,
   known: TracedHold | undefined,
 ): TracedHold | undefined {
   const { traced, key } = compared;
@@ -104,7 +104,11 @@ export function isCertainAcquire(
  *
  * @param isAcquired the result of `isCertainAcquire`
  */
-export function findWriter({ acquirer, renewer }: TracedHold, compared: Compared, isAcquired: boolean): Writer | null {
+export function findWriter(
+  { acquirer, renewer }: TracedHold,
+  compared: ComparedKey,
+  isAcquired: boolean,
+): Writer | null {
   if (renewer?.kind === "renewal" && hasValue(renewer.values, compared)) return renewer;
   if (renewer?.kind === "plain_renewal") return renewer;
   if (acquirer === null)

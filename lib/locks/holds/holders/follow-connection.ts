@@ -28,14 +28,14 @@ export interface Owner {
 }
 
 /** A connection, and the time at which the holder used it. */
-type Use = Pick<RecordedConnection, "address" | "id" | "usedAt">;
+type UsedConnection = Pick<RecordedConnection, "address" | "id" | "usedAt">;
 
 /**
  * Finds a connection in the client list. Ports are reused, so without an ID, a listed connection that was opened after
  * `usedAt` does not match.
  */
 function findClient(
-  { address, id, usedAt }: Use,
+  { address, id, usedAt }: UsedConnection,
   { clients, sentAt }: Pick<ClientSnapshot, "clients" | "sentAt">,
 ): ListedClient | undefined {
   const client = clients.find(address);
@@ -86,13 +86,13 @@ export function followConnection(
  */
 function close(
   connection: RecordedConnection,
-  others: readonly Use[],
+  others: readonly UsedConnection[],
   snapshot: ClientSnapshot,
   owner: Owner,
 ): RecordedConnection {
   const { usedAt, address } = connection;
   const { clients, sentAt, receivedAt, previous, reconnectedAt, timeoutMs } = snapshot;
-  const findBefore = (use: Use): ListedClient | undefined =>
+  const findBefore = (use: UsedConnection): ListedClient | undefined =>
     previous && previous.sentAt > use.usedAt ? findClient(use, previous) : undefined;
   const together = [connection, ...others.filter((use) => findBefore(use) || use.usedAt >= (previous?.sentAt ?? 0))];
   const openAt = Math.max(...together.map((use) => (findBefore(use) && previous?.sentAt) ?? use.usedAt));
@@ -116,8 +116,8 @@ function close(
   const isInUse = (at: number): boolean => receivedAt - at <= IN_USE_MS + SECOND_MS;
   const ownerUsedAt = Math.max(usedAt, ...together.map((use) => findUsedAt(use.address)));
   const host = hostOf(address);
-  const othersFromHost = listFrom(clients, host).filter(({ ageMs }) => ageMs >= sentAt - openAt).length;
-  const ofHost = othersFromHost === 0 && previous?.sentAt === openAt ? listFrom(previous.clients, host) : [];
+  const othersFromHost = listByOrigin(clients, host).filter(({ ageMs }) => ageMs >= sentAt - openAt).length;
+  const ofHost = othersFromHost === 0 && previous?.sentAt === openAt ? listByOrigin(previous.clients, host) : [];
   const isWholeOwner = together.length > 1 && isInUse(ownerUsedAt);
   const isWholeHost = ofHost.length > 1 && ofHost.some((each) => isInUse(findUsedAt(each.address)));
   const wasInUse = isInUse(ownerUsedAt) || (othersFromHost === 0 && openAt - ownerUsedAt <= LAST_IN_USE_MS);
@@ -138,7 +138,7 @@ function addReconnect(connection: RecordedConnection, since: number, snapshot: C
   if (status !== "closed" || reconnectedAfterMs !== undefined || sentAt - since > RECONNECT_MS_MAX) return connection;
   const isNew = (each: Listed): boolean =>
     each.ageMs <= sentAt - since + SECOND_MS && snapshot.previous?.clients.find(each.address) === undefined;
-  if (snapshot.previous === null || !listFrom(clients, hostOf(address)).some(isNew)) return connection;
+  if (snapshot.previous === null || !listByOrigin(clients, hostOf(address)).some(isNew)) return connection;
   return { ...connection, reconnectedAfterMs: Math.max(0, Math.round(sentAt - (closedAt ?? sentAt))) };
 }
 
@@ -146,7 +146,7 @@ function addReconnect(connection: RecordedConnection, since: number, snapshot: C
 function isReplaced({ address, name }: RecordedConnection, { clients, previous }: ClientSnapshot): boolean {
   if (name === null || previous === null) return false;
   const origin = `${hostOf(address)} ${name}`;
-  return listFrom(previous.clients, origin).length === 1 && listFrom(clients, origin).length === 1;
+  return listByOrigin(previous.clients, origin).length === 1 && listByOrigin(clients, origin).length === 1;
 }
 
 interface Listed {
@@ -155,13 +155,13 @@ interface Listed {
 }
 
 /**
- * The connections of each client list, by the `origin` of `listFrom`. A deployment closes the connections of thousands
+ * The connections of each client list, by the `origin` of `listByOrigin`. A deployment closes the connections of thousands
  * of locks at once, so each list is indexed once.
  */
 const indexes = new WeakMap<ClientList, Map<string, Listed[]>>();
 
 /** @param origin a host, optionally followed by a space and a connection name */
-function listFrom(clients: ClientList, origin: string): readonly Listed[] {
+function listByOrigin(clients: ClientList, origin: string): readonly Listed[] {
   const index = indexes.get(clients) ?? new Map<string, Listed[]>();
   if (index.size === 0)
     for (const address of clients.listAddresses()) {

@@ -2,16 +2,16 @@
 
 import type { RecordedConnection } from "@/lib/contract";
 import { isProbablyUnique } from "../../recognize/value-scope";
-import type { Slot } from "../hold-table";
+import type { HoldEntry } from "../hold-table";
 import { isLasting } from "../state";
 import { hasSameExpiry, isCertainAcquire } from "./attribution";
-import { type Matches, TRACE_LAG_MS } from "./matches";
+import { type HoldMatcher, TRACE_LAG_MS } from "./matches";
 import { type OwnedKey, Owners } from "./owners";
 import type { HoldersSetup } from "./setup";
 
 export class HoldConnections {
   readonly #setup: HoldersSetup;
-  readonly #matches: Matches;
+  readonly #matches: HoldMatcher;
   readonly #owners: Owners;
   /** The names of the locks whose current holds have a connection. */
   readonly #connected = new Set<string>();
@@ -19,7 +19,7 @@ export class HoldConnections {
   #written = new Set<string>();
   #traceEndedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(setup: HoldersSetup, matches: Matches) {
+  constructor(setup: HoldersSetup, matches: HoldMatcher) {
     this.#setup = setup;
     this.#matches = matches;
     this.#owners = new Owners(setup);
@@ -30,7 +30,7 @@ export class HoldConnections {
   }
 
   /** Whether a hold has been given a connection that has not been looked up in a client list yet. */
-  get hasNew(): boolean {
+  get hasNewConnection(): boolean {
     return this.#owners.hasNewConnection;
   }
 
@@ -42,12 +42,12 @@ export class HoldConnections {
   attribute(resource: string): boolean {
     const { holds, traces } = this.#setup;
     if (!traces.isRunning && !holds.findCurrent(resource)?.connections.length) return false;
-    return this.#update(resource, (slot) =>
-      slot.hold.keys.flatMap(({ node, key, silent }) => {
-        const { hold } = slot;
+    return this.#update(resource, (entry) =>
+      entry.hold.keys.flatMap(({ node, key, silent }) => {
+        const { hold } = entry;
         const known = hold.record.connections.find((each) => each.node === node);
         const isOwn = silent === null && key !== null && key.fingerprint === hold.record.fingerprint;
-        return (isOwn ? this.#attributeKey(slot, node, { hold, key, known }) : known) ?? [];
+        return (isOwn ? this.#attributeKey(entry, node, { hold, key, known }) : known) ?? [];
       }),
     );
   }
@@ -72,42 +72,42 @@ export class HoldConnections {
   async followAll(): Promise<void> {
     this.#owners.hasNewConnection = false;
     await this.#setup.scheduler.forEach("background", this.#connected, (resource) => {
-      if (this.#update(resource, (slot) => this.#owners.follow(slot))) this.#setup.reassess(resource);
+      if (this.#update(resource, (entry) => this.#owners.follow(entry))) this.#setup.reassess(resource);
     });
   }
 
   /** @returns whether the connections have changed */
-  #update(resource: string, find: (slot: Slot) => readonly RecordedConnection[]): boolean {
+  #update(resource: string, find: (entry: HoldEntry) => readonly RecordedConnection[]): boolean {
     const { holds, clock } = this.#setup;
-    const slot = holds.table.current.get(resource);
-    if (slot === undefined || !isLasting(slot.hold) || slot.hold.record.kind !== "hold") {
+    const entry = holds.table.current.get(resource);
+    if (entry === undefined || !isLasting(entry.hold) || entry.hold.record.kind !== "hold") {
       this.#connected.delete(resource);
       return false;
     }
-    const { connections: before, client, purpose } = slot.hold.record;
+    const { connections: before, client, purpose } = entry.hold.record;
     // The engine's clients report themselves, and a shared lock has no single holder.
-    const connections = client !== null || purpose === "shared" ? [] : find(slot);
+    const connections = client !== null || purpose === "shared" ? [] : find(entry);
     if (connections.length > 0) this.#connected.add(resource);
     else this.#connected.delete(resource);
     if (connections.length === before.length && connections.every((each, index) => each === before[index]))
       return false;
-    holds.noteTraced(slot, { kind: "connections", connections }, clock.now());
+    holds.noteTraced(entry, { kind: "connections", connections }, clock.now());
     return true;
   }
 
   /** Finds the holder's connection on one node; undefined if it is unknown. */
-  #attributeKey(slot: Slot, node: string, owned: OwnedKey): RecordedConnection | undefined {
+  #attributeKey(entry: HoldEntry, node: string, owned: OwnedKey): RecordedConnection | undefined {
     const { clock, holds, traces, onContradiction } = this.#setup;
     const { hold, key, known } = owned;
     const followed = traces.findKey(node, hold.record.resource);
-    if (followed === undefined) return this.#owners.keepUntraced(owned);
+    if (followed === undefined) return this.#owners.keepUntracedConnection(owned);
     const { keys, key: traced } = followed;
     const isUnique = isProbablyUnique(holds.values.find(key));
-    const found = this.#matches.findHoldOfKey(slot, followed, key);
+    const found = this.#matches.findHoldOfKey(entry, followed, key);
     if (found !== undefined) {
       const isAcquired = isCertainAcquire(found, traced, hold, isUnique);
-      if (found !== slot.traced?.get(node)) this.#matches.add(slot, node, found, isAcquired);
-      const connection = this.#owners.name(owned, followed, found, isAcquired);
+      if (found !== entry.traced?.get(node)) this.#matches.add(entry, node, found, isAcquired);
+      const connection = this.#owners.findConnection(owned, followed, found, isAcquired);
       if (connection !== null) return connection;
     }
     // The trace or the mirror may only be ahead of the other. The record then keeps who held the lock.
@@ -122,7 +122,7 @@ export class HoldConnections {
     }
     if (!isAgreed && !isTraceAhead) onContradiction(node, hold.record.resource, key);
     return isUnique || (isAgreed && traced.writtenAt < (known?.usedAt ?? 0))
-      ? this.#owners.keepUntraced(owned)
+      ? this.#owners.keepUntracedConnection(owned)
       : undefined;
   }
 }

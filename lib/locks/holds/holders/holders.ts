@@ -8,8 +8,8 @@ import type { EntryCount } from "./entry-count";
 import { HoldConnections } from "./hold-connections";
 import { KeyHolds, type Outcome } from "./key-holds";
 import { LateReleases, recordLateRelease } from "./late-releases";
-import { Learning } from "./learning";
-import { listTraced, Matches, TRACE_LAG_MS } from "./matches";
+import { ReleaseLearner } from "./learning";
+import { HoldMatcher, listTraced, TRACE_LAG_MS } from "./matches";
 import type { HoldersSetup } from "./setup";
 import { TracedWaiters } from "./traced-waiters";
 import { UnreadHolds } from "./unread-holds";
@@ -21,18 +21,18 @@ export class Holders implements TraceView {
   readonly waiters: TracedWaiters;
   readonly #setup: HoldersSetup;
   readonly #byKey = new Map<number, KeyHolds>();
-  readonly #matches: Matches;
+  readonly #matches: HoldMatcher;
   readonly #unread: UnreadHolds;
-  readonly #learning: Learning;
+  readonly #learning: ReleaseLearner;
   readonly #lateReleases = new LateReleases();
 
   constructor(setup: HoldersSetup) {
     this.#setup = setup;
-    this.#matches = new Matches(setup, this.#byKey);
+    this.#matches = new HoldMatcher(setup, this.#byKey);
     this.connections = new HoldConnections(setup, this.#matches);
     this.waiters = new TracedWaiters(setup, this.#byKey);
     this.#unread = new UnreadHolds(setup);
-    this.#learning = new Learning(setup);
+    this.#learning = new ReleaseLearner(setup);
   }
 
   noteEvents(node: string, { keyId, resource, at, events }: KeyEvents): void {

@@ -1,7 +1,7 @@
 import { pushBounded } from "@/lib/contract";
 import type { ServerTraceView } from "../../observe/traces/trace-views";
 import { decideTracedEnd, mayBeReleasedLate } from "../ending";
-import type { Slot } from "../hold-table";
+import type { HoldEntry } from "../hold-table";
 import { describeValue } from "./attribution";
 import type { HoldersSetup } from "./setup";
 import type { UnreleasedHold } from "./unreleased-holds";
@@ -66,7 +66,11 @@ export function recordLateRelease(setup: HoldersSetup, release: LateRelease, now
  * Records the hold that followed `first`, unless a later one is recorded already. An overlap needs both holds in the
  * record, and the second may have been too short for a reading.
  */
-function recordSuccessor({ holds, layouts }: HoldersSetup, { resource, successor }: LateRelease, first: Slot): void {
+function recordSuccessor(
+  { holds, layouts }: HoldersSetup,
+  { resource, successor }: LateRelease,
+  first: HoldEntry,
+): void {
   const [value] = successor?.acquirer?.values ?? [];
   if (!successor?.end || value === undefined || first.hold.quorum > 1) return;
   const isRecorded = holds.list(resource).some(({ startedAt }) => startedAt > first.hold.record.startedAt);

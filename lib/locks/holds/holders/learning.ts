@@ -33,7 +33,7 @@ interface LearningSetup {
   readonly rules?: LockRules | undefined;
 }
 
-export class Learning {
+export class ReleaseLearner {
   readonly #setup: LearningSetup;
   /** How many contended holds a name has had, by node and name. */
   readonly #contended = new RecentMap<number>(NAMES_MAX);

@@ -4,7 +4,7 @@
 import type { TracedChange } from "../../observe/context";
 import type { KeyState, NodeKeyState } from "../../observe/mirror/key-state";
 import type { FollowedKey } from "../../observe/traces/trace-views";
-import type { Slot } from "../hold-table";
+import type { HoldEntry } from "../hold-table";
 import { hasOtherRandomId } from "../overwrite";
 import { isLasting } from "../state";
 import { findTracedHold } from "./attribution";
@@ -14,17 +14,17 @@ import type { TracedHold } from "./traced-hold";
 /** The traces and the mirror have all seen a change within this time. */
 export const TRACE_LAG_MS = 750;
 
-export function listTraced(slot: Slot | undefined): TracedHold[] {
-  return [...(slot?.traced?.values() ?? [])];
+export function listTraced(entry: HoldEntry | undefined): TracedHold[] {
+  return [...(entry?.traced?.values() ?? [])];
 }
 
-export function linkHolds(slot: Slot, node: string, traced: TracedHold): void {
-  slot.traced ??= new Map();
-  slot.traced.set(node, traced);
-  traced.recorded = slot;
+export function linkHolds(entry: HoldEntry, node: string, traced: TracedHold): void {
+  entry.traced ??= new Map();
+  entry.traced.set(node, traced);
+  traced.recorded = entry;
 }
 
-export class Matches {
+export class HoldMatcher {
   readonly #setup: HoldersSetup;
   readonly #byKey: HoldsByKey;
 
@@ -38,11 +38,11 @@ export class Matches {
    *
    * @param isAcquired the result of `isCertainAcquire`
    */
-  add(slot: Slot, node: string, traced: TracedHold, isAcquired: boolean): void {
+  add(entry: HoldEntry, node: string, traced: TracedHold, isAcquired: boolean): void {
     const { holds, clock } = this.#setup;
-    const isFirst = !slot.traced?.has(node);
-    linkHolds(slot, node, traced);
-    if (isFirst && isAcquired) holds.noteTraced(slot, { kind: "traced_start", at: traced.seenFrom }, clock.now());
+    const isFirst = !entry.traced?.has(node);
+    linkHolds(entry, node, traced);
+    if (isFirst && isAcquired) holds.noteTraced(entry, { kind: "traced_start", at: traced.seenFrom }, clock.now());
     this.recordEnd(node, traced);
   }
 
@@ -56,18 +56,18 @@ export class Matches {
   }
 
   /** The traced hold of one key of a recorded hold; undefined where the trace lags or disagrees. */
-  findHoldOfKey(slot: Slot, { trace, key: traced }: FollowedKey, key: KeyState): TracedHold | undefined {
-    const known = slot.traced?.get(trace.node);
+  findHoldOfKey(entry: HoldEntry, { trace, key: traced }: FollowedKey, key: KeyState): TracedHold | undefined {
+    const known = entry.traced?.get(trace.node);
     const holds = this.#byKey.get(traced.id);
-    const compared = { resource: slot.hold.record.resource, traced, key, layouts: this.#setup.layouts };
+    const compared = { resource: entry.hold.record.resource, traced, key, layouts: this.#setup.layouts };
     const found = holds && findTracedHold(holds, compared, known);
     // A reading can be older than the match.
     return known && found && found.seenFrom < known.seenFrom ? known : found;
   }
 
   /** Whether the trace shows that another hold has followed the matched one. */
-  isFollowedBy(slot: Slot, node: string, found: TracedHold): boolean {
-    const known = slot.traced?.get(node);
+  isFollowedBy(entry: HoldEntry, node: string, found: TracedHold): boolean {
+    const known = entry.traced?.get(node);
     return known !== undefined && known !== found && known.end !== null && found.isAcquired;
   }
 
@@ -78,31 +78,31 @@ export class Matches {
    */
   compare(resource: string, states: readonly NodeKeyState[]): TracedChange | "behind" | null {
     const { holds, traces } = this.#setup;
-    const slot = traces.isRunning ? holds.table.current.get(resource) : undefined;
-    if (slot === undefined) return null;
-    const hasValue = states.some(({ key }) => key?.fingerprint === slot.hold.record.fingerprint);
-    if (!hasValue) return this.#compareNewValue(slot, states);
-    if (slot.traced === undefined) return null;
-    const { record, quorum, keys } = slot.hold;
-    if (!isLasting(slot.hold) || record.client !== null || record.purpose === "shared") return null;
+    const entry = traces.isRunning ? holds.table.current.get(resource) : undefined;
+    if (entry === undefined) return null;
+    const hasValue = states.some(({ key }) => key?.fingerprint === entry.hold.record.fingerprint);
+    if (!hasValue) return this.#compareNewValue(entry, states);
+    if (entry.traced === undefined) return null;
+    const { record, quorum, keys } = entry.hold;
+    if (!isLasting(entry.hold) || record.client !== null || record.purpose === "shared") return null;
     const counts = { keys: 0, kept: 0, ended: 0, behind: 0, keptAlive: 0 };
     for (const { node, key, silent } of states) {
       if (silent !== null || key === null || key.fingerprint !== record.fingerprint) continue;
       counts.keys += 1;
       const followed = traces.findKey(node, record.resource);
       if (!followed?.keys.showsScripts) continue;
-      const found = this.findHoldOfKey(slot, followed, key);
+      const found = this.findHoldOfKey(entry, followed, key);
       if (found === undefined) counts.behind += Number(followed.keys.readUntil < key.sentAt);
-      else if (this.isFollowedBy(slot, node, found)) counts.ended += 1;
-      else if (found === slot.traced?.get(node)) {
+      else if (this.isFollowedBy(entry, node, found)) counts.ended += 1;
+      else if (found === entry.traced?.get(node)) {
         counts.kept += 1;
         const readAt = keys.find((each) => each.node === node)?.key?.sentAt ?? record.firstSeenAt;
         counts.keptAlive += Number(found.keptAliveAt !== null && (found.renewer?.at ?? readAt) <= readAt);
       }
     }
     const isKept = counts.kept > 0 && counts.kept >= Math.min(quorum, counts.keys);
-    if (!isKept && counts.behind > 0 && this.#mayWait(slot)) return "behind";
-    slot.awaitsTraceSince = undefined;
+    if (!isKept && counts.behind > 0 && this.#mayWait(entry)) return "behind";
+    entry.awaitsTraceSince = undefined;
     if (isKept) return { fate: "kept", isByOthers: counts.keptAlive === counts.kept };
     return counts.ended > 0 && counts.ended === counts.keys ? { fate: "ended", isByOthers: false } : null;
   }
@@ -111,8 +111,8 @@ export class Matches {
    * As `compare`, for a key with a new value: the hold has ended if the key was deleted in between. A value with
    * another random ID is skipped, since it shows a new hold without a trace.
    */
-  #compareNewValue(slot: Slot, states: readonly NodeKeyState[]): TracedChange | "behind" | null {
-    const { record, keys } = slot.hold;
+  #compareNewValue(entry: HoldEntry, states: readonly NodeKeyState[]): TracedChange | "behind" | null {
+    const { record, keys } = entry.hold;
     const findings = states.flatMap(({ node, key, silent }) => {
       const before = keys.find((each) => each.node === node)?.key;
       if (silent !== null || !key || !before || hasOtherRandomId(before, key)) return [];
@@ -121,16 +121,16 @@ export class Matches {
       if (!trace?.showsScripts) return [null];
       return [trace.readUntil < key.sentAt ? "behind" : (followed?.key.explainNewValue(before.sentAt) ?? null)];
     });
-    if (findings.includes("behind") && this.#mayWait(slot)) return "behind";
+    if (findings.includes("behind") && this.#mayWait(entry)) return "behind";
     if (findings.includes("deleted")) return { fate: "ended", isByOthers: false };
     if (findings.length === 0 || findings.some((each) => each === null || each === "behind")) return null;
     return { fate: "kept", isByOthers: false, isCounted: findings.every((each) => each === "counted") };
   }
 
   /** Whether the assessment may wait any longer for a trace that lags. The first call starts the wait. */
-  #mayWait(slot: Slot): boolean {
+  #mayWait(entry: HoldEntry): boolean {
     const now = this.#setup.clock.now();
-    slot.awaitsTraceSince ??= now;
-    return now - slot.awaitsTraceSince < TRACE_LAG_MS;
+    entry.awaitsTraceSince ??= now;
+    return now - entry.awaitsTraceSince < TRACE_LAG_MS;
   }
 }

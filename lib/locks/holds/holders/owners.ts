@@ -6,7 +6,7 @@ import type { KeyFate } from "../../observe/mirror/continuity";
 import type { KeyState } from "../../observe/mirror/key-state";
 import type { FollowedKey } from "../../observe/traces/trace-views";
 import { findAlarmingClose } from "../apply-traces";
-import type { Slot } from "../hold-table";
+import type { HoldEntry } from "../hold-table";
 import { isProbablySameHold } from "../same-hold";
 import type { HoldState } from "../state";
 import { findWriter } from "./attribution";
@@ -37,7 +37,7 @@ export class Owners {
    * @param isAcquired the result of `isCertainAcquire`
    * @returns null if the trace shows no writer; undefined if the writer's address identifies no connection
    */
-  name(
+  findConnection(
     { hold: { record }, key, known }: OwnedKey,
     { trace, key: traced }: FollowedKey,
     hold: TracedHold,
@@ -81,7 +81,7 @@ export class Owners {
    * The connection that a hold keeps where no trace names one: the known one if this is probably still the same hold,
    * and otherwise undefined.
    */
-  keepUntraced({ hold, key, known }: OwnedKey): RecordedConnection | undefined {
+  keepUntracedConnection({ hold, key, known }: OwnedKey): RecordedConnection | undefined {
     if (known === undefined) return undefined;
     const fate = this.#findFateSinceUse(hold, key, known);
     return isProbablySameHold(fate, this.#setup.holds.values.find(key)) ? known : undefined;
@@ -101,13 +101,13 @@ export class Owners {
   }
 
   /** The connections of a hold after the latest lists of clients. */
-  follow(slot: Slot): readonly RecordedConnection[] {
+  follow(entry: HoldEntry): readonly RecordedConnection[] {
     const { clock, holds, traces } = this.#setup;
-    const { record, isConfirmed, departures } = slot.hold;
+    const { record, isConfirmed, departures } = entry.hold;
     const isDisconnectExpected =
       PURPOSES[record.purpose].ignores.includes("connection_closed") ||
       departures.some(({ shortenedTo }) => shortenedTo !== null) ||
-      listTraced(slot).some(({ lastTtlAt }) => lastTtlAt !== null);
+      listTraced(entry).some(({ lastTtlAt }) => lastTtlAt !== null);
     const habits = isConfirmed ? holds.familyRecords.openHabits(record) : holds.familyRecords.findHabits(record);
     if (habits !== null) habits.isLock ||= isConfirmed;
     const keepsConnections = isDisconnectExpected ? "no" : (habits?.keepsConnections ?? "unknown");
@@ -118,7 +118,7 @@ export class Owners {
         return { ...connection, status: "closed", closedAt: clock.now(), cause: "server" };
       const trace = traces.find(node, server);
       if (!trace?.snapshot) return status === "open" ? { ...connection, status: "unknown" } : connection;
-      const traced = slot.traced?.get(node);
+      const traced = entry.traced?.get(node);
       return followConnection(connection, trace.snapshot, {
         keepsConnections,
         listConnections: () => [

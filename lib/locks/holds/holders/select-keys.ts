@@ -1,7 +1,7 @@
 // Which keys a trace follows. Commands on any other key are dropped at once.
 
 import { hasEffect, type KeyUse, mayBeToken, VALUE_BYTES_MAX } from "@/lib/masters";
-import { hasLockWord, isBeyondNames, type Layouts, looksLikeLock, NO_FORM } from "@/lib/masters/layouts";
+import { hasLockWord, isNameTooLong, type Layouts, looksLikeLock, NO_FORM } from "@/lib/masters/layouts";
 import { earliestEnd } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
 import type { KeyInterest } from "../../observe/traces/server-keys";
@@ -38,7 +38,7 @@ export function selectTracedKeys(known: KnownLocks, nodeIndex: number): Omit<Key
  */
 function mayAcquire({ mirror, layouts, holds }: KnownLocks, resource: string, use: KeyUse, hasRoom: boolean): boolean {
   const write = use.effects.find(({ kind }) => kind === "create" || kind === "write" || kind === "join");
-  if (write === undefined || isBeyondNames(resource)) return false;
+  if (write === undefined || isNameTooLong(resource)) return false;
   const { kind, value = "" } = write;
   const looksLikeAcquire = (): boolean => {
     if (kind === "join") return use.script !== null && mayBeToken(value) && hasEffect(use, "expire");

@@ -2,7 +2,7 @@
 
 import { hostOf } from "@/lib/contract";
 import type { Thread } from "@/lib/masters/layouts";
-import type { Slot } from "../hold-table";
+import type { HoldEntry } from "../hold-table";
 import type { EntryCount } from "./entry-count";
 
 /** A connection that acquired or renewed the key. Values are as MONITOR prints them. */
@@ -59,7 +59,7 @@ export interface TracedHold {
   lastTtlAt: number | null;
   end: TracedEnd | null;
   /** The same hold in the record, once a reading has shown it. */
-  recorded: Slot | undefined;
+  recorded: HoldEntry | undefined;
 }
 
 export function createTracedHold(seenFrom: number, values: readonly string[]): TracedHold {

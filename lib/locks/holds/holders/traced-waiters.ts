@@ -64,11 +64,11 @@ export class TracedWaiters {
   sample(now: number): void {
     const { holds, reassess } = this.#setup;
     for (const resource of this.#refusing) {
-      const slot = holds.table.current.get(resource);
-      const refusals = slot && this.#takeRefusals(slot.hold, now);
+      const entry = holds.table.current.get(resource);
+      const refusals = entry && this.#takeRefusals(entry.hold, now);
       if (!refusals?.waiting) this.#refusing.delete(resource);
-      if (!slot || !refusals) continue;
-      holds.noteTraced(slot, refusals, now);
+      if (!entry || !refusals) continue;
+      holds.noteTraced(entry, refusals, now);
       reassess(resource);
     }
     for (const resource of this.#awaitedByThreads)

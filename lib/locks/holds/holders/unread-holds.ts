@@ -5,7 +5,7 @@ import { pushBounded } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { RecentMap } from "../../common/recent-map";
 import { decideTracedEnd } from "../ending";
-import type { Slot } from "../hold-table";
+import type { HoldEntry } from "../hold-table";
 import { linkHolds } from "./matches";
 import type { HoldersSetup } from "./setup";
 import type { TracedEnd, TracedHold } from "./traced-hold";
@@ -70,13 +70,15 @@ export class UnreadHolds {
   #isRecorded({ resource, node, hold, end }: Ended): boolean {
     const { holds } = this.#setup;
     // A recorded hold has no match if the trace lagged, or if its layout keeps the token in another form.
-    const isUnmatched = (slot: Slot): boolean =>
-      !slot.traced?.has(node) && hold.seenFrom <= slot.hold.record.firstSeenAt && end.at >= slot.hold.record.startedAt;
-    const slot = hold.recorded ?? holds.table.list(resource).find(isUnmatched);
-    if (slot === undefined) return false;
-    if (!slot.traced?.has(node)) linkHolds(slot, node, hold);
+    const isUnmatched = (entry: HoldEntry): boolean =>
+      !entry.traced?.has(node) &&
+      hold.seenFrom <= entry.hold.record.firstSeenAt &&
+      end.at >= entry.hold.record.startedAt;
+    const entry = hold.recorded ?? holds.table.list(resource).find(isUnmatched);
+    if (entry === undefined) return false;
+    if (!entry.traced?.has(node)) linkHolds(entry, node, hold);
     // The record also counts a hold whose client was identified after its end.
-    return slot.hold.record.kind === "hold" && (slot.hold.isConfirmed || Boolean(slot.hold.findHolder?.()));
+    return entry.hold.record.kind === "hold" && (entry.hold.isConfirmed || Boolean(entry.hold.findHolder?.()));
   }
 
   /**

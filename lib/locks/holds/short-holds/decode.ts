@@ -8,8 +8,8 @@
 // A *cost* is a negative logarithm of odds. An *exception* is a message that departs from the family's usual number of
 // messages per hold: a merged handover, an early release, an extra write, or a message that belongs to no hold.
 
-import { INSTANT_MS, type Rhythm } from "./rhythm";
-import type { Stretch } from "./trail";
+import type { MessageRun } from "./key-timeline";
+import { INSTANT_MS, type MessageModel } from "./message-model";
 
 /** The cost of a message that belongs to no hold, in addition to the cost of an exception. */
 const STRAY_COST = 10;
@@ -23,13 +23,13 @@ export interface Span {
 }
 
 /** The holds that ended. `phase` and `startedAt` describe the hold that is under way after the last message. */
-interface Decoded extends Pick<Stretch, "phase" | "startedAt"> {
+interface Decoded extends Pick<MessageRun, "phase" | "startedAt"> {
   readonly spans: readonly Span[];
   readonly exceptions: number;
 }
 
 /** One explanation of the messages so far. */
-interface Path extends Pick<Stretch, "phase" | "startedAt"> {
+interface Path extends Pick<MessageRun, "phase" | "startedAt"> {
   readonly cost: number;
   readonly exceptions: number;
   /** The latest hold that has ended, linked to the ones before it. */
@@ -37,9 +37,9 @@ interface Path extends Pick<Stretch, "phase" | "startedAt"> {
 }
 
 /** @param seed nodes that have the same messages and seed get the same holds */
-export function decode(stretch: Stretch, rhythm: Rhythm, seed: number): Decoded {
+export function decode(stretch: MessageRun, model: MessageModel, seed: number): Decoded {
   const { times, found } = stretch;
-  const { messagesPerHold, exceptionCost } = rhythm;
+  const { messagesPerHold, exceptionCost } = model;
   // Nobody waits yet for a name that was unused, so its second message is a second write rather than a handover.
   const wasUnused = stretch.phase === 0 && stretch.startedAt === Number.NEGATIVE_INFINITY;
   let paths: Path[] = [{ phase: stretch.phase, startedAt: stretch.startedAt, cost: 0, exceptions: 0, last: null }];
@@ -48,7 +48,7 @@ export function decode(stretch: Stretch, rhythm: Rhythm, seed: number): Decoded 
     const byPhase: (Path | undefined)[] = [];
     const offer = (from: Path, phase: number, last: Path["last"], isException: boolean, extraCost = 0): void => {
       if (found[index] === (phase === 0)) return;
-      const heldCost = phase === 0 || nextAt === undefined ? 0 : rhythm.findHeldCost(nextAt - at, phase);
+      const heldCost = phase === 0 || nextAt === undefined ? 0 : model.findHeldCost(nextAt - at, phase);
       const cost = from.cost + extraCost + (isException ? exceptionCost : 0) + heldCost;
       const startedAt = from.phase === 0 || last !== from.last ? at : from.startedAt;
       const path = { phase, startedAt, cost, exceptions: from.exceptions + Number(isException), last };

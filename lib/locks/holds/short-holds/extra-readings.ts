@@ -10,11 +10,11 @@ const FIRST_PROBES = 10;
 const PAUSE_MS = 10;
 const PAUSE_MS_MAX = 5 * 60_000;
 /**
- * A family's busy locks get this many early readings at first. Later they get them only for `SURPRISE_MS` after a
+ * A family's busy locks get this many early readings at first. Later they get them only for `AFTER_MISPREDICTION_MS` after a
  * reading has contradicted the message count.
  */
-const FIRST_ANCHORS = 100;
-const SURPRISE_MS = 30_000;
+const FIRST_EARLY_READINGS = 100;
+const AFTER_MISPREDICTION_MS = 30_000;
 
 /** Limits the readings that only short holds need, so that an idle console stays cheap. Times are monotonic milliseconds. */
 export class ExtraReadings {
@@ -34,8 +34,8 @@ export class ExtraReadings {
   }
 
   /** Whether a busy lock may be read early, in the next turn, to tell its acquires from its releases. */
-  admitAnchor(family: Estimates, now: number): boolean {
-    family.anchors += 1;
-    return family.anchors <= FIRST_ANCHORS || now - family.rhythm.surprisedAt < SURPRISE_MS;
+  admitEarlyReading(family: Estimates, now: number): boolean {
+    family.earlyReadings += 1;
+    return family.earlyReadings <= FIRST_EARLY_READINGS || now - family.model.mispredictedAt < AFTER_MISPREDICTION_MS;
   }
 }

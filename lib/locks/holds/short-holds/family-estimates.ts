@@ -3,7 +3,7 @@
 import type { InferredHold } from "@/lib/contract";
 import { RecentMap } from "../../common/recent-map";
 import type { FamilyRecord, FamilyRecords } from "../../recognize/family-records";
-import { Rhythm } from "./rhythm";
+import { MessageModel } from "./message-model";
 
 /** The limit on the holds, of all families together, that wait for their family to be confirmed. */
 const PENDING_MAX = 20_000;
@@ -11,7 +11,7 @@ const PENDING_PER_FAMILY_MAX = 2000;
 
 /** The state that `ShortHolds` keeps for one family. */
 export interface Estimates {
-  readonly rhythm: Rhythm;
+  readonly model: MessageModel;
   /** One of its keys seems to have come and gone. */
   isShortLived: boolean;
   /** The family's messages are ignored until this time, because one of its keys held data. */
@@ -19,8 +19,8 @@ export interface Estimates {
   /** The number of probes: readings made only to see whether the family's keys are locks. */
   probes: number;
   probedAt: number;
-  /** How often an early reading of a busy lock was requested with `admitAnchor`. */
-  anchors: number;
+  /** How often an early reading of a busy lock was requested with `admitEarlyReading`. */
+  earlyReadings: number;
   /**
    * How many more pairs of messages are followed by a reading, which shows whether the pair was the two writes of one
    * acquire.
@@ -83,12 +83,12 @@ export class FamilyEstimates {
 
 function createEstimates(): Estimates {
   return {
-    rhythm: new Rhythm(),
+    model: new MessageModel(),
     isShortLived: false,
     ignoredUntil: Number.NEGATIVE_INFINITY,
     probes: 0,
     probedAt: Number.NEGATIVE_INFINITY,
-    anchors: 0,
+    earlyReadings: 0,
     pairsToVerify: 3,
   };
 }

@@ -1,22 +1,22 @@
 import { countDrops, type InferredHold, type Purpose, pushBounded } from "@/lib/contract";
 import { type Clock, quorumOf } from "@/lib/engine/core";
-import { confirmKey, hasLockWord, isBeyondNames, isConfirmedByAgreement, looksLikeLock } from "@/lib/masters/layouts";
+import { confirmKey, hasLockWord, isConfirmedByAgreement, isNameTooLong, looksLikeLock } from "@/lib/masters/layouts";
 import type { Failures } from "../../common/failures";
 import type { Scheduler } from "../../common/scheduler";
 import type { ViewContext } from "../../observe/context";
-import type { KeyState, NodeKeyState, Sighting } from "../../observe/mirror/key-state";
+import { type EventLoopDelay, isGap } from "../../observe/event-loop-delay";
+import type { KeyState, NodeKeyState, TimedKeyReading } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
-import { isGap, type OwnDelay } from "../../observe/own-delay";
 import type { Proof } from "../../recognize/confirmations";
 import type { FamilyRecord, FamilyRecords } from "../../recognize/family-records";
 import { isCoveredByCycles } from "../../recognize/proofs";
 import type { Holds } from "../holds";
 import type { HoldState } from "../state";
-import { agree, findMedian, type NodeSpan } from "./agree";
 import { decode, type Span } from "./decode";
 import { ExtraReadings } from "./extra-readings";
 import { type Estimates, FamilyEstimates } from "./family-estimates";
-import { createTrail, type Trail, takeStretch } from "./trail";
+import { createTimeline, type KeyTimeline, takeMessageRun } from "./key-timeline";
+import { findMedian, findQuorumSpans, type NodeSpan } from "./quorum-spans";
 
 /** The limit on names that are followed at a time. */
 const NAMES_MAX = 30_000;
@@ -51,7 +51,7 @@ interface Activity {
   /** Cycles confirm this name, but not every name of its family. */
   isCycled: boolean;
   /** Indexed by the node's position in the mirror. */
-  readonly trails: (Trail | undefined)[];
+  readonly timelines: (KeyTimeline | undefined)[];
   /** The spans on single nodes that have not reached a quorum yet. */
   spans: NodeSpan[];
   lastAt: number;
@@ -68,7 +68,7 @@ interface AssessedKeys extends Proof {
 interface ShortHoldsSetup {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  readonly delay: OwnDelay;
+  readonly delay: EventLoopDelay;
   readonly mirror: Mirror;
   readonly failures: Failures;
   readonly holds: Holds;
@@ -105,9 +105,9 @@ export class ShortHolds {
     // A burst of locks must not pass for other traffic, which would end the tracking.
     if (activity === undefined) return this.#overflowAt === now;
     const { mirror } = this.#setup;
-    const { family, estimates, trails } = activity;
-    trails[node] ??= createTrail(mirror.table.find(resource)?.seen[node] ?? null);
-    const { times, phase } = trails[node];
+    const { family, estimates, timelines } = activity;
+    timelines[node] ??= createTimeline(mirror.table.find(resource)?.seen[node] ?? null);
+    const { times, phase } = timelines[node];
     pushBounded(times, now, MESSAGES_MAX, "short_holds");
     activity.lastAt = now;
     if (family.isConfirmed || activity.isDeclared || activity.isCycled) return true;
@@ -130,13 +130,14 @@ export class ShortHolds {
     return (holds.findCurrent(resource)?.firstSeenAt ?? stall.from) < stall.from - QUIET_MS;
   }
 
-  noteReading(resource: string, node: number, sighting: Sighting): void {
+  noteReading(resource: string, node: number, reading: TimedKeyReading): void {
     const activity = this.#active.get(resource);
     if (activity === undefined) return;
-    const { key, receivedAt } = sighting;
-    if (key !== null && isFirstPair(activity.trails[node])) activity.estimates.pairsToVerify = PAIRS_AFTER_TWO_WRITES;
+    const { key, receivedAt } = reading;
+    if (key !== null && isFirstPair(activity.timelines[node]))
+      activity.estimates.pairsToVerify = PAIRS_AFTER_TWO_WRITES;
     if (key === null || activity.isDeclared || key.valueKind !== "other" || looksLikeLock(resource, key))
-      activity.trails[node]?.sightings.push(sighting);
+      activity.timelines[node]?.readings.push(reading);
     else {
       activity.estimates.ignoredUntil = receivedAt + IGNORE_MS;
       this.#active.delete(resource);
@@ -213,16 +214,16 @@ export class ShortHolds {
 
   #settleLock(resource: string, activity: Activity, now: number, stall: ViewContext["stall"], isLast: boolean): void {
     const { holds, mirror } = this.#setup;
-    const { family, estimates, trails, lastAt } = activity;
+    const { family, estimates, timelines, lastAt } = activity;
     const isQuiet = isLast || now - lastAt >= QUIET_MS;
     const isLock = family.isConfirmed || activity.isDeclared || activity.isCycled;
-    if (isLock && !isQuiet && trails.some(isBusy) && this.#extra.admitAnchor(estimates, now))
+    if (isLock && !isQuiet && timelines.some(isBusy) && this.#extra.admitEarlyReading(estimates, now))
       for (const watch of mirror.watches) watch.hurry(resource);
-    if (!isQuiet && estimates.pairsToVerify > 0 && (isLock || hasLockWord(resource)) && trails.some(isFirstPair)) {
+    if (!isQuiet && estimates.pairsToVerify > 0 && (isLock || hasLockWord(resource)) && timelines.some(isFirstPair)) {
       estimates.pairsToVerify -= 1;
       for (const watch of mirror.watches) watch.hurry(resource);
     }
-    if (!isQuiet && (now - activity.decodedAt < QUIET_MS || trails.every(isPlain))) return;
+    if (!isQuiet && (now - activity.decodedAt < QUIET_MS || timelines.every(isSingleUnreadHold))) return;
     // A delayed console receives an acquire and its release together, which says nothing about the time between them.
     const shortestMs = this.#setup.delay.recentMs / 10;
     const spans = this.#decode(activity, now, isQuiet).filter(
@@ -231,11 +232,15 @@ export class ShortHolds {
     const inferred = this.#dropRecorded(resource, activity, spans, stall).map((span) => ({
       resource,
       endedAt: span.endedAt,
-      heldMs: isLate(span, stall) || span.endedAt - span.startedAt < shortestMs ? null : span.endedAt - span.startedAt,
+      heldMs:
+        isDelayedByStall(span, stall) || span.endedAt - span.startedAt < shortestMs
+          ? null
+          : span.endedAt - span.startedAt,
     }));
     if (isLock) for (const hold of inferred) holds.noteInferred(hold, now);
     else if (inferred.length + activity.spans.length > 0) this.#estimates.defer(resource, inferred);
-    if (isQuiet && (now - lastAt > WAIT_MS || trails.every((trail) => !trail?.phase))) this.#active.delete(resource);
+    if (isQuiet && (now - lastAt > WAIT_MS || timelines.every((timeline) => !timeline?.phase)))
+      this.#active.delete(resource);
     else {
       // The family may have merged into a wider one.
       activity.family = this.#records.open(resource);
@@ -248,7 +253,7 @@ export class ShortHolds {
   }
 
   #begin(resource: string, now: number): Activity | undefined {
-    if (isBeyondNames(resource)) return undefined;
+    if (isNameTooLong(resource)) return undefined;
     const { mirror } = this.#setup;
     const isDeclared = mirror.patterns.confirms(resource);
     const isCycled = isCoveredByCycles(this.#records, resource) && !mirror.patterns.isMarkedAs("not_locks", resource);
@@ -268,7 +273,7 @@ export class ShortHolds {
       estimates,
       isDeclared,
       isCycled,
-      trails: [],
+      timelines: [],
       spans: [],
       lastAt: now,
       decodedAt: now,
@@ -293,42 +298,42 @@ export class ShortHolds {
       const family = this.#records.open(resource, isLock);
       family.isConfirmed ||= isLock;
       family.isOnOneServer =
-        this.#active.get(resource)?.trails.filter(Boolean).length === 1 &&
+        this.#active.get(resource)?.timelines.filter(Boolean).length === 1 &&
         (key.recognition?.locksOn ?? "majority") !== "majority";
       family.clientId = key.clientTag?.clientId ?? null;
     }
   }
 
   #decode(activity: Activity, now: number, isQuiet: boolean): readonly Span[] {
-    const { family, estimates, trails, spans } = activity;
-    const { rhythm } = estimates;
+    const { family, estimates, timelines, spans } = activity;
+    const { model } = estimates;
     activity.decodedAt = now;
-    const isOneHold = spans.length === 0 && trails.every(isPlain);
+    const isOneHold = spans.length === 0 && timelines.every(isSingleUnreadHold);
     let isCompared = false;
-    for (const [node, trail] of trails.entries()) {
-      const [startedAt, endedAt] = [trail?.times[0], trail?.times[1]];
-      if (trail === undefined) continue;
+    for (const [node, timeline] of timelines.entries()) {
+      const [startedAt, endedAt] = [timeline?.times[0], timeline?.times[1]];
+      if (timeline === undefined) continue;
       // Nearly every name has just an acquire and a release.
-      if (isQuiet && isPlain(trail) && startedAt !== undefined && endedAt !== undefined) {
-        if (!isCompared) rhythm.compare(2, false);
+      if (isQuiet && isSingleUnreadHold(timeline) && startedAt !== undefined && endedAt !== undefined) {
+        if (!isCompared) model.compare(2, false);
         isCompared = true;
         spans.push({ node, startedAt, endedAt });
-        trails[node] = undefined;
+        timelines[node] = undefined;
         continue;
       }
-      const stretch = takeStretch(trail, isQuiet || now - (startedAt ?? now) > WAIT_MS);
-      rhythm.learn(stretch);
-      if (isQuiet) rhythm.learnBurst(stretch);
-      const decoded = decode(stretch, rhythm, now);
-      rhythm.noteDecoded(decoded.spans.length, decoded.exceptions);
-      trail.phase = decoded.phase;
-      trail.startedAt = decoded.startedAt;
+      const run = takeMessageRun(timeline, isQuiet || now - (startedAt ?? now) > WAIT_MS);
+      model.learn(run);
+      if (isQuiet) model.learnBurst(run);
+      const decoded = decode(run, model, now);
+      model.noteDecoded(decoded.spans.length, decoded.exceptions);
+      timeline.phase = decoded.phase;
+      timeline.startedAt = decoded.startedAt;
       for (const span of decoded.spans) if (span.endedAt - span.startedAt <= WAIT_MS) spans.push({ node, ...span });
     }
     estimates.isShortLived ||= spans.length > 0;
     const quorum = family.isOnOneServer || (activity.isCycled && !family.isConfirmed) ? 1 : this.#quorum;
     if (isOneHold && spans.length >= quorum) return [findMedian(spans.splice(0))];
-    const { holds, rest } = agree(spans, quorum);
+    const { holds, rest } = findQuorumSpans(spans, quorum);
     activity.spans = rest.filter(({ endedAt }) => now - endedAt <= WAIT_MS + QUIET_MS);
     return holds;
   }
@@ -355,7 +360,7 @@ export class ShortHolds {
       const index = rest.findIndex(({ endedAt }) => endedAt >= heldAt - 1);
       const span = rest[index];
       if (span === undefined || span.startedAt > record.firstSeenAt + SLACK_MS) continue;
-      if (record.seenAt - span.endedAt < QUIET_MS && !isLate(span, stall))
+      if (record.seenAt - span.endedAt < QUIET_MS && !isDelayedByStall(span, stall))
         holds.noteTiming(hold, span.startedAt, span.endedAt);
       activity.matchedUntil = record.firstSeenAt;
       rest = rest.toSpliced(index, 1);
@@ -377,7 +382,7 @@ function isPause({ startedAt, endedAt }: Span, recorded: readonly HoldState[]): 
 }
 
 /** Whether a span overlaps a stall of the console or closely follows it, so that its times are unreliable. */
-function isLate({ startedAt, endedAt }: Span, stall: ViewContext["stall"]): boolean {
+function isDelayedByStall({ startedAt, endedAt }: Span, stall: ViewContext["stall"]): boolean {
   return stall !== undefined && endedAt >= stall.from && startedAt <= stall.until + 10 * SLACK_MS;
 }
 
@@ -385,20 +390,23 @@ function isLate({ startedAt, endedAt }: Span, stall: ViewContext["stall"]): bool
  * Whether a name that was free has exactly two messages and no reading. They are an acquire and its release, or `SETNX`
  * and `EXPIRE`.
  */
-function isFirstPair(trail: Trail | undefined): boolean {
+function isFirstPair(timeline: KeyTimeline | undefined): boolean {
   return (
-    trail?.phase === 0 &&
-    trail.startedAt === Number.NEGATIVE_INFINITY &&
-    trail.times.length === 2 &&
-    trail.sightings.length === 0
+    timeline?.phase === 0 &&
+    timeline.startedAt === Number.NEGATIVE_INFINITY &&
+    timeline.times.length === 2 &&
+    timeline.readings.length === 0
   );
 }
 
-function isBusy(trail: Trail | undefined): boolean {
-  return trail !== undefined && trail.phase + trail.times.length > BUSY_MESSAGES;
+function isBusy(timeline: KeyTimeline | undefined): boolean {
+  return timeline !== undefined && timeline.phase + timeline.times.length > BUSY_MESSAGES;
 }
 
 /** Whether the messages make at most one hold, and no reading has found the key. */
-function isPlain(trail: Trail | undefined): boolean {
-  return !trail || (trail.phase === 0 && trail.times.length <= 2 && trail.sightings.every(({ key }) => key === null));
+function isSingleUnreadHold(timeline: KeyTimeline | undefined): boolean {
+  return (
+    !timeline ||
+    (timeline.phase === 0 && timeline.times.length <= 2 && timeline.readings.every(({ key }) => key === null))
+  );
 }

@@ -6,7 +6,7 @@ import { earliestEnd, isRenewed, type KeyState, type NodeKeyState } from "../../
  * What the readings so far prove about where a token's client locks: on a majority of the nodes, or on one server. This
  * is unrelated to a client's report of the kind `claim`.
  */
-export interface Claim {
+export interface PlacementClaim {
   readonly fingerprint: string;
   /**
    * - majority: the token was on a majority of the nodes. Final: a failed renewal still extends the keys it reaches.
@@ -32,8 +32,8 @@ export interface Claim {
 }
 
 /** What is known of a resource beyond its present reading. */
-export interface Known {
-  readonly claims: readonly Claim[];
+export interface LockKnowledge {
+  readonly claims: readonly PlacementClaim[];
   /** The fingerprint of the lock's previous verdict. */
   readonly holder: string | null;
   /** Other programs use the servers too. */
@@ -42,7 +42,7 @@ export interface Known {
   ruleOf(layoutId: string): "majority" | "one_server" | null;
 }
 
-const NONE: readonly Claim[] = [];
+const NONE: readonly PlacementClaim[] = [];
 const LONG_AGO = Number.NEGATIVE_INFINITY;
 /** The time within which the console detects that a node's clock was changed. */
 const CLOCK_FOUND_MS = 3000;
@@ -52,7 +52,7 @@ type Context = Pick<ViewContext, "now" | "notCounted" | "isClockWrong">;
 /** A reading of a resource, with the claims that were known after it. */
 interface Judged {
   readonly states: readonly NodeKeyState[];
-  readonly claims: readonly Claim[];
+  readonly claims: readonly PlacementClaim[];
 }
 
 /** What is proved of the tokens of one resource after another reading. @param before the reading before, and what was proved then */
@@ -60,9 +60,9 @@ export function claimsAfter(
   before: Judged | undefined,
   states: readonly NodeKeyState[],
   context: Context,
-): readonly Claim[] {
+): readonly PlacementClaim[] {
   const known = before?.claims ?? NONE;
-  const claims: Claim[] = [];
+  const claims: PlacementClaim[] = [];
   for (const fingerprint of tokensOf(states)) {
     const claim = claimOf(fingerprint, before, states, context);
     if (claim !== null) claims.push(countRenewal(claim, before, states, context));
@@ -78,7 +78,7 @@ export function claimsAfter(
  */
 export function isEnough(
   { type, fingerprint, recognition }: KeyState,
-  { claims, isShared, ruleOf }: Pick<Known, "claims" | "isShared" | "ruleOf">,
+  { claims, isShared, ruleOf }: Pick<LockKnowledge, "claims" | "isShared" | "ruleOf">,
 ): boolean {
   const claim = fingerprint === null ? undefined : claims.find((one) => one.fingerprint === fingerprint)?.kind;
   if (claim !== undefined && claim !== "unconfirmed") return claim === "alone";
@@ -92,10 +92,11 @@ function claimOf(
   before: Judged | undefined,
   states: readonly NodeKeyState[],
   context: Context,
-): Claim | null {
+): PlacementClaim | null {
   const known = before?.claims.find((claim) => claim.fingerprint === fingerprint) ?? null;
   if (known?.kind === "majority") return known;
-  const claim = (kind: Claim["kind"]): Claim => (known?.kind === kind ? known : { fingerprint, kind, at: LONG_AGO });
+  const claim = (kind: PlacementClaim["kind"]): PlacementClaim =>
+    known?.kind === kind ? known : { fingerprint, kind, at: LONG_AGO };
   const quorum = quorumOf(states.length);
   const there = states.filter((state) => isThere(state, fingerprint, context));
   const recognition = there[0]?.key?.recognition ?? null;
@@ -129,11 +130,11 @@ function claimOf(
 
 /** Counts the renewals of a token that never had a majority, while another has one. */
 function countRenewal(
-  claim: Claim,
+  claim: PlacementClaim,
   before: Judged | undefined,
   states: readonly NodeKeyState[],
   context: Context,
-): Claim {
+): PlacementClaim {
   if (!isRenewedOnMinority(claim)) return claim;
   const { now } = context;
   const listNodes = (token: string) => states.filter((state) => isThere(state, token, context));
@@ -151,12 +152,12 @@ function countRenewal(
 }
 
 /** Whether its client is running, and may have a quorum in another list of masters. */
-export function isRenewedOnMinority({ kind }: Claim): boolean {
+export function isRenewedOnMinority({ kind }: PlacementClaim): boolean {
   return kind === "subset" || kind === "alone";
 }
 
 /** Whether readings have shown that the token's client locks on several nodes. */
-export function needsMajority(claim: Claim | null | undefined): boolean {
+export function needsMajority(claim: PlacementClaim | null | undefined): boolean {
   return claim?.kind === "majority" || claim?.kind === "several" || claim?.kind === "subset";
 }
 

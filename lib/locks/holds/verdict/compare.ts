@@ -1,10 +1,10 @@
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../../observe/context";
 import {
+  EXPIRY_CHANGE_MS_MIN,
   earliestEnd,
   isChanged,
   isRenewed,
-  JUMP_MS,
   latestEnd,
   type NodeKeyState,
 } from "../../observe/mirror/key-state";
@@ -31,7 +31,9 @@ export function isExtended(
   const quorum = quorumOf(after.length);
   const rank = newEnds.length >= quorum ? quorum : 1;
   const [oldEnd, newEnd] = [oldEnds, newEnds].map((ends) => ends.sort((a, b) => b - a)[rank - 1]);
-  return oldEnd !== undefined && newEnd !== undefined && Number.isFinite(newEnd) && newEnd > oldEnd + JUMP_MS;
+  return (
+    oldEnd !== undefined && newEnd !== undefined && Number.isFinite(newEnd) && newEnd > oldEnd + EXPIRY_CHANGE_MS_MIN
+  );
 }
 
 /** Whether an expiry was moved on any node, to either side: without that nothing is extended. */
@@ -52,13 +54,13 @@ export function hasOtherCountdown(before: readonly NodeKeyState[], after: readon
 }
 
 /** A reading of one resource, and when it was taken, monotonic milliseconds. */
-interface Taken {
+interface TimedReading {
   readonly states: readonly NodeKeyState[];
   readonly at: number;
 }
 
 /** Whether every node has the same token as before: then only the set of reachable nodes can differ. */
-export function hasSameKeys(before: Taken, after: Taken): boolean {
+export function hasSameKeys(before: TimedReading, after: TimedReading): boolean {
   return after.states.every(({ key }, index) => {
     const old = before.states[index]?.key ?? null;
     return tokenAt(old, before.at) === tokenAt(key, after.at);
@@ -112,7 +114,7 @@ export function unevenPeriod(
     latestEnds.push(latestEnd(key));
     if (silent === null) until = Math.min(until, Math.max(key.sentAt, readUntil?.(node, resource) ?? 0));
   }
-  if (Math.max(...ends) - Math.min(...latestEnds) <= JUMP_MS) return null;
+  if (Math.max(...ends) - Math.min(...latestEnds) <= EXPIRY_CHANGE_MS_MIN) return null;
   const since = before?.since ?? now;
   return { since, until: Math.max(since, until, before?.until ?? 0) };
 }

@@ -1,7 +1,7 @@
 import type { VerdictKind } from "@/lib/engine/core";
 import type { Recognition } from "@/lib/masters/layouts";
 import { RecentMap } from "../../common/recent-map";
-import type { Claim } from "./claims";
+import type { PlacementClaim } from "./claims";
 
 /** The fields of a judged lock that `Placements` reads. */
 interface Judged {
@@ -9,7 +9,7 @@ interface Judged {
   readonly fingerprint: string | null;
   readonly votes: number;
   readonly recognition: Recognition | null;
-  readonly claims: readonly Claim[];
+  readonly claims: readonly PlacementClaim[];
 }
 
 interface Counts {

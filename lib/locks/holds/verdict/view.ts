@@ -6,7 +6,7 @@ import { type NodeReading, type Verdict, verdictOf } from "@/lib/engine/core";
 import { type Recognition, recogniseByAgreement } from "@/lib/masters/layouts";
 import type { ViewContext } from "../../observe/context";
 import { earliestEnd, HIDDEN_TYPE, type KeyState, LEFT_OUT, type NodeKeyState } from "../../observe/mirror/key-state";
-import { isEnough, type Known, needsMajority } from "./claims";
+import { isEnough, type LockKnowledge, needsMajority } from "./claims";
 
 /** A key as `verdictOf` takes it, at `now`. @param isEnough whether its key, if it has one, holds the lock by itself */
 export function readingAt({ key, silent }: NodeKeyState, now: number, isEnough = false): NodeReading {
@@ -19,7 +19,7 @@ export function readingAt({ key, silent }: NodeKeyState, now: number, isEnough =
 }
 
 /** The verdict on one resource. */
-function verdictAt(states: readonly NodeKeyState[], context: ViewContext, known: Known): Verdict {
+function verdictAt(states: readonly NodeKeyState[], context: ViewContext, known: LockKnowledge): Verdict {
   const { now, votingNodes, singleServer } = context;
   const only = singleServer ? states.find(({ node }) => node === singleServer) : undefined;
   if (only !== undefined) {
@@ -49,7 +49,7 @@ function verdictAt(states: readonly NodeKeyState[], context: ViewContext, known:
 }
 
 /** Whether a node's key is enough for its client to hold the lock. */
-function holdsAlone(state: NodeKeyState, context: ViewContext, known: Known): boolean {
+function holdsAlone(state: NodeKeyState, context: ViewContext, known: LockKnowledge): boolean {
   const isCopy = notCountedFor(state, context) !== null && context.hasVotesOfOthers?.(state.node) !== true;
   return state.key !== null && !isCopy && isEnough(state.key, known);
 }
@@ -121,13 +121,13 @@ export function longestRemaining(states: readonly NodeKeyState[], now: number): 
 }
 
 /** A lock's verdict, the earlier knowledge that it rests on, and the library that wrote the lock. */
-export interface Judged {
+export interface JudgedLock {
   readonly verdict: Verdict;
-  readonly known: Known;
+  readonly known: LockKnowledge;
   readonly recognition: Recognition | null;
 }
 
-export function judgedAt(states: readonly NodeKeyState[], context: ViewContext, known: Known): Judged {
+export function judgedAt(states: readonly NodeKeyState[], context: ViewContext, known: LockKnowledge): JudgedLock {
   const verdict = verdictAt(states, context, known);
   return { verdict, known, recognition: recognitionOf(states, verdict.fingerprint, context) };
 }
@@ -135,14 +135,14 @@ export function judgedAt(states: readonly NodeKeyState[], context: ViewContext, 
 export function layoutOf(
   { id, label, confidence, locksOn: byForm }: Recognition,
   { fingerprint }: Verdict,
-  { claims }: Known,
+  { claims }: LockKnowledge,
 ): LockState["layout"] {
   const claim = claims.find((one) => one.fingerprint === fingerprint);
   const locksOn = needsMajority(claim) ? "majority" : claim?.kind === "alone" ? "one_server" : byForm;
   return { id, label, confidence, ...(locksOn === "one_server" ? { isOneServer: true } : {}), locksOn };
 }
 
-export function readingView(state: NodeKeyState, context: ViewContext, known: Known): Reading {
+export function readingView(state: NodeKeyState, context: ViewContext, known: LockKnowledge): Reading {
   const { node, key, roundTripMs } = state;
   const held = readingAt(state, context.now, holdsAlone(state, context, known));
   const left = held.kind === "free" && key !== null ? leftBehind(key, context.now) : null;
@@ -216,7 +216,7 @@ export function completeReading(
   return states.map((state, index) => {
     if (state.key === null || !isIncomplete(state)) return state;
     const known = before?.[index]?.key ?? null;
-    return { ...state, key: withHoldersEnd(stillLock(state.key, known), known, state.node, context) };
+    return { ...state, key: applyHolderExpiry(keepLockRecognition(state.key, known), known, state.node, context) };
   });
 }
 
@@ -228,7 +228,7 @@ function isOutliving(key: KeyState): key is OutlivingKey {
 /**
  * The next time at which a holder expires while its key stays, in monotonic milliseconds; infinite if there is none.
  */
-export function nextHoldersEnd(states: readonly NodeKeyState[], now: number): number {
+export function findNextHolderExpiry(states: readonly NodeKeyState[], now: number): number {
   let next = Number.POSITIVE_INFINITY;
   for (const { key } of states) {
     if (key !== null && isOutliving(key) && earliestEnd(key) > now) {
@@ -247,14 +247,14 @@ function isIncomplete({ key }: NodeKeyState): boolean {
  * Keeps the previous recognition of a key that has lost its TTL. Without a TTL, a random value may be anything, unless
  * it was known as a lock when it had one.
  */
-function stillLock(key: KeyState, known: KeyState | null): KeyState {
+function keepLockRecognition(key: KeyState, known: KeyState | null): KeyState {
   const wasLock = known?.fingerprint === key.fingerprint && known.recognition?.counts === undefined;
   if (key.recognition?.counts !== "if_agreed" || !wasLock) return key;
   return { ...fieldsOf(key), recognition: known.recognition };
 }
 
 /** Replaces the key's remaining time with its last holder's, if the key states an earlier end for that holder. */
-function withHoldersEnd(
+function applyHolderExpiry(
   key: KeyState,
   known: KeyState | null,
   node: string,

@@ -11,7 +11,7 @@ export interface ListedLock {
 }
 
 /** What has changed in the clients' records since the last poll. */
-export interface RecordNews {
+export interface RecordChanges {
   readonly hasNewClient: boolean;
   readonly hasNewOwner: boolean;
 }
@@ -24,7 +24,7 @@ export interface ListedLocks {
   /**
    * Selects the locks whose clients may have changed, plus a sample of each client's locks that rotates with `turn`.
    */
-  selectToCompare(clients: ClientDirectory, news: RecordNews, turn: number): readonly ListedLock[];
+  selectToCompare(clients: ClientDirectory, news: RecordChanges, turn: number): readonly ListedLock[];
   /** The next lock whose token may name a client that is not known. */
   takeUnidentified(now: number, matches: (lock: ListedLock) => boolean): ListedLock | undefined;
 }

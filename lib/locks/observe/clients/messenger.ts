@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import type { Clock } from "@/lib/engine/core";
+import { type Clock, waitAtMost } from "@/lib/engine/core";
 import {
   type ClientCommand,
   type ClientReply,
@@ -9,7 +9,6 @@ import {
   ROLL_CALL_CHANNEL,
 } from "@/lib/engine/redis";
 import { RecentMap } from "../../common/recent-map";
-import { waitAtMost } from "../../common/timing";
 import type { ClientNode } from "./records";
 
 /** How long a caller waits for reports. Later ones still count. */

@@ -6,13 +6,12 @@ import {
   setBounded,
   type WaitingClient,
 } from "@/lib/contract";
-import { type Clock, quorumOf } from "@/lib/engine/core";
+import { type Clock, quorumOf, sleep } from "@/lib/engine/core";
 import { type ClientCommand, type ClientReport, ENTRIES_MAX, type ReportedWait } from "@/lib/engine/redis";
 import type { ClientCapability, Master } from "@/lib/masters";
 import type { Failures } from "../../common/failures";
 import { rotate } from "../../common/rotate";
 import type { Scheduler } from "../../common/scheduler";
-import { sleep } from "../../common/timing";
 import { type ClientTag, isRenewed, type NodeKeyState } from "../mirror/key-state";
 import type { Client, Presence } from "./client";
 import type { ClientDirectory, HolderFacts, HoldReport } from "./directory";

@@ -4,9 +4,9 @@ import {
   hasLockWord,
   isConfirmedByAgreement,
   type Layouts,
+  LOCK_LIKE_NAME,
   looksLikeLock,
   mayBeListed,
-  TELLING_NAME,
 } from "@/lib/masters/layouts";
 import type { Interest } from "../interest";
 import type { DropReason } from "./dropped-keys";
@@ -25,7 +25,7 @@ const NAMED_ROOM = 0.4;
  * The fraction of the memory budget, used by all rows together, at which a rank gets no more rows. The rest is reserved
  * for keys that are more certainly locks.
  */
-export const MEMORY_ROOM: Readonly<Record<Rank, number>> = {
+export const MEMORY_SHARE_MAX: Readonly<Record<Rank, number>> = {
   lock: 1,
   pending: 0.9,
   tagged: 0.7,
@@ -178,10 +178,10 @@ export class Admission {
 
   #hasRoom(rank: Rank, resource: string, key: StoredKey | null): boolean {
     const { ranks, rowsMax, memoryUsed } = this.#setup.table;
-    if (memoryUsed >= MEMORY_ROOM[rank]) return false;
+    if (memoryUsed >= MEMORY_SHARE_MAX[rank]) return false;
     if (rank === "pending") return ranks.pending < rowsMax;
     if (rank === "lock" || rank === "tagged") return ranks[rank] < rowsMax * (key?.recognition ? RECOGNISED_ROOM : 1);
-    return ranks[rank] < rowsMax * (TELLING_NAME.test(resource) ? NAMED_ROOM : POSSIBLE_ROOM);
+    return ranks[rank] < rowsMax * (LOCK_LIKE_NAME.test(resource) ? NAMED_ROOM : POSSIBLE_ROOM);
   }
 }
 

@@ -12,14 +12,14 @@ const BATCH_MIN = 10;
  */
 const WAITING_MAX = 250_000;
 /** The two reports of a short lock, its acquire and its release, arrive within this time. */
-export const MOMENT_MS = 250;
+export const SHORT_LOCK_MS = 250;
 /**
  * Above this many short locks per second, reading them is deferred. Nobody can follow more on a page, and reading the
  * few that happen to be held would double the CPU time.
  */
-const CROWD_PER_SECOND = 120;
+const SHORT_LOCKS_PER_SECOND_MAX = 120;
 /** With more waiting keys than this, short locks are no longer deferred. It is also the batch size of `areGone`. */
-const PUT_OFF_MAX = 1000;
+const DEFERRED_MAX = 1000;
 /** In `readAll`, the fewest short locks that are worth an extra round trip to check that they are gone. */
 const PAIRED_MIN = 100;
 
@@ -64,7 +64,7 @@ export class ChangeQueue {
   }
 
   /** Whether there are so many short locks that even an active console should defer reading them. */
-  get isCrowded(): boolean {
+  get hasManyShortLocks(): boolean {
     return this.#setup.clock.now() < this.#crowdedUntil;
   }
 
@@ -81,7 +81,7 @@ export class ChangeQueue {
         if (reports.isPaired) pairs += 1;
       }
     }
-    if (this.#pairRate.note(now, pairs) > CROWD_PER_SECOND) this.#crowdedUntil = now + 1.5 * AVERAGE_OVER_MS;
+    if (this.#pairRate.note(now, pairs) > SHORT_LOCKS_PER_SECOND_MAX) this.#crowdedUntil = now + 1.5 * AVERAGE_OVER_MS;
     if (this.#waiting.size <= (this.#setup.waitingMax ?? WAITING_MAX)) return;
     countDrops("changed_keys", this.#waiting.size);
     this.clear();
@@ -131,7 +131,7 @@ export class ChangeQueue {
     return this.#read();
   }
 
-  /** Reads every key that changed more than `MOMENT_MS` ago. The short locks among them cost one command together. */
+  /** Reads every key that changed more than `SHORT_LOCK_MS` ago. The short locks among them cost one command together. */
   readSettled(): Promise<boolean> {
     this.#wantsPaired = true;
     return this.#read();
@@ -176,7 +176,7 @@ export class ChangeQueue {
     for (const [name, { isPaired, isHurried }] of wanted)
       if (isPaired && !isHurried && !this.#setup.isStored(name)) paired.push(name);
     while (paired.length >= pairedMin) {
-      const batch = paired.splice(0, PUT_OFF_MAX);
+      const batch = paired.splice(0, DEFERRED_MAX);
       if (!(await this.#setup.areGone(batch))) return;
       for (const resource of batch) if (!this.#setup.isStored(resource)) wanted.delete(resource);
     }
@@ -184,14 +184,14 @@ export class ChangeQueue {
 
   #takeWanted(): Map<string, Reports> {
     const waiting = this.#waiting;
-    const wantsPaired = this.#wantsPaired || waiting.size > PUT_OFF_MAX;
+    const wantsPaired = this.#wantsPaired || waiting.size > DEFERRED_MAX;
     this.#wantsPaired = false;
     if (this.#wantsAll) {
       this.#wantsAll = false;
       this.#waiting = new Map();
       return waiting;
     }
-    const reportedBefore = this.#setup.clock.now() - MOMENT_MS;
+    const reportedBefore = this.#setup.clock.now() - SHORT_LOCK_MS;
     const wanted = new Map<string, Reports>();
     // `forEach` allocates no pair for each of the thousands of keys that are put off.
     waiting.forEach((reports, resource) => {

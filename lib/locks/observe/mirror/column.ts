@@ -1,9 +1,9 @@
 import type { Scan } from "@/lib/contract";
 import type { Clock, Fault, MonotonicMs } from "@/lib/engine/core";
 import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanAnswer, ScanStep } from "@/lib/masters";
-import { isBeyondNames, isHelperKey, type Layouts, prefixesOf } from "@/lib/masters/layouts";
+import { isHelperKey, isNameTooLong, type Layouts, prefixesOf } from "@/lib/masters/layouts";
 import type { Scheduler } from "../../common/scheduler";
-import type { Stall } from "../own-delay";
+import type { Stall } from "../event-loop-delay";
 import type { Admission } from "./admission";
 import type { Reports } from "./changes";
 import {
@@ -18,12 +18,12 @@ import {
   StoredKey,
   storedKeyOf,
 } from "./key-state";
-import type { KeyTable, LeftOut, Row } from "./key-table";
+import type { KeyTable, OmittedKeys, Row } from "./key-table";
 import type { KeyWrite } from "./key-write";
 import type { LockNames } from "./lock-names";
 import { NameSampler } from "./name-sampler";
 import type { Patterns } from "./patterns";
-import { type Gap, gapIn, gapOf } from "./scan-reasons";
+import { findTableGap, type Gap, gapFromFault } from "./scan-reasons";
 import { UnreadShards } from "./unread-shards";
 
 /**
@@ -118,7 +118,7 @@ export class NodeColumn {
   /** Why the node is silent; null while its keys are known. */
   #silent: Gap | null = { reason: NOT_READ };
   /** Why all keys are being read again although the node answers. */
-  #markStale: string | null = null;
+  #staleReason: string | null = null;
   #lastReplyAt: number = Number.NEGATIVE_INFINITY;
   #hasBeenRead = false;
   #hasScanBegun = false;
@@ -129,7 +129,7 @@ export class NodeColumn {
   #sample: { readonly startedAt: MonotonicMs; readonly sampler: NameSampler } | null = null;
   /** Whether keys are used before the first scan has ended. */
   #early: "no" | "wanted" | "begun" = "no";
-  readonly #leftOut: LeftOut;
+  readonly #leftOut: OmittedKeys;
   readonly #shards: UnreadShards;
   #asOf: MonotonicMs | null = null;
   /** For each scan step under way: the keys that were read by name since it was sent. */
@@ -141,7 +141,7 @@ export class NodeColumn {
   constructor(setup: ColumnSetup) {
     this.master = setup.master;
     this.#setup = setup;
-    this.#leftOut = setup.table.leftOut[setup.nodeIndex] as LeftOut;
+    this.#leftOut = setup.table.leftOut[setup.nodeIndex] as OmittedKeys;
     this.#shards = new UnreadShards(setup.master, setup.clock, () => setup.listener.reachabilityChanged());
   }
 
@@ -184,7 +184,7 @@ export class NodeColumn {
       if (!hasRow && !patterns.keeps(resource, true)) return false;
       if (hasRow && isFirst) return true;
       return (
-        isBeyondNames(resource) || admission.needsContent(resource, { remainingMs, sentAt, receivedAt }, nodeIndex)
+        isNameTooLong(resource) || admission.needsContent(resource, { remainingMs, sentAt, receivedAt }, nodeIndex)
       );
     };
     const names = all.length > 1 ? { match: "*", prefixes: prefixesOf(all) } : { match: all[0] ?? "*" };
@@ -238,8 +238,8 @@ export class NodeColumn {
     if (this.#silent !== null) return { state: this.#hasBeenRead ? "running" : "unread", ...this.#silent };
     if (this.#shards.reason !== null) return { state: "running", problem: "unreachable", reason: this.#shards.reason };
     if (!this.#hasBeenRead) return { state: "running", reason: NOT_READ };
-    if (this.#markStale !== null) return { state: "running", reason: this.#markStale };
-    const gap = gapIn(this.#setup.table, this.#setup.nodeIndex, this.#leftOut);
+    if (this.#staleReason !== null) return { state: "running", reason: this.#staleReason };
+    const gap = findTableGap(this.#setup.table, this.#setup.nodeIndex, this.#leftOut);
     return gap === null ? { state: "complete", reason: null } : { state: "running", ...gap };
   }
 
@@ -293,7 +293,7 @@ export class NodeColumn {
     for (const reading of readings) {
       const { resource, type, remainingMs } = reading;
       const row = table.find(resource);
-      if (!this.#belongs(resource, type, row)) {
+      if (!this.#isMirrored(resource, type, row)) {
         if (row === undefined && isHelperKey(resource, type)) this.#keepUnchanged(reading, times);
         continue;
       }
@@ -348,7 +348,7 @@ export class NodeColumn {
    */
   async readUnseen(startedAt: MonotonicMs): Promise<boolean> {
     const { table, nodeIndex } = this.#setup;
-    const unseen = this.#shards.isSharded ? table.notShownSince(nodeIndex, startedAt) : [];
+    const unseen = this.#shards.isSharded ? table.listNotReadSince(nodeIndex, startedAt) : [];
     for (let from = 0; from < unseen.length; from += READ_KEYS_MAX) {
       const answer = await this.read(unseen.slice(from, from + READ_KEYS_MAX).map((row) => row.resource));
       if (answer.kind !== "readings") return false;
@@ -365,7 +365,7 @@ export class NodeColumn {
     const { table, nodeIndex, clock, scheduler, listener } = this.#setup;
     const gone: string[] = [];
     const [now, silent] = [clock.now(), this.#silent];
-    const unseen = this.#shards.isSharded ? [] : table.notShownSince(nodeIndex, startedAt);
+    const unseen = this.#shards.isSharded ? [] : table.listNotReadSince(nodeIndex, startedAt);
     this.removal = scheduler.forEach("changes", unseen, (row) => {
       const seen = row.seen[nodeIndex] ?? null;
       if (seen === null || seen.sentAt >= startedAt) return;
@@ -384,7 +384,7 @@ export class NodeColumn {
     }
     this.#shards.finishScan(startedAt);
     this.#hasBeenRead = true;
-    this.#markStale = null;
+    this.#staleReason = null;
     this.confirm(startedAt);
     return gone;
   }
@@ -405,7 +405,7 @@ export class NodeColumn {
 
   /** Any stored key may be outdated: all of them are going to be read again. */
   markStale(reason: string): void {
-    this.#markStale = reason;
+    this.#staleReason = reason;
   }
 
   /**
@@ -416,7 +416,7 @@ export class NodeColumn {
     const sentAt = this.#setup.clock.now();
     const answer = await this.read(resources);
     if (answer.kind !== "readings") {
-      const silent = gapOf(answer).reason;
+      const silent = gapFromFault(answer).reason;
       return new Map(resources.map((resource) => [resource, { ...this.stateOf(resource, null), silent }]));
     }
     const times = this.#timesSince(sentAt);
@@ -459,8 +459,8 @@ export class NodeColumn {
       for (const names of overtaken) names.add(resource);
       const row = table.find(resource);
       if (type === "none") listener.keyRead?.(resource, nodeIndex, null, times);
-      if (row === undefined && type === "none" && !isBeyondNames(resource)) continue;
-      if (this.#belongs(resource, type, row)) {
+      if (row === undefined && type === "none" && !isNameTooLong(resource)) continue;
+      if (this.#isMirrored(resource, type, row)) {
         const isLate =
           row === undefined &&
           (this.#mayBeSkipped(resource) ||
@@ -507,19 +507,19 @@ export class NodeColumn {
   /** A request failed. @returns whether the node counts as unreachable now */
   noteFault(fault: Fault): boolean {
     if (fault.kind === "timeout" && this.#setup.clock.now() - this.#lastReplyAt < REPLIED_RECENTLY_MS) return false;
-    this.noteDown(gapOf(fault));
+    this.noteDown(gapFromFault(fault));
     return true;
   }
 
   /** The times of one reply, shared by all keys in it. Until the first scan has ended, a new key cannot be told from an old one. */
   #timesSince(sentAt: MonotonicMs): ReplyTimes {
-    const isFound = !this.#hasBeenRead || this.#silent !== null || this.#markStale !== null;
+    const isFound = !this.#hasBeenRead || this.#silent !== null || this.#staleReason !== null;
     const nodeTimeMs = Date.now() + (this.master.status().clockOffsetMs ?? 0);
     return new ReplyTimes(sentAt, this.#setup.clock.now(), isFound, nodeTimeMs);
   }
 
   /** Whether the inventory keeps a key. One that is stored with the same type was checked before. */
-  #belongs(resource: string, type: string, row: Row | undefined): boolean {
+  #isMirrored(resource: string, type: string, row: Row | undefined): boolean {
     if (row?.content?.type === type) return true;
     const isKept = this.#setup.patterns.keeps(resource, type !== "none") && !isHelperKey(resource, type);
     if (!isKept) this.noteSkipped(resource);
@@ -542,7 +542,7 @@ export class NodeColumn {
     const before = known?.seen[nodeIndex] ?? null;
     // A later request was answered first.
     if (before !== null && key !== null && before.sentAt > key.sentAt) return known;
-    if (isBeyondNames(resource)) {
+    if (isNameTooLong(resource)) {
       this.#noteLongName(reading, key);
       return undefined;
     }

@@ -3,9 +3,9 @@ import { type MonotonicMs, monotonicMs } from "@/lib/engine/core";
 import type { ChangeFeed, Master, ReadAnswer } from "@/lib/masters";
 import { prefixesOf } from "@/lib/masters/layouts";
 import { shareRuns } from "../../common/shared-work";
-import { within } from "../../common/timing";
+import { isProvenWithin } from "../../common/timing";
 import { EARLY_MS, type Pace } from "../pace";
-import { ChangeQueue, type ChangeQueueSetup, MOMENT_MS, type Reports } from "./changes";
+import { ChangeQueue, type ChangeQueueSetup, type Reports, SHORT_LOCK_MS } from "./changes";
 import { Continuity } from "./continuity";
 import { coverWithPrefixes } from "./lock-names";
 import { refusalSentence, retryAfterMs } from "./scan-reasons";
@@ -241,7 +241,7 @@ export class Follower {
     const tracked = prefixes === null || prefixes.includes("") ? prefixesOf(this.#setup.patterns.all) : prefixes;
     const feed: ChangeFeed = this.#master.follow(tracked, {
       armed: () => {
-        if (isCurrent() || isSuccessor()) this.#armed(feed, prefixes);
+        if (isCurrent() || isSuccessor()) this.#handleFeedConfirmed(feed, prefixes);
       },
       changed: (resources) => {
         if (isCurrent()) this.#changed(resources);
@@ -267,7 +267,7 @@ export class Follower {
   /**
    * Reads every key that changed before the call.
    *
-   * @param putsOff whether to leave the new keys of the last `MOMENT_MS` for later
+   * @param putsOff whether to leave the new keys of the last `SHORT_LOCK_MS` for later
    * @returns false if that cannot be confirmed now
    */
   prove(putsOff: boolean = this.#setup.pace.isIdle): Promise<boolean> {
@@ -275,7 +275,7 @@ export class Follower {
     this.#proving ??= this.#prove(putsOff).finally(() => {
       this.#proving = null;
     });
-    return within(this.#setup.clock, PROOF_WITHIN_MS, this.#proving);
+    return isProvenWithin(this.#setup.clock, PROOF_WITHIN_MS, this.#proving);
   }
 
   /**
@@ -369,7 +369,7 @@ export class Follower {
   }
 
   /** Handles the server's confirmation that a feed is tracking. */
-  #armed(feed: ChangeFeed, prefixes: readonly string[] | null): void {
+  #handleFeedConfirmed(feed: ChangeFeed, prefixes: readonly string[] | null): void {
     const { clock, onStale, onChange } = this.#setup;
     const feeds = this.#feeds;
     const predecessor = feeds === null || feed === feeds.feed ? null : feeds.feed;
@@ -385,7 +385,7 @@ export class Follower {
       // After a reconnection the rates go on, since too many messages may have caused it.
       this.#load.resetRates(clock.now());
       this.continuity.interrupt();
-      void within(clock, PROOF_WITHIN_MS, predecessor.fence()).then((hasDelivered) => {
+      void isProvenWithin(clock, PROOF_WITHIN_MS, predecessor.fence()).then((hasDelivered) => {
         void predecessor.close();
         if (!hasDelivered) onStale("the tracking connection is new", "again");
       });
@@ -510,7 +510,7 @@ export class Follower {
     this.#unreadSince ??= startedAt;
     const fence = feed.fence();
     const answered = fence.then(() => true);
-    while (!(await within(clock, PROOF_WITHIN_MS, answered))) {
+    while (!(await isProvenWithin(clock, PROOF_WITHIN_MS, answered))) {
       // The reply comes after all changes, which may be very many.
       if (clock.now() - this.#lastReportAt < PROOF_WITHIN_MS) continue;
       // Polling the node then shows whether the node or only this connection hangs.
@@ -520,7 +520,7 @@ export class Follower {
     if (!(await fence) || !this.#noteResponsiveness(feed, "tracking")) return false;
     if (!(await (putsOff ? this.queue.readSettled() : this.queue.readAll()))) return false;
     this.#unreadSince = clock.now() - startedAt < PROOF_WITHIN_MS ? null : startedAt;
-    this.#provedAt = putsOff ? monotonicMs(startedAt - MOMENT_MS) : startedAt;
+    this.#provedAt = putsOff ? monotonicMs(startedAt - SHORT_LOCK_MS) : startedAt;
     return true;
   }
 

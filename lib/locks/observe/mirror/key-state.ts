@@ -1,7 +1,7 @@
 import { escapeInvisible } from "@/lib/contract";
 import type { MonotonicMs, NodeId } from "@/lib/engine/core";
 import { fingerprintOfBytes, parseToken } from "@/lib/engine/redis";
-import { asSighting, type KeyReading } from "@/lib/masters";
+import { type KeyReading, toKeySample } from "@/lib/masters";
 import {
   classifyValue,
   findValueForm,
@@ -12,12 +12,12 @@ import {
   type ValueKind,
 } from "@/lib/masters/layouts";
 import { readHolderName } from "./holder-name";
-import { markOf } from "./mark";
+import { hashValue } from "./value-hash";
 import { findValueParts, type ValueParts } from "./value-parts";
 import { findValueShape, type ValueShape } from "./value-shape";
 
 /** The smallest change of an expiry time that counts as a write. Smaller ones come from rounding and network delay. */
-export const JUMP_MS = 50;
+export const EXPIRY_CHANGE_MS_MIN = 50;
 
 /** One key on one node, as it was last read. Holds the fingerprint, never the token. */
 export interface KeyState
@@ -58,7 +58,7 @@ export interface NodeKeyState {
 }
 
 /** The result of reading a key on one node, with the times of the request and the reply in monotonic milliseconds. */
-export interface Sighting {
+export interface TimedKeyReading {
   readonly sentAt: number;
   readonly receivedAt: number;
   readonly key: KeyState | null;
@@ -213,7 +213,7 @@ export function latestEnd({ remainingMs, receivedAt }: KeyExpiry): number {
 
 /** Whether the expiry was extended between two readings, by more than a slow reply explains. */
 export function isRenewed(before: KeyExpiry, after: KeyExpiry): boolean {
-  return earliestEnd(after) > latestEnd(before) + JUMP_MS;
+  return earliestEnd(after) > latestEnd(before) + EXPIRY_CHANGE_MS_MIN;
 }
 
 /** Whether two readings of a key differ by more than the time that passed, or the second is much more exact. */
@@ -221,11 +221,11 @@ export function isChanged(before: KeyState | null, after: KeyState | null): bool
   if (before === null || after === null) return before !== after;
   if (before.type !== after.type || before.fingerprint !== after.fingerprint) return true;
   if (after.holderName && !before.holderName) return true;
-  return hasOtherExpiry(before, after) || earliestEnd(after) > earliestEnd(before) + JUMP_MS;
+  return hasOtherExpiry(before, after) || earliestEnd(after) > earliestEnd(before) + EXPIRY_CHANGE_MS_MIN;
 }
 
 export function hasOtherExpiry(before: KeyExpiry, after: KeyExpiry): boolean {
-  const isShortened = latestEnd(after) < earliestEnd(before) - JUMP_MS;
+  const isShortened = latestEnd(after) < earliestEnd(before) - EXPIRY_CHANGE_MS_MIN;
   return isShortened || isRenewed(before, after);
 }
 
@@ -268,12 +268,12 @@ const LOCK_TYPES: readonly string[] = ["hash", "zset", "set"];
  */
 export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyContent | null, at?: number): KeyContent {
   const { type, value, remainingMs } = reading;
-  const mark = value === null ? null : markOf(value, remainingMs !== null);
+  const mark = value === null ? null : hashValue(value, remainingMs !== null);
   // Only short strings have a hash. Other keys are read in part, so two of them never count as the same.
   if (mark !== null && known?.mark === mark) return known;
   const isForbidden = type === "unknown" || (LOCK_TYPES.includes(type) && reading.elements === null);
   // A key that may not be read is recognised by its name alone.
-  const key = asSighting(isForbidden ? { ...reading, type: "string" } : reading, at);
+  const key = toKeySample(isForbidden ? { ...reading, type: "string" } : reading, at);
   const identity = layouts.identify(key);
   const owner = identity?.owner ?? value;
   const fingerprint = owner === null ? null : fingerprintOfBytes(owner);

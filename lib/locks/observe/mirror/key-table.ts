@@ -1,5 +1,5 @@
 import { fingerprintOf } from "@/lib/engine/redis";
-import { type Due, DueHeap } from "../../common/due-heap";
+import { type DueEntry, DueHeap } from "../../common/due-heap";
 import { DroppedKeys } from "./dropped-keys";
 import { earliestEnd, type KeyContent, type StoredKey } from "./key-state";
 
@@ -49,7 +49,7 @@ export class Row {
   }
 }
 
-interface RowDue extends Due {
+interface RowDue extends DueEntry {
   readonly row: Row;
   isCurrent: boolean;
 }
@@ -70,7 +70,7 @@ export class KeyTable {
   /** Number of rows by rank. */
   readonly ranks: Record<Rank, number> = { lock: 0, possible: 0, pending: 0, tagged: 0, unreadable: 0 };
   /** For each node, the possible locks that found no room or have overlong names. */
-  readonly leftOut: readonly LeftOut[];
+  readonly leftOut: readonly OmittedKeys[];
   /** For each node, the keys that were read and not stored. */
   readonly dropped: readonly DroppedKeys[];
 
@@ -82,7 +82,7 @@ export class KeyTable {
   constructor(nodes: number, rowsMax = ROWS_MAX, bytesMax = Number.POSITIVE_INFINITY) {
     this.#bytesMax = bytesMax;
     this.rowsMax = rowsMax;
-    this.leftOut = Array.from({ length: nodes }, () => new LeftOut());
+    this.leftOut = Array.from({ length: nodes }, () => new OmittedKeys());
     this.dropped = Array.from({ length: nodes }, () => new DroppedKeys());
     this.#counts = new Array<number>(nodes).fill(0);
     this.#forbidden = Array.from({ length: nodes }, () => ({ count: 0, example: "" }));
@@ -137,7 +137,7 @@ export class KeyTable {
   }
 
   /** The rows whose key on a node was last read before then, monotonic milliseconds. */
-  notShownSince(node: number, since: number): readonly Row[] {
+  listNotReadSince(node: number, since: number): readonly Row[] {
     const found: Row[] = [];
     this.#rows.forEach((row) => {
       if ((row.seen[node]?.sentAt ?? since) < since) found.push(row);
@@ -244,7 +244,7 @@ function hashPrefix(name: string): number {
 const LONG_NAMES_MAX = 10_000;
 
 /** Keys of one node that may be locks and were not stored. */
-export class LeftOut {
+export class OmittedKeys {
   /** When a key of each rank last found no room, monotonic milliseconds. */
   readonly #ranks = new Map<Rank, number>();
   /** When each name that is too long to be listed was last read, by its fingerprint. */

@@ -1,6 +1,6 @@
-import { waitAtMost } from "../../common/timing";
+import { waitAtMost } from "@/lib/engine/core";
+import type { Stall } from "../event-loop-delay";
 import type { Interest } from "../interest";
-import type { Stall } from "../own-delay";
 import type { Pace } from "../pace";
 import type { Sources } from "../sources";
 import { Admission } from "./admission";
@@ -83,18 +83,18 @@ export class Mirror {
   }
 
   /** Reads the keys that were reported as changed. */
-  collect(): Promise<void> {
+  async collect(): Promise<void> {
     const needsProof = !this.#setup.pace.isIdle && this.table.nextExpiryAt <= this.#setup.clock.now();
     const reads = this.watches.map((watch) => {
       const read = watch.readChanges(needsProof);
       return watch.isFollowing && !watch.column.isSilent ? read : null;
     });
-    return waitAtMost(this.#setup.clock, COLLECT_MS_MAX, Promise.all(reads));
+    await waitAtMost(this.#setup.clock, COLLECT_MS_MAX, Promise.all(reads));
   }
 
   /** Waits a moment until every node is known as it is now, or nearly so where it is polled. */
-  freshen(): Promise<void> {
-    return waitAtMost(
+  async freshen(): Promise<void> {
+    await waitAtMost(
       this.#setup.clock,
       FRESHEN_MS_MAX,
       Promise.all(this.watches.map((watch) => watch.freshen(FRESH_MS))),

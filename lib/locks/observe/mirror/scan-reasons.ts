@@ -1,8 +1,8 @@
 import type { Scan } from "@/lib/contract";
 import type { Fault } from "@/lib/engine/core";
 import { NAME_LENGTH_MAX } from "@/lib/masters/layouts";
-import { MEMORY_ROOM, POSSIBLE_ROOM } from "./admission";
-import type { KeyTable, LeftOut } from "./key-table";
+import { MEMORY_SHARE_MAX, POSSIBLE_ROOM } from "./admission";
+import type { KeyTable, OmittedKeys } from "./key-table";
 
 /** Why keys of a node are missing in the list. */
 export interface Gap {
@@ -13,7 +13,7 @@ export interface Gap {
 }
 
 /** Why a node cannot be read at all. */
-export function gapOf(fault: Fault): Gap {
+export function gapFromFault(fault: Fault): Gap {
   const reason = reasonOf(fault);
   if (fault.kind !== "error") return { problem: "unreachable", reason };
   if (/NOPERM/.test(reason)) return { problem: "forbidden", reason: `${reason}; grant the Redis user +@read` };
@@ -25,7 +25,7 @@ export function gapOf(fault: Fault): Gap {
 }
 
 /** Why keys are missing although the scan is complete; null when none are. @param nodeIndex of the node in the table */
-export function gapIn(table: KeyTable, nodeIndex: number, leftOut: LeftOut): Gap | null {
+export function findTableGap(table: KeyTable, nodeIndex: number, leftOut: OmittedKeys): Gap | null {
   const { count, example } = table.forbiddenOf(nodeIndex);
   if (count > 0) {
     const keys = `${count} ${count === 1 ? "key" : "keys"}${describeExample(example)}`;
@@ -33,7 +33,7 @@ export function gapIn(table: KeyTable, nodeIndex: number, leftOut: LeftOut): Gap
     return { problem: "forbidden", reason: `no permission to read ${keys}; ${step}` };
   }
   const reasons: string[] = [];
-  if (leftOut.isAny && table.memoryUsed >= MEMORY_ROOM.possible) {
+  if (leftOut.isAny && table.memoryUsed >= MEMORY_SHARE_MAX.possible) {
     const step = "raise --max-old-space-size in NODE_OPTIONS, or narrow REDLOCK_KEY_PATTERNS";
     reasons.push(`the console has too little memory to list all ${leftOut.hasLocks ? "" : "possible "}locks; ${step}`);
   } else if (leftOut.hasLocks)
@@ -79,15 +79,15 @@ export function scanSignature({ nodes, gaps, failure }: Scan): string {
 }
 
 /** The delays before a refused command is tried again, after a lasting and after a temporary refusal. */
-const LASTING_MS = 60_000;
-const PASSING_MS = 1000;
+const LASTING_REFUSAL_RETRY_MS = 60_000;
+const TEMPORARY_REFUSAL_RETRY_MS = 1000;
 
 /** Error codes of a temporary refusal. */
-const PASSING = /\b(?:LOADING|BUSY|MASTERDOWN|TRYAGAIN|OOM)\b/;
+const TEMPORARY_REFUSAL = /\b(?:LOADING|BUSY|MASTERDOWN|TRYAGAIN|OOM)\b/;
 
 /** How long to wait before tracking is tried again, milliseconds. @param reason the server's error */
 export function retryAfterMs(reason: string): number {
-  return PASSING.test(reason) ? PASSING_MS : LASTING_MS;
+  return TEMPORARY_REFUSAL.test(reason) ? TEMPORARY_REFUSAL_RETRY_MS : LASTING_REFUSAL_RETRY_MS;
 }
 
 /** Why tracking is not possible, with the next step where there is one. */

@@ -1,6 +1,5 @@
-import type { Clock, MonotonicMs } from "@/lib/engine/core";
+import { type Clock, type MonotonicMs, sleep } from "@/lib/engine/core";
 import type { ScanAnswer } from "@/lib/masters";
-import { sleep } from "../../common/timing";
 import type { NodeColumn, ScanScope } from "./column";
 
 /** ended: every key was read. failed: the node became unreachable. void: the scan must start again. */
@@ -53,13 +52,13 @@ export class Scanner {
   readonly #column: NodeColumn;
   readonly #clock: Clock;
   readonly #scope: ScanScope;
-  readonly #stride = new StepSize();
+  readonly #stepSize = new StepSize();
   #looked = 0;
   #startedAt = 0;
   #isRunning = false;
   #keysPerSecond: number | null = null;
   /** The position at which an interrupted pass continues. The cursor is valid only on the server with this run ID. */
-  #left: { readonly cursor: string; readonly startedAt: MonotonicMs; readonly runId: string | null } | null = null;
+  #resumeAt: { readonly cursor: string; readonly startedAt: MonotonicMs; readonly runId: string | null } | null = null;
   #lookedBefore = 0;
   /** The time until which the steps so far have used up the scan's share. The scan rests until then. */
   #spentUntil = Number.NEGATIVE_INFINITY;
@@ -93,11 +92,11 @@ export class Scanner {
   async pass(plan: Plan): Promise<PassEnd> {
     const { notBefore = Number.NEGATIVE_INFINITY } = plan;
     if (
-      this.#left === null ||
-      this.#left.startedAt <= notBefore ||
-      this.#left.runId !== this.#column.master.status().runId
+      this.#resumeAt === null ||
+      this.#resumeAt.startedAt <= notBefore ||
+      this.#resumeAt.runId !== this.#column.master.status().runId
     ) {
-      this.#left = null;
+      this.#resumeAt = null;
       this.#lookedBefore = this.#looked;
       this.#looked = 0;
       this.#startedAt = this.#clock.now();
@@ -113,22 +112,22 @@ export class Scanner {
   }
 
   async #walk(plan: Plan): Promise<PassEnd> {
-    const { cursor: from, startedAt } = this.#left ?? { cursor: "0", startedAt: this.#clock.now() };
+    const { cursor: from, startedAt } = this.#resumeAt ?? { cursor: "0", startedAt: this.#clock.now() };
     const { runId, shards } = this.#column.master.status();
     // After an outage the cursor may belong to another server. Only the long pass after a sample keeps it, and checks
     // the run ID.
     const outlastsOutage = this.#scope === "all" && this.#column.isSampled && runId !== null && shards === undefined;
-    for (let step: Step | null = this.#ask(from, startedAt); step !== null; ) {
-      this.#left = step.cursor === "0" ? null : { cursor: step.cursor, startedAt, runId };
+    for (let step: Step | null = this.#requestStep(from, startedAt); step !== null; ) {
+      this.#resumeAt = step.cursor === "0" ? null : { cursor: step.cursor, startedAt, runId };
       const answer: ScanAnswer = await step.answer;
       if (plan.isVoid()) return "void";
       if (answer.kind !== "page") {
-        this.#stride.failed();
+        this.#stepSize.failed();
         if (this.#column.noteFault(answer)) {
-          if (answer.kind !== "timeout" && !outlastsOutage) this.#left = null;
+          if (answer.kind !== "timeout" && !outlastsOutage) this.#resumeAt = null;
           return "failed";
         }
-        step = this.#ask(step.cursor, startedAt); // once more, from the same place
+        step = this.#requestStep(step.cursor, startedAt); // once more, from the same place
         continue;
       }
       if (outlastsOutage && runId !== this.#column.master.status().runId) return "failed";
@@ -136,14 +135,14 @@ export class Scanner {
       const restMs = Math.max(this.#account(step, plan), plan.isSuspended?.() ? REST_STEP_MS : 0);
       const cursor: string | null = answer.cursor === "0" ? null : answer.cursor;
       // The node reads the next keys while these are stored.
-      step = cursor === null || restMs > 0 ? null : this.#ask(cursor, startedAt);
+      step = cursor === null || restMs > 0 ? null : this.#requestStep(cursor, startedAt);
       const others = this.#column.take(answer.readings, sentAt, answer.skipped);
       plan.onOthers?.(others);
       if (cursor === null || step !== null) continue;
       if (!(await this.#rest(restMs, plan))) return "void";
-      step = this.#ask(cursor, startedAt);
+      step = this.#requestStep(cursor, startedAt);
     }
-    this.#left = null;
+    this.#resumeAt = null;
     if (this.#scope !== "known" && !(await this.#column.readUnseen(startedAt))) return "failed";
     if (plan.isVoid()) return "void";
     const gone = await this.#column.finish(startedAt, this.#scope);
@@ -160,7 +159,7 @@ export class Scanner {
     this.#noteLooked(count, keys);
     // One round trip for the names, one for the keys.
     const networkMs = 2 * (roundTripMs ?? 0);
-    const restMs = this.#stride.answered(now - sentAt, networkMs);
+    const restMs = this.#stepSize.answered(now - sentAt, networkMs);
     // A step whose names were read ahead seems so quick that every other one would count as slow.
     if (share === undefined) return this.#scope === "sample" && now - sentAt < SLOW_MS + networkMs ? 0 : restMs;
     const looked = Math.min(count, keys ?? count);
@@ -179,9 +178,9 @@ export class Scanner {
     return !isVoid();
   }
 
-  #ask(cursor: string, startedAt: MonotonicMs): Step {
+  #requestStep(cursor: string, startedAt: MonotonicMs): Step {
     // Names alone take about half the time of a step that also reads the keys.
-    const count = this.#stride.keys * (this.#scope === "all" ? 1 : 2);
+    const count = this.#stepSize.keys * (this.#scope === "all" ? 1 : 2);
     return {
       cursor,
       count,

@@ -1,9 +1,9 @@
 // Tells which part of a value has changed between two readings, without keeping the value.
 
 import { type Bytes, classifyValue } from "@/lib/masters/layouts";
-import { markOf } from "./mark";
+import { hashValue } from "./value-hash";
 
-/** Hashes of the parts of a string value, made by `markOf`. */
+/** Hashes of the parts of a string value, made by `hashValue`. */
 export interface ValueParts {
   /** The hash of the value with its current timestamps masked; null if it has none. */
   readonly withoutTimes: number | null;
@@ -43,7 +43,7 @@ export function findValueParts(value: Bytes, now: number): ValueParts | undefine
   if (ids === "" && masked.split(/[^\w+/=-]/).some((word) => classifyValue(word, undefined) === "token")) ids = masked;
   if (ids === "" && masked === value) return undefined;
   return {
-    withoutTimes: masked === value ? null : markOf(masked, false),
-    randomIds: ids === "" ? null : markOf(ids, false),
+    withoutTimes: masked === value ? null : hashValue(masked, false),
+    randomIds: ids === "" ? null : hashValue(ids, false),
   };
 }

@@ -1,14 +1,15 @@
 import type { Scan } from "@/lib/contract";
-import { sleep, within } from "../../common/timing";
+import { sleep } from "@/lib/engine/core";
+import { isProvenWithin } from "../../common/timing";
 import type { Interest } from "../interest";
 import { EARLY_MS, type Pace } from "../pace";
 import type { Reports } from "./changes";
 import { type ColumnSetup, NodeColumn } from "./column";
 import type { KeyFate } from "./continuity";
-import { Elsewhere, type ElsewhereSetup } from "./elsewhere";
 import { hasSurvivedFlush } from "./flush-check";
 import { Follower, type Interruption, PROOF_WITHIN_MS } from "./follower";
 import { NamePoller } from "./name-poller";
+import { OutOfScopeKeys, type OutOfScopeKeysSetup } from "./out-of-scope-keys";
 import { type PassEnd, Scanner, STEP_KEYS_MAX } from "./scanner";
 
 /** The share of a server's time that its background scans may take. */
@@ -41,7 +42,7 @@ const RETRY_MS = 250;
 /** How long the first scan waits for the tracking connection. If that is confirmed later, the scan must start again. */
 const FEED_WITHIN_MS = 200;
 
-export interface WatchSetup extends ColumnSetup, ElsewhereSetup, Pick<Interest, "familyOf"> {
+export interface WatchSetup extends ColumnSetup, OutOfScopeKeysSetup, Pick<Interest, "familyOf"> {
   /** Other programs use the servers, too. */
   readonly isShared: boolean;
   /** The time between two scans for changes that tracking missed, in milliseconds. */
@@ -50,7 +51,7 @@ export interface WatchSetup extends ColumnSetup, ElsewhereSetup, Pick<Interest, 
   /** Every key is listed, whatever its value. */
   readonly listsEverything?: boolean;
   /** Set for a CLI command, which reads every key before it answers. */
-  readonly waitsForStatus?: boolean;
+  readonly isCliCommand?: boolean;
   isTraced?(node: string): boolean;
   /** The console has too little CPU time for all its work. */
   isOverloaded?(): boolean;
@@ -81,7 +82,7 @@ export class NodeWatch {
   readonly #startedAt: number;
   readonly #follower: Follower;
   readonly #poller: NamePoller;
-  readonly #elsewhere: Elsewhere;
+  readonly #outOfScope: OutOfScopeKeys;
   #state: WatchState = { kind: "outdated", isUrgent: true };
   /** Why and when the stored keys last became outdated. */
   #staleWhy = "";
@@ -100,7 +101,7 @@ export class NodeWatch {
       followedUntil: (resource) => this.readUntil(resource),
       onStored: (resource) => this.#follower.continuity.noteReading(resource),
     });
-    this.#elsewhere = new Elsewhere(setup);
+    this.#outOfScope = new OutOfScopeKeys(setup);
     this.#scanner = new Scanner(this.column, clock);
     this.#sampleScanner = new Scanner(this.column, clock, "sample");
     this.#knownScanner = new Scanner(this.column, clock, "known");
@@ -132,13 +133,13 @@ export class NodeWatch {
     const { scan } = this.column;
     const [asOf, now] = [this.followedUntil, this.#setup.clock.now()];
     const { passAgeMs } = this;
-    const isLate = asOf !== null && !this.#isWhole && passAgeMs > DISCOVERY_LATE_MS;
+    const isLate = asOf !== null && !this.#isFullyTracked && passAgeMs > DISCOVERY_LATE_MS;
     const mayLack = (isLate || (asOf !== null && this.column.isSampled)) && !this.column.isSilent;
     const unread = this.column.isSampled ? "the background scan has not read every value yet" : this.#staleWhy;
     const lateBecause = reason === null ? (narrowedBecause ?? unread) : "tracking is unavailable, as Nodes explains";
     return {
       node: this.column.master.id,
-      ...(scan.state === "complete" ? this.#elsewhere.scan : scan),
+      ...(scan.state === "complete" ? this.#outOfScope.scan : scan),
       mode: reason === null ? "tracking" : "polling",
       modeReason: reason,
       ...(reason === null && narrowedBecause !== null && { narrowedReason: narrowedBecause }),
@@ -210,19 +211,19 @@ export class NodeWatch {
   }
 
   /** Nothing is left to discover, since every key was read and is tracked. */
-  get #isWhole(): boolean {
+  get #isFullyTracked(): boolean {
     return this.isFollowing && this.#isRead;
   }
 
   /** Whether tracking keeps the stored key of a lock current, apart from changes that are still under way. */
   isCurrent(resource: string): boolean {
-    return this.#isWhole || (!this.#poller.isPending(resource) && this.isReported(resource));
+    return this.#isFullyTracked || (!this.#poller.isPending(resource) && this.isReported(resource));
   }
 
   /** Every change of a lock before this time has been read; without a name, of every key. Monotonic milliseconds. */
   readUntil(resource?: string): number {
     const scannedAt = this.column.asOf ?? Number.NEGATIVE_INFINITY;
-    if (resource === undefined || this.#isWhole) return scannedAt;
+    if (resource === undefined || this.#isFullyTracked) return scannedAt;
     return Math.max(scannedAt, this.isCurrent(resource) ? this.changesReadUntil : this.#poller.findReadAt(resource));
   }
 
@@ -281,7 +282,7 @@ export class NodeWatch {
 
   #mayPutOffScan(lastScanAt: number): boolean {
     const { clock, pace } = this.#setup;
-    if (!pace.isIdle || !this.#isWhole) return false;
+    if (!pace.isIdle || !this.#isFullyTracked) return false;
     return clock.now() - lastScanAt < IDLE_CHECKS_PER_VERIFICATION * pace.idleCheckMs;
   }
 
@@ -308,7 +309,7 @@ export class NodeWatch {
     this.#follower.checkForSwap();
     this.#follower.updatePrefixes();
     void this.#pollNames().catch(this.#setup.listener.failed);
-    const putsOff = pace.isIdle || this.#follower.queue.isCrowded;
+    const putsOff = pace.isIdle || this.#follower.queue.hasManyShortLocks;
     if (needsProof || this.lagMs > 0 || now - this.#proofAt >= pace.intervalMs("proof") - EARLY_MS) {
       this.#proofAt = now;
       await this.#prove(putsOff);
@@ -322,7 +323,7 @@ export class NodeWatch {
   async #pollNames(): Promise<void> {
     const { pace, table } = this.#setup;
     const size = this.#size;
-    if (this.#isWhole || size <= STEP_KEYS_MAX || (this.#needsRecovery && size < 4 * table.size)) return;
+    if (this.#isFullyTracked || size <= STEP_KEYS_MAX || (this.#needsRecovery && size < 4 * table.size)) return;
     if (!(await this.#poller.poll(pace.intervalMs("poll") - EARLY_MS)) || this.column.asOf === null) return;
     if (!this.#needsRecovery) this.column.noteReachable();
     this.#resolveWaiting(this.#poller.readAt);
@@ -363,7 +364,7 @@ export class NodeWatch {
 
   /** Reads one key if it changed before the call, without waiting for other keys. @returns false when the node is not tracked or too slow */
   catchUpOnKey(resource: string): Promise<boolean> {
-    return within(this.#setup.clock, KEY_WITHIN_MS, this.#follower.proveKey(resource));
+    return isProvenWithin(this.#setup.clock, KEY_WITHIN_MS, this.#follower.proveKey(resource));
   }
 
   /** Resolves when the tracked locks are known as they were at the call, or else the polled ones up to `maxAgeMs` before. It starts no scan. */
@@ -391,7 +392,7 @@ export class NodeWatch {
   async #pass(isRestart: boolean): Promise<PassEnd> {
     const isRecovery = this.#needsRecovery || this.column.hasReturnedShard;
     if (isRecovery && !this.#isRead) this.#enter({ kind: "recovering" });
-    const checking = this.#elsewhere.look();
+    const checking = this.#outOfScope.look();
     const end = await (isRecovery ? this.#recover(isRestart) : this.#discover());
     if (end === "failed" && isRecovery) this.#enter({ kind: "outdated", isUrgent: true });
     else if (this.#state.kind === "recovering") this.#enter({ kind: "discovering" });
@@ -419,10 +420,10 @@ export class NodeWatch {
 
   /** Runs the first scan, or the one after a gap. These are not limited to a share of the server's time. */
   async #recover(isRestart: boolean): Promise<PassEnd> {
-    const { lockNames, waitsForStatus, listsEverything } = this.#setup;
+    const { lockNames, isCliCommand, listsEverything } = this.#setup;
     const isVoid = (): boolean => this.#isStopped || (this.#isUrgent && !isRestart);
     const plan = { isVoid, notBefore: this.#staleAt };
-    const needsAll = this.column.asOf === null && (waitsForStatus || listsEverything);
+    const needsAll = this.column.asOf === null && (isCliCommand || listsEverything);
     if (!this.#isLarge || needsAll) return this.#scanner.pass(plan);
     lockNames.update();
     return this.#sampleScanner.pass(plan);
@@ -435,13 +436,17 @@ export class NodeWatch {
    */
   async #discover(): Promise<PassEnd> {
     const { lockNames, isTraced, isOverloaded } = this.#setup;
-    const isVerification = this.#isWhole;
+    const isVerification = this.#isFullyTracked;
     const findShare = (): number =>
       isVerification || isTraced?.(this.column.master.id) ? REDUCED_SHARE : DISCOVERY_SHARE;
     const scansKnown = (): boolean => !this.isFollowing && this.#isLarge && lockNames.areAnyKnown;
     let isOver = false;
     const isVoid = (): boolean =>
-      isOver || this.#isStopped || this.#isOutdated || this.column.hasReturnedShard || isVerification !== this.#isWhole;
+      isOver ||
+      this.#isStopped ||
+      this.#isOutdated ||
+      this.column.hasReturnedShard ||
+      isVerification !== this.#isFullyTracked;
     this.#follower.forgetMissedChanges();
     const known = this.#isLarge && this.#scanKnown(() => KNOWN_PART * findShare(), scansKnown, isVoid);
     const end = await this.#scanner
@@ -489,7 +494,7 @@ export class NodeWatch {
     const { verifyEveryMs, pace } = this.#setup;
     if (this.isFollowing && this.#isUrgent) return this.column.isSilent ? RETRY_MS : 0;
     if (this.isFollowing && this.#isOutdated) return PAUSE_FACTOR * tookMs;
-    if (!this.#isWhole) return pace.intervalMs("poll");
+    if (!this.#isFullyTracked) return pace.intervalMs("poll");
     return this.#verifications === 0 ? verifyEveryMs / FIRST_VERIFY_SOONER : verifyEveryMs;
   }
 
@@ -507,7 +512,7 @@ export class NodeWatch {
   #confirm(): void {
     const { provedAt } = this.#follower;
     const { asOf } = this.column;
-    if (!this.#isWhole || provedAt === null) return;
+    if (!this.#isFullyTracked || provedAt === null) return;
     if (asOf === null || provedAt > asOf) this.column.confirm(provedAt);
     this.#resolveWaiting(provedAt);
   }

@@ -4,15 +4,15 @@
 import type { MasterStatus } from "@/lib/engine/redis";
 
 /** A node's status, which was current at `checkedAt` or later. */
-export interface Checked {
+export interface DatedStatus {
   readonly status: MasterStatus;
   readonly address: string;
   readonly checkedAt: number;
 }
 
 export function findReplacement(
-  { status: before, checkedAt, address: oldAddress }: Checked,
-  { status, address }: Checked,
+  { status: before, checkedAt, address: oldAddress }: DatedStatus,
+  { status, address }: DatedStatus,
   now: number,
 ): "restart" | "failover" | null {
   if (before.shards && status.shards) return findShardReplacement(before, status);

@@ -3,13 +3,13 @@
 import { setBounded } from "@/lib/contract";
 import type { MasterStatus } from "@/lib/engine/redis";
 
-const MARKS_MAX = 60;
+const OFFSET_SAMPLES_MAX = 60;
 const PRIMARIES_MAX = 1000;
 
 type Primary = Pick<MasterStatus, "replicationId" | "formerReplicationId" | "counters">;
 
 /** A replication offset that a primary's status has shown. */
-interface Mark {
+interface OffsetSample {
   readonly offset: number;
   /** The primary still had this offset at this time or later. */
   readonly at: number;
@@ -31,9 +31,9 @@ export interface Promotion {
  * Records the replication offsets of one node's primaries over time, to date the writes that a failover has lost. A
  * node has one primary, or one for each shard of a Redis Cluster.
  */
-export class ReplicationMarks {
+export class ReplicationOffsets {
   /** The recorded offsets of each replication ID, oldest first. */
-  readonly #marks = new Map<string, Mark[]>();
+  readonly #marks = new Map<string, OffsetSample[]>();
 
   /** @param at the status was read at this time or later */
   note({ replicationId, counters }: Primary, at: number, now: number): void {
@@ -43,7 +43,7 @@ export class ReplicationMarks {
     // A new primary of a shard still has its status as a replica until it is probed.
     if (offset < (marks.at(-1)?.offset ?? 0)) return;
     const { reachedBy = now } = (marks.at(-1)?.offset === offset && marks.pop()) || {};
-    if (marks.push({ at, offset, reachedBy }) > MARKS_MAX) marks.shift();
+    if (marks.push({ at, offset, reachedBy }) > OFFSET_SAMPLES_MAX) marks.shift();
     setBounded(this.#marks, replicationId, marks, PRIMARIES_MAX);
   }
 

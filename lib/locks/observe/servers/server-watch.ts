@@ -3,13 +3,13 @@ import type { Failures } from "../../common/failures";
 import type { Interruption } from "../mirror/follower";
 import type { NodeWatch } from "../mirror/watch";
 import { ClockSteps } from "./clock-steps";
-import { type Checked, findReplacement, hasStartedEmpty } from "./replacement";
-import { ReplicationMarks } from "./replication";
+import { type DatedStatus, findReplacement, hasStartedEmpty } from "./replacement";
+import { ReplicationOffsets } from "./replication";
+import type { ServerDisruption } from "./server-disruption";
 import type { ServerEvents } from "./server-events";
-import type { Upset } from "./upset";
 
 /** The number of disruptions kept of each kind. */
-const UPSETS_MAX = 20;
+const DISRUPTIONS_MAX = 20;
 /** The interval of status probes: while the console is active, a node's status is at most this old. */
 const PROBE_MS = 1500;
 /** Sentinels announce a promotion up to this long after it. */
@@ -25,21 +25,21 @@ const NEVER = Number.NEGATIVE_INFINITY;
  */
 export class ServerWatch {
   /** The recent disruptions, in the order of their last update. */
-  upsets: readonly Upset[] = [];
+  disruptions: readonly ServerDisruption[] = [];
   readonly #watch: NodeWatch;
   readonly #failures: Failures;
   readonly #events: ServerEvents;
   readonly #clockSteps = new ClockSteps();
   /** The status at the previous comparison. */
-  #before: Checked | null = null;
-  readonly #marks = new ReplicationMarks();
+  #before: DatedStatus | null = null;
+  readonly #marks = new ReplicationOffsets();
   #interruption: Interruption | null = null;
   /** The latest interruption while nothing explains it, and until when the node was unreachable after it. */
-  #unexplained: { readonly upset: Upset; until: number } | null = null;
+  #unexplained: { readonly disruption: ServerDisruption; until: number } | null = null;
   /**
    * A restart or failover that may have kept the keys. `#checkRestart` examines it once the node has been read again.
    */
-  #unchecked: Upset | null = null;
+  #unchecked: ServerDisruption | null = null;
   /** The latest Sentinel failover, and the time in which there may have been two masters. */
   #failover: { readonly event: string; readonly replacedAt: number; readonly from: number; until: number } | null =
     null;
@@ -81,13 +81,15 @@ export class ServerWatch {
     if (interruption === null || interruption === this.#interruption) return;
     this.#interruption = interruption;
     const { kind, at, unread, prefixes } = interruption;
-    const upset = { ...this.#create(kind, at, at), unread, prefixes };
-    const counted = this.upsets.find((each) => each.kind === kind && each.unread === null && at - each.to < PROBE_MS);
+    const disruption = { ...this.#create(kind, at, at), unread, prefixes };
+    const counted = this.disruptions.find(
+      (each) => each.kind === kind && each.unread === null && at - each.to < PROBE_MS,
+    );
     // The probe uses another connection, so it can show a flush before the tracking message arrives.
     if (counted !== undefined) this.#revise({ ...counted, to: at, unread, prefixes }, counted);
     else {
-      this.#put(upset);
-      this.#unexplained = { upset, until: now };
+      this.#put(disruption);
+      this.#unexplained = { disruption, until: now };
     }
   }
 
@@ -124,12 +126,15 @@ export class ServerWatch {
       const promotion = this.#marks.takePromotion(replication);
       this.#marks.note(replication, checkedAt, now);
       if (!promotion?.wasBehind) continue;
-      for (const upset of this.upsets.filter(({ kind, to }) => kind === "failover" && now - to <= SHARD_FAILOVER_MS))
-        if (upset.covers === undefined) this.#revise({ ...upset, keptUntil: promotion.mayHaveUntil, covers }, upset);
+      for (const disruption of this.disruptions.filter(
+        ({ kind, to }) => kind === "failover" && now - to <= SHARD_FAILOVER_MS,
+      ))
+        if (disruption.covers === undefined)
+          this.#revise({ ...disruption, keptUntil: promotion.mayHaveUntil, covers }, disruption);
     }
   }
 
-  #noteReplacement(kind: "restart" | "failover", before: Checked, status: MasterStatus, now: number): void {
+  #noteReplacement(kind: "restart" | "failover", before: DatedStatus, status: MasterStatus, now: number): void {
     const { checkedAt } = before;
     // The counters of this server say nothing about the one before it.
     this.#unchecked = null;
@@ -137,18 +142,18 @@ export class ServerWatch {
       this.#watch.interrupt();
       this.#noteInterruption(now);
     }
-    const upset = this.#findUnexplained(checkedAt) ?? this.#create(kind, checkedAt, now);
+    const disruption = this.#findUnexplained(checkedAt) ?? this.#create(kind, checkedAt, now);
     if (kind === "failover") {
       const { replicatedUntil = NEVER, mayHaveUntil = NEVER, wasBehind } = this.#marks.takePromotion(status) ?? {};
-      const confirmed = this.#confirm(kind, upset, wasBehind ? mayHaveUntil : ALWAYS);
+      const confirmed = this.#confirm(kind, disruption, wasBehind ? mayHaveUntil : ALWAYS);
       const { event } = confirmed;
       this.#unchecked = confirmed;
       const replacedAt = status.formerMaster?.replacedAt;
       const from = replicatedUntil === NEVER ? checkedAt - ANNOUNCE_MS : replicatedUntil;
       if (event !== null && replacedAt !== undefined && replacedAt !== this.#failover?.replacedAt)
         this.#failover = { event, replacedAt, from, until: NEVER };
-    } else if (hasStartedEmpty(status)) this.#confirm(kind, upset, NEVER);
-    else this.#unchecked = this.#confirm(kind, upset, ALWAYS);
+    } else if (hasStartedEmpty(status)) this.#confirm(kind, disruption, NEVER);
+    else this.#unchecked = this.#confirm(kind, disruption, ALWAYS);
   }
 
   #noteTwoMasters({ formerMaster }: MasterStatus): void {
@@ -175,33 +180,35 @@ export class ServerWatch {
   }
 
   #noteFlush(checkedAt: number, now: number): void {
-    const upset = this.#findUnexplained(checkedAt);
+    const disruption = this.#findUnexplained(checkedAt);
     // The missing keys show a flush, and so does the next probe.
-    const isCounted = this.upsets.some(({ kind, event, to }) => kind === "flush" && event !== null && to >= checkedAt);
-    if (upset?.kind === "flush") this.#confirm("flush", upset, NEVER);
+    const isCounted = this.disruptions.some(
+      ({ kind, event, to }) => kind === "flush" && event !== null && to >= checkedAt,
+    );
+    if (disruption?.kind === "flush") this.#confirm("flush", disruption, NEVER);
     else if (!isCounted) this.#confirm("flush", this.#create("flush", checkedAt, now), NEVER);
   }
 
   /** Starts or extends a period of evictions, which is assumed to last until the next probe. */
   #noteEvictions(checkedAt: number, now: number): void {
-    const last = this.upsets.findLast(({ kind, to }) => kind === "eviction" && to >= checkedAt);
+    const last = this.disruptions.findLast(({ kind, to }) => kind === "eviction" && to >= checkedAt);
     const event = this.#addEvent("eviction", now);
     if (last === undefined) this.#revise({ ...this.#create("eviction", checkedAt, now + PROBE_MS), event });
     else this.#put({ ...last, to: now + PROBE_MS }, last);
   }
 
-  #findUnexplained(checkedAt: number): Upset | null {
+  #findUnexplained(checkedAt: number): ServerDisruption | null {
     return this.#unexplained !== null && this.#unexplained.until >= checkedAt - PROBE_MS
-      ? this.#unexplained.upset
+      ? this.#unexplained.disruption
       : null;
   }
 
   /** Assigns a cause to a disruption, and records its server event. */
-  #confirm(kind: "restart" | "failover" | "flush", upset: Upset, keptUntil: number): Upset {
+  #confirm(kind: "restart" | "failover" | "flush", disruption: ServerDisruption, keptUntil: number): ServerDisruption {
     const isTotal = kind !== "failover" && keptUntil === NEVER && this.#before?.status.shards === undefined;
-    const confirmed = { ...upset, kind, keptUntil, isTotal, event: this.#addEvent(kind, upset.to) };
+    const confirmed = { ...disruption, kind, keptUntil, isTotal, event: this.#addEvent(kind, disruption.to) };
     this.#unexplained = null;
-    this.#revise(confirmed, upset);
+    this.#revise(confirmed, disruption);
     return confirmed;
   }
 
@@ -209,23 +216,25 @@ export class ServerWatch {
     return this.#events.add(kind, this.#watch.column.master.id, Math.round(at + this.#epochOffsetMs));
   }
 
-  #create(kind: Upset["kind"], from: number, to: number): Upset {
+  #create(kind: ServerDisruption["kind"], from: number, to: number): ServerDisruption {
     return { kind, node: this.#watch.column.master.id, from, to, event: null, keptUntil: ALWAYS, unread: null };
   }
 
   /** Stores a disruption, and makes `observe` report that key losses since its start may have a new explanation. */
-  #revise(upset: Upset, replaced?: Upset): void {
-    this.#put(upset, replaced);
-    this.#revisedFrom = Math.min(this.#revisedFrom, upset.from - PROBE_MS);
+  #revise(disruption: ServerDisruption, replaced?: ServerDisruption): void {
+    this.#put(disruption, replaced);
+    this.#revisedFrom = Math.min(this.#revisedFrom, disruption.from - PROBE_MS);
   }
 
   /**
    * Stores a disruption. Each kind has its own bound, so that flushes of another database do not push out a restart.
    */
-  #put(upset: Upset, replaced?: Upset): void {
-    const alike = this.upsets.filter(({ kind, event }) => kind === upset.kind && !event === !upset.event);
-    const oldest = alike.length < UPSETS_MAX ? undefined : alike[0];
-    this.upsets = [...this.upsets.filter((each) => each !== replaced && each !== oldest), upset];
+  #put(disruption: ServerDisruption, replaced?: ServerDisruption): void {
+    const alike = this.disruptions.filter(
+      ({ kind, event }) => kind === disruption.kind && !event === !disruption.event,
+    );
+    const oldest = alike.length < DISRUPTIONS_MAX ? undefined : alike[0];
+    this.disruptions = [...this.disruptions.filter((each) => each !== replaced && each !== oldest), disruption];
   }
 }
 

@@ -3,7 +3,7 @@
 import { countDrops } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
 import { affectsAllKeys, type Call, copyUse, type KeyUse, listKeyUses, unescapeBytes } from "@/lib/masters";
-import { parseFairChannel, TELLING_NAME } from "@/lib/masters/layouts";
+import { LOCK_LIKE_NAME, parseFairChannel } from "@/lib/masters/layouts";
 import type { ConnectionUse } from "./connection-use";
 import type { KeyEvent, KeyEvents } from "./key-events";
 import { TracedKey } from "./traced-key";
@@ -142,7 +142,7 @@ export class ServerKeys {
     const { isListed, isConfirmed } = this.#interest;
     const ranked = [...this.#keys.keys()].slice(0, -NEWEST_KEPT).map((resource) => {
       const kind = isListed(resource) ? 1 + Number(isConfirmed(resource)) : 0;
-      return { resource, rank: 2 * kind + Number(TELLING_NAME.test(resource)) };
+      return { resource, rank: 2 * kind + Number(LOCK_LIKE_NAME.test(resource)) };
     });
     for (const { resource } of ranked.sort((a, b) => a.rank - b.rank).slice(0, DROPPED_AT_ONCE)) this.#drop(resource);
     countDrops("traced_keys", DROPPED_AT_ONCE);

@@ -1,9 +1,8 @@
 // The traces of all servers of a cluster. Times are monotonic milliseconds.
 
 import type { Identification } from "@/lib/contract";
-import type { Clock } from "@/lib/engine/core";
+import { type Clock, sleep } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
-import { sleep } from "../../common/timing";
 import type { KeyFate, KeyQuery } from "../mirror/continuity";
 import { earliestEnd, type KeyState } from "../mirror/key-state";
 import type { KeyInterest, ServerKeys } from "./server-keys";

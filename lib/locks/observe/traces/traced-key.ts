@@ -11,8 +11,8 @@ import {
   type KeyUse,
   listCompared,
   mayBeToken,
+  type ReplayedHold,
   SECOND_COMMAND_MS,
-  type Tenure,
 } from "@/lib/masters";
 import { parseThread } from "@/lib/masters/layouts";
 import type { ConnectionUse } from "./connection-use";
@@ -242,7 +242,7 @@ export class TracedKey {
     this.hasKnownWriter = false;
   }
 
-  #reportValues({ values }: Tenure, events: KeyEvent[]): void {
+  #reportValues({ values }: ReplayedHold, events: KeyEvent[]): void {
     if (values.size === this.#values.length && this.#values.every((value) => values.has(value))) return;
     this.#values = [...values];
     events.push({ kind: "values_changed", values: this.#values });
@@ -304,7 +304,7 @@ export class TracedKey {
     if (isOfLatest && kind === "acquired" && !hasAcquired) events.push({ kind: "claimed" });
   }
 
-  #reportRace(refused: KeyUse, tenure: Tenure, events: KeyEvent[]): void {
+  #reportRace(refused: KeyUse, tenure: ReplayedHold, events: KeyEvent[]): void {
     if (tenure.until - refused.at <= EXPIRY_ERROR_MS)
       this.#refusedNearExpiry = [...this.#refusedNearExpiry.slice(-REMEMBERED_MAX), refused];
     if (tenure.from - this.#expiredAt <= EXPIRY_ERROR_MS && refused.at - tenure.from <= SECOND_COMMAND_MS)

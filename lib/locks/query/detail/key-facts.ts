@@ -17,7 +17,7 @@ import {
 import { isRandomTokenLayout } from "@/lib/masters/layouts";
 import { findDataSign } from "../../diagnose/assess/data-signs";
 import { isHeld, type LockFacts, measureValueAgeMs, wasTraced } from "../../diagnose/assess/facts";
-import { hasRhythm, isRenewedByHolder } from "../../diagnose/assess/holder-state";
+import { hasKnownRenewalInterval, isRenewedByHolder } from "../../diagnose/assess/holder-state";
 import { findBaseline } from "../../diagnose/assess/limits";
 import { measureStatedAgeMs } from "../../diagnose/assess/stated-age";
 
@@ -132,7 +132,7 @@ function describeRenewals(facts: LockFacts): KeyFact {
     return known(`Not in the ${formatTime(now - unreadMs - hold.firstSeenAt)} observed${doubt}`);
   }
   const last = `${isRenewedByHolder(facts) ? "" : "TTL reset "}${formatTime(now - lastAt)} ago`;
-  if (hold.rhythm?.everyMs == null || !hasRhythm(facts)) return known(last);
+  if (hold.rhythm?.everyMs == null || !hasKnownRenewalInterval(facts)) return known(last);
   const { everyMs, lateAt } = hold.rhythm;
   const every = formatDuration(everyMs < 2000 ? Math.round(everyMs / 100) * 100 : Math.round(everyMs / 1000) * 1000);
   return known(`${last}, ${now - unreadMs >= lateAt ? "until then" : "about"} every ${every}`);

@@ -13,11 +13,12 @@ import {
   toApiConnection,
   toConclusion,
 } from "@/lib/contract";
+import { waitAtMost } from "@/lib/engine/core";
 import { findNeighbor } from "@/lib/masters/layouts";
-import { waitAtMost, within } from "../../common/timing";
+import { isProvenWithin } from "../../common/timing";
 import type { LockFacts } from "../../diagnose/assess/facts";
 import { listActionOutcomes } from "../../diagnose/issues/action-outcomes";
-import { type AssessedLock, nameHolder, toLockState } from "../../diagnose/lock-state";
+import { type AssessedLock, addHolderDetails, toLockState } from "../../diagnose/lock-state";
 import { LockStore } from "../../diagnose/lock-store";
 import { buildBlockingTree } from "../../diagnose/waits/blocking";
 import { findForceExpire, listForced } from "../../holds/forced-tokens";
@@ -37,7 +38,7 @@ import { describeAlsoHeld } from "./also-held";
 import { type DetailSources, detailOf } from "./detail";
 import { describeForcedLeftovers } from "./hints";
 import { describeKeyFacts, HIDDEN_FACTS } from "./key-facts";
-import type { Followed, OpenedKeys } from "./opened-keys";
+import type { OpenedKeys, SampledKeyFacts } from "./opened-keys";
 import { addTracedWaiters, describeTrace, needsLongestTrace, suggestTraceMs } from "./trace";
 import { describeUnknownHolder } from "./unknown-holder";
 import { addWaitingClients } from "./waiters";
@@ -47,7 +48,7 @@ const NO_HOLDS: Promise<readonly HoldRecord[]> = Promise.resolve([]);
 
 interface LookupSetup {
   readonly options: DetailSources &
-    Pick<Sources, "clock" | "isShared" | "waitsForStatus"> & { readonly rules?: LockRules | undefined };
+    Pick<Sources, "clock" | "isShared" | "isCliCommand"> & { readonly rules?: LockRules | undefined };
   readonly namesakes: NamesakeReader;
   readonly mirror: Mirror;
   readonly clients: ClientRegistry;
@@ -89,12 +90,12 @@ export class LockLookup {
   ): Promise<LockDetail> {
     const { options, store, clients, tracing, freshness } = this.#setup;
     freshness.noteRequest();
-    let states = (await this.#findUntouched(resource)) ?? (await this.#readKeys(resource));
+    let states = (await this.#findMirroredKeys(resource)) ?? (await this.#readKeys(resource));
     const { verdict, layout } = store.inspect(resource, freshness.context(), states).facts;
     const { fingerprint } = verdict;
     if (fingerprint !== null) await this.#identify(resource, fingerprint, states);
     // A poll visits every listed lock, so one for each lock of a bulk action would take quadratic time.
-    const mustPoll = options.waitsForStatus && !this.hasPolledAll;
+    const mustPoll = options.isCliCommand && !this.hasPolledAll;
     if (mustPoll) {
       await clients.decide((client) => client.view === clients.findClient(fingerprint, states));
       // That can take seconds, in which the lock may have been renewed or released.
@@ -114,7 +115,7 @@ export class LockLookup {
     const holds = mergeHolds(earlier, store.listHolds(resource, context));
     const { namesakes } = this.#setup;
     const alsoHeld = asker && (await describeAlsoHeld(lock, asker, { namesakes, rules: options.rules }));
-    const recordedEvidence = options.waitsForStatus
+    const recordedEvidence = options.isCliCommand
       ? findOpenEvidence(earlier.toSorted((a, b) => a.startedAt - b.startedAt).at(-1), lock)
       : undefined;
     const facts = { ...assessed.facts, isAlsoHeld: alsoHeld !== undefined, recordedEvidence };
@@ -141,14 +142,19 @@ export class LockLookup {
       .listLatest(resource, context.readAt)
       .map(toConclusion)
       .some(({ isOutdated }) => !isOutdated);
-    const facts = { ...this.#addPast(assessed, holds, context, reader), hasSleepers, hasTracedMistake, showsAddresses };
+    const facts = {
+      ...this.#addHistory(assessed, holds, context, reader),
+      hasSleepers,
+      hasTracedMistake,
+      showsAddresses,
+    };
     const wasForced = (token: string): boolean => findForceExpire(listForced(facts.holds), token) !== undefined;
     const detail = await detailOf({ ...assessed, facts }, holds, context, options);
     const maySeeAddresses = reader === undefined || maySeeKey(reader, resource);
     const identifications = options.masters.map(({ id }) => tracing.describe(id));
     const lastTrace = describeTrace(facts, store.conclusions, context, maySeeAddresses);
     const described: LockDetail = {
-      ...nameHolder(detail, states, facts.connection, shownTo),
+      ...addHolderDetails(detail, states, facts.connection, shownTo),
       unknownHolder: detail.looksLikeData ? undefined : describeUnknownHolder(facts, identifications),
       refusals: facts.refusals
         ? { count: facts.refusals.count, hosts: showsAddresses ? [...facts.refusals.hosts] : [] }
@@ -169,9 +175,9 @@ export class LockLookup {
   }
 
   /** Adds the key's recent holds, sampled readings and last trace to its facts. The status is not assessed again. */
-  #addPast(assessed: AssessedLock, holds: readonly HoldRecord[], context: ViewContext, reader?: Reader): LockFacts {
+  #addHistory(assessed: AssessedLock, holds: readonly HoldRecord[], context: ViewContext, reader?: Reader): LockFacts {
     const { store, possible } = this.#setup;
-    const followed = this.#follow(assessed, holds, reader);
+    const followed = this.#sampleUnlistedKey(assessed, holds, reader);
     const facts = { ...assessed.facts, ...followed?.facts, hold: { ...assessed.facts.hold, ...followed?.hold } };
     const { resource, verdict, hold } = facts;
     return {
@@ -186,7 +192,11 @@ export class LockLookup {
    * Starts or continues sampling an unlisted key in `OpenedKeys`, and returns what the samples show. Returns null for a
    * listed key or a known lock, and unless the reader may see any key of this name.
    */
-  #follow({ facts, states }: AssessedLock, holds: readonly HoldRecord[], reader?: Reader): Followed | null {
+  #sampleUnlistedKey(
+    { facts, states }: AssessedLock,
+    holds: readonly HoldRecord[],
+    reader?: Reader,
+  ): SampledKeyFacts | null {
     const { store, opened, freshness } = this.#setup;
     const { resource, key, certainty } = facts;
     if (reader === undefined || !maySeeKey(reader, resource) || !freshness.isOpen) return null;
@@ -249,7 +259,7 @@ export class LockLookup {
   #identify(resource: string, fingerprint: string, states: readonly NodeKeyState[]): Promise<void> {
     const { options, clients } = this.#setup;
     const done = clients.identify(resource, fingerprint, states);
-    return options.waitsForStatus ? done : waitAtMost(options.clock, CLIENTS_MS_MAX, done);
+    return options.isCliCommand ? done : waitAtMost(options.clock, CLIENTS_MS_MAX, done);
   }
 
   #readNeighbor(resource: string, states: readonly NodeKeyState[]): Promise<void> {
@@ -265,14 +275,14 @@ export class LockLookup {
    * current; otherwise null. Reading the keys would reset that idle time, so an open page would hide the lock's
    * waiters.
    */
-  async #findUntouched(resource: string): Promise<readonly NodeKeyState[] | null> {
+  async #findMirroredKeys(resource: string): Promise<readonly NodeKeyState[] | null> {
     const { options, mirror, store } = this.#setup;
     if (!store.accesses.isSampled(resource)) return null;
     const proofs = mirror.watches.map(
       async (watch) => watch.column.isSilent || (watch.isCurrent(resource) && watch.catchUpOnKey(resource)),
     );
     const areAllProven = Promise.all(proofs).then((each) => each.every(Boolean));
-    if (!(await within(options.clock, FRESHEN_MS_MAX, areAllProven))) return null;
+    if (!(await isProvenWithin(options.clock, FRESHEN_MS_MAX, areAllProven))) return null;
     return mirror.columns.map((column) => column.stateOf(resource, column.master.status().roundTripMs));
   }
 

@@ -30,10 +30,10 @@ export function obstaclesOf(
   isData = false,
 ): LockDetail["obstacles"] {
   return lock.nodes.map((reading) => {
-    const own = ofNode(reading, stateOf(reading.node));
+    const own = findNodeObstacle(reading, stateOf(reading.node));
     const queue = queues.find(({ node }) => node === reading.node);
-    const ofKey = queue === undefined ? ofReading(reading, isData) : ofQueue(queue);
-    return { node: reading.node, ...(own === null ? ofKey : both(own, ofKey)) };
+    const ofKey = queue === undefined ? toKeyObstacle(reading, isData) : toQueueObstacle(queue);
+    return { node: reading.node, ...(own === null ? ofKey : combineObstacles(own, ofKey)) };
   });
 }
 
@@ -58,7 +58,7 @@ export function nextChanceOf(obstacles: LockDetail["obstacles"], queue?: FairQue
 }
 
 /** Why the node would refuse any lock, whatever its key; null if there is no such reason. */
-function ofNode({ quarantined }: Reading, node: NodeState | undefined): Obstacle | null {
+function findNodeObstacle({ quarantined }: Reading, node: NodeState | undefined): Obstacle | null {
   const barred = (reason: string, freeInMs: number | null = null): Obstacle => ({
     canAcquire: false,
     reason,
@@ -82,11 +82,11 @@ function ofNode({ quarantined }: Reading, node: NodeState | undefined): Obstacle
   return null;
 }
 
-function ofQueue(queue: FairQueue): Obstacle {
+function toQueueObstacle(queue: FairQueue): Obstacle {
   return { canAcquire: false, reason: describeFairQueue(queue), freeInMs: queue.clearsInMs };
 }
 
-function ofReading(reading: Reading, isData: boolean): Obstacle {
+function toKeyObstacle(reading: Reading, isData: boolean): Obstacle {
   // The remaining time goes in `freeInMs`, since a number in the text would be wrong a second later.
   const end = reading.remainingMs === null ? " (no TTL)" : "";
   switch (reading.reading) {
@@ -116,7 +116,7 @@ function ofReading(reading: Reading, isData: boolean): Obstacle {
 }
 
 /** Two obstacles on one node: it grants once both are gone. */
-function both(own: Obstacle, ofKey: Obstacle): Obstacle {
+function combineObstacles(own: Obstacle, ofKey: Obstacle): Obstacle {
   if (ofKey.canAcquire === true) return own;
   const { freeInMs: first } = own;
   const { freeInMs: second } = ofKey;

@@ -16,7 +16,7 @@ interface OpenedKeysSetup extends Pick<Sources, "clock" | "masters" | "layouts" 
 }
 
 /** What the readings of an opened key add to its detail. */
-export interface Followed {
+export interface SampledKeyFacts {
   readonly facts: Pick<LockFacts, "heldMs" | "unreadMs" | "isSampled">;
   /** The sampled facts of the hold. The family and the baseline are omitted, since only the main store knows them. */
   readonly hold: Partial<LockFacts["hold"]>;
@@ -43,7 +43,7 @@ export class OpenedKeys {
   }
 
   /** Starts sampling a key, or restarts its ten minutes. @param states the key as it was just read */
-  open(resource: string, states: readonly NodeKeyState[]): Followed {
+  open(resource: string, states: readonly NodeKeyState[]): SampledKeyFacts {
     const { isShared } = this.#setup;
     const context = this.#context();
     const store = this.#keys.get(resource)?.store ?? new LockStore({ isShared, listsEverything: true, maxTtlMs: null });

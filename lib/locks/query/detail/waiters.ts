@@ -7,7 +7,7 @@ import type { FairQueue } from "../../diagnose/waits/fair-queues";
 import type { QueueReader } from "../../diagnose/waits/queues";
 
 type Waiters = LockDetail["waiters"];
-type Seen = Extract<WaiterAnswer, { readonly kind: "waiters" }>;
+type NodeWaiters = Extract<WaiterAnswer, { readonly kind: "waiters" }>;
 
 const NOT_VISIBLE = "Waiters unknown: no record of them was found in Redis.";
 
@@ -27,9 +27,9 @@ export async function waitersOf(
   { resource, layout, holder }: Pick<LockState, "resource" | "layout" | "holder">,
   { masters, layouts }: { readonly masters: readonly Master[]; readonly layouts: Layouts },
 ): Promise<Waiters> {
-  if (layout === null) return hidden("Waiters unknown: the client library was not recognized.");
+  if (layout === null) return unknownWaiters("Waiters unknown: the client library was not recognized.");
   const probe = layouts.waiters({ layoutId: layout.id, key: resource });
-  if (probe === null) return hidden(NOT_VISIBLE);
+  if (probe === null) return unknownWaiters(NOT_VISIBLE);
   let hasAnswer = false;
   let missingGrant: string | undefined;
   for (const source of probe.sources) {
@@ -37,11 +37,13 @@ export async function waitersOf(
     if (most === null) continue;
     hasAnswer = true;
     missingGrant ??= most.missingGrant;
-    if (most.count > 0) return seen(most, probe, source);
+    if (most.count > 0) return toVisibleWaiters(most, probe, source);
   }
-  if (missingGrant !== undefined) return hidden(`Waiters unknown: grant the console's Redis user ${missingGrant}.`);
-  if (!hasAnswer) return hidden("Waiters unknown: no node responded, or the console's Redis user lacks permission.");
-  return probe.isComplete ? { ...NOBODY, visible: true, count: 0, note: probe.note } : hidden(NOT_VISIBLE);
+  if (missingGrant !== undefined)
+    return unknownWaiters(`Waiters unknown: grant the console's Redis user ${missingGrant}.`);
+  if (!hasAnswer)
+    return unknownWaiters("Waiters unknown: no node responded, or the console's Redis user lacks permission.");
+  return probe.isComplete ? { ...NOBODY, visible: true, count: 0, note: probe.note } : unknownWaiters(NOT_VISIBLE);
 }
 
 /** The waiters in the fair queue of a lock that has no key. */
@@ -65,14 +67,14 @@ export function addWaitingClients(
 }
 
 /** Whether the source counts only waiters for this lock, and none for other locks. */
-function isOwn(source: WaiterSource): boolean {
+function isSpecificToLock(source: WaiterSource): boolean {
   return source.kind === "subscribers" ? source.isShared !== true : source.kind !== "blocked_clients";
 }
 
 export function createQueueReader(masters: readonly Master[], layouts: Layouts): QueueReader {
   const findQueues = ({ layout, resource }: LockRow): WaiterProbe["sources"] => {
     const probe = layout === null ? null : layouts.waiters({ layoutId: layout.id, key: resource });
-    return probe?.sources.filter(isOwn) ?? [];
+    return probe?.sources.filter(isSpecificToLock) ?? [];
   };
   return {
     hasQueue: (lock) => findQueues(lock).length > 0,
@@ -91,13 +93,16 @@ async function readSource(
   masters: readonly Master[],
   source: WaiterProbe["sources"][number],
   holder: string | undefined,
-): Promise<Seen | null> {
+): Promise<NodeWaiters | null> {
   const answers = await Promise.all(masters.map((master) => master.waiters(source)));
-  return longest(answers.filter((answer) => answer.kind === "waiters").map((answer) => without(answer, holder)));
+  return longest(answers.filter((answer) => answer.kind === "waiters").map((answer) => excludeHolder(answer, holder)));
 }
 
 /** Removes the holder from a node's list of waiters. Some libraries keep the holder in the queue as well. */
-function without({ kind, count, entries, scores, missingGrant }: Seen, holder: string | undefined): Seen {
+function excludeHolder(
+  { kind, count, entries, scores, missingGrant }: NodeWaiters,
+  holder: string | undefined,
+): NodeWaiters {
   const isOther = (entries ?? []).map((entry) => fingerprintOf(entry) !== holder);
   const others = entries?.filter((_, index) => isOther[index]) ?? null;
   return {
@@ -109,11 +114,14 @@ function without({ kind, count, entries, scores, missingGrant }: Seen, holder: s
   };
 }
 
-function longest(answers: readonly Seen[]): Seen | null {
-  return answers.reduce<Seen | null>((best, one) => (best === null || one.count > best.count ? one : best), null);
+function longest(answers: readonly NodeWaiters[]): NodeWaiters | null {
+  return answers.reduce<NodeWaiters | null>(
+    (best, one) => (best === null || one.count > best.count ? one : best),
+    null,
+  );
 }
 
-function seen({ count, entries, scores }: Seen, probe: WaiterProbe, source: WaiterSource): Waiters {
+function toVisibleWaiters({ count, entries, scores }: NodeWaiters, probe: WaiterProbe, source: WaiterSource): Waiters {
   const nameOf = (entry: Buffer, index: number): string =>
     probe.nameOf(entry.toString("latin1"), scores?.[index] ?? null) ?? fingerprintOf(entry);
   const names = entries?.map(nameOf) ?? null;
@@ -121,9 +129,9 @@ function seen({ count, entries, scores }: Seen, probe: WaiterProbe, source: Wait
     source.kind === "blocked_clients"
       ? `Waiters unknown: this library's clients wait silently, and the server has ${countOf(count, "blocked client")}.`
       : probe.note;
-  return { visible: true, count, atMost: !isOwn(source), order: names, note };
+  return { visible: true, count, atMost: !isSpecificToLock(source), order: names, note };
 }
 
-function hidden(note: string): Waiters {
+function unknownWaiters(note: string): Waiters {
   return { ...NOBODY, note };
 }

@@ -1,9 +1,9 @@
 import { maskIds } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import type { KeyScanner, Master } from "@/lib/masters";
-import { isBeyondNames, isHelperKey } from "@/lib/masters/layouts";
-import type { Sample } from "./groups";
-import { PAGE_KEYS, pause, SAMPLE_KEYS, SAMPLE_MS_MAX, sampleOf } from "./node-sample";
+import { isHelperKey, isNameTooLong } from "@/lib/masters/layouts";
+import type { NodeKeySample } from "./groups";
+import { PAGE_KEYS, pauseAfterRequest, SAMPLE_KEYS, SAMPLE_MS_MAX, sampleOf } from "./node-sample";
 
 const DATABASES_MAX = 16;
 /** The most keys read among names that differ only in an ID, so that a large cache does not fill the sample. */
@@ -14,7 +14,7 @@ interface SampledDatabase {
   readonly keys: number;
   /** Every key was read. */
   readonly complete: boolean;
-  readonly samples: readonly Sample[];
+  readonly samples: readonly NodeKeySample[];
 }
 
 /** Samples a node's other databases, which share the time limit of one sample. Never rejects. */
@@ -51,11 +51,11 @@ async function sampleDatabase(
   limitMs: number,
 ): Promise<Pick<SampledDatabase, "complete" | "samples"> & { readonly failure: string | null }> {
   const endAt = clock.now() + limitMs;
-  const samples: Sample[] = [];
+  const samples: NodeKeySample[] = [];
   const asked = new Set<string>();
   const alike = new Map<string, number>();
   const isWanted = (name: string): boolean => {
-    if (asked.has(name) || isBeyondNames(name)) return false;
+    if (asked.has(name) || isNameTooLong(name)) return false;
     const masked = maskIds(name);
     const count = (alike.get(masked) ?? 0) + 1;
     alike.set(masked, count);
@@ -74,7 +74,7 @@ async function sampleDatabase(
     complete &&= answer.readings.filter(({ type }) => type !== "unknown").length === page.names.length;
     cursor = page.cursor;
     if (cursor === "0") return { samples, complete, failure: null };
-    await pause(clock, clock.now() - sentAt);
+    await pauseAfterRequest(clock, clock.now() - sentAt);
   }
   return { samples, complete: false, failure: null };
 }

@@ -1,11 +1,11 @@
 import { type DatabaseSample, type DiscoveryAnswer, type FamilyOf, groupedBy } from "@/lib/contract";
 import { globMatcher } from "@/lib/masters/layouts";
-import { notCountedOf } from "../../observe/context";
+import { findUncountedNodes } from "../../observe/context";
 import { listConfirmingMatchers } from "../../observe/mirror/patterns";
 import type { Sources } from "../../observe/sources";
 import type { LockRules } from "../../recognize/rules";
 import { sampleDatabases } from "./database-sample";
-import { groupsOf, patternsLine, type Sample } from "./groups";
+import { groupsOf, type NodeKeySample, patternsLine } from "./groups";
 import { type NodeSample, readExisting, sampleNode } from "./node-sample";
 
 /** Groups in one report. */
@@ -21,7 +21,7 @@ export interface DiscoveryOptions extends Pick<Sources, "masters" | "clock" | "w
 
 interface Sampled {
   readonly nodes: readonly NodeSample[];
-  readonly samples: readonly Sample[];
+  readonly samples: readonly NodeKeySample[];
 }
 
 /** Finds locks: samples the keys of every node, groups them by name, and decides which groups look like locks. Only reads. */
@@ -43,7 +43,7 @@ export class Discovery {
       this.#underWay = null;
     });
     const { nodes, samples } = await this.#underWay;
-    return this.#report({ nodes, samples: samples.filter(({ sighting }) => isVisible(sighting.key)) }, familyOf);
+    return this.#report({ nodes, samples: samples.filter(({ keySample }) => isVisible(keySample.key)) }, familyOf);
   }
 
   /** As `run`, for the databases that the console does not read. Its rules and key patterns do not apply there. */
@@ -52,14 +52,14 @@ export class Discovery {
   ): Promise<{ databases: DatabaseSample[]; problems: string[] }> {
     const { masters, clock, layouts } = this.#options;
     const servers = await Promise.all(masters.map((master) => sampleDatabases(master, clock)));
-    const copies = notCountedOf(new Map(masters.map((master) => [master.id, master.status()])));
+    const copies = findUncountedNodes(new Map(masters.map((master) => [master.id, master.status()])));
     const byNumber = groupedBy(
       servers.flatMap(({ databases }) => databases),
       ({ database }) => database,
     );
     const databases = Array.from(byNumber, ([database, parts]): DatabaseSample => {
       const samples = parts.flatMap((part) => part.samples);
-      const visible = samples.filter(({ sighting }) => isVisible(sighting.key));
+      const visible = samples.filter(({ keySample }) => isVisible(keySample.key));
       const groups = groupsOf(visible, layouts, () => false, { isCopy: (node) => copies.has(node) });
       return {
         database,
@@ -74,13 +74,13 @@ export class Discovery {
   async #sampleAll(): Promise<Sampled> {
     const { masters, clock } = this.#options;
     const nodes = await Promise.all(masters.map((master) => sampleNode(master, clock)));
-    return { nodes, samples: [...nodes.flatMap((node) => node.samples), ...(await this.#compare(nodes))] };
+    return { nodes, samples: [...nodes.flatMap((node) => node.samples), ...(await this.#readMissingKeys(nodes))] };
   }
 
   #report({ nodes, samples }: Sampled, familyOf?: FamilyOf): DiscoveryAnswer {
     const { masters, wallClock, layouts, patternsSet, patternsRead, rules } = this.#options;
     const matchers = patternsRead.map(globMatcher);
-    const copies = notCountedOf(new Map(masters.map((master) => [master.id, master.status()])));
+    const copies = findUncountedNodes(new Map(masters.map((master) => [master.id, master.status()])));
     const configured = listConfirmingMatchers(patternsRead);
     const groups = groupsOf(samples, layouts, (key) => matchers.some((matches) => matches(key)), {
       rules,
@@ -103,18 +103,18 @@ export class Discovery {
    * Looks up the possible locks from all samples on each node whose sample is incomplete and lacks them, so that their
    * values can be compared across nodes.
    */
-  async #compare(nodes: readonly NodeSample[]): Promise<readonly Sample[]> {
+  async #readMissingKeys(nodes: readonly NodeSample[]): Promise<readonly NodeKeySample[]> {
     const { clock, layouts } = this.#options;
     const wanted = new Set<string>();
-    for (const { sighting } of nodes.flatMap(({ samples }) => samples)) {
-      const mayAgree = sighting.value !== null && sighting.hasExpiry;
-      if (mayAgree || layouts.identify(sighting) !== null) wanted.add(sighting.key);
+    for (const { keySample } of nodes.flatMap(({ samples }) => samples)) {
+      const mayAgree = keySample.value !== null && keySample.hasExpiry;
+      if (mayAgree || layouts.identify(keySample) !== null) wanted.add(keySample.key);
     }
     const found = await Promise.all(
       nodes
         .filter(({ summary }) => !summary.complete && summary.reason === null)
         .map(({ master, samples }) => {
-          const own = new Set(samples.map(({ sighting }) => sighting.key));
+          const own = new Set(samples.map(({ keySample }) => keySample.key));
           const missing = [...wanted].filter((key) => !own.has(key));
           return readExisting(master, missing, clock);
         }),

@@ -12,20 +12,20 @@ import {
   classifyValue,
   confirmKey,
   isConfirmedByAgreement,
+  type KeySample,
   type Layouts,
+  LOCK_LIKE_NAME,
   looksLikeLock,
   type Recognition,
   recogniseByAgreement,
-  type Sighting,
-  TELLING_NAME,
 } from "@/lib/masters/layouts";
 import { Families } from "../../recognize/families";
 import type { LockRules } from "../../recognize/rules";
 
 /** One key on one node. */
-export interface Sample {
+export interface NodeKeySample {
   readonly node: string;
-  readonly sighting: Sighting;
+  readonly keySample: KeySample;
 }
 
 /** Keys of one kind, and whether they look like locks. */
@@ -57,19 +57,19 @@ const RANK: readonly Group["looksLikeLock"][] = ["certain", "probable", "possibl
  * @param isCovered whether the console already reads a key
  */
 export function groupsOf(
-  samples: readonly Sample[],
+  samples: readonly NodeKeySample[],
   layouts: Layouts,
   isCovered: (key: string) => boolean,
   context: GroupContext = {},
 ): readonly Group[] {
-  const byKey = groupedBy(samples, ({ sighting }) => sighting.key);
+  const byKey = groupedBy(samples, ({ keySample }) => keySample.key);
   const samplesOf = (key: string) => byKey.get(key) ?? [];
   const groups: Group[] = [];
   const certainties = new Map(
     Array.from(byKey, ([key, own]) => [key, assessKey(key, dropCopies(own, context), layouts, context)]),
   );
   for (const [pattern, keys] of groupByFamily(certainties, context)) {
-    const byType = groupedBy(keys, (key) => samplesOf(key)[0]?.sighting.type ?? "none");
+    const byType = groupedBy(keys, (key) => samplesOf(key)[0]?.keySample.type ?? "none");
     for (const [type, own] of byType) {
       const recognised = own.map((key) => recognitionOf(dropCopies(samplesOf(key), context), layouts));
       const [first = null, ...others] = new Set(own.map((key) => context.rules?.match(key) ?? null));
@@ -79,7 +79,7 @@ export function groupsOf(
         pattern,
         type,
         keys: own.length,
-        expiring: own.filter((key) => samplesOf(key).every(({ sighting }) => sighting.hasExpiry)).length,
+        expiring: own.filter((key) => samplesOf(key).every(({ keySample }) => keySample.hasExpiry)).length,
         covered: own.filter(isCovered).length,
         nodes: [...new Set(own.flatMap((key) => samplesOf(key).map(({ node }) => node)))].sort(),
         examples: own.slice(0, EXAMPLES_MAX),
@@ -143,14 +143,14 @@ function toPattern(family: string): string {
     .replace(/[\s,\p{Cc}]/gu, "?");
 }
 
-function dropCopies(samples: readonly Sample[], { isCopy }: GroupContext): readonly Sample[] {
+function dropCopies(samples: readonly NodeKeySample[], { isCopy }: GroupContext): readonly NodeKeySample[] {
   const independent = samples.filter(({ node }) => !isCopy?.(node));
   return independent.length > 0 ? independent : samples.slice(0, 1);
 }
 
 function assessKey(
   key: string,
-  samples: readonly Sample[],
+  samples: readonly NodeKeySample[],
   layouts: Layouts,
   { rules, isConfigured }: GroupContext,
 ): Group["certainty"] {
@@ -158,11 +158,11 @@ function assessKey(
   if (rule) return rule.kind === "locks" ? "confirmed" : null;
   if (isConfigured?.(key)) return "confirmed";
   let isPossible = false;
-  for (const { sighting } of samples) {
-    const { type, value, hasExpiry } = sighting;
-    const recognition = layouts.identify(sighting)?.recognition ?? null;
+  for (const { keySample } of samples) {
+    const { type, value, hasExpiry } = keySample;
+    const recognition = layouts.identify(keySample)?.recognition ?? null;
     const shape = { type, recognition, valueKind: classifyValue(value, recognition?.id) };
-    const isShared = samples.filter((other) => other.sighting.value === value).length > 1;
+    const isShared = samples.filter((other) => other.keySample.value === value).length > 1;
     if (confirmKey(key, shape) !== null || (isShared && isConfirmedByAgreement(key, shape, hasExpiry)))
       return "confirmed";
     isPossible ||= looksLikeLock(key, shape);
@@ -187,18 +187,18 @@ function applyCertainty(byFormat: Judgement, certainty: Group["certainty"], rule
 }
 
 /** Recognizes a key's layout by its value on any node, or else by how many nodes have the same value. */
-function recognitionOf(samples: readonly Sample[], layouts: Layouts): Recognition | null {
+function recognitionOf(samples: readonly NodeKeySample[], layouts: Layouts): Recognition | null {
   let shape: Recognition | null = null;
-  for (const { sighting } of samples) {
-    const recognition = layouts.identify(sighting)?.recognition ?? null;
+  for (const { keySample } of samples) {
+    const recognition = layouts.identify(keySample)?.recognition ?? null;
     if (recognition !== null && recognition.counts === undefined) return recognition;
     shape ??= recognition;
   }
-  const values = samples.flatMap(({ sighting }) => sighting.value ?? []);
+  const values = samples.flatMap(({ keySample }) => keySample.value ?? []);
   const most = Math.max(0, ...values.map((value) => values.filter((other) => other === value).length));
   return recogniseByAgreement({
     nodesWithSameValue: most,
-    hasExpiry: samples.every(({ sighting }) => sighting.hasExpiry),
+    hasExpiry: samples.every(({ keySample }) => keySample.hasExpiry),
     shape,
   });
 }
@@ -218,7 +218,7 @@ function judge(pattern: string, recognised: readonly (Recognition | null)[]): Ju
   if (most !== undefined && known.length >= SHARE_MIN * recognised.length) {
     return { looksLikeLock: most.confidence, label: most.label, why };
   }
-  if (TELLING_NAME.test(pattern)) {
+  if (LOCK_LIKE_NAME.test(pattern)) {
     why.push(
       "The name suggests a lock, but the format is unknown. Add a rule, or describe the format in REDLOCK_LAYOUTS.",
     );

@@ -1,9 +1,9 @@
 import type { DiscoveryAnswer } from "@/lib/contract";
-import type { Clock } from "@/lib/engine/core";
-import { asSighting, type KeyReading, type Master } from "@/lib/masters";
-import { isBeyondNames, isHelperKey } from "@/lib/masters/layouts";
+import { type Clock, sleep } from "@/lib/engine/core";
+import { type KeyReading, type Master, toKeySample } from "@/lib/masters";
+import { isHelperKey, isNameTooLong } from "@/lib/masters/layouts";
 import { reasonOf } from "../../observe/mirror/scan-reasons";
-import type { Sample } from "./groups";
+import type { NodeKeySample } from "./groups";
 
 /** Keys read in one step, which takes the node one or two milliseconds. */
 export const PAGE_KEYS = 250;
@@ -19,7 +19,7 @@ const ATTEMPTS_MAX = 3;
 export interface NodeSample {
   readonly master: Master;
   /** The keys that were read, without the helper keys of lock libraries. `summary.sampled` counts those too. */
-  readonly samples: readonly Sample[];
+  readonly samples: readonly NodeKeySample[];
   readonly summary: DiscoveryAnswer["nodes"][number];
 }
 
@@ -28,7 +28,7 @@ export async function sampleNode(master: Master, clock: Clock): Promise<NodeSamp
   const endAt = clock.now() + SAMPLE_MS_MAX;
   await master.probe();
   const seen = new Set<string>();
-  const samples: Sample[] = [];
+  const samples: NodeKeySample[] = [];
   const end = (complete: boolean, reason: string | null): NodeSample => {
     const of = seen.size === 0 && !complete ? null : master.status().keys;
     return { master, samples, summary: { node: master.id, sampled: seen.size, of, complete, reason } };
@@ -43,7 +43,7 @@ export async function sampleNode(master: Master, clock: Clock): Promise<NodeSamp
         // A scan may name a key twice.
         if (seen.has(reading.resource)) continue;
         seen.add(reading.resource);
-        if (!isHelperKey(reading.resource, reading.type) && !isBeyondNames(reading.resource))
+        if (!isHelperKey(reading.resource, reading.type) && !isNameTooLong(reading.resource))
           samples.push(sampleOf(master, reading));
       }
       cursor = answer.cursor;
@@ -54,7 +54,7 @@ export async function sampleNode(master: Master, clock: Clock): Promise<NodeSamp
       if (answer.kind !== "timeout" || failures === ATTEMPTS_MAX) return end(false, reasonOf(answer));
     }
     if (clock.now() >= endAt) return end(false, `sampling timed out after ${SAMPLE_MS_MAX / 1000}s`);
-    await pause(clock, clock.now() - sentAt);
+    await pauseAfterRequest(clock, clock.now() - sentAt);
   }
 }
 
@@ -64,24 +64,28 @@ export async function sampleNode(master: Master, clock: Clock): Promise<NodeSamp
  *
  * @returns the keys that exist, as far as the node replied
  */
-export async function readExisting(master: Master, keys: readonly string[], clock: Clock): Promise<readonly Sample[]> {
+export async function readExisting(
+  master: Master,
+  keys: readonly string[],
+  clock: Clock,
+): Promise<readonly NodeKeySample[]> {
   const endAt = clock.now() + COMPARE_MS_MAX;
-  const samples: Sample[] = [];
+  const samples: NodeKeySample[] = [];
   for (let start = 0; start < keys.length && clock.now() < endAt; start += PAGE_KEYS) {
     const sentAt = clock.now();
     const answer = await master.read(keys.slice(start, start + PAGE_KEYS));
     if (answer.kind !== "readings") return samples;
     for (const reading of answer.readings) if (reading.type !== "none") samples.push(sampleOf(master, reading));
-    await pause(clock, clock.now() - sentAt);
+    await pauseAfterRequest(clock, clock.now() - sentAt);
   }
   return samples;
 }
 
-export function sampleOf({ id }: Master, reading: KeyReading): Sample {
-  return { node: id, sighting: asSighting(reading) };
+export function sampleOf({ id }: Master, reading: KeyReading): NodeKeySample {
+  return { node: id, keySample: toKeySample(reading) };
 }
 
 /** Sleeps as long as the last request took, so that sampling uses at most half of the node's time. */
-export function pause(clock: Clock, tookMs: number): Promise<void> {
-  return new Promise((resolve) => clock.schedule(Math.max(1, tookMs), resolve));
+export function pauseAfterRequest(clock: Clock, tookMs: number): Promise<void> {
+  return sleep(clock, Math.max(1, tookMs));
 }

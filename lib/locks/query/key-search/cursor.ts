@@ -20,7 +20,7 @@ const positionSchema = z.object({
   totalKeys: count.nullable(),
 });
 /** How far the search has come on one server. */
-export type Position = z.infer<typeof positionSchema>;
+export type ScanPosition = z.infer<typeof positionSchema>;
 
 const stateSchema = z.object({
   searchId: z.string(),

@@ -1,6 +1,6 @@
+import { waitAtMost } from "@/lib/engine/core";
 import type { KeyReading, Master } from "@/lib/masters";
 import { RecentMap } from "../../common/recent-map";
-import { waitAtMost } from "../../common/timing";
 import { contentOf } from "../../observe/mirror/key-state";
 import type { Sources } from "../../observe/sources";
 
@@ -33,10 +33,10 @@ export interface Namesake {
 interface Lookup {
   readonly at: number;
   readonly byNode: Map<string, readonly Namesake[]>;
-  readonly ready: Promise<void>;
+  readonly ready: Promise<unknown>;
 }
 
-type Options = Pick<Sources, "masters" | "layouts" | "clock" | "waitsForStatus">;
+type Options = Pick<Sources, "masters" | "layouts" | "clock" | "isCliCommand">;
 
 /**
  * Looks up a lock's name with other common prefixes and in other databases, without a scan. Keys that cannot be read in
@@ -54,7 +54,7 @@ export class NamesakeReader {
 
   /** @param nodes the nodes that are responding; no others are asked */
   async read(resource: string, nodes: readonly string[]): Promise<readonly Namesake[]> {
-    const { masters, clock, waitsForStatus } = this.#options;
+    const { masters, clock, isCliCommand } = this.#options;
     let lookup = this.#lookups.get(resource);
     const ageMs = clock.now() - (lookup?.at ?? 0);
     if (lookup === undefined || ageMs >= CACHE_MS) {
@@ -63,7 +63,7 @@ export class NamesakeReader {
       const reads = masters.map(async (master) =>
         byNode.set(master.id, nodes.includes(master.id) ? await this.#readNode(master, resource) : []),
       );
-      const ready = waitAtMost(clock, waitsForStatus ? COMMAND_WAIT_MS : PAGE_WAIT_MS, Promise.allSettled(reads));
+      const ready = waitAtMost(clock, isCliCommand ? COMMAND_WAIT_MS : PAGE_WAIT_MS, Promise.allSettled(reads));
       lookup = { at: clock.now(), byNode, ready };
       this.#lookups.set(resource, lookup);
     }

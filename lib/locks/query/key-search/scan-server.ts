@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { KeySearchGap } from "@/lib/contract";
 import type { KeyScanner, ServerKeyspace } from "@/lib/masters";
-import { type Position, shortHash } from "./cursor";
+import { type ScanPosition, shortHash } from "./cursor";
 
 const SCAN_COUNT = 1000;
 /** After waiting this long for replies, the scan pauses equally long, so it takes at most half of a server's time. */
@@ -20,7 +20,11 @@ interface ServerScan {
 }
 
 /** Scans the databases of one server, for at least one step. @returns where to continue; null when nothing is left */
-export async function scanServer(scanner: KeyScanner, scan: ServerScan, from?: Position): Promise<Position | null> {
+export async function scanServer(
+  scanner: KeyScanner,
+  scan: ServerScan,
+  from?: ScanPosition,
+): Promise<ScanPosition | null> {
   const keyspace = await scanner.open();
   if (keyspace.kind === "failed") {
     scan.onGap("node", `not searched (${keyspace.reason})`);
@@ -64,7 +68,7 @@ export async function scanServer(scanner: KeyScanner, scan: ServerScan, from?: P
 }
 
 /** Small databases come first, so that a large cache does not delay a match beside it. */
-function planScan({ serverId, databases }: ServerKeyspace, own: number): Position {
+function planScan({ serverId, databases }: ServerKeyspace, own: number): ScanPosition {
   const sizes = [...new Map([[own, 0], ...(databases ?? [])])].sort(([, a], [, b]) => a - b);
   return {
     serverId: shortHash(serverId),
@@ -76,7 +80,7 @@ function planScan({ serverId, databases }: ServerKeyspace, own: number): Positio
   };
 }
 
-function advanceDatabase(position: Position, scan: ServerScan): void {
+function advanceDatabase(position: ScanPosition, scan: ServerScan): void {
   position.pending.shift();
   if (position.nextDatabase === null) return;
   const next = position.nextDatabase + Number(position.nextDatabase === scan.database);

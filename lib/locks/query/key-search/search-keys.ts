@@ -11,8 +11,8 @@ import {
 } from "@/lib/contract";
 import { bytesOfKey, isGuardKey } from "@/lib/engine/core";
 import { createFailedScanner, type KeyScanner, type Master } from "@/lib/masters";
-import { isBeyondNames } from "@/lib/masters/layouts";
-import { decodeCursor, encodeCursor, type Position, shortHash } from "./cursor";
+import { isNameTooLong } from "@/lib/masters/layouts";
+import { decodeCursor, encodeCursor, type ScanPosition, shortHash } from "./cursor";
 import { scanServer } from "./scan-server";
 
 const NAME_BYTES_MAX = 8192;
@@ -32,7 +32,7 @@ export async function searchKeys(masters: readonly Master[], request: KeySearchR
   const searchId = shortHash(JSON.stringify([contains, masters.map(({ id }) => id)]));
   const previous = request.cursor === undefined ? null : decodeCursor(request.cursor, searchId);
   const matcher = createMatcher(contains);
-  const servers: Record<string, Position | null> = {};
+  const servers: Record<string, ScanPosition | null> = {};
   const gaps = previous?.gaps ?? [];
   let keys: FoundKey[] = [];
 
@@ -128,7 +128,7 @@ function createMatcher(text: string): { readonly glob: string | Buffer; accepts(
       const raw = bytesOfKey(name);
       const decoded = raw === null ? name : Buffer.from(raw).toString();
       // Normalization is quadratic in a run of combining marks.
-      const normalized = isBeyondNames(decoded) ? decoded : decoded.normalize("NFC");
+      const normalized = isNameTooLong(decoded) ? decoded : decoded.normalize("NFC");
       return decoded.includes(text) || normalized.toLowerCase().includes(composed.toLowerCase());
     },
   };
@@ -144,7 +144,7 @@ function explainDatabase({ address, sentinelName }: Master, database: number): s
 }
 
 /** The progress of the slowest server from 0 to 1, since all are scanned in parallel; null if a size is unknown. */
-function estimateProgress(unfinished: readonly Position[]): number | null {
+function estimateProgress(unfinished: readonly ScanPosition[]): number | null {
   let progress = 1;
   for (const { scannedKeys, totalKeys } of unfinished) {
     if (!totalKeys) return null;

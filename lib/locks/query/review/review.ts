@@ -10,7 +10,7 @@ import {
 } from "@/lib/contract";
 import { hasLockWord, isLockLibraryToken, suggestsData } from "@/lib/masters/layouts";
 import { RecentMap } from "../../common/recent-map";
-import { has } from "../../diagnose/assess/facts";
+import { hasUnexplained } from "../../diagnose/assess/facts";
 import type { LockStore } from "../../diagnose/lock-store";
 import type { LockRows } from "../../diagnose/rows/lock-rows";
 import type { LockRow } from "../../diagnose/rows/row";
@@ -170,5 +170,5 @@ function describeShape(row: LockRow): Shape {
 }
 
 function listSigns({ assessment: { conditions } }: LockRow): readonly ReviewSign[] {
-  return conditions.length === 0 ? [] : REVIEW_SIGNS.filter((sign) => has(conditions, sign));
+  return conditions.length === 0 ? [] : REVIEW_SIGNS.filter((sign) => hasUnexplained(conditions, sign));
 }

@@ -1,5 +1,5 @@
 import { isLockLibraryToken } from "@/lib/masters/layouts";
-import { earliestEnd, type KeyState, type Sighting } from "../../observe/mirror/key-state";
+import { earliestEnd, type KeyState, type TimedKeyReading } from "../../observe/mirror/key-state";
 import { PROOFS } from "../proofs";
 
 const CYCLES_MIN = PROOFS.cycles.behavior.timesMin;
@@ -64,7 +64,7 @@ export class CycleCount {
   }
 
   /** @param isProbe the key was read as soon as a message arrived */
-  noteReading({ key, sentAt, receivedAt }: Sighting, isProbe: boolean): void {
+  noteReading({ key, sentAt, receivedAt }: TimedKeyReading, isProbe: boolean): void {
     if (sentAt < this.#readAt) return;
     const before = this.#key;
     this.#readAt = sentAt;

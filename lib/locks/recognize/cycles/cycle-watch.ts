@@ -2,7 +2,7 @@ import type { Clock } from "@/lib/engine/core";
 import { confirmKey, hasLockWord } from "@/lib/masters/layouts";
 import type { Failures } from "../../common/failures";
 import { RecentMap } from "../../common/recent-map";
-import type { Sighting } from "../../observe/mirror/key-state";
+import type { TimedKeyReading } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
 import type { Proof } from "../confirmations";
 import type { FamilyRecords } from "../family-records";
@@ -83,8 +83,8 @@ export class CycleWatch {
       void failures.settle("estimates", this.#probe(resource, candidate, now));
   }
 
-  noteReading(resource: string, node: number, sighting: Sighting, isProbe: boolean = false): void {
-    const { key, receivedAt } = sighting;
+  noteReading(resource: string, node: number, reading: TimedKeyReading, isProbe: boolean = false): void {
+    const { key, receivedAt } = reading;
     const isToken = key?.valueKind === "token" && confirmKey(resource, key) === null;
     const candidate = isToken ? this.#open(resource, node, receivedAt) : this.#find(resource);
     if (candidate?.node !== node) return;
@@ -92,7 +92,7 @@ export class CycleWatch {
       this.#ignore(resource, receivedAt);
       return;
     }
-    candidate.cycles.noteReading(sighting, isProbe);
+    candidate.cycles.noteReading(reading, isProbe);
     this.#noteProgress(resource, candidate);
   }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { sleep } from "@/lib/engine/core";
 import { SharedWork, shareRuns } from "@/lib/locks/common/shared-work";
-import { sleep } from "@/lib/locks/common/timing";
 import { Simulation } from "@/test/support/scorecard/simulation";
 
 /** Callers that each ask once a second for a minute. @returns the runs, and for each call how long after it its run began */

@@ -21,10 +21,10 @@ const seen = (at: number, fingerprint: string, kind: HoldRecord["kind"] = "hold"
 
 function followed(action: AuditEntry, holdsOf: Readonly<Record<string, readonly HoldRecord[]>>, now = AT + 10_000) {
   const outcomes = entriesByLock(action).flatMap((each) => {
-    const takeAways = [readAction(each, 0)?.takeAway ?? []].flat();
+    const tokenRemovals = [readAction(each, 0)?.tokenRemoval ?? []].flat();
     const holds = holdsOf[each.target] ?? [seen(AT, "old", "unseen")];
     return listActionOutcomes(
-      holds.map((hold, index) => ({ ...createState(hold), takeAways: index === 0 ? takeAways : [] })),
+      holds.map((hold, index) => ({ ...createState(hold), tokenRemovals: index === 0 ? tokenRemovals : [] })),
       now,
     );
   });

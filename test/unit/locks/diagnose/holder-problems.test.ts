@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sightOf } from "@/lib/alerts/problems";
+import { observeProblems } from "@/lib/alerts/problems";
 import { progress } from "@/lib/alerts/progress";
 import type { StoredAlert } from "@/lib/alerts/state";
 import { type ClientStatus, causeSchema, type HolderClient, type LockHolding } from "@/lib/contract";
@@ -71,8 +71,13 @@ function watch(holders: Record<string, string>, waiters: Record<string, string> 
   const notify = (): void => {
     const issues = new Causes(store).at(cluster, context()).all();
     const facts = { now, cluster, issues, areCausesWhole: true, lockOf: lock, incidents: [] };
-    const sight = sightOf(facts, { alerts, mutes: [], maintenance: [], seenHere: new Set(alerts.map(({ id }) => id)) });
-    const next = progress(alerts, sight, {
+    const observed = observeProblems(facts, {
+      alerts,
+      mutes: [],
+      maintenance: [],
+      seenHere: new Set(alerts.map(({ id }) => id)),
+    });
+    const next = progress(alerts, observed, {
       channels: [{ id: "hook", causes: ["stuck"], afterMs: 0 }],
       isMuted: () => false,
       now,

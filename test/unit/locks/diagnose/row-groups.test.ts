@@ -80,7 +80,7 @@ test.each([1, 2, 3])("families, issues and the review equal a recount of every l
     if (round === 7) {
       now += 10;
       const flush = { kind: "flush", from: now, to: now, event: "flush", keptUntil: -1, unread: new Map() } as const;
-      store.holds.noteUpsets(
+      store.holds.noteDisruptions(
         NODE_IDS.map((node) => ({ ...flush, node })),
         now,
         now,

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 import type { AuditEntry } from "@/lib/contract";
 import { HoldBudget } from "@/lib/locks/holds/budget";
 import { Holds } from "@/lib/locks/holds/holds";
-import type { Reading, Sight } from "@/lib/locks/holds/observation";
+import type { NodeKeys, Reading } from "@/lib/locks/holds/observation";
 import { describeTimeline } from "@/lib/locks/holds/timeline";
 import type { HolderFacts } from "@/lib/locks/observe/clients/directory";
 import { statesAt } from "../diagnose/lock-store-rig";
@@ -22,16 +22,16 @@ beforeEach(() => {
   at = 1000;
 });
 
-function sight(text: string, more: Partial<Sight> = {}): Sight {
+function readKeys(text: string, more: Partial<NodeKeys> = {}): NodeKeys {
   return { at, states: statesAt(at, text), changes: [], ...more };
 }
 
-const gone = (more: Partial<Sight> = {}) => sight("-", more);
+const gone = (more: Partial<NodeKeys> = {}) => readKeys("-", more);
 const reported = (changedAt: number) => ({
   changes: [{ node: "a", fingerprint: "aaaaaaaa", knownUntil: 0, readAt: 0, changedAt, writtenAt: changedAt }],
 });
 
-function seen(more: Partial<Reading> = {}, changes: Partial<Sight> = {}): Reading {
+function seen(more: Partial<Reading> = {}, changes: Partial<NodeKeys> = {}): Reading {
   const { remainingMs = 9000, fingerprint = "aaaaaaaa", verdict = "held" } = more;
   const expiresAt = at + (remainingMs ?? 0);
   return {
@@ -50,7 +50,7 @@ function seen(more: Partial<Reading> = {}, changes: Partial<Sight> = {}): Readin
     ...{ hasSameKeys: false, isFound: false, isRevoked: false, scope: "unique", namesHolder: true },
     ttl: remainingMs === null ? null : { minMs: remainingMs, maxMs: remainingMs },
     fate: more.isRenewed ? "renewed" : "unchanged",
-    sight: ["free", "leftover"].includes(verdict) ? gone() : sight(`${fingerprint}@${expiresAt}`, changes),
+    nodeKeys: ["free", "leftover"].includes(verdict) ? gone() : readKeys(`${fingerprint}@${expiresAt}`, changes),
     ...more,
   };
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { measurePromiseMs } from "@/lib/locks/holds/validity";
+import { measureBelievedValidityMs } from "@/lib/locks/holds/validity";
 import { contextAt, newLockStore, statesAt } from "../diagnose/lock-store-rig";
 
 /** What is known of `t`'s promise at 3000 after these readings, one a second. */
@@ -9,7 +9,7 @@ function promisedAfter(...readings: readonly string[]): number | null {
     const now = 1000 * (index + 1);
     store.judge("r", statesAt(now, text), contextAt(now), true);
   }
-  return measurePromiseMs(store.holds.listStates("r"), "t", 3000);
+  return measureBelievedValidityMs(store.holds.listStates("r"), "t", 3000);
 }
 
 test.each([

@@ -117,7 +117,7 @@ test("the queue is crowded only while short locks come by the hundreds", async (
       await clock.advance(1000);
       queue.add([...names("short", perSecond), ...names("short", perSecond)]);
     }
-    crowded.push(queue.isCrowded);
+    crowded.push(queue.hasManyShortLocks);
   }
   expect(crowded).toEqual([false, true, false]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { MasterStatus } from "@/lib/engine/redis";
-import { notCountedOf } from "@/lib/locks/observe/context";
+import { findUncountedNodes } from "@/lib/locks/observe/context";
 import { FakeMaster } from "../../../support/fakes/fake-master";
 
 function notCounted(nodes: Readonly<Record<string, Partial<MasterStatus>>>) {
@@ -8,7 +8,7 @@ function notCounted(nodes: Readonly<Record<string, Partial<MasterStatus>>>) {
     ([name, more]) => [name, { ...new FakeMaster(name).status(), ...more }] as const,
   );
   return Object.fromEntries(
-    [...notCountedOf(new Map(statuses))].map(([node, { why, hasVotesOfOthers }]) => [
+    [...findUncountedNodes(new Map(statuses))].map(([node, { why, hasVotesOfOthers }]) => [
       node,
       `${why} ${hasVotesOfOthers}`,
     ]),

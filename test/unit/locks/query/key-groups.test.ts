@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { readEnvironment } from "@/lib/config";
-import { groupsOf, patternsLine, type Sample } from "@/lib/locks/query/discovery/groups";
+import { groupsOf, type NodeKeySample, patternsLine } from "@/lib/locks/query/discovery/groups";
 import { Families } from "@/lib/locks/recognize/families";
 import { globMatcher, KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 
@@ -8,11 +8,16 @@ const HEX = "8f3a91c21b77d0ab8f3a91c25b77d0ab";
 const numbers = (count: number) => Array.from({ length: count }, (_, index) => index);
 const words = Array.from("abcdefghijklmnopqrstuvwxyz", (letter) => `${letter}nn`);
 
-function sample(key: string, value: string | null, over: Partial<Sample["sighting"]> = {}, node = "a"): Sample {
-  return { node, sighting: { key, type: "string", value, elements: null, hasExpiry: true, ...over } };
+function sample(
+  key: string,
+  value: string | null,
+  over: Partial<NodeKeySample["keySample"]> = {},
+  node = "a",
+): NodeKeySample {
+  return { node, keySample: { key, type: "string", value, elements: null, hasExpiry: true, ...over } };
 }
 
-const grouped = (samples: readonly Sample[], isCovered = (_: string) => false) =>
+const grouped = (samples: readonly NodeKeySample[], isCovered = (_: string) => false) =>
   groupsOf(samples, KNOWN_LAYOUTS, isCovered);
 
 test.each([

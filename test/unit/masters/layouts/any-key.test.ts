@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
-import { isHelperKey, KNOWN_LAYOUTS, type Sighting } from "@/lib/masters/layouts";
+import { isHelperKey, type KeySample, KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 
 // Whatever stands in a key of somebody else: it is only ever looked at.
 
@@ -15,7 +15,7 @@ const words = fc.oneof(
   fc.constantFrom("mode", "read", "write", "1", "__write__", `${CLIENT}:1`, `${CLIENT}:1:write`, `${"S".repeat(43)}=`),
   fc.constantFrom("A==", "A==:lock_count", `WEB_1_${"0f".repeat(16)}`, "0a".repeat(16), CLIENT),
 );
-const sightings: fc.Arbitrary<Sighting> = fc.record({
+const samples: fc.Arbitrary<KeySample> = fc.record({
   key: keys,
   type: fc.constantFrom("string", "hash", "zset", "set", "list", "stream"),
   value: fc.option(fc.oneof(bytes, words)),
@@ -25,8 +25,8 @@ const sightings: fc.Arbitrary<Sighting> = fc.record({
 
 test("is identified without a failure, and a release compares before it changes anything", () => {
   fc.assert(
-    fc.property(sightings, (sighting) => {
-      const release = KNOWN_LAYOUTS.identify(sighting)?.release();
+    fc.property(samples, (sample) => {
+      const release = KNOWN_LAYOUTS.identify(sample)?.release();
       if (release === undefined) return;
       if (release.kind === "refused") {
         expect(release.reason).toMatch(/\.$/);
@@ -42,20 +42,20 @@ test("is identified without a failure, and a release compares before it changes 
 });
 
 test.each([0, 1])("a read lock without a reader, of size %i, is not released: there is nothing to compare", (size) => {
-  const sighting: Sighting = {
+  const sample: KeySample = {
     key: "x",
     type: "hash",
     value: null,
     elements: { size, words: ["mode", "read"] },
     hasExpiry: false,
   };
-  expect(KNOWN_LAYOUTS.identify(sighting)?.release()).toMatchObject({ kind: "refused" });
+  expect(KNOWN_LAYOUTS.identify(sample)?.release()).toMatchObject({ kind: "refused" });
 });
 
 test("does not show its owner in the recognition", () => {
   fc.assert(
-    fc.property(sightings, (sighting) => {
-      const identity = KNOWN_LAYOUTS.identify(sighting);
+    fc.property(samples, (sample) => {
+      const identity = KNOWN_LAYOUTS.identify(sample);
       const { id, holderLabel = null } = identity?.recognition ?? {};
       // The id of a job gives nobody the right to release it.
       if (

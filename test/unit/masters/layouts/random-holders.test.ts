@@ -7,7 +7,7 @@ const MADE_AT = Date.parse("2025-12-01T00:46:40Z");
 const DAY_MS = 86_400_000;
 
 function findHolder(value: string, at = MADE_AT, remainingMs: number | null = 30_000): string | null {
-  const sighting = {
+  const sample = {
     key: "orders:lock",
     type: "string",
     value,
@@ -16,7 +16,7 @@ function findHolder(value: string, at = MADE_AT, remainingMs: number | null = 30
     remainingMs,
     at,
   };
-  return KNOWN_LAYOUTS.identify(sighting)?.recognition.holderLabel ?? null;
+  return KNOWN_LAYOUTS.identify(sample)?.recognition.holderLabel ?? null;
 }
 
 test.for([

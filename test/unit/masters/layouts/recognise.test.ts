@@ -102,8 +102,8 @@ describe("a string is recognised", () => {
     ];
     for (const value of ordinary) {
       const countsOf = (key: string, hasExpiry: boolean) => {
-        const sighting = { key, type: "string", value, elements: null, hasExpiry };
-        return KNOWN_LAYOUTS.identify(sighting)?.recognition.counts ?? "always";
+        const sample = { key, type: "string", value, elements: null, hasExpiry };
+        return KNOWN_LAYOUTS.identify(sample)?.recognition.counts ?? "always";
       };
       const ordinaryKeys = ["email:ann", "release:web", "block:17", "leaderboard:id"];
       expect(ordinaryKeys.filter((key) => countsOf(key, false) !== "if_agreed")).toEqual([]);
@@ -157,8 +157,8 @@ test("a recognition never repeats a token", () => {
 
 describe("recogniseByAgreement", () => {
   const judged = (nodesWithSameValue: number, hasExpiry: boolean, value = "some text") => {
-    const sighting = { key: "orders:42", type: "string", value, elements: null, hasExpiry };
-    const shape = KNOWN_LAYOUTS.identify(sighting)?.recognition ?? null;
+    const sample = { key: "orders:42", type: "string", value, elements: null, hasExpiry };
+    const shape = KNOWN_LAYOUTS.identify(sample)?.recognition ?? null;
     return recogniseByAgreement({ nodesWithSameValue, hasExpiry, shape })?.id ?? null;
   };
 

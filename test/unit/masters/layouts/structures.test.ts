@@ -93,9 +93,9 @@ test("the owner of a shared lock does not depend on the order its holders are li
 });
 
 test("a large set of readers is none of locks when it never expires", () => {
-  const sighting = { key: "blog.readers", type: "set", value: null, elements: { size: 20, words: [] } };
-  expect(KNOWN_LAYOUTS.identify({ ...sighting, hasExpiry: false })).toBeNull();
-  expect(KNOWN_LAYOUTS.identify({ ...sighting, hasExpiry: true })).not.toBeNull();
+  const sample = { key: "blog.readers", type: "set", value: null, elements: { size: 20, words: [] } };
+  expect(KNOWN_LAYOUTS.identify({ ...sample, hasExpiry: false })).toBeNull();
+  expect(KNOWN_LAYOUTS.identify({ ...sample, hasExpiry: true })).not.toBeNull();
 });
 
 test("a read lock with more readers than were read is recognised, and not released", () => {

@@ -2,13 +2,13 @@
 
 import { type Evidence, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
 import { BLOCKING_STUCK_MS } from "../../../holds/baselines/hold-limits";
-import { has, type LockFacts, measureValueAgeMs } from "../facts";
+import { hasUnexplained, type LockFacts, measureValueAgeMs } from "../facts";
 import { findHolderState } from "../holder-state";
 import { listHolderSteps } from "../holder-steps";
 import { findBaseline, findHoldLimitMs, findStuckLimitMs, hasBaseline } from "../limits";
-import { adviseOnTraffic, ONE_OR_MANY } from "../owner-advice";
+import { adviseOnTraffic, ONE_OR_MANY_HOLDS } from "../owner-advice";
 import { listExpirySteps } from "../past-advice";
-import { describeImpact, investigate, restate, type SafeAdvice } from "../phrases";
+import { describeImpact, investigate, prefixReason, type SafeAdvice } from "../phrases";
 import { detectStatedAge, measureStatedAgeMs } from "../stated-age";
 import type { ConditionRow } from "./row";
 import { detectHeldFor, isOverdueStuck, measureCertainWaitMs, rateStuck, wasOverdueStuck } from "./stuck";
@@ -27,14 +27,14 @@ export const HELD_LONG: ConditionRow = {
   rating: (facts, found) =>
     isOverdueStuck(facts)
       ? rateStuck(facts, found)
-      : { status: has(found, "queue_stalled", "clients_refused") ? null : "suspect", severity: "warning" },
+      : { status: hasUnexplained(found, "queue_stalled", "clients_refused") ? null : "suspect", severity: "warning" },
   issue: "stuck",
   evidence(facts) {
     const { text, numbers } = describeOverdue(facts);
     const impact = describeImpact(facts);
     return {
       kind: "held_long",
-      text: [impact ?? [], text, facts.hold.maybeRetakenAt === undefined ? [] : ONE_OR_MANY].flat().join(" "),
+      text: [impact ?? [], text, facts.hold.maybeRetakenAt === undefined ? [] : ONE_OR_MANY_HOLDS].flat().join(" "),
       numbers: { heldMs: Math.round(facts.heldMs ?? 0), ...numbers },
     };
   },
@@ -75,7 +75,7 @@ export const RENEWED_LONG: ConditionRow = {
       : `Renewed for over ${formatDuration(ENDLESS_MS)}. A hung job keeps renewing, and so does a leader.`,
     numbers: { heldMs: Math.round(heldMs ?? 0), renewals },
   }),
-  advice: (facts) => restate("The lock has been renewed for minutes.", adviseOnHolder(facts)),
+  advice: (facts) => prefixReason("The lock has been renewed for minutes.", adviseOnHolder(facts)),
 };
 
 function detectOverdue(facts: LockFacts): boolean | number {
@@ -142,5 +142,5 @@ export function adviseOnHolder(facts: LockFacts): SafeAdvice {
 }
 
 function adviseOnSlowHolder(facts: LockFacts): SafeAdvice {
-  return restate("The lock was expected to be released sooner.", adviseOnHolder(facts));
+  return prefixReason("The lock was expected to be released sooner.", adviseOnHolder(facts));
 }

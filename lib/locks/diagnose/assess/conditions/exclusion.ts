@@ -3,7 +3,7 @@
 import { describeClient, readableKey } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { describeLoss, LOSS_WORDS, nameFormerHolder } from "../../../holds/loss-words";
-import { describeRivals, ONE_LIST } from "../../incidents/report";
+import { describeMasterListOverlap, USE_SAME_MASTERS } from "../../incidents/report";
 import { isHeld, type LockFacts } from "../facts";
 import { investigate } from "../phrases";
 import type { ConditionRow } from "./row";
@@ -13,11 +13,12 @@ const FIND_DUPLICATE = "Look in the queue for a duplicate of the job, and remove
 export const TWO_HOLDERS: ConditionRow = {
   kind: "two_holders",
   summary: "Two clients seem to hold the lock on different masters. It is critical if both report it.",
-  isOfSeries: true,
+  appliesWhileFree: true,
   detect: ({ rivals }) => rivals != null,
   rating: ({ rivals }) => ({ status: null, severity: rivals?.second.client ? "critical" : "warning" }),
   issue: "two_holders",
-  evidence: ({ rivals }) => (rivals ? { kind: "two_holders", text: describeRivals(rivals), numbers: {} } : null),
+  evidence: ({ rivals }) =>
+    rivals ? { kind: "two_holders", text: describeMasterListOverlap(rivals), numbers: {} } : null,
   advice: ({ purpose }) =>
     investigate(
       "",
@@ -28,7 +29,7 @@ export const TWO_HOLDERS: ConditionRow = {
             check: "If so",
             action: "stop one. Removing a key does not stop its holder.",
           },
-      ONE_LIST,
+      USE_SAME_MASTERS,
     ),
 };
 
@@ -36,11 +37,11 @@ export const LOST: ConditionRow = {
   kind: "lost",
   summary:
     "A holder's keys are gone, and it may still rely on the lock. It is critical if its client still claims it while others can acquire it.",
-  isOfSeries: true,
+  appliesWhileFree: true,
   detect: ({ lost }) => lost !== null,
   rating: (facts) => ({
     status: isHeld(facts) ? null : "lost",
-    severity: facts.lost?.claimedUntil == null || isKeptOut(facts) ? "warning" : "critical",
+    severity: facts.lost?.claimedUntil == null || isBlockedByQuarantine(facts) ? "warning" : "critical",
   }),
   issue: "lost",
   evidence({ lost }) {
@@ -59,7 +60,7 @@ export const LOST: ConditionRow = {
             check: "If it is, and the work must not run twice",
             action: "stop it.",
           },
-      LOSS_WORDS[facts.lost?.loss.cause ?? "deleted"].cure,
+      LOSS_WORDS[facts.lost?.loss.cause ?? "deleted"].prevention,
     ),
 };
 
@@ -67,7 +68,7 @@ export const DIFFERENT_MASTERS: ConditionRow = {
   kind: "different_masters",
   summary:
     "Clients of one family report [lists of masters](maintenance.md#change-the-list-of-masters) whose quorums need not intersect.",
-  isOfSeries: true,
+  appliesWhileFree: true,
   detect: ({ listConflict }) => listConflict != null,
   rating: { status: null, severity: "warning" },
   issue: "different_masters",
@@ -77,11 +78,12 @@ export const DIFFERENT_MASTERS: ConditionRow = {
     const text = `The masters of ${describeClient(clients[0])} and ${describeClient(clients[1])} differ: they list ${counts[0]} and ${counts[1]}, with at most ${shared} in common. Both use ${readableKey(hold.family)}, and each can get a quorum without the other.`;
     return { kind: "different_masters", text, numbers: { shared } };
   },
-  advice: () => investigate("Two clients can hold one of these locks at the same time.", ONE_LIST),
+  advice: () => investigate("Two clients can hold one of these locks at the same time.", USE_SAME_MASTERS),
 };
 
 function describeRisk(facts: LockFacts): string {
-  if (isKeptOut(facts)) return "The quarantine keeps out clients that use the restart guard, but no others.";
+  if (isBlockedByQuarantine(facts))
+    return "The quarantine keeps out clients that use the restart guard, but no others.";
   if (facts.verdict.kind === "possibly_held")
     return "A second client may acquire it when the nodes that are down return, so deal with the holder before you restore them.";
   return isHeld(facts) ? "A second client holds it now." : "A second client may acquire it and do the same work.";
@@ -91,7 +93,7 @@ function describeRisk(facts: LockFacts): string {
  * Whether a quarantine keeps a second client out: fewer than a quorum of nodes are neither quarantined nor still hold
  * the lost token.
  */
-function isKeptOut(facts: LockFacts): boolean {
+function isBlockedByQuarantine(facts: LockFacts): boolean {
   const nodes = facts.nodes();
   const open = nodes.filter(
     ({ quarantined, fingerprint }) => !quarantined && fingerprint !== facts.lost?.record.fingerprint,

@@ -2,11 +2,19 @@
 
 import { formatDuration, readableKey } from "@/lib/contract";
 import { ABSENT_MS } from "../../../observe/clients/directory";
-import { type Found, findRaised, has, isHeld, type LockFacts, measureTimeLeft, type Rating } from "../facts";
+import {
+  type DetectedConditions,
+  findRaised,
+  hasUnexplained,
+  isHeld,
+  type LockFacts,
+  measureTimeLeft,
+  type Rating,
+} from "../facts";
 import { detectLongPause, detectStoppedRenewal } from "../holder-state";
 import { describeExitCheck, describeSearch, listHolderSteps } from "../holder-steps";
-import { UNPROVEN_MS } from "../limits";
-import { describeRemoval, forceExpire, investigate, nameHolder, restate } from "../phrases";
+import { RECHECK_MS_MIN } from "../limits";
+import { describeRemoval, forceExpire, investigate, nameHolder, prefixReason } from "../phrases";
 import type { ConditionRow } from "./row";
 import { BLOCKING_MS, CLEARS_SOON_MS, detectHeldFor, HOLDER_ABSENT, rateStuck } from "./stuck";
 
@@ -51,9 +59,12 @@ export const HOLDER_DISCONNECTED: ConditionRow = {
     numbers: { forMs: Math.round(holder?.statusForMs ?? 0) },
   }),
   advice: (facts, found) =>
-    has(found, "queue_stalled") && (facts.holder?.statusForMs ?? 0) >= GONE_MS
-      ? restate("The holder is disconnected and others wait.", forceExpire(MAY_STILL_WORK, describeExitCheck(facts)))
-      : restate("The holder is disconnected.", investigate(MAY_STILL_WORK, ...listHolderSteps(facts))),
+    hasUnexplained(found, "queue_stalled") && (facts.holder?.statusForMs ?? 0) >= GONE_MS
+      ? prefixReason(
+          "The holder is disconnected and others wait.",
+          forceExpire(MAY_STILL_WORK, describeExitCheck(facts)),
+        )
+      : prefixReason("The holder is disconnected.", investigate(MAY_STILL_WORK, ...listHolderSteps(facts))),
 };
 
 export const HOLDER_UNRESPONSIVE: ConditionRow = {
@@ -69,7 +80,7 @@ export const HOLDER_UNRESPONSIVE: ConditionRow = {
     numbers: { forMs: Math.round(holder?.statusForMs ?? 0) },
   }),
   advice: (facts) =>
-    restate(
+    prefixReason(
       "The holder does not respond.",
       investigate(
         "It may resume at any time.",
@@ -90,7 +101,7 @@ export const CONNECTION_CLOSED: ConditionRow = {
     const { status, cause, closedAt } = facts.connection ?? {};
     if (status !== "closed" || cause !== "unexpected" || !isHeld(facts)) return false;
     const closedMs = facts.now - (closedAt ?? facts.now);
-    return closedMs - facts.unreadMs >= CLOSED_MS || Math.max(UNPROVEN_MS, CLOSED_MS - closedMs);
+    return closedMs - facts.unreadMs >= CLOSED_MS || Math.max(RECHECK_MS_MIN, CLOSED_MS - closedMs);
   },
   worsensIn: detectOverdueWithoutBaseline,
   explainedBy: ["outage"],
@@ -106,7 +117,7 @@ export const CONNECTION_CLOSED: ConditionRow = {
     },
   }),
   advice: (facts) =>
-    restate(
+    prefixReason(
       "The holder is disconnected.",
       forceExpire("It may still be working: pools and proxies close connections too.", describeExitCheck(facts)),
     ),
@@ -131,7 +142,7 @@ export const STOPPED_RENEWING: ConditionRow = {
     return { kind: "stopped_renewing", text, numbers: { forMs, limitMs, everyMs, renewals } };
   },
   advice: (facts) =>
-    restate(
+    prefixReason(
       "Renewals have stopped.",
       investigate(
         "The holder may have exited, or be paused or partitioned and still working.",
@@ -154,7 +165,7 @@ function detectOverdueWithoutBaseline(facts: LockFacts): boolean | number {
  * Rates a closed connection. Pools and proxies close the connections of healthy holders too, so the lock is stuck only
  * if it blocks clients and is also overdue or no longer renewed.
  */
-function rateClosedConnection(facts: LockFacts, found: Found): Rating {
+function rateClosedConnection(facts: LockFacts, found: DetectedConditions): Rating {
   const { now, connection, waiting, refusals, previous } = facts;
   const closedAt = connection?.closedAt ?? now;
   const waitedMs = Math.min(now - closedAt, waiting?.count ? waiting.longestMs : 0);
@@ -164,13 +175,13 @@ function rateClosedConnection(facts: LockFacts, found: Found): Rating {
     ({ kind, severity }) => kind === "connection_closed" && severity === "critical",
   );
   const isOverdue =
-    (has(found, "held_long") && (facts.hold.expected !== undefined || !facts.hold.usual.isTentative)) ||
+    (hasUnexplained(found, "held_long") && (facts.hold.expected !== undefined || !facts.hold.usual.isTentative)) ||
     detectOverdueWithoutBaseline(facts) === true;
-  const hasSecondSign = isOverdue || has(found, "stopped_renewing");
+  const hasSecondSign = isOverdue || hasUnexplained(found, "stopped_renewing");
   if (wasCritical || (isBlocking && hasSecondSign && measureTimeLeft(facts) > CLEARS_SOON_MS))
     return { status: "stuck", severity: "critical" };
   return {
-    status: has(found, "stopped_renewing", "held_long", "queue_stalled") ? null : "suspect",
+    status: hasUnexplained(found, "stopped_renewing", "held_long", "queue_stalled") ? null : "suspect",
     severity: "warning",
   };
 }

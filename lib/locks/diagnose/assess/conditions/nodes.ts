@@ -3,8 +3,8 @@
 import { type Evidence, formatDuration } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { measureHolderValidityMs } from "../../../holds/validity";
-import { has, type LockFacts } from "../facts";
-import { UNEVEN_MS, UNPROVEN_MS } from "../limits";
+import { hasUnexplained, type LockFacts } from "../facts";
+import { RECHECK_MS_MIN, UNEVEN_MS } from "../limits";
 import {
   adviseOnNodes,
   forceExpire,
@@ -46,7 +46,8 @@ export const SPLIT: ConditionRow = {
 export const LEFTOVER: ConditionRow = {
   kind: "leftover",
   summary: "Keys remain on a minority. A warning if they block other clients.",
-  detect: ({ verdict }, found) => (verdict.kind === "leftover" || verdict.kind === "split") && !has(found, "split"),
+  detect: ({ verdict }, found) =>
+    (verdict.kind === "leftover" || verdict.kind === "split") && !hasUnexplained(found, "split"),
   rating: ({ verdict }) => ({ status: "leftover", severity: verdict.freeFromMs === 0 ? null : "warning" }),
   issue: "leftover",
   followsNodes: true,
@@ -80,14 +81,14 @@ export const AT_RISK: ConditionRow = {
   rating: ({ nodeCount }) => ({ status: "at_risk", severity: nodeCount === 1 ? null : "warning" }),
   issue: "at_risk",
   followsNodes: true,
-  advice: (facts, found) => adviseOnNodes(facts, has(found, "uneven_expiry")),
+  advice: (facts, found) => adviseOnNodes(facts, hasUnexplained(found, "uneven_expiry")),
 };
 
 export const UNEVEN_EXPIRY: ConditionRow = {
   kind: "uneven_expiry",
   summary: "The nodes' TTLs differ by over 5%. A warning while it blocks clients.",
   detect: ({ unevenForMs }) =>
-    unevenForMs !== null && (unevenForMs >= UNEVEN_LASTS_MS || Math.max(UNPROVEN_MS, UNEVEN_LASTS_MS - unevenForMs)),
+    unevenForMs !== null && (unevenForMs >= UNEVEN_LASTS_MS || Math.max(RECHECK_MS_MIN, UNEVEN_LASTS_MS - unevenForMs)),
   rating: ({ verdict }) => ({ status: "expiry", severity: verdict.freeFromMs === 0 ? null : "warning" }),
   issue: "expiry",
   followsNodes: true,

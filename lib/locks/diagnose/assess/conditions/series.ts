@@ -9,8 +9,8 @@ import {
   STALLED_JOB_CURE,
 } from "@/lib/contract";
 import { SHORTENED_TTL } from "../../incidents/report";
-import { has, type LockFacts, type Rating } from "../facts";
-import { investigate, restate } from "../phrases";
+import { hasUnexplained, type LockFacts, type Rating } from "../facts";
+import { investigate, prefixReason } from "../phrases";
 import type { ConditionRow } from "./row";
 import { ABANDONED } from "./stuck";
 
@@ -31,10 +31,10 @@ const LEADER_ENDS: Readonly<Record<NonNullable<HoldRecord["end"]>, string>> = {
 export const CRASH_LOOP: ConditionRow = {
   kind: "crash_loop",
   summary: "Three holders died within 15 minutes, each within five of its start. Critical if anyone waited.",
-  isOfSeries: true,
+  appliesWhileFree: true,
   detect: ({ series }) => series?.crashLoop != null,
   rating: ({ series }, found) => ({
-    status: has(found, ...ABANDONED, "held_long", "queue_stalled") ? null : "crash_loop",
+    status: hasUnexplained(found, ...ABANDONED, "held_long", "queue_stalled") ? null : "crash_loop",
     severity: series?.crashLoop?.hadWaiters ? "critical" : "warning",
   }),
   issue: "crash_loop",
@@ -44,7 +44,7 @@ export const CRASH_LOOP: ConditionRow = {
     return { kind: "crash_loop", text, numbers: { crashes } };
   },
   advice: () =>
-    restate(
+    prefixReason(
       "The holders of this lock keep dying soon after they start, or finish without a release.",
       investigate(
         "",
@@ -56,7 +56,7 @@ export const CRASH_LOOP: ConditionRow = {
 export const NO_LEADER: ConditionRow = {
   kind: "no_leader",
   summary: `A leader's lock stays free. It is critical ${formatDuration(NO_LEADER_LONG_MS)} after its last hold, unless that was seen to be released.`,
-  isOfSeries: true,
+  appliesWhileFree: true,
   detect: (facts) => rateVacancy(facts) !== null,
   rating: (facts) => ({ status: "no_leader", severity: rateVacancy(facts) }),
   issue: "no_leader",
@@ -82,7 +82,7 @@ export const NO_LEADER: ConditionRow = {
 export const EXPIRING: ConditionRow = {
   kind: "expiring",
   summary: "Holds repeatedly expire without a release. It is critical if two holders overlapped.",
-  isOfSeries: true,
+  appliesWhileFree: true,
   detect: ({ series }) => series?.expiries != null,
   rating: ({ series }) => ({ status: "expiring", severity: series?.expiries?.hasOverlap ? "critical" : "warning" }),
   issue: "expiring",

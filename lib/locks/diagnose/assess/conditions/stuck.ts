@@ -1,7 +1,14 @@
 // When a hold is stuck, and how severe that is. Several conditions share these rules.
 
-import { type ConditionKind, type Found, has, type LockFacts, measureTimeLeft, type Rating } from "../facts";
-import { findStuckLimitMs, hasBaseline, hasLongTtl, UNPROVEN_MS } from "../limits";
+import {
+  type ConditionKind,
+  type DetectedConditions,
+  hasUnexplained,
+  type LockFacts,
+  measureTimeLeft,
+  type Rating,
+} from "../facts";
+import { findStuckLimitMs, hasBaseline, hasLongTtl, RECHECK_MS_MIN } from "../limits";
 
 /** Waiting behind one holder is a warning after this time. */
 export const BLOCKING_MS = 20_000;
@@ -38,7 +45,7 @@ export function detectHeldFor(
   limitMs: number | null,
 ): boolean | number {
   if (heldMs === null || limitMs === null) return false;
-  return heldMs - unreadMs >= limitMs || Math.max(UNPROVEN_MS, limitMs - heldMs);
+  return heldMs - unreadMs >= limitMs || Math.max(RECHECK_MS_MIN, limitMs - heldMs);
 }
 
 /**
@@ -63,9 +70,9 @@ export function wasOverdueStuck(previous: LockFacts["previous"]): boolean {
 }
 
 /** A stuck lock is critical unless it clears by itself before it does much harm. It then stays critical, so that its alert lasts as long as it does. */
-export function rateStuck(facts: LockFacts, found: Found): Rating {
+export function rateStuck(facts: LockFacts, found: DetectedConditions): Rating {
   const { previous, waiting, trace, hold } = facts;
-  const isAbandoned = has(found, ...ABANDONED);
+  const isAbandoned = hasUnexplained(found, ...ABANDONED);
   const patienceMs = isAbandoned && !waiting?.count && !trace?.isBlocking ? CLEARS_LATE_MS : CLEARS_SOON_MS;
   // The other holders of a shared lock keep extending its key.
   const clears =

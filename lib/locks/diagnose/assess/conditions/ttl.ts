@@ -1,10 +1,10 @@
 // The conditions of a missing or unusual TTL.
 
 import { type Evidence, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
-import { type Found, has, isHeld, type LockFacts, type Rating } from "../facts";
+import { type DetectedConditions, hasUnexplained, isHeld, type LockFacts, type Rating } from "../facts";
 import { listHolderSteps } from "../holder-steps";
 import { hasLongTtl, isOverYear } from "../limits";
-import { CHECK_UNIT, describeRemoval, forceExpire, investigate, restate, workStopped } from "../phrases";
+import { CHECK_UNIT, describeRemoval, forceExpire, investigate, prefixReason, workStopped } from "../phrases";
 import { HELD_LONG, STATED_AGE } from "./age";
 import { adviseOnMinority } from "./nodes";
 import type { ConditionRow } from "./row";
@@ -43,7 +43,7 @@ export const NO_EXPIRY: ConditionRow = {
       : (adviseOnMinority(facts) ??
         (PURPOSES[facts.purpose].firstStep !== null
           ? investigate("", ...listHolderSteps(facts))
-          : restate(
+          : prefixReason(
               "The key has no TTL.",
               investigate("It stays even if its holder dies.", ...listHolderSteps(facts)),
             ))),
@@ -54,7 +54,7 @@ export const LONG_EXPIRY: ConditionRow = {
   summary: "The TTL is ten times the typical one, or over a year. It is at most a warning.",
   detect(facts, found) {
     if (lastsOverYear(facts)) return true;
-    if (facts.heldMs === null || (facts.purpose === "leader" && !has(found, ...ABANDONED))) return false;
+    if (facts.heldMs === null || (facts.purpose === "leader" && !hasUnexplained(found, ...ABANDONED))) return false;
     const { ttlJump } = facts.hold;
     if (ttlJump === undefined || facts.certainty !== "confirmed") return hasLongTtl(facts.hold);
     return found.length > 0 || ttlJump.toMs >= SUSPECT_JUMP_FACTOR * ttlJump.fromMs;
@@ -80,7 +80,7 @@ export const LONG_EXPIRY: ConditionRow = {
           "Check the unit of the TTL in the client's code. The holder may still be working.",
           describeRemoval(facts, "Only if its work has stopped"),
         )
-      : restate(
+      : prefixReason(
           "The TTL is unusually long.",
           investigate(
             "A long TTL says nothing about the holder.",
@@ -102,7 +102,7 @@ export const ABOVE_MAX_TTL: ConditionRow = {
     return { kind: "above_max_ttl", text, numbers: { fullMs, maxTtlMs } };
   },
   advice: (facts) =>
-    restate(
+    prefixReason(
       "The TTL exceeds REDLOCK_MAX_TTL_MS.",
       investigate(
         "",
@@ -125,9 +125,9 @@ function detectMissingTtl(facts: LockFacts): boolean | number {
  * Rates a lock without a TTL. It takes the highest severity of the conditions that show it to be overdue, so that the
  * lock has one status and one alert, whichever of them applies.
  */
-function rateNoExpiry(facts: LockFacts, found: Found): Rating {
+function rateNoExpiry(facts: LockFacts, found: DetectedConditions): Rating {
   const severities = [HELD_LONG, STATED_AGE, QUEUE_STALLED]
-    .filter(({ kind }) => has(found, kind))
+    .filter(({ kind }) => hasUnexplained(found, kind))
     .map(({ rating }) => (typeof rating === "function" ? rating(facts, found) : rating).severity);
   if (detectMissingTtl(facts) === true) severities.push("critical");
   const before = facts.previous?.conditions.find(({ kind }) => kind === "no_expiry")?.severity ?? null;

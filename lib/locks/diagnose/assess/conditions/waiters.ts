@@ -4,11 +4,19 @@ import { atLeast, formatDuration } from "@/lib/contract";
 import { ANNOUNCED_MS_MAX } from "../../../holds/age-limits";
 import { hasBlocked } from "../../../holds/baselines/expectations";
 import { BLOCKING_STUCK_MS } from "../../../holds/baselines/hold-limits";
-import { type Found, findRaised, has, type LockFacts, measureTimeLeft, measureValueAgeMs, wasTraced } from "../facts";
+import {
+  type DetectedConditions,
+  findRaised,
+  hasUnexplained,
+  type LockFacts,
+  measureTimeLeft,
+  measureValueAgeMs,
+  wasTraced,
+} from "../facts";
 import { listHolderSteps } from "../holder-steps";
 import { findBaseline, findHoldLimitMs, hasBaseline, hasLongTtl } from "../limits";
-import { adviseOnDeadlock, describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY } from "../owner-advice";
-import { investigate, restate } from "../phrases";
+import { adviseOnDeadlock, describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY_HOLDS } from "../owner-advice";
+import { investigate, prefixReason } from "../phrases";
 import { adviseOnHolder } from "./age";
 import type { ConditionRow } from "./row";
 import {
@@ -50,14 +58,15 @@ export const QUEUE_STALLED: ConditionRow = {
   explainedBy: ["outage"],
   rating(facts, found) {
     if (facts.isRevoked) return { status: "blocking", severity: "warning" };
-    if (has(found, ...ABANDONED) || (has(found, "held_long") && isOverdueStuck(facts))) return rateStuck(facts, found);
+    if (hasUnexplained(found, ...ABANDONED) || (hasUnexplained(found, "held_long") && isOverdueStuck(facts)))
+      return rateStuck(facts, found);
     const isAnnounced =
       !facts.verdict.noExpiry &&
       !facts.refusals?.extendsTtl &&
       facts.hold.renewals === 0 &&
       (facts.holder?.heldMs ?? facts.heldMs ?? 0) < ANNOUNCED_MS_MAX;
-    const isExpected = isCompared(facts)
-      ? !(facts.hold.usual.isTentative && has(found, "held_long"))
+    const isExpected = hasExpectedHoldTime(facts)
+      ? !(facts.hold.usual.isTentative && hasUnexplained(found, "held_long"))
       : followsLeader(facts);
     const isStuck = !isAnnounced && !isExpected && measureHarmfulWaitMs(facts) >= BLOCKING_STUCK_MS;
     if (isStuck) return { status: "stuck", severity: "critical" };
@@ -66,13 +75,14 @@ export const QUEUE_STALLED: ConditionRow = {
   issue: "stuck",
   evidence(facts, found) {
     const { count = 0, longestMs = 0 } = facts.waiting ?? {};
-    const doubt = facts.hold.maybeRetakenAt === undefined || has(found, "held_long") ? "" : ` ${ONE_OR_MANY}`;
+    const doubt =
+      facts.hold.maybeRetakenAt === undefined || hasUnexplained(found, "held_long") ? "" : ` ${ONE_OR_MANY_HOLDS}`;
     const onlyOwner = isKeptByOneThread(facts) ? ", and no other owner was seen" : "";
     const text = `${count} waiting for ${atLeast(formatDuration(longestMs))} behind ${facts.isRevoked ? "the revoked lock" : "this holder"}${onlyOwner}.${doubt}`;
     const numbers = { waiters: count, stalledMs: longestMs, limitMs: findWaitLimitMs(facts, found) };
     return { kind: "queue_stalled", text, numbers };
   },
-  advice: (facts) => restate("Others are waiting, and the queue is not moving.", adviseOnHolder(facts)),
+  advice: (facts) => prefixReason("Others are waiting, and the queue is not moving.", adviseOnHolder(facts)),
 };
 
 export const CLIENTS_REFUSED: ConditionRow = {
@@ -81,7 +91,7 @@ export const CLIENTS_REFUSED: ConditionRow = {
   detect: (facts, found) =>
     facts.trace?.isBlocking === true &&
     facts.heldMs !== null &&
-    (!isCompared(facts) || facts.heldMs >= findWaitLimitMs(facts, found)),
+    (!hasExpectedHoldTime(facts) || facts.heldMs >= findWaitLimitMs(facts, found)),
   explainedBy: ["outage"],
   rating: { status: "blocking", severity: "warning" },
   issue: "stuck",
@@ -125,16 +135,16 @@ export const ACCESSED: ConditionRow = {
 /**
  * How long a wait must last to be a condition. It is infinite within the hold time of a rule, where any wait is normal.
  */
-function findWaitLimitMs(facts: LockFacts, found: Found): number {
+function findWaitLimitMs(facts: LockFacts, found: DetectedConditions): number {
   const { hold } = facts;
   // Nobody can release a revoked lock, so its waiters stay blocked until it expires.
   if (facts.isRevoked) {
     const isLong = measureTimeLeft(facts) > CLEARS_SOON_MS || findRaised(facts, "queue_stalled") !== undefined;
     return isLong && facts.waiting?.count ? 0 : Number.POSITIVE_INFINITY;
   }
-  if (has(found, ...HOLDER_ABSENT) || (has(found, "held_long") && isOverdueStuck(facts)))
+  if (hasUnexplained(found, ...HOLDER_ABSENT) || (hasUnexplained(found, "held_long") && isOverdueStuck(facts)))
     return BLOCKING_WHEN_OVERDUE_MS;
-  if (!isCompared(facts) || has(found, ...ABANDONED, "held_long")) return BLOCKING_MS;
+  if (!hasExpectedHoldTime(facts) || hasUnexplained(found, ...ABANDONED, "held_long")) return BLOCKING_MS;
   const { holdMs, longestMs } = findBaseline(hold) ?? {};
   const normalMs = hold.maybeRetakenAt === undefined ? holdMs?.p99 : longestMs;
   return hold.expected ? Number.POSITIVE_INFINITY : Math.max(BLOCKING_MS, normalMs ?? 0);
@@ -148,13 +158,13 @@ function findWaitLimitMs(facts: LockFacts, found: Found): number {
 function isKeptByOneThread(facts: LockFacts): boolean {
   const { hold, layout, waiting, isWaitingTraced } = facts;
   if (hold.maybeRetakenAt === undefined || !THREAD_LAYOUTS.includes(layout?.id ?? "")) return false;
-  if (isWaitingTraced || !isCompared(facts) || (waiting?.longestMs ?? 0) < BLOCKING_STUCK_MS) return false;
+  if (isWaitingTraced || !hasExpectedHoldTime(facts) || (waiting?.longestMs ?? 0) < BLOCKING_STUCK_MS) return false;
   const limitMs = findHoldLimitMs(hold);
   return limitMs !== null && (measureValueAgeMs(facts) ?? 0) >= limitMs;
 }
 
 /** Whether a rule or the normal holds say how long this hold may take. */
-function isCompared({ hold, isManual }: LockFacts): boolean {
+function hasExpectedHoldTime({ hold, isManual }: LockFacts): boolean {
   return hold.expected !== undefined || (findBaseline(hold) !== null && !hasLongTtl(hold) && !isManual);
 }
 

@@ -1,7 +1,7 @@
 import { type FileHandle, open } from "node:fs/promises";
 import * as z from "zod";
 import { addEntries, readValue, type Store, writeValue } from "@/lib/database";
-import { added, entriesIn, unreadableSchema } from "./entries-in";
+import { parseAuditLines, sumUnreadableLines, unreadableSchema } from "./parse-audit-lines";
 
 /** Bytes that are read and written together. */
 const CHUNK_BYTES = 1024 * 1024;
@@ -20,28 +20,28 @@ const NOTHING: Progress = { bytes: 0, unreadable: null };
  *
  * @throws WriteFailure
  */
-export async function takeOverFile(store: Store, path: string): Promise<void> {
+export async function importLegacyAuditFile(store: Store, path: string): Promise<void> {
   const file = await open(path, "r").catch(() => null);
   if (file === null) return; // There is none, or it is not readable for this user.
   try {
     let progress = await progressOf(store);
     const { size } = await file.stat();
     if (size < progress.bytes) progress = NOTHING; // Another file. Known entries are not added twice.
-    while (progress.bytes < size) progress = await takeOverChunk(store, file, progress);
+    while (progress.bytes < size) progress = await importChunk(store, file, progress);
   } finally {
     await file.close();
   }
 }
 
 /** The lines of the imported file that could not be parsed; null when there are none. */
-export async function unreadableIn(store: Store): Promise<Progress["unreadable"]> {
+export async function readUnreadableLines(store: Store): Promise<Progress["unreadable"]> {
   return (await progressOf(store)).unreadable;
 }
 
-async function takeOverChunk(store: Store, file: FileHandle, { bytes: from, unreadable }: Progress): Promise<Progress> {
+async function importChunk(store: Store, file: FileHandle, { bytes: from, unreadable }: Progress): Promise<Progress> {
   const lines = await wholeLines(file, from);
-  const found = entriesIn(lines, from);
-  const progress = { bytes: from + lines.length, unreadable: added(unreadable, found.unreadable) };
+  const found = parseAuditLines(lines, from);
+  const progress = { bytes: from + lines.length, unreadable: sumUnreadableLines(unreadable, found.unreadable) };
 
   await store.write(async (transaction) => {
     await addEntries(transaction, found.entries, store.owner);

@@ -4,7 +4,7 @@ import type { ServerEvent } from "@/lib/contract";
  * An occurrence on one node that may have removed keys: a restart, failover, flush, eviction, clock jump or gap in
  * tracking. Times are monotonic milliseconds.
  */
-export interface Upset {
+export interface ServerDisruption {
   /** `gap`: changes were not reported, for an unknown reason. `clock`: the server's clock jumped forward. */
   readonly kind: ServerEvent["kind"] | "gap" | "clock";
   readonly node: string;

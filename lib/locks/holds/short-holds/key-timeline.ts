@@ -1,7 +1,7 @@
 // Collects the tracking messages and readings of one key on one node, and puts them in order for `decode`. Times are
 // monotonic milliseconds.
 
-import type { KeyState, Sighting } from "../../observe/mirror/key-state";
+import type { KeyState, TimedKeyReading } from "../../observe/mirror/key-state";
 import { findValueScope } from "../../recognize/value-scope";
 import { isProbablySameHold } from "../same-hold";
 
@@ -9,10 +9,10 @@ import { isProbablySameHold } from "../same-hold";
 const RACE_MS = 3;
 
 /** The messages and readings of one key on one node that are not decoded yet. */
-export interface Trail {
+export interface KeyTimeline {
   /** The arrival time of each message. */
   times: number[];
-  sightings: Sighting[];
+  readings: TimedKeyReading[];
   /** How many messages the hold under way had before the first of `times`; 0 if no hold was under way. */
   phase: number;
   /** The start of that hold; negative infinity if it is unknown. */
@@ -22,10 +22,10 @@ export interface Trail {
 }
 
 /**
- * A run of messages taken from a `Trail`, without those of renewals. `found[i]` says whether a reading after `times[i]`
+ * A run of messages taken from a `KeyTimeline`, without those of renewals. `found[i]` says whether a reading after `times[i]`
  * found the key, and is undefined if there was no such reading.
  */
-export interface Stretch {
+export interface MessageRun {
   readonly phase: number;
   readonly startedAt: number;
   readonly times: readonly number[];
@@ -33,8 +33,8 @@ export interface Stretch {
 }
 
 /** @param key as it was last read */
-export function createTrail(key: KeyState | null): Trail {
-  return { times: [], sightings: [], phase: key === null ? 0 : 1, startedAt: Number.NEGATIVE_INFINITY, key };
+export function createTimeline(key: KeyState | null): KeyTimeline {
+  return { times: [], readings: [], phase: key === null ? 0 : 1, startedAt: Number.NEGATIVE_INFINITY, key };
 }
 
 /**
@@ -42,25 +42,25 @@ export function createTrail(key: KeyState | null): Trail {
  *
  * @param takesRest also take the messages after that reading
  */
-export function takeStretch(trail: Trail, takesRest: boolean): Stretch {
+export function takeMessageRun(timeline: KeyTimeline, takesRest: boolean): MessageRun {
   const times: number[] = [];
   const found: (boolean | undefined)[] = [];
-  for (const { sentAt, receivedAt, key } of trail.sightings) {
-    const count = trail.times.findLastIndex((at) => at <= sentAt) + 1;
-    if (count === 0 || (trail.times[count] ?? Number.POSITIVE_INFINITY) <= receivedAt + RACE_MS) continue;
-    const between = trail.times.splice(0, count);
-    if (!isSameHold(trail.key, key, count)) found[times.push(...between) - 1] = key !== null;
-    trail.key = key;
+  for (const { sentAt, receivedAt, key } of timeline.readings) {
+    const count = timeline.times.findLastIndex((at) => at <= sentAt) + 1;
+    if (count === 0 || (timeline.times[count] ?? Number.POSITIVE_INFINITY) <= receivedAt + RACE_MS) continue;
+    const between = timeline.times.splice(0, count);
+    if (!keyContinuesHold(timeline.key, key, count)) found[times.push(...between) - 1] = key !== null;
+    timeline.key = key;
   }
-  trail.sightings = [];
-  if (takesRest && trail.times.length > 0) {
-    times.push(...trail.times.splice(0));
-    trail.key = null;
+  timeline.readings = [];
+  if (takesRest && timeline.times.length > 0) {
+    times.push(...timeline.times.splice(0));
+    timeline.key = null;
   }
-  return { phase: trail.phase, startedAt: trail.startedAt, times, found };
+  return { phase: timeline.phase, startedAt: timeline.startedAt, times, found };
 }
 
-function isSameHold(before: KeyState | null, key: KeyState | null, messages: number): boolean {
+function keyContinuesHold(before: KeyState | null, key: KeyState | null, messages: number): boolean {
   if (before === null || key === null || before.fingerprint !== key.fingerprint) return false;
   return isProbablySameHold(messages === 1 ? "renewed" : "rewritten", findValueScope(key));
 }

@@ -26,7 +26,7 @@ export function isGap({ from, until }: Stall): boolean {
 }
 
 /** Detects delays and stalls of this process by measuring how late its timers run. Times are monotonic milliseconds. */
-export class OwnDelay {
+export class EventLoopDelay {
   readonly #clock: Clock;
   #scheduledAt = 0;
   #dueAt = Number.POSITIVE_INFINITY;

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { AuditEntry } from "@/lib/contract";
 import { Store, type StorePlace } from "@/lib/database";
 import { systemClock } from "@/lib/engine/redis";
-import { ActionRecord, followActions } from "@/lib/history";
+import { DatabaseAuditLog, followActions } from "@/lib/history";
 import { startPostgres, type TestPostgres } from "../../support/servers/postgres";
 import { until } from "../../support/until";
 
@@ -29,7 +29,7 @@ const entry = (id: string, phase: AuditEntry["phase"] = "outcome"): AuditEntry =
 
 const recordOf = async (place: StorePlace, console: string, cluster = "main") => {
   const store = await Store.open(place, { cluster, console });
-  return { store, record: await ActionRecord.open(store, join(folder, "none")) };
+  return { store, record: await DatabaseAuditLog.open(store, join(folder, "none")) };
 };
 
 describe.each([

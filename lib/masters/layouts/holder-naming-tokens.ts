@@ -21,7 +21,7 @@ const DISTRIBUTED_LOCK = {
 };
 
 /** Clients whose value names its holder: host, process or time. */
-export const tellingTokens: readonly Layout[] = [
+export const holderNamingTokens: readonly Layout[] = [
   stringLayout({
     id: "shedlock",
     locksOn: "one_server",

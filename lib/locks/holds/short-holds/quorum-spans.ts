@@ -15,7 +15,7 @@ export interface NodeSpan extends Span {
  *
  * @returns the holds, oldest first, and the spans left over
  */
-export function agree(spans: readonly NodeSpan[], quorum: number): { holds: Span[]; rest: NodeSpan[] } {
+export function findQuorumSpans(spans: readonly NodeSpan[], quorum: number): { holds: Span[]; rest: NodeSpan[] } {
   const open: (NodeSpan | null)[] = spans.toSorted((a, b) => a.startedAt - b.startedAt);
   const holds: Span[] = [];
   const rest: NodeSpan[] = [];

@@ -25,7 +25,7 @@ export function followActions(
   onAction: (entry: AuditEntry, cluster: string) => void,
   ended: AbortSignal,
 ): void {
-  const reader = new NewActions(store);
+  const reader = new OutcomePoller(store);
   const readOn = async (): Promise<void> => {
     for (const { entry, cluster } of await reader.read(clock.now())) onAction(entry, cluster);
   };
@@ -41,7 +41,7 @@ export function followActions(
  * Reads each new outcome of other processes once. Its cursor `#from` stays `LATE_MS` behind the highest `seq`, so that
  * rows that commit late are still found.
  */
-class NewActions {
+class OutcomePoller {
   readonly #store: Store;
   /** The highest number at each reading of the last `LATE_MS`, oldest first. */
   readonly #highest: { readonly at: number; readonly seq: number }[] = [];
@@ -75,7 +75,7 @@ class NewActions {
     const added = rows.filter(({ seq }) => !this.#reported.has(seq));
     for (const { seq } of added) this.#reported.add(seq);
     const last = rows.length < ENTRIES_MAX ? undefined : rows.at(-1);
-    this.#rise(now, highest ?? 0, last?.seq ?? 0);
+    this.#advanceCursor(now, highest ?? 0, last?.seq ?? 0);
     return added.map((row) => ({ entry: entryOf(row), cluster: row.cluster }));
   }
 
@@ -84,7 +84,7 @@ class NewActions {
    *
    * @param read the cursor moves at least to this `seq`, because there were too many rows to wait for late ones
    */
-  #rise(now: number, highest: number, read: number): void {
+  #advanceCursor(now: number, highest: number, read: number): void {
     this.#highest.push({ at: now, seq: highest });
     let from = Math.max(this.#from ?? 0, read);
     while ((this.#highest[0]?.at ?? now) < now - LATE_MS) from = Math.max(from, this.#highest.shift()?.seq ?? 0);

@@ -2,12 +2,12 @@ import { randomUUID } from "node:crypto";
 import type { Transaction } from "kysely";
 import { type AuditEntry, messageOf } from "@/lib/contract";
 import { addEntries, entryOf, isCausedByRow, type Store, type Tables, writeValue } from "@/lib/database";
-import type { Clock } from "@/lib/engine/core";
+import { type Clock, waitAtMost } from "@/lib/engine/core";
 import type { AuditSpool, SpoolCluster } from "../pending/audit-spool";
-import { fitting } from "./action-filter";
+import { matchesActionFilter } from "./action-filter";
 import type { AuditFilter, AuditLog, Spooling } from "./audit-log";
-import type { UnreadableLines } from "./entries-in";
-import { takeOverFile, unreadableIn } from "./old-record";
+import { importLegacyAuditFile, readUnreadableLines } from "./legacy-audit-file";
+import type { UnreadableLines } from "./parse-audit-lines";
 
 /** A completed action waits this long for the database before its entry goes to the data folder. */
 const SLOW_WRITE_MS = 1000;
@@ -30,7 +30,7 @@ interface Batch {
  * The audit log in the database. Entries that arrive during a write are batched into the next one: otherwise a hundred
  * simultaneous actions would wait for two hundred commits.
  */
-export class ActionRecord implements AuditLog {
+export class DatabaseAuditLog implements AuditLog {
   readonly #store: Store;
   readonly #hasOldRecord: boolean;
   readonly #fallback: Fallback | undefined;
@@ -51,9 +51,9 @@ export class ActionRecord implements AuditLog {
    * changed. Null for a cluster that never had one.
    * @throws WriteFailure
    */
-  static async open(store: Store, oldRecord: string | null, fallback?: Fallback): Promise<ActionRecord> {
-    if (oldRecord !== null && store.isAvailable) await takeOverFile(store, oldRecord);
-    return new ActionRecord(store, oldRecord !== null, fallback);
+  static async open(store: Store, oldRecord: string | null, fallback?: Fallback): Promise<DatabaseAuditLog> {
+    if (oldRecord !== null && store.isAvailable) await importLegacyAuditFile(store, oldRecord);
+    return new DatabaseAuditLog(store, oldRecord !== null, fallback);
   }
 
   async append(entry: AuditEntry, spooling: Spooling = entry.phase === "intent" ? "never" : "fallback"): Promise<void> {
@@ -97,7 +97,7 @@ export class ActionRecord implements AuditLog {
     let query = database
       .selectFrom("actions")
       .selectAll()
-      .where((build) => fitting(build, ownRows(), chosen));
+      .where((build) => matchesActionFilter(build, ownRows(), chosen));
     if (cursor !== undefined) {
       const last = await database
         .selectFrom("actions")
@@ -112,12 +112,12 @@ export class ActionRecord implements AuditLog {
   }
 
   async unreadable(): Promise<UnreadableLines | null> {
-    return this.#hasOldRecord ? unreadableIn(this.#store) : null;
+    return this.#hasOldRecord ? readUnreadableLines(this.#store) : null;
   }
 
   async problem(): Promise<string | null> {
     try {
-      await this.#inTurn(() => this.#store.write(tryWriting));
+      await this.#runSerially(() => this.#store.write(tryWriting));
       return (await this.#store.lack())?.message ?? null;
     } catch (error) {
       return messageOf(error);
@@ -132,7 +132,7 @@ export class ActionRecord implements AuditLog {
 
   #batch(): Batch {
     const entries: AuditEntry[] = [];
-    const written = this.#inTurn(async () => {
+    const written = this.#runSerially(async () => {
       const lack = await this.#store.lack();
       this.#next = null;
       // Outcomes are always written: their actions have been done.
@@ -157,7 +157,7 @@ export class ActionRecord implements AuditLog {
     });
   }
 
-  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+  #runSerially<Result>(work: () => Promise<Result>): Promise<Result> {
     const done = this.#queue.then(work);
     // A failure is returned to the caller. The next work must run all the same.
     this.#queue = done.catch(() => undefined);
@@ -165,16 +165,9 @@ export class ActionRecord implements AuditLog {
   }
 }
 
-function succeedsWithin(clock: Clock, work: Promise<void>, timeoutMs: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const cancel = clock.schedule(timeoutMs, () => resolve(false));
-    void work
-      .then(
-        () => resolve(true),
-        () => resolve(false),
-      )
-      .finally(cancel);
-  });
+async function succeedsWithin(clock: Clock, work: Promise<void>, timeoutMs: number): Promise<boolean> {
+  const succeeded = work.then(() => true).catch(() => false);
+  return (await waitAtMost(clock, timeoutMs, succeeded)) ?? false;
 }
 
 /** Writes a dummy value, because only a write shows whether the database accepts writes. */

@@ -1,4 +1,4 @@
-import { asSighting, type KeyTtl } from "@/lib/masters";
+import { type KeyTtl, toKeySample } from "@/lib/masters";
 import { isHelperKey } from "@/lib/masters/layouts";
 import type { Interest } from "../interest";
 import type { ColumnScan, ColumnSetup } from "./column";
@@ -7,7 +7,7 @@ import { describeExample } from "./scan-reasons";
 /** The number of keys sampled to find out whether some match no pattern. */
 const SAMPLE_KEYS = 250;
 
-export type ElsewhereSetup = Pick<ColumnSetup, "master" | "layouts" | "patterns"> & Pick<Interest, "hasListed">;
+export type OutOfScopeKeysSetup = Pick<ColumnSetup, "master" | "layouts" | "patterns"> & Pick<Interest, "hasListed">;
 
 /**
  * Keys of one node that the console does not read: those in other databases, and those that match no pattern.
@@ -15,8 +15,8 @@ export type ElsewhereSetup = Pick<ColumnSetup, "master" | "layouts" | "patterns"
  * Nearly every server has such keys, and they are no reason to doubt a list that has locks. But where no lock was ever seen, or a pattern never
  * matched, the locks may be among them, and an empty list must not look complete.
  */
-export class Elsewhere {
-  readonly #setup: ElsewhereSetup;
+export class OutOfScopeKeys {
+  readonly #setup: OutOfScopeKeysSetup;
   /** The key count of each database; null when the server refuses the command, undefined before the first reading. */
   #databases: ReadonlyMap<number, number> | null | undefined;
   /** A key that matches no pattern, one that looks like a lock if there is any. */
@@ -28,7 +28,7 @@ export class Elsewhere {
   #sample = new Map<string, boolean | null>();
   #looking: Promise<void> | null = null;
 
-  constructor(setup: ElsewhereSetup) {
+  constructor(setup: OutOfScopeKeysSetup) {
     this.#setup = setup;
   }
 
@@ -68,7 +68,7 @@ export class Elsewhere {
     const sample = new Map(answer.skipped?.map(({ resource }) => [resource, this.#sample.get(resource) ?? null]));
     for (const reading of answer.readings) {
       const isOther = !isHelperKey(reading.resource, reading.type) && !patterns.keeps(reading.resource, true);
-      const recognition = layouts.identify(asSighting(reading))?.recognition;
+      const recognition = layouts.identify(toKeySample(reading))?.recognition;
       sample.set(reading.resource, isOther ? recognition !== undefined && recognition.counts === undefined : null);
     }
     this.#sample = sample;

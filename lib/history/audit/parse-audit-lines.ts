@@ -39,7 +39,7 @@ export type UnreadableLines = z.infer<typeof unreadableSchema>;
  * @param bytes whole lines
  * @param offset where they begin in the file
  */
-export function entriesIn(
+export function parseAuditLines(
   bytes: Buffer,
   offset: number,
 ): { readonly entries: readonly AuditEntry[]; readonly unreadable: UnreadableLines | null } {
@@ -57,13 +57,21 @@ export function entriesIn(
     if (line === "") continue;
     const entry = entryOf(line, offset + from);
     if (entry !== null) entries.push(entry);
-    else unreadable = added(unreadable, { lines: 1, firstByte: offset + from, begins: line.slice(0, SHOWN_MAX) });
+    else
+      unreadable = sumUnreadableLines(unreadable, {
+        lines: 1,
+        firstByte: offset + from,
+        begins: line.slice(0, SHOWN_MAX),
+      });
   }
   return { entries, unreadable };
 }
 
 /** Adds up two counts of unreadable lines. The earlier count supplies the first line. */
-export function added(before: UnreadableLines | null, more: UnreadableLines | null): UnreadableLines | null {
+export function sumUnreadableLines(
+  before: UnreadableLines | null,
+  more: UnreadableLines | null,
+): UnreadableLines | null {
   if (before === null || more === null) return before ?? more;
   return { ...before, lines: before.lines + more.lines };
 }

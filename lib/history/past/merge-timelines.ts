@@ -6,14 +6,14 @@ import { consoleOfRun } from "../recording/history-rows";
 export type Run = Omit<Tables["runs"], "cluster">;
 
 /** A value that one console measured. It applies until that console's next entry. */
-export interface Seen<Value> {
+export interface MeasuredValue<Value> {
   readonly console: string;
   readonly at: number;
   readonly value: Value;
 }
 
 /** One point of a timeline: the value applies from `at` until the next point. */
-export interface Since<Value> {
+export interface TimelinePoint<Value> {
   readonly at: number;
   /** Null where no console was running. */
   readonly value: Value | null;
@@ -30,17 +30,17 @@ export interface Since<Value> {
  * @param best picks the best of one or more values
  * @param worst picks the worst of one or more values
  */
-export function combined<Value>(
+export function mergeTimelines<Value>(
   runs: readonly Run[],
-  seen: readonly Seen<Value>[],
+  seen: readonly MeasuredValue<Value>[],
   { from, to }: { readonly from: number; readonly to: number },
   best: (values: readonly Value[]) => Value,
   worst: (values: readonly Value[]) => Value,
-): readonly Since<Value>[] {
+): readonly TimelinePoint<Value>[] {
   const changes = [...runs.flatMap(({ since, until }) => [since, until]), ...seen.map(({ at }) => at)];
   const times = [...new Set([from, ...changes.filter((at) => at > from && at < to)])].toSorted((a, b) => a - b);
-  const latest = new Map<string, Seen<Value>>();
-  const found: Since<Value>[] = [];
+  const latest = new Map<string, MeasuredValue<Value>>();
+  const found: TimelinePoint<Value>[] = [];
   let next = 0;
   for (const at of times) {
     for (let entry = seen[next]; entry !== undefined && entry.at <= at; entry = seen[next]) {

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { combined, type Run, type Seen } from "@/lib/history/past/combined";
+import { type MeasuredValue, mergeTimelines, type Run } from "@/lib/history/past/merge-timelines";
 
 const run = (console: string, since: number, until: number): Run => ({ console, since, until });
-const seen = (console: string, at: number, value: number): Seen<number> => ({ console, at, value });
-const over = (runs: readonly Run[], entries: readonly Seen<number>[]) =>
-  combined(
+const seen = (console: string, at: number, value: number): MeasuredValue<number> => ({ console, at, value });
+const over = (runs: readonly Run[], entries: readonly MeasuredValue<number>[]) =>
+  mergeTimelines(
     runs,
     entries,
     { from: 0, to: 100 },

@@ -18,7 +18,7 @@ export interface KeyUser {
 }
 
 /** The summary of a timed trace for one key. */
-export interface KeyStory {
+export interface KeyTraceSummary {
   /**
    * The latest steps. For an acquire or a renewal, `until` is when that hold ended, or the end of the trace if that
    * came first.
@@ -106,7 +106,7 @@ export class KeyTrace {
    * @param after the key after the trace; null if it could not be read
    * @param isField the lock is one field, about which the readings say nothing
    */
-  summarize(after: KeyReading | null, isField: boolean, durationMs: number): KeyStory {
+  summarize(after: KeyReading | null, isField: boolean, durationMs: number): KeyTraceSummary {
     const read = after && toSnapshot(after, durationMs);
     const last = read && isField ? { ...read, values: [] } : read;
     const wasReplayed = this.#replay !== undefined;

@@ -1,4 +1,4 @@
-import type { Stretch } from "./trail";
+import type { MessageRun } from "./key-timeline";
 
 /**
  * The possible numbers of messages per hold: `SET` and `DEL` make two, a separate `EXPIRE` three, and a reentry four.
@@ -24,10 +24,10 @@ const SAMPLES_MAX = 500;
  * intervals between messages are held or free. `decode.ts` uses the resulting costs, and defines *cost* and
  * *exception*.
  */
-export class Rhythm {
+export class MessageModel {
   messagesPerHold = 2;
   /** When a reading last contradicted the prediction from `messagesPerHold`, in monotonic milliseconds. */
-  surprisedAt = Number.NEGATIVE_INFINITY;
+  mispredictedAt = Number.NEGATIVE_INFINITY;
   #compared = 0;
   /** How often each of `COUNTS` predicted a reading wrongly. */
   readonly #errors = COUNTS.map(() => 0);
@@ -36,14 +36,14 @@ export class Rhythm {
   /** The share of recent readings that found the key. */
   #heldShare = 0.1;
   /** The share of recent readings that contradicted the prediction from `messagesPerHold`. */
-  #surpriseShare = 0;
+  #mispredictedShare = 0;
   /**
    * How many readings found the key held and free, by the length (`toBucket`) of the interval between two messages into
    * which they fell.
    */
   readonly #samples: { held: number; free: number }[] = [];
 
-  learn({ phase, times, found }: Stretch): void {
+  learn({ phase, times, found }: MessageRun): void {
     let [count, wasFree, lastIndex] = [phase, phase === 0, -1];
     for (const [index, at] of times.entries()) {
       count += 1;
@@ -54,9 +54,9 @@ export class Rhythm {
       // Readings fall into the long part of a hold, so whole holds lie between two that find one.
       if (!wasFree && isHeld) this.compare(index - lastIndex, false);
       lastIndex = index;
-      const isSurprise = count > 1 && (count % this.messagesPerHold !== 0) !== isHeld;
-      if (isSurprise) this.surprisedAt = at;
-      this.#surpriseShare += (Number(isSurprise) - this.#surpriseShare) / LATEST_HOLDS;
+      const isMispredicted = count > 1 && (count % this.messagesPerHold !== 0) !== isHeld;
+      if (isMispredicted) this.mispredictedAt = at;
+      this.#mispredictedShare += (Number(isMispredicted) - this.#mispredictedShare) / LATEST_HOLDS;
       this.#heldShare += (Number(isHeld) - this.#heldShare) / LATEST_HOLDS;
       const next = times[index + 1];
       if (next !== undefined) this.#sample(next - at, isHeld);
@@ -69,7 +69,7 @@ export class Rhythm {
    * Learns from a burst: all messages between two quiet periods. Even if no reading falls among them, a quick second
    * write suggests that they belong to one hold.
    */
-  learnBurst({ phase, times, found }: Stretch): void {
+  learnBurst({ phase, times, found }: MessageRun): void {
     if (phase !== 0 || times.length % 2 === 1 || times.length === 0 || found.includes(true)) return;
     const [first = 0, second = 0] = times;
     if (found.length < times.length) this.compare(times.length, false);
@@ -110,7 +110,7 @@ export class Rhythm {
    * exceptions that `decode` only drew at random would make further ones likely.
    */
   get #exceptionShare(): number {
-    return Math.min((this.#exceptions + 0.2) / (this.#holds + 1), 4 * this.#surpriseShare + 1e-9);
+    return Math.min((this.#exceptions + 0.2) / (this.#holds + 1), 4 * this.#mispredictedShare + 1e-9);
   }
 
   /**

@@ -7,7 +7,7 @@ const [FIRST_SEED = 0, SECOND_SEED = 0] = crypto.getRandomValues(new Uint32Array
  * cost more than the rest of a full scan. Collisions are rarer than those of fingerprints, which have 32 bits. The
  * random seeds never leave the process, so nobody outside can construct a collision or learn anything from a hash.
  */
-export function markOf(value: Bytes, hasExpiry: boolean): number {
+export function hashValue(value: Bytes, hasExpiry: boolean): number {
   let first = FIRST_SEED ^ value.length;
   let second = SECOND_SEED ^ (hasExpiry ? 1 : 0);
   // Hash byte by byte. With larger words, changes to two of them could cancel each other for any seeds.
