@@ -90,8 +90,8 @@ export function classifyValue(value: Bytes | null, layoutId: string | undefined)
 }
 
 /**
- * Results of `findValueForm` for values that are not tokens. `NO_FORM` stands for a document, or a key that is not a
- * short string. `PLAIN_FORM` stands for any other value without a token's length and alphabet.
+ * Results of `findValueForm` for values that do not match `TOKEN_SHAPE`. `NO_FORM` stands for a document, or a key that
+ * is not a short string. `PLAIN_FORM` stands for any other such value.
  */
 export const NO_FORM = 0;
 const PLAIN_FORM = 1;
@@ -104,7 +104,7 @@ const LENGTH_DIFFERENCE_MAX = 3;
 
 /**
  * Encodes the "form" of a value as one number that reveals nothing else about it: 4 times its length, plus 1 if it has
- * capitals, plus 2 if it has punctuation. A value that cannot be a token gets `NO_FORM` or `PLAIN_FORM`.
+ * capitals, plus 2 if it has punctuation. A value without `TOKEN_SHAPE` gets `NO_FORM` or `PLAIN_FORM`.
  */
 export function findValueForm(value: Bytes | null): number {
   if (value === null) return NO_FORM;

@@ -48,7 +48,8 @@ export const SHARED: Usage = { purpose: "shared" };
 export const MUTEX_WITHOUT_TTL: Usage = { purpose: "mutex", setsNoTtl: true };
 
 /**
- * What a layout found out about a key: the library, the holder and how the lock behaves. It never contains the token.
+ * What a layout found out about a key: the library, the holder and how the lock behaves. The secret token is in
+ * `Identity.owner`, although `holderLabel` may quote the part of a value that names the holder.
  */
 export interface Recognition {
   readonly id: string;
@@ -135,7 +136,7 @@ export interface FairQueueKeys {
   readonly queue: Bytes;
   /** A sorted set of the same entries, with the epoch milliseconds at which each is dropped. */
   readonly timeouts: Bytes;
-  /** A living waiter subscribes to `channel:<entry>`. */
+  /** A live waiter subscribes to `channel:<entry>`. */
   readonly channel: Bytes;
 }
 

@@ -92,7 +92,7 @@ export const alphabetTokens: readonly Layout[] = [
     locksOn: "one_server",
     label: "bsm/redislock (Go)",
     confidence: "possible",
-    // 16 bytes, so the last character has only two significant bits. The caller's own text follows.
+    // 16 bytes, so the last character has only two significant bits. The caller's metadata may follow.
     value: /^(?=[\w-]*[A-Z])[\w-]{21}[AQgw]([ -~]*)$/,
     isLikely: ({ key, value }) => value.length === REDISLOCK_TOKEN_LENGTH || LOCK_LIKE_NAME.test(key),
     holder: ([value, metadata = ""]) => (isCallerMetadata(metadata, value) ? metadata : null),
@@ -180,7 +180,7 @@ function hasPlausibleTime({ value, at, hasExpiry, remainingMs }: KeySample & { r
   return madeAt > at - ageMsMax && madeAt < at + HOUR_MS;
 }
 
-/** Whether what follows a token of bsm/redislock is the caller's text, and not the rest of a longer random token. */
+/** Whether what follows a token of bsm/redislock is the caller's metadata, not the rest of a longer random token. */
 function isCallerMetadata(metadata: string, value: string): boolean {
   if (!BASE64.test(value)) return /^(?:[{["]|[A-Z]?[a-z]{2}[a-z\d_-]*[ .,:=@])/.test(metadata);
   return !RANDOM_TOKEN_LENGTHS.includes(value.length) && /^[a-z]{3,}(?:[-_][a-z\d]+)+$/.test(metadata);

@@ -177,12 +177,12 @@ function readWriteWaiters(key: string): WaiterProbe {
   return { ...WAITER_PROBE_DEFAULTS, sources: [{ kind: "subscribers", channel: relatedName("redisson_rwlock", key) }] };
 }
 
-/** @param match of `HOLDER` */
+/** @param match a match of `HOLDER` or `WRITER` */
 export function nameOf(match: RegExpExecArray): string {
   return `${describeClient(match)}, thread ${match[2]}`;
 }
 
-/** @param match of `HOLDER` */
+/** @param match a match of `HOLDER` or `WRITER` */
 export function describeClient(match: RegExpExecArray): string {
   return `client ${match[1]}`;
 }

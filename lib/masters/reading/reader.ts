@@ -113,8 +113,8 @@ export class KeyReader {
 
   async #select(names: readonly string[], { needsContent, isFirst, filter }: ScanStep): Promise<ScanSelection | Fault> {
     if (needsContent === undefined || this.#noTouch.isOn || names.length === 0) return selectAll(names);
-    // With such a filter the read script skips no key that has a TTL, so a first scan need not read the TTLs
-    // separately.
+    // Unless `readsExpiring` is false, the read script skips no key that has a TTL, so a first scan need not read the
+    // TTLs separately.
     if (isFirst && filter?.readsExpiring !== false)
       return selectByTtl(names, new Array<number>(names.length).fill(-1), needsContent);
     const plain = this.#plainReaderInUse;

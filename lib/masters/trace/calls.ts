@@ -33,8 +33,8 @@ export interface Call extends Command {
 const HEADER = /^\+?([\d.]+) \[(\S+) (.{1,200}?)\] $/;
 const INNER_BYTES_MAX = 512 * 1024;
 /**
- * The reader has fallen behind once more than `LATE_BYTES_MAX` in a row arrive later than this. Delay alone is not
- * enough, since a short stall leaves little for the server to buffer.
+ * A line is late if it arrives with more than this delay. The reader is behind when consecutive late lines exceed
+ * `LATE_BYTES_MAX`. Delay alone is not enough, since a short stall leaves little for the server to buffer.
  */
 const LATE_MS = 1000;
 const LATE_BYTES_MAX = 2 ** 20;

@@ -35,7 +35,10 @@ interface ScriptInput {
 }
 
 export const NUMBER = /^-?[\d.]{1,16}$/;
-/** The smallest script argument that is taken for a TTL. A smaller number is more often a count. */
+/**
+ * The smallest script argument that is taken for a TTL, since a smaller number is more often a count. `hasTtl` accepts
+ * any number if the script ran EXISTS.
+ */
 const TTL_MIN = 10;
 /**
  * Limits on a script's tokens and on its effects per key, which no lock script exceeds. They bound the cost: each key

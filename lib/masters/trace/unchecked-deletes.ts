@@ -9,7 +9,7 @@ import type { Step } from "./key-model";
  * - expired: it followed a hold that had ended without a release
  * - refused: it followed a refusal on the same connection
  * - other: it came from another connection, and either the holder then missed its key or other releases compare the
- * token
+ *   token
  */
 type Suspicion = "expired" | "refused" | "other";
 
