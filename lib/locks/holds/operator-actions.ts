@@ -71,7 +71,8 @@ export function isRemoved({ result }: TokenRemoval["nodes"][number]): boolean {
 }
 
 /**
- * What took the token of a hold away. A revoked lock lets the next client in only when its marker is force-expired, so that counts too.
+ * The operator actions that removed a hold's token. A revoked lock lets the next client in only when its marker is
+ * force-expired, so that counts too.
  *
  * @param holds of the same lock, oldest first
  */

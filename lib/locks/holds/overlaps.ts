@@ -34,7 +34,7 @@ export interface Overlap {
   readonly longestMs?: number;
   /** When the first holder was last known to be running; null unless that proves the overlap. */
   readonly activeAt: number | null;
-  /** The actions that took the first token away. */
+  /** The operator actions that removed the first hold's token. */
   readonly actions: readonly Action[];
   /** The first holder had shortened its TTL, possibly as a cooldown after its work. */
   readonly followsLastTtl?: boolean;
@@ -99,7 +99,7 @@ export function listOverlaps(
 }
 
 /**
- * The overlap of a hold that only the former master of a failover had with the hold that it began during, which is on
+ * The overlap of `unseen`, which only the former master of a failover had, with an earlier hold that still lasted on
  * the new master.
  */
 function findOverlapWithEarlier(unseen: HoldRecord, all: readonly HoldRecord[]): Overlap | null {
@@ -160,8 +160,8 @@ export function recallRenewedOverlap(
 }
 
 /**
- * Whether the first hold is only a copy of the keys of an earlier one that was released or force-expired. A replica or
- * a snapshot can bring such keys back, and they are no second holder.
+ * Whether a hold is only a copy of the keys of `earlier`, which was released or force-expired. A replica or a snapshot
+ * can bring such keys back, and they are no second holder.
  */
 function isStaleCopy({ record, namesHolder }: HoldState, { record: earlier }: HoldState): boolean {
   const isSameKey = namesHolder && !record.isStartExact && record.fingerprint === earlier.fingerprint;

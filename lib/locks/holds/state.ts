@@ -7,7 +7,7 @@ import type { TokenRemoval } from "./operator-actions";
 import type { RenewalTimes } from "./renewal-times";
 import type { ResumedProblems } from "./watched";
 
-/** How many of its latest items each list in a hold keeps. */
+/** How many of its latest items `append` keeps in a list of a hold. */
 export const ENTRIES_MAX = 10;
 export const NONE: readonly never[] = [];
 

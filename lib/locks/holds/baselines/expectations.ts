@@ -12,8 +12,8 @@ const RECURRING_MAX = 4000;
 const SINGLE_MAX = 2000;
 const STORED_MAX = 1000;
 /**
- * When this many locks of a family are overdue at once, they have a common cause, and the comparison with the family is
- * no longer tentative.
+ * When this many locks of a family are overdue at once, a common cause is assumed. If `byFamily` is `critical`, the
+ * comparison with the family is then no longer tentative.
  */
 const COMMON_CAUSE_LOCKS_MIN = 3;
 

@@ -155,8 +155,8 @@ interface Listed {
 }
 
 /**
- * The connections of each client list, by the `origin` of `listByOrigin`. A deployment closes the connections of thousands
- * of locks at once, so each list is indexed once.
+ * The connections of each client list, by the `origin` of `listByOrigin`. A deployment closes the connections of
+ * thousands of locks at once, so each list is indexed once.
  */
 const indexes = new WeakMap<ClientList, Map<string, Listed[]>>();
 

@@ -18,7 +18,7 @@ interface LateRelease extends Pick<UnreleasedHold, "hold" | "successor"> {
 }
 
 /**
- * Queues late releases, which were sent after the lock was lost, until the traces of the other masters have caught up.
+ * Queues late releases, which were sent after the key had gone, until the traces of the other masters have caught up.
  */
 export class LateReleases {
   #waiting: LateRelease[] = [];

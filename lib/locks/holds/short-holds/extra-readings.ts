@@ -10,8 +10,8 @@ const FIRST_PROBES = 10;
 const PAUSE_MS = 10;
 const PAUSE_MS_MAX = 5 * 60_000;
 /**
- * A family's busy locks get this many early readings at first. Later they get them only for `AFTER_MISPREDICTION_MS` after a
- * reading has contradicted the message count.
+ * A family's busy locks get this many early readings at first. Later they get them only for `AFTER_MISPREDICTION_MS`
+ * after a reading has contradicted the message count.
  */
 const FIRST_EARLY_READINGS = 100;
 const AFTER_MISPREDICTION_MS = 30_000;

@@ -5,7 +5,10 @@ import type { KeyState, TimedKeyReading } from "../../observe/mirror/key-state";
 import { findValueScope } from "../../recognize/value-scope";
 import { isProbablySameHold } from "../same-hold";
 
-/** Messages and replies use two connections, so a message that arrives this soon after a reply may be of an earlier change. */
+/**
+ * Messages and replies use two connections, so a message that arrives this soon after a reply may be of an earlier
+ * change.
+ */
 const RACE_MS = 3;
 
 /** The messages and readings of one key on one node that are not decoded yet. */
@@ -22,8 +25,8 @@ export interface KeyTimeline {
 }
 
 /**
- * A run of messages taken from a `KeyTimeline`, without those of renewals. `found[i]` says whether a reading after `times[i]`
- * found the key, and is undefined if there was no such reading.
+ * A run of messages taken from a `KeyTimeline`, without those of renewals. `found[i]` says whether a reading after
+ * `times[i]` found the key, and is undefined if there was no such reading.
  */
 export interface MessageRun {
   readonly phase: number;

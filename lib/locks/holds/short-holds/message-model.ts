@@ -12,7 +12,7 @@ const DECAY = 0.995;
  */
 export const INSTANT_MS = 1.5;
 const INSTANT_COST = 4;
-/** The moving averages, such as the share of exceptions, cover about this many holds. */
+/** The moving averages cover about this many holds (the share of exceptions) or readings (the other shares). */
 const LATEST_HOLDS = 20;
 /** The writes of one acquire follow each other within this time. */
 const ROUND_TRIP_MS = 4;
