@@ -38,7 +38,6 @@ function isLike(column: string, pattern: string): Expression<SqlBool> {
   return sql<SqlBool>`${sql.ref(column)} LIKE ${pattern} ESCAPE '\\'`;
 }
 
-/** Escapes the wildcards of LIKE, so that the text matches literally. */
 function escapeLikePattern(text: string): string {
   return text.replaceAll(/[\\%_]/g, "\\$&");
 }

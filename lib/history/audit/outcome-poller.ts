@@ -32,7 +32,7 @@ export function followActions(
   const next = (): void => {
     if (!ended.aborted) clock.schedule(PAUSE_MS, begin);
   };
-  // A database that fails is reported by the next action and by `/readyz`. Afterwards, the reading goes on where it was.
+  // A database failure is reported by the next action and by `/readyz`. Polling then continues where it stopped.
   const begin = (): void => void readOn().then(next, next);
   begin();
 }
@@ -43,9 +43,9 @@ export function followActions(
  */
 class OutcomePoller {
   readonly #store: Store;
-  /** The highest number at each reading of the last `LATE_MS`, oldest first. */
+  /** The highest `seq` at each poll of the last `LATE_MS`, oldest first. */
   readonly #highest: { readonly at: number; readonly seq: number }[] = [];
-  /** Numbers above `#from` that were reported. */
+  /** The `seq` of each entry above `#from` that was reported. */
   readonly #reported = new Set<number>();
   #from: number | null = null;
 

@@ -2,7 +2,7 @@ import * as z from "zod";
 import type { HoldRecord, InferredHold, KeyFilter, PatternStats } from "@/lib/contract";
 import { busyLockSchema } from "./busy-locks";
 
-/** Buckets ("ranges") of the duration histogram for each doubling of the duration, so each is 9% wide. */
+/** The resolution of the duration histogram: each bucket is 9% wide. */
 const BUCKETS_PER_DOUBLING = 8;
 /** Only the top holders and TTLs are kept, so a rare one may be missing or undercounted. */
 const HOLDERS_MAX = 10;
@@ -155,7 +155,7 @@ function findQuantileMs(figures: Figures, share: number): number | null {
     left -= count;
     if (left > 0) continue;
     const longestMs = figures.longest[0]?.[2];
-    // The end of the last range may lie beyond the TTL.
+    // The end of the last bucket may lie beyond the TTL.
     if (longestMs !== undefined && findDurationBucket(longestMs) === range) return longestMs;
     // Recorded holds give an upper bound. An estimate has none, so it takes the middle.
     return findBucketEndMs(figures.inferred > 0 ? range - 0.5 : range);

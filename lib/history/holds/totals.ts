@@ -24,8 +24,8 @@ export class HoldTotals {
   }
 
   /**
-   * Decides whether a family gets its own label. A name that was used only once gets none, since it may be a slug or a
-   * secret.
+   * Decides whether a family gets its own label. With a single hold it gets none unless it is wholly masked, since the
+   * name may be a slug or a secret.
    */
   #admit(family: string, addedHolds: number): boolean {
     const holds = (this.#candidates.get(family) ?? 0) + addedHolds;

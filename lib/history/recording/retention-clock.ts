@@ -45,8 +45,8 @@ export class RetentionClock {
   }
 
   /**
-   * The time for which this process has been awake, in milliseconds. A long sleep is left out and so counts as a clock
-   * step: its length comes from the hardware clock, which may be wrong too.
+   * The time for which this process has been awake, in milliseconds. At most `AWAKE_MS_MAX` counts between two calls,
+   * so a longer sleep looks like a clock step: its length comes from the hardware clock, which may be wrong too.
    */
   #measureAwake(): number {
     const now = this.#clocks.clock.now();

@@ -84,7 +84,7 @@ function pageByLastName(rows: readonly LockRow[], query: LocksQuery, order: Orde
 /** The name after which a page begins. A cursor has only the beginning and the hash of a very long one. */
 function readLastName(cursor: string, rows: readonly LockRow[], query: LocksQuery): string {
   const [sort, listing, name, nameHash] = decodePageCursor(cursor);
-  // Also accept the older cursor of an unfiltered list, which has the name in place of the listing's hash.
+  // Before version 0.7, the cursor of an unfiltered list had the name in place of the listing's hash.
   const isSameList = listing === hashListing(query) || (isUnfiltered(query) && listing === name);
   if (sort !== query.sort || !isSameList || typeof name !== "string")
     throw cursorRefused("it belongs to another query");
@@ -279,7 +279,6 @@ export class PageFeed {
   }
 }
 
-/** The sum of a page's `counts`. */
 function sumCounts({ counts }: PageNow): number {
   return Object.values(counts).reduce((sum, count) => sum + count, 0);
 }

@@ -127,7 +127,7 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
   };
 }
 
-/** Whether the key had the value 0, or both 1 and 2. A lock may have the constant value 1, but does not count. */
+/** Whether the key had the value 0, or both 1 and 2. The value 1 alone is not enough: a lock may use that constant. */
 function isCounter({ holds }: Candidate): boolean {
   const had = (value: string | undefined): boolean => holds.some(({ fingerprint }) => fingerprint === value);
   return had(ZERO) || (had(ONE) && had(TWO));
