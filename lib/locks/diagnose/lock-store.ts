@@ -118,7 +118,7 @@ export class LockStore {
   readonly #failures: Failures | undefined;
   readonly #confirmations: Confirmations;
   readonly #placements = new Placements();
-  /** Overlaps of two holders on different masters, by resource, until `takeMasterListOverlaps` passes them to the incident log. */
+  /** Overlaps of two holders on different masters, by resource, until `takeMasterListOverlaps` returns them. */
   readonly #pendingOverlaps = new Map<string, Overlap>();
   readonly #baselines: BaselineCheck;
   /**

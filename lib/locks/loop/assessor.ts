@@ -21,7 +21,7 @@ export class Assessor {
   #minorities: Rotation | undefined;
   /** A text that changes when the nodes change in a way that affects every lock. */
   #nodesSignature = "";
-  /** Since when the backlog has been longer than one slice. */
+  /** Since when the backlog has been longer than one batch. */
   #busySince = Number.POSITIVE_INFINITY;
   /** Whether any lock was listed since the start. */
   hasListed = false;
@@ -30,7 +30,7 @@ export class Assessor {
     this.#parts = parts;
   }
 
-  /** For how long the backlog has been longer than one slice. */
+  /** For how long the backlog has been longer than one batch. */
   get busyMs(): number {
     return Math.max(0, this.#parts.options.clock.now() - this.#busySince);
   }

@@ -46,7 +46,7 @@ export class Progress {
     return this.#parts.mirror.columns.some((column) => column.master.id === node && column.lacksOnlyPossibleLocks);
   }
 
-  /** For each node, the time since its last scan of all keys began. */
+  /** For each node, the time since its last complete scan began, or since the start if no scan has ended. */
   listPassAges(): (readonly [node: string, ms: number])[] {
     return this.#parts.mirror.watches.map(({ column, passAgeMs }) => [column.master.id, passAgeMs]);
   }

@@ -14,8 +14,8 @@ import { RecentMap } from "../common/recent-map";
 /** A segment varies once more values than this were seen there, with the rest of the name equal. */
 const VALUES_MAX = 20;
 /**
- * Replaces `VALUES_MAX` for a segment that names a kind of thing, as the one before an ID mostly does. A large
- * application locks dozens of kinds of things.
+ * Replaces `VALUES_MAX` for joint templates, and for a segment that names a job or a kind of thing, as the one before
+ * an ID mostly does. A large application locks dozens of kinds of things.
  */
 const KINDS_MAX = 100;
 const LEARNED_MAX = 2000;

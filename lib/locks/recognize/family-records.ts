@@ -26,7 +26,7 @@ export interface FamilyRecord {
   layoutPurpose: Purpose | null;
   /** Set if its cycles have confirmed this name. */
   cycles: Cycles | null;
-  /** The length and letter case of the random tokens of its confirmed locks, as `findValueForm` encodes them. */
+  /** The form of its confirmed locks' random tokens: length, capitals and punctuation, encoded by `findValueForm`. */
   tokenForm: number | null;
   habits: TraceHabits | null;
 }

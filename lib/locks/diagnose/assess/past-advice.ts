@@ -50,7 +50,7 @@ export function adviseOnEndedHolds(facts: LockFacts): SafeAdvice {
 }
 
 /**
- * What to change in the application although the lock is fine now. With any such step, the advice is to investigate.
+ * What to change in the application although the lock is fine now. Any such step rules out the advice to do nothing.
  */
 export function listApplicationSteps({ hasTracedMistake, isAlsoHeld }: LockFacts): string[] {
   const steps: string[] = [];

@@ -230,7 +230,6 @@ export function encodeListing({
   return JSON.stringify([q, exclude, family, pattern, include, verdict, certainty, layout, node, sort]);
 }
 
-/** Whether a listing has no filter. */
 export function isUnfiltered({ q, exclude, family, pattern, verdict, certainty, layout, node }: Listing): boolean {
   return (
     !q &&

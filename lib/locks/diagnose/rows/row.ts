@@ -220,9 +220,7 @@ export class LockRow implements Searched<Moment>, Proof {
     return holderProcess || null;
   }
 
-  /**
-   * The holder's name from a confirmed lock's value. It is private: `nameHolder` in lock-state.ts decides who sees it.
-   */
+  /** The holder's name from a confirmed lock's value. It is private: `addHolderDetails` decides who sees it. */
   get holderName(): string | null {
     return this.confirmedBy === null ? null : findHolderName(this.states, this.fingerprint);
   }

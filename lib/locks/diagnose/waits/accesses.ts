@@ -8,7 +8,7 @@ import { Rotation } from "../rows/rotation";
 import type { LockRow } from "../rows/row";
 
 const SAMPLE_EVERY_MS = 1900;
-/** The limit on keys that are sampled at a time. Possible locks are added only while fewer than half as many are. */
+/** No confirmed lock is added once this many keys are being sampled, and no possible lock from half as many. */
 const SAMPLED_MAX = 80;
 /** How many confirmed locks, and how many possible ones, a poll adds to the sampled keys. */
 const BATCH_SIZE = 20;

@@ -13,7 +13,7 @@ import { detectStatedAge, measureStatedAgeMs } from "../stated-age";
 import type { ConditionRow } from "./row";
 import { detectHeldFor, isOverdueStuck, measureCertainWaitMs, rateStuck, wasOverdueStuck } from "./stuck";
 
-/** `renewed_long` applies after this many renewals, once the hold has also lasted for `ENDLESS_MS`. */
+/** An unidentified holder without a known hold time is suspect after this many renewals and `ENDLESS_MS`. */
 const ENDLESS_RENEWALS = 10;
 const ENDLESS_MS = 5 * 60_000;
 

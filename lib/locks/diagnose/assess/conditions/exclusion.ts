@@ -90,8 +90,8 @@ function describeRisk(facts: LockFacts): string {
 }
 
 /**
- * Whether a quarantine keeps a second client out: fewer than a quorum of nodes are neither quarantined nor still hold
- * the lost token.
+ * Whether a quarantine keeps a second client out: without the quarantined nodes and those that still have the lost
+ * token, too few remain for a quorum.
  */
 function isBlockedByQuarantine(facts: LockFacts): boolean {
   const nodes = facts.nodes();

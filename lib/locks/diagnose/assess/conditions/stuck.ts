@@ -12,7 +12,7 @@ import { findStuckLimitMs, hasBaseline, hasLongTtl, RECHECK_MS_MIN } from "../li
 
 /** Waiting behind one holder is a warning after this time. */
 export const BLOCKING_MS = 20_000;
-/** A stuck lock that nobody renews is only a warning if it expires within this time, before anyone could act. */
+/** A stuck lock that nobody renews stays a warning if it expires within this time, before anyone could act. */
 export const CLEARS_SOON_MS = 30_000;
 /** An abandoned lock with more time left is critical even without known waiters. */
 const CLEARS_LATE_MS = 10 * 60_000;
