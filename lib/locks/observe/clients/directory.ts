@@ -33,7 +33,10 @@ export interface HoldReport {
   readonly receivedAt: number;
   /** The latest time at which the hold can have started, according to the client. */
   readonly startedAt: number;
-  /** The client measures holds from the grant to the call of `release`. Earlier versions include the votes on both. */
+  /**
+   * The client measures holds from the grant to the call of `release`. Earlier versions also count the time that the
+   * nodes took to answer the acquire and the release.
+   */
   readonly isExact: boolean;
 }
 

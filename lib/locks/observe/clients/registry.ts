@@ -34,7 +34,7 @@ const SLOW_POLLS = 10;
 const LONG_ABSENT_MS = 3000;
 /** How long a one-shot command waits for a status. */
 const DECIDE_MS_MAX = 4000;
-/** The most locks, or owner keys, that one poll reads. */
+/** The most locks, and the most owner keys, that one poll reads. It also bounds `#lookups`. */
 const LOCK_READS_MAX = 200;
 
 /**

@@ -193,7 +193,7 @@ export class ChangeQueue {
     }
     const reportedBefore = this.#setup.clock.now() - SHORT_LOCK_MS;
     const wanted = new Map<string, Reports>();
-    // `forEach` allocates no pair for each of the thousands of keys that are put off.
+    // `forEach` allocates no pair for each of the thousands of keys that are deferred.
     waiting.forEach((reports, resource) => {
       const isDue = reports.isPaired ? wantsPaired : reports.lastAt <= reportedBefore;
       if (!isDue && !reports.isHurried && !this.#setup.isStored(resource)) return;

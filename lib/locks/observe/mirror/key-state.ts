@@ -240,7 +240,7 @@ export interface KeyContent {
   readonly recognition: Recognition | null;
   readonly clientTag?: ClientTag | null | undefined;
   readonly valueKind?: ValueKind | undefined;
-  /** The length of the value and the case of its letters, encoded as one number by `findValueForm`. */
+  /** For a token, its length and whether it has capitals or punctuation, encoded as one number by `findValueForm`. */
   readonly valueForm?: number | undefined;
   readonly valueShape?: ValueShape | undefined;
   /** Left out for a bare token, which has no other parts. */

@@ -69,7 +69,7 @@ export class KeyTable {
   #bytes = 0;
   /** Number of rows by rank. */
   readonly ranks: Record<Rank, number> = { lock: 0, possible: 0, pending: 0, tagged: 0, unreadable: 0 };
-  /** For each node, the possible locks that found no room or have overlong names. */
+  /** For each node, the keys that may be locks but found no room or have overlong names. */
   readonly leftOut: readonly OmittedKeys[];
   /** For each node, the keys that were read and not stored. */
   readonly dropped: readonly DroppedKeys[];

@@ -114,8 +114,8 @@ export class Scanner {
   async #walk(plan: Plan): Promise<PassEnd> {
     const { cursor: from, startedAt } = this.#resumeAt ?? { cursor: "0", startedAt: this.#clock.now() };
     const { runId, shards } = this.#column.master.status();
-    // After an outage the cursor may belong to another server. Only the long pass after a sample keeps it, and checks
-    // the run ID.
+    // After a failure other than a timeout, the cursor may belong to another server. Only the long pass after a sample
+    // keeps it then, and relies on the run ID to tell.
     const outlastsOutage = this.#scope === "all" && this.#column.isSampled && runId !== null && shards === undefined;
     for (let step: Step | null = this.#requestStep(from, startedAt); step !== null; ) {
       this.#resumeAt = step.cursor === "0" ? null : { cursor: step.cursor, startedAt, runId };

@@ -61,7 +61,7 @@ export interface WatchSetup extends ColumnSetup, OutOfScopeKeysSetup, Pick<Inter
 type WatchState =
   /** Changes may have been missed, so a scan is due. `isUrgent`: the scan under way starts again; otherwise another follows it. */
   | { readonly kind: "outdated"; readonly isUrgent: boolean }
-  /** The scan for missed changes is under way, at full speed. */
+  /** The recovery scan, which follows `outdated`, is under way at full speed. */
   | { readonly kind: "recovering" }
   /** Known locks are current. Scans within the budget look for others, since tracking is off or narrowed, or began after the last scan. */
   | { readonly kind: "discovering" }
@@ -479,7 +479,10 @@ export class NodeWatch {
     }
   }
 
-  /** Rescans after a flush, unless it was of another database. Tracking reports a flush without saying which. */
+  /**
+   * Rescans after a flush. Tracking does not say which database was flushed, so a server with many keys is checked
+   * first, and is not scanned if its keys have survived.
+   */
   async #checkFlush(): Promise<void> {
     const { master, table } = this.#setup;
     const { keys, shards } = master.status();

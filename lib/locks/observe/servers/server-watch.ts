@@ -10,7 +10,7 @@ import type { ServerEvents } from "./server-events";
 
 /** The number of disruptions kept of each kind. */
 const DISRUPTIONS_MAX = 20;
-/** The interval of status probes: while the console is active, a node's status is at most this old. */
+/** The maximum age of a node's status while the console is active: the interval of the probes, plus a margin. */
 const PROBE_MS = 1500;
 /** Sentinels announce a promotion up to this long after it. */
 const ANNOUNCE_MS = 3000;

@@ -88,7 +88,7 @@ export class TracedKey {
    * that the model lacked.
    */
   #deletedAt = Number.NEGATIVE_INFINITY;
-  /** When a command last deleted it, did something unknown to it, counted in it, or set its value. */
+  /** When a command last deleted the key, did something unknown to it, counted in it, or set its value. */
   #removedAt = Number.NEGATIVE_INFINITY;
   #unknownAt = Number.NEGATIVE_INFINITY;
   #countedAt = Number.NEGATIVE_INFINITY;
