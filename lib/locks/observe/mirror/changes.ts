@@ -131,7 +131,9 @@ export class ChangeQueue {
     return this.#read();
   }
 
-  /** Reads every key that changed more than `SHORT_LOCK_MS` ago. The short locks among them cost one command together. */
+  /**
+   * Reads every key that changed more than `SHORT_LOCK_MS` ago. The short locks among them cost one command together.
+   */
   readSettled(): Promise<boolean> {
     this.#wantsPaired = true;
     return this.#read();
