@@ -46,7 +46,10 @@ export interface NodeStatus {
     | "clock"
     | "degraded"
     | "unreachable";
-  /** How much longer the restart guard keeps the node from voting, in milliseconds; 0 when it is not quarantined. */
+  /**
+   * How much longer the restart guard keeps the node from voting, in milliseconds. It is 0 without a quarantine, and
+   * also while the node has not been verified yet.
+   */
   readonly quarantinedForMs: number;
   /** The node's problems, each as a sentence with the next step for the operator. Empty for a healthy node. */
   readonly faults: readonly string[];
@@ -155,7 +158,8 @@ export class RedlockClient extends RedlockEngine {
    * (default 5000 milliseconds) for the locks to be released, then closes the connections.
    *
    * After `graceMs`, a lock whose `using` function still runs is left to expire, and any other lock is released, even
-   * if the program is still working. Locks with `intent: "expire"` are not released.
+   * if the program is still working. A lock with `intent: "expire"` is left alone, unless `using` holds it: its signal
+   * does not abort, and it is neither awaited nor released.
    *
    * @throws TypeError for a misspelled or invalid `closeClients`, before anything is closed. The promise never rejects.
    */

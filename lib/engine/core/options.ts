@@ -23,8 +23,9 @@ export interface Settings {
   /** The fraction of the TTL that is subtracted from a lock's validity to allow for clock drift. Default 0.01. */
   readonly driftFactor: number;
   /**
-   * How often a failed acquire or extension is retried: 0 for a single attempt, -1 for no limit. Default 10, but
-   * `tryAcquire` and `tryUsing` do not wait for a holder unless the call sets this or `waitMs`.
+   * How often a failed acquire or `extend` is retried: 0 for a single attempt, -1 for no limit. Default 10, but
+   * `tryAcquire` and `tryUsing` do not wait for a holder unless the call sets this or `waitMs`. Automatic extensions
+   * ignore it, and retry while validity is left.
    */
   readonly retryCount: number;
   /** Time between two attempts, milliseconds. Default 200. */
@@ -108,7 +109,8 @@ export interface Settings {
   readonly label?: string;
   /**
    * Tells the console that a permanent hold (`leader`) or an expiry without release (`expire`) is expected. With
-   * `expire`, the expiry also emits no `lost` event, and `shutdown` does not release the lock. Default none.
+   * `expire`, `shutdown` does not release the lock, and its expiry emits no `lost` event unless it was being extended
+   * automatically. Default none.
    */
   readonly intent?: LockIntent;
 }
@@ -174,7 +176,10 @@ const SETTING_NAMES = [
   "identify",
 ];
 
-/** Default of `handOverMs` in multiples of the node time limit: enough for the notification to arrive and the acquire to be sent. */
+/**
+ * The default of `handOverMs`, in multiples of the node timeout: enough for the notification to arrive and the acquire
+ * to be sent.
+ */
 export const HAND_OVER_NODE_TIMEOUTS = 4;
 
 interface Range {

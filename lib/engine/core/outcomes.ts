@@ -69,7 +69,8 @@ export type UsingOutcome<Value> =
  * The result of an extension. Its `kind` is one of:
  * - `extended`: a quorum confirmed it.
  * - `lost`: the lock has ended, or too few nodes still have it. Nothing was deleted.
- * - `unknown`: too few nodes confirmed it in time. The lock keeps its remaining validity.
+ * - `unknown`: too few nodes confirmed it in time, or it left no more validity than `minValidityMs`. The lock keeps its
+ *   remaining validity.
  * - `capped`: `maxExtensions` or `maxHoldMs` forbids it. The lock keeps its remaining validity.
  */
 export type ExtendOutcome = Counted<ExtendVote> &

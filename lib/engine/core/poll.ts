@@ -7,7 +7,7 @@ const PENDING: Pending = { kind: "pending" };
 const TIMEOUT: Fault = { kind: "timeout" };
 const NOT_ANSWERED = -1;
 
-/** Finished polls are removed from the list of `PollTimeouts` in groups of this size: removing one costs as much as removing many. */
+/** How many finished polls `PollTimeouts` removes at once: removing one costs as much as removing many. */
 const REMOVAL_BATCH_SIZE = 256;
 
 const QUORUM_WAIT_MS_MAX = 5000;
@@ -187,9 +187,7 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     if (this.#awaited !== null) this.#update();
   }
 
-  /**
-   * Whether `PollTimeouts` must still time out this node. False for an awaited node, which the poll's own timer handles.
-   */
+  /** Whether `PollTimeouts` must still time out this node. False for an awaited node, which has the poll's timer. */
   isPending(nodeIndex: number): boolean {
     return this.#votes[nodeIndex] === PENDING && !this.#awaited?.has(nodeIndex);
   }

@@ -63,7 +63,10 @@ const TURN_MAX = 10;
  */
 const GAP_SHARE_OF_HOLD = 0.7;
 
-/** A process is busy once it has held the lock for this long without leaving the free time of `GAP_SHARE_OF_HOLD`: 200 ms. */
+/**
+ * A process is busy once it has held the lock for this long without leaving the free time of `GAP_SHARE_OF_HOLD`:
+ * 200 ms.
+ */
 const BUSY = 1;
 
 const NEVER = Number.POSITIVE_INFINITY;

@@ -47,7 +47,8 @@ export class SimulatedStore {
 
   /**
    * @param now the server's own clock, in milliseconds
-   * @param fingerprint turns a token into the fingerprint by which a refusal names the holder
+   * @param fingerprint turns a token into the fingerprint by which a refusal names the holder. It is passed in because
+   *   this module may not import the Redis adapter's `fingerprintOf`.
    */
   constructor(now: () => number, fingerprint: (token: string) => Fingerprint) {
     this.#now = now;

@@ -78,8 +78,8 @@ export function readWallClock({ manual }: World): number {
 /** The client that `createTestRedlock` returns. It is assignable to `Redlock`. */
 export class TestRedlock extends RedlockClient {
   /**
-   * The simulated masters. `stop()` takes one down, and `start()` brings it back with its keys, or without them with `{
-   * isEmpty: true }`.
+   * The simulated masters. `stop()` takes one down, and `start()` brings it back with its keys, or without them with
+   * `{ isEmpty: true }`.
    */
   readonly masters: readonly SimulatedServer[];
   /** Always empty, because the simulation uses no Redis clients. */
