@@ -54,7 +54,7 @@ export class Inventory {
   readonly tracing: Pick<Parts["tracing"], "describe" | "listen">;
   readonly serverEvents: Pick<Parts["serverEvents"], "list" | "onLoss">;
   /** How late the timers of this process have been. */
-  readonly ownDelay: Pick<Parts["delay"], "gap" | "recentMs">;
+  readonly eventLoopDelay: Pick<Parts["delay"], "gap" | "recentMs">;
   readonly values: Pick<LockStore["holds"]["values"], "find">;
   /** What traces have concluded about each lock. */
   readonly conclusions: LockStore["conclusions"];
@@ -97,7 +97,7 @@ export class Inventory {
     this.clients = clients;
     this.tracing = tracing;
     this.serverEvents = parts.serverEvents;
-    this.ownDelay = parts.delay;
+    this.eventLoopDelay = parts.delay;
     this.values = store.holds.values;
     this.conclusions = store.conclusions;
     this.traces = store.traces;

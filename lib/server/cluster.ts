@@ -95,7 +95,7 @@ export function openCluster(
     isRetired,
   });
   const recorder = new HoldRecorder(store, wallClock, inventory.record);
-  const { correct } = new OwnStalls(() => inventory.ownDelay.recentMs);
+  const { correct } = new OwnStalls(() => inventory.eventLoopDelay.recentMs);
   const cluster = (): Cluster => ({
     ...clusterOf(
       {

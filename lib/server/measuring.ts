@@ -112,7 +112,7 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
   };
   let gapNotedFrom: number | undefined;
   const measure = (): void => {
-    const from = parts.inventory.ownDelay.gap?.from;
+    const from = parts.inventory.eventLoopDelay.gap?.from;
     if (from !== undefined && from !== gapNotedFrom)
       measurements.interrupt(Math.round(wallClock() - (clock.now() - from)));
     gapNotedFrom = from;
@@ -150,7 +150,7 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
   const collectHolds = (isLast = false): void => {
     const changes = parts.inventory.record.takeHolds(isLast);
     for (const { hold, isNotable } of changes.stored) if (isNotable) measurements.addHold(hold);
-    const gap = parts.inventory.ownDelay.gap;
+    const gap = parts.inventory.eventLoopDelay.gap;
     const unobservedMs = gap === undefined ? 0 : Math.max(0, gap.until - Math.max(gap.from, collectedAt));
     const observedMs = Math.round(Math.min(BUCKET_MS, clock.now() - collectedAt - unobservedMs));
     if (gap?.from !== gapNotedFrom) measure();

@@ -173,9 +173,9 @@ interface FencePollOptions<Name extends VerbName> {
 /** Sends a request to some nodes. @returns their ballots, once each has answered or timed out */
 function askAll<Name extends VerbName>(
   verb: Name,
-  question: FencePollOptions<Name>,
+  pollOptions: FencePollOptions<Name>,
 ): Promise<readonly Ballot<VoteOf<Name>>[]> {
-  return new FencePoll(verb, question).start().settled();
+  return new FencePoll(verb, pollOptions).start().settled();
 }
 
 class FencePoll<Name extends VerbName> extends Poll<VoteOf<Name>, never> {

@@ -108,12 +108,12 @@ function joinTurns({ lines, cancellations, clock }: Engine, call: AcquireCall): 
 async function retry(
   engine: Engine,
   given: AcquireCall,
-  place: WaitState,
+  waitState: WaitState,
   first: LostAttempt | null,
 ): Promise<Attempt> {
   let call = given;
   const { clock } = engine;
-  const { waiter, turns } = place;
+  const { waiter, turns } = waitState;
   const { retryCount, retryDelay, retryJitter } = call.settings;
   let next: Attempt | null = first;
   let last: LostAttempt | null = null;
@@ -126,7 +126,7 @@ async function retry(
     // Every caller makes at least one attempt of its own, so the last one is made from any position in the line.
     const isDue = next === null && turns?.isPausing(clock.now()) !== true;
     if (next === null && ((isDue && waiter.isFirst()) || isLastByCount || isLastInTime))
-      next = await attemptInLine(engine, call, place);
+      next = await attemptInLine(engine, call, waitState);
     else if (isDue && turns?.isInGap) waiter.wakeFirst();
     else if (isDue && turns !== null) waiter.wakeIdleFirst(clock.now(), retryDelay + retryJitter);
     if (next !== null) {
@@ -142,7 +142,7 @@ async function retry(
     const leftMs = call.waitUntil - clock.now() - attemptMs;
     if (isLastInTime || (leftMs <= 0 && last !== null)) return lostAttempt("deadline", attempts, last);
     const delayMs = call.fairWaiter?.delayMs(last) ?? retryDelayMs(engine, call);
-    const won = await waitForRetry(engine, call, place, Math.max(0, Math.min(delayMs, leftMs)));
+    const won = await waitForRetry(engine, call, waitState, Math.max(0, Math.min(delayMs, leftMs)));
     if (won !== null) return { ...won, attempts: attempts + 1 };
     // When it was woken early there is time for another attempt.
     isLastInTime = delayMs >= leftMs && clock.now() >= call.waitUntil - attemptMs - TIMER_ERROR_MS;
@@ -166,18 +166,18 @@ async function attemptInLine(engine: Engine, call: AcquireCall, { waiter, turns 
 async function waitForRetry(
   engine: Engine,
   call: AcquireCall,
-  place: WaitState,
+  waitState: WaitState,
   delayMs: number,
 ): Promise<WonAttempt | null> {
   const { clock } = engine;
-  const { waiter, turns } = place;
+  const { waiter, turns } = waitState;
   const retryAt = clock.now() + delayMs;
   for (;;) {
     const dueAt = turns !== null && waiter.isFirst() ? Math.min(retryAt, turns.nextAttemptAt) : retryAt;
     const end = await pause(clock, Math.max(0, dueAt - clock.now()), { signal: call.signal, waiter });
     if (end === "woken" || (end === "elapsed" && dueAt === retryAt) || isStopped(engine, call)) return null;
     if (end === "moved") continue;
-    const result = await attemptInLine(engine, call, place);
+    const result = await attemptInLine(engine, call, waitState);
     if (result.kind === "won") return result;
   }
 }

@@ -55,7 +55,7 @@ export class Assessor {
 
   /** Assesses the waiting locks for at most one turn. Never rejects. */
   readonly assessBacklog = shareRuns(() =>
-    this.#assessSlices().catch((error) => {
+    this.#assessBatches().catch((error) => {
       const { backlog, failures, publisher } = this.#parts;
       // The locks that were taken from the backlog are not known here.
       backlog.addAll();
@@ -65,7 +65,7 @@ export class Assessor {
     }),
   );
 
-  async #assessSlices(): Promise<void> {
+  async #assessBatches(): Promise<void> {
     const { options, phase, backlog, mirror, publisher, store } = this.#parts;
     if (phase.current !== "open") return;
     const { clock } = options;

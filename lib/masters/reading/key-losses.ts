@@ -130,31 +130,31 @@ export class KeyLosses extends Losses {
 
   /** Reads the remembered keys again. Without a reply the next probe repeats it. */
   async #check(): Promise<void> {
-    const suspicion = this.#suspectedLoss;
-    if (suspicion === null || this.#read === null) return;
+    const suspectedLoss = this.#suspectedLoss;
+    if (suspectedLoss === null || this.#read === null) return;
     const sentAt = performance.now();
-    const answer = await this.#read([...suspicion.keys.keys()]);
-    if (answer.kind !== "readings" || this.#suspectedLoss !== suspicion) return;
+    const answer = await this.#read([...suspectedLoss.keys.keys()]);
+    if (answer.kind !== "readings" || this.#suspectedLoss !== suspectedLoss) return;
     this.#suspectedLoss = null;
     const now = performance.now();
     const kept: KnownKey[] = [];
     const gone: KnownKey[] = [];
     for (const { resource, type, value, elements, remainingMs } of answer.readings) {
-      const known = suspicion.keys.get(resource);
+      const known = suspectedLoss.keys.get(resource);
       if (known === undefined || type === "unknown") continue;
       const content = fingerprintOf(JSON.stringify([type, value, elements]));
-      const isRewritten = suspicion.isTracked && sentAt + (remainingMs ?? 0) > known.endAt + REWRITTEN_MS;
+      const isRewritten = suspectedLoss.isTracked && sentAt + (remainingMs ?? 0) > known.endAt + REWRITTEN_MS;
       if (known.content === content && !isRewritten) kept.push(known);
       else if (known.endAt > now + NEAR_END_MS) gone.push(known);
       if (type === "none") this.#keys.delete(resource);
     }
     // A durable server that kept one key kept all of them, as the restart guard also assumes. So its missing keys were
     // released.
-    const isWhole = suspicion.cause === "restarted" && this.isRestartDurable && kept.length > 0;
-    if (!isWhole && hasLost(suspicion.cause, kept, gone)) this.lost(suspicion.cause);
+    const isWhole = suspectedLoss.cause === "restarted" && this.isRestartDurable && kept.length > 0;
+    if (!isWhole && hasLost(suspectedLoss.cause, kept, gone)) this.lost(suspectedLoss.cause);
     // A poll may have found the keys gone before the probe showed the flush. Only a key that has survived rules it out.
-    else if (suspicion.cause === "perhaps" && kept.length === 0) this.possibleFlushes += 1;
-    this.completeUntil = suspicion.completeUntil;
+    else if (suspectedLoss.cause === "perhaps" && kept.length === 0) this.possibleFlushes += 1;
+    this.completeUntil = suspectedLoss.completeUntil;
   }
 }
 

@@ -91,9 +91,9 @@ const OPEN_EACH_LOCK_ADVICE = investigate(
 export function listIssues(
   alike: readonly Pick<RowGroup, "first" | "rows" | "sample">[],
   cluster: Cluster,
-  grouping: IssueContext,
+  issueContext: IssueContext,
 ): Issue[] {
-  const { now } = grouping;
+  const { now } = issueContext;
   const troubled = listNodeIssues(cluster).map(
     (issue): Group => ({ ...issue, pattern: null, parts: [], sample: [], since: now }),
   );
@@ -116,7 +116,7 @@ export function listIssues(
     if (issue.severity === "critical") group.severity = "critical";
     for (const { assessment } of sample) group.since = Math.min(group.since, assessment.issue?.since ?? now);
   }
-  grouping.ages.update(groups, now);
+  issueContext.ages.update(groups, now);
   const ranked = [...groups.values()].map((group) => ({ group, impact: rateImpact(group) })).sort(byUrgency);
   return ranked.map(({ group }) => {
     const locks = listLocks(group);
@@ -129,9 +129,9 @@ export function listIssues(
       warnings: joinRows(group.parts.filter(({ first }) => first.severity === "warning")).length,
       lacksConnections: group.sample.every(({ connection }) => connection === undefined),
       isUnconfirmed: group.trouble === null && group.sample.every(({ assessment }) => assessment.issue?.isUnconfirmed),
-      describe: (itemsMax) => describeGroup(group, locks, itemsMax, grouping),
-      diagnose: (name) => grouping.diagnose(findLock(name)),
-      adviseOperator: (name) => grouping.adviseLock(findLock(name), true),
+      describe: (itemsMax) => describeGroup(group, locks, itemsMax, issueContext),
+      diagnose: (name) => issueContext.diagnose(findLock(name)),
+      adviseOperator: (name) => issueContext.adviseLock(findLock(name), true),
     };
   });
 }
@@ -185,11 +185,11 @@ function idOf({ kind, key }: Group): string {
   return `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`;
 }
 
-function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, grouping: IssueContext): Cause {
+function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, issueContext: IssueContext): Cause {
   const { kind, pattern, trouble } = group;
   const locks = group.sample.sort(BY_ATTENTION);
   const freeAt = locks.reduce((latest, lock) => Math.max(latest, lock.freeAt), 0);
-  const { now, adviseLock } = grouping;
+  const { now, adviseLock } = issueContext;
   const clients = new Map<string | undefined, LockRow["client"]>();
   for (const each of trouble === null ? locks.map(findClient) : []) clients.set(each?.id, each);
   const [firstClient] = clients.values();
@@ -220,17 +220,17 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     severity: group.severity,
     blocking: (kind === "stuck" && locks.every(({ status }) => status === "blocking")) || undefined,
     suspect: (kind === "stuck" && locks.every(({ status }) => status === "suspect")) || undefined,
-    since: grouping.toEpoch(group.since),
-    past: describePast(locks, grouping),
-    waiting: sumWaiting(locks.map(grouping.countWaiting)),
+    since: issueContext.toEpoch(group.since),
+    past: describePast(locks, issueContext),
+    waiting: sumWaiting(locks.map(issueContext.countWaiting)),
     locks: all.length,
     locksListedSeparately: group.locksListedSeparately,
-    lostVotes: trouble === null ? undefined : grouping.findLostVotes(group.nodes, itemsMax),
+    lostVotes: trouble === null ? undefined : issueContext.findLostVotes(group.nodes, itemsMax),
     counts,
     names: trouble === null ? names : null,
     holder,
     client,
-    connection: toApiConnection(connection, false, grouping.toEpoch(now) - now) ?? undefined,
+    connection: toApiConnection(connection, false, issueContext.toEpoch(now) - now) ?? undefined,
     holderState: trouble === null ? findCommonHolderState(locks) : undefined,
     service,
     nodes: group.nodes,

@@ -142,14 +142,14 @@ export class LockRow implements Searched<Moment>, Proof {
     this.at = context.now;
     this.#membership = encodeNodeStates(states, context);
     this.#owner = ownerIn(context, verdict.fingerprint);
-    let [endAt, heardEndAt] = [0, 0];
+    let [endAt, reachableEndAt] = [0, 0];
     for (const { key, silent } of states) {
       if (key === null) continue;
       endAt = Math.max(endAt, earliestEnd(key));
-      if (silent === null) heardEndAt = Math.max(heardEndAt, earliestEnd(key));
+      if (silent === null) reachableEndAt = Math.max(reachableEndAt, earliestEnd(key));
     }
     this.endAt = Number.isFinite(endAt) ? Math.round(endAt) : Number.MAX_SAFE_INTEGER;
-    this.#reachableEndAt = heardEndAt;
+    this.#reachableEndAt = reachableEndAt;
     this.#isRenewing = findHolderState(facts)?.renewal === "renewing";
     const lateAt = this.#isRenewing && hold.rhythm !== null ? hold.rhythm.lateAt : Number.POSITIVE_INFINITY;
     this.nextChangeAt = Math.min(assessment.reassessAt, lateAt, findNextHolderExpiry(states, context.now));

@@ -37,12 +37,12 @@ interface Path extends Pick<MessageRun, "phase" | "startedAt"> {
 }
 
 /** @param seed nodes that have the same messages and seed get the same holds */
-export function decode(stretch: MessageRun, model: MessageModel, seed: number): Decoded {
-  const { times, found } = stretch;
+export function decode(run: MessageRun, model: MessageModel, seed: number): Decoded {
+  const { times, found } = run;
   const { messagesPerHold, exceptionCost } = model;
   // Nobody waits yet for a name that was unused, so its second message is a second write rather than a handover.
-  const wasUnused = stretch.phase === 0 && stretch.startedAt === Number.NEGATIVE_INFINITY;
-  let paths: Path[] = [{ phase: stretch.phase, startedAt: stretch.startedAt, cost: 0, exceptions: 0, last: null }];
+  const wasUnused = run.phase === 0 && run.startedAt === Number.NEGATIVE_INFINITY;
+  let paths: Path[] = [{ phase: run.phase, startedAt: run.startedAt, cost: 0, exceptions: 0, last: null }];
   for (const [index, at] of times.entries()) {
     const nextAt = times[index + 1];
     const byPhase: (Path | undefined)[] = [];

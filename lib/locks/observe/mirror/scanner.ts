@@ -58,7 +58,8 @@ export class Scanner {
   #isRunning = false;
   #keysPerSecond: number | null = null;
   /** The position at which an interrupted pass continues. The cursor is valid only on the server with this run ID. */
-  #resumeAt: { readonly cursor: string; readonly startedAt: MonotonicMs; readonly runId: string | null } | null = null;
+  #resumeFrom: { readonly cursor: string; readonly startedAt: MonotonicMs; readonly runId: string | null } | null =
+    null;
   #lookedBefore = 0;
   /** The time until which the steps so far have used up the scan's share. The scan rests until then. */
   #spentUntil = Number.NEGATIVE_INFINITY;
@@ -92,11 +93,11 @@ export class Scanner {
   async pass(plan: Plan): Promise<PassEnd> {
     const { notBefore = Number.NEGATIVE_INFINITY } = plan;
     if (
-      this.#resumeAt === null ||
-      this.#resumeAt.startedAt <= notBefore ||
-      this.#resumeAt.runId !== this.#column.master.status().runId
+      this.#resumeFrom === null ||
+      this.#resumeFrom.startedAt <= notBefore ||
+      this.#resumeFrom.runId !== this.#column.master.status().runId
     ) {
-      this.#resumeAt = null;
+      this.#resumeFrom = null;
       this.#lookedBefore = this.#looked;
       this.#looked = 0;
       this.#startedAt = this.#clock.now();
@@ -112,19 +113,19 @@ export class Scanner {
   }
 
   async #walk(plan: Plan): Promise<PassEnd> {
-    const { cursor: from, startedAt } = this.#resumeAt ?? { cursor: "0", startedAt: this.#clock.now() };
+    const { cursor: from, startedAt } = this.#resumeFrom ?? { cursor: "0", startedAt: this.#clock.now() };
     const { runId, shards } = this.#column.master.status();
     // After a failure other than a timeout, the cursor may belong to another server. Only the long pass after a sample
     // keeps it then, and relies on the run ID to tell.
     const outlastsOutage = this.#scope === "all" && this.#column.isSampled && runId !== null && shards === undefined;
     for (let step: Step | null = this.#requestStep(from, startedAt); step !== null; ) {
-      this.#resumeAt = step.cursor === "0" ? null : { cursor: step.cursor, startedAt, runId };
+      this.#resumeFrom = step.cursor === "0" ? null : { cursor: step.cursor, startedAt, runId };
       const answer: ScanAnswer = await step.answer;
       if (plan.isVoid()) return "void";
       if (answer.kind !== "page") {
         this.#stepSize.failed();
         if (this.#column.noteFault(answer)) {
-          if (answer.kind !== "timeout" && !outlastsOutage) this.#resumeAt = null;
+          if (answer.kind !== "timeout" && !outlastsOutage) this.#resumeFrom = null;
           return "failed";
         }
         step = this.#requestStep(step.cursor, startedAt); // once more, from the same place
@@ -142,7 +143,7 @@ export class Scanner {
       if (!(await this.#rest(restMs, plan))) return "void";
       step = this.#requestStep(cursor, startedAt);
     }
-    this.#resumeAt = null;
+    this.#resumeFrom = null;
     if (this.#scope !== "known" && !(await this.#column.readUnseen(startedAt))) return "failed";
     if (plan.isVoid()) return "void";
     const gone = await this.#column.finish(startedAt, this.#scope);
