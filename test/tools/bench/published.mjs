@@ -14,8 +14,13 @@ const PUBLISHED = {
   cost: (rows) => markdownOf(omitColumns(rows, /^(commands|ratio|samples|countedWith)$/)),
   holders: (rows) =>
     markdownOf(omitColumns(rows, /^(holds|reportedAsPossible|commandsPerSecond|heapAtStartMb|heapHalfwayMb)$/)),
-  values: (rows) => markdownOf(rows.filter(({ value }) => value !== "plain")),
-  cache: (rows) => markdownOf(omitColumns(rows, /^(expiries|reruns)$/)),
+  cache: (rows) =>
+    markdownOf(
+      omitColumns(
+        rows.filter(({ variant }) => variant !== undefined),
+        /^(build|run|expiries|reruns)$/,
+      ),
+    ),
 };
 
 /** @param {string} name of the benchmark @param {readonly object[]} rows @returns {string} in Markdown */
