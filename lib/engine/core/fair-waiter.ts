@@ -56,6 +56,7 @@ export class FairWaiter {
   readonly #waiter: Waiter;
   /** When the wait began, on the clocks of the nodes. */
   #since: number | null;
+  /** The number of the latest attempt (a *round*). The notification of a hand-over names the round that it is for. */
   #round = 0;
   #token: Token | null = null;
   #cancellation: Cancellation | null = null;

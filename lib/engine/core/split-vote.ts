@@ -32,6 +32,7 @@ export async function retrySplitVote(
     const next = await tryOnce();
     const attempts = last.attempts + next.attempts;
     if (next.kind === "won") return { ...next, attempts };
+    // No node was asked, so the previous ballots stay.
     if (next.attempts === 0) return { ...last, refusal: next.refusal };
     last = { ...next, attempts, latest: [...(last.latest ?? [last.settled]), next.settled] };
   }

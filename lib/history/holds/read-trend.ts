@@ -32,6 +32,7 @@ export async function readHoldTrend(
     const { p50, p99 } = findHoldMs(sum);
     return p50 === null || p99 === null ? [] : { at, holds: sum.holds, p50, p99 };
   });
+  // Rows from earlier versions are shown if their name belongs to the same family, or if there are no newer rows.
   const earlier = times.length === 0 || familyOf(oldName ?? "") === family ? old : [];
   return {
     name: times.length > 0 ? family : oldName,

@@ -73,6 +73,7 @@ async function quorumIn(store: Store, runs: readonly Run[], range: Range): Promi
   const votingOf = (value: string): number => Number.parseInt(value, 10);
   const most = (values: readonly string[]) => values.reduce((a, b) => (votingOf(b) > votingOf(a) ? b : a));
   const least = (values: readonly string[]) => values.reduce((a, b) => (votingOf(b) < votingOf(a) ? b : a));
+  // Where several consoles measured at once, the most votes count, since one console may be cut off from a node.
   const steps = downsample(mergeTimelines(runs, seen, range, most, least), range, least);
   let n = Number(seen[0]?.n ?? 0);
   return steps.map(({ at, value }) => {

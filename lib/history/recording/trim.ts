@@ -67,7 +67,8 @@ export async function trimStore(store: Store, now: number, { retentionMs, maxByt
 }
 
 async function deleteExpired(store: Store, now: number, retentionMs: number): Promise<void> {
-  // Stores what earlier versions deleted, which can only be inferred before more rows are deleted.
+  // Records which periods earlier versions of the console deleted. That is inferred from the remaining rows, so it must
+  // come before any deletion.
   await store.write((transaction) => lockDeletions(transaction, store.owner.cluster));
   await deleteHolds(store, now - retentionMs, "age");
   await deleteMeasurements(store, now - retentionMs, "age");

@@ -85,7 +85,8 @@ export function toLockState(
 }
 
 function describeFormerHolder({ holds, now }: LockFacts): LockState["formerHolder"] {
-  // An operator who removed an unconfirmed key took it for a lock. Its value may still be private.
+  // An unconfirmed key counts only if an operator removed it, and so took it for a lock. Its value may still be
+  // private, so its fingerprint and label are left out.
   const hold = listFormerHolders(holds, now).find(({ isConfirmed, record }) => isConfirmed || record.end !== "lost");
   if (hold === undefined) return undefined;
   const { record, isConfirmed } = hold;

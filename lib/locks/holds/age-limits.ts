@@ -6,7 +6,16 @@ import { type Expectation, findHoldLimits, type HoldLimits, NO_LIMITS } from "./
 export const ANNOUNCED_MS_MAX = 60 * 60_000;
 const TTL_ERROR_MS = 2000;
 
-/** The limits of a current hold, from its purpose, its layout and the normal holds. */
+/**
+ * The ages from which a current hold is unusual, and stuck.
+ *
+ * An *unbounded* hold is one that no TTL ends in useful time: it has none, or only a last resort such as a day. Such a
+ * hold can become stuck even without a baseline. A *last TTL* is one that a client sets in place of a release, so that
+ * the key stays for a while after the work has ended.
+ *
+ * @param usual the baseline that the hold is compared with
+ * @param age the limits of the lock's purpose; null if the length of its holds says nothing
+ */
 export function findAgeLimits(
   hold: HoldRecord | undefined,
   usual: Expectation,
@@ -30,5 +39,7 @@ export function findAgeLimits(
  */
 function mayHaveLastTtl({ isHandedOver, startedAt, expiresAt, ttlMs }: HoldRecord): boolean {
   if (ttlMs === null || expiresAt === null) return false;
+  // The hold directly replaced another token, its TTL is short enough to be the intended length, or its expiry is
+  // earlier than its start and TTL imply.
   return isHandedOver || ttlMs <= ANNOUNCED_MS_MAX || expiresAt < startedAt + ttlMs - TTL_ERROR_MS;
 }

@@ -69,8 +69,15 @@ export interface HoldNews {
 }
 
 /**
- * The record of one cluster's holds. It passes each observation to `step` for the holds that it concerns, and the
- * resulting events to the baselines, the series and the ledger. Times are monotonic milliseconds.
+ * The record of one cluster's holds. It passes each observation to `step` for the holds that it concerns, and acts on
+ * the resulting events. Times are monotonic milliseconds.
+ *
+ * - `table` keeps each lock's current and past holds in memory. A name's *tier* decides how soon they are dropped.
+ * - `series` finds the locks whose holds keep expiring, or whose holders keep crashing.
+ * - `ledger` buffers holds for the database. A hold is *offered* to it, and stored if its budget allows.
+ * - A hold is *resumed* when a reading finds its token again after an outage or a restart of the console.
+ * - Only a record of the kind `hold` had a holder. `keys` never had a quorum, `marker` is what a revoke wrote, and
+ *   `unseen` is known only from an operator's action.
  */
 export class Holds {
   readonly familyRecords = new FamilyRecords();
@@ -329,6 +336,8 @@ export class Holds {
       .findLast(({ hold: { record } }) => record.kind === "hold" && record.fingerprint === fingerprint);
     if (entry === undefined) return;
     const { record, finishedAt } = entry.hold;
+    // A `claim` says that the client still holds the lock. It adds nothing to a lasting hold that is already proven and
+    // has no predecessor. Once a release is known, only the report of a clearly later release adds something.
     const isRepeated =
       record.releasedAt === null
         ? report.kind === "claim" &&

@@ -81,6 +81,7 @@ export function listRemovalActions(hold: HoldRecord, holds: readonly HoldRecord[
   for (const later of holds.filter((each) => each !== hold && each.startedAt >= hold.startedAt)) {
     const isSameToken = later.fingerprint === hold.fingerprint;
     if (later.kind === "hold" && !isSameToken) break;
+    // A record of the kind `keys` never had a quorum. The other kinds here can be a revoke's marker.
     if (isSameToken || (later.kind !== "keys" && actions.some(({ action }) => action === "revoke")))
       actions.push(...later.actions);
   }

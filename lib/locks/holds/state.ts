@@ -15,8 +15,9 @@ export const NONE: readonly never[] = [];
 export interface Ending {
   readonly noticedAt: number;
   readonly departures: readonly Departure[];
-  /** The nodes that still had its key, and the unreachable ones that had it last. */
+  /** The nodes that still had its key. */
   readonly kept: readonly string[];
+  /** The unreachable nodes that had its key when they were last read. */
   readonly silent: readonly string[];
   readonly isRevoked: boolean;
 }
@@ -27,9 +28,12 @@ export interface Ending {
  */
 export interface HoldDraft {
   record: HoldRecord;
-  /** False if it was not seen to end, and nothing shows that it lasts, as during an outage or after a restart of the console. */
+  /**
+   * True if the hold is seen to last, or was seen to end. False while its fate is unknown, as during an outage or after
+   * a restart of the console. A later reading of its token can then *resume* it.
+   */
   isObserved: boolean;
-  /** The last reading of the deciding nodes. */
+  /** The last reading of the nodes that decide the verdict: all of them, or one server without its replicas. */
   keys: readonly NodeKeyState[];
   /** Its keys that have gone since its start, or since its end if it has one. */
   departures: readonly Departure[];
@@ -39,13 +43,19 @@ export interface HoldDraft {
   tracedEnd: EndInTrace | null;
   /** Its holder shortened the TTL, and sent a release after the key had expired. */
   isReleasedAfterLastTtl: boolean;
-  /** When the first part was first seen, if this may be one part of a longer hold whose key is rewritten; else null. */
+  /**
+   * A holder that rewrites its value, such as a timestamp, produces one record per value. If this record probably
+   * continues earlier ones in that way, this is when the first was seen; else null.
+   */
   valueSince: number | null;
-  /** Since when the key was not seen free, if nothing shows that the previous hold had ended; else null. */
+  /**
+   * If this hold overwrote the previous one without evidence of a release or an expiry: when the first hold of that
+   * series was seen. Else null.
+   */
   occupiedSince: number | null;
   /** When polling last found a new TTL on a constant value, which a release and an acquire also explain. */
   resetAt: number | null;
-  /** Its value differs from that of the hold before, which was not seen to end. */
+  /** The value has changed at least once since `occupiedSince`. */
   hasChangedValue: boolean;
   /** When a reading first showed its quorum. */
   quorumAt: number | null;
@@ -78,6 +88,7 @@ export interface HoldDraft {
   isCounted: boolean;
   /** Its holder was a responsive client, so having no recorded waits means that no reporting client waited. */
   areWaitersKnown: boolean;
+  /** The problems that a resumed hold had when it was last observed, so that their durations continue. */
   watched: ResumedProblems | null;
 }
 

@@ -39,6 +39,10 @@ export class CatchUp implements Freshness {
     if (this.isOpen && mirror.patterns.keeps(resource, false)) publisher.publish([resource]);
   }
 
+  /**
+   * Reads and assesses the pending changes for a request, waiting at most `SETTLE_MS_MAX`. The wait ends early if many
+   * locks are still to be read or assessed (`progress.unjudged`).
+   */
   async freshen(): Promise<ViewContext> {
     const { options, progress } = this.#parts;
     this.noteRequest();

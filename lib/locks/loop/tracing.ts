@@ -32,7 +32,9 @@ export class Tracing {
     return traces.describe(node, view.epochOffsetMs);
   }
 
-  /** Follows a timed trace, whose results then stay with the holds. */
+  /**
+   * Listens to a *timed* trace, one that runs on request for a limited time, so that its results stay with the holds.
+   */
   listen(node: string, serverId: string): CallListener | undefined {
     const { traces, holders } = this.#parts;
     traces.update();

@@ -30,12 +30,16 @@ const NOT_FOUND = "Finding nothing does not prove that it has exited";
 /** The command for a JVM's thread dump. It prefers jcmd, because jstack omits virtual threads. */
 export const THREAD_DUMP = "`jcmd PID Thread.dump_to_file FILE` (before Java 21, `jstack PID`)";
 
-/** The operator's steps, in order, from finding the holder to freeing the lock. */
+/**
+ * The operator's steps, in order, from finding the holder to freeing the lock. `facts.holder` is set only for a known
+ * client of the engine, and `facts.connection` only if a trace found the holder's connection.
+ */
 export function listHolderSteps(facts: LockFacts): (string | Step)[] {
   const { holder, connection, purpose, hold } = facts;
   const { firstStep: look, ifItHangs } = PURPOSES[purpose];
   const firstStep: string | Step | null = look && ifItHangs ? { look, check: "If it hangs", action: ifItHangs } : look;
-  // Removing a shared lock would also take it from its healthy holders. Only a bare count never drops a dead one.
+  // Removing a shared lock also takes it from its healthy holders. So removal is advised only for a key that merely
+  // counts its holders, since a dead holder stays in that count.
   if (firstStep !== null && purpose === "shared")
     return facts.layout?.sharers === undefined && findRefusal(facts) === undefined
       ? [firstStep, describeRemoval(facts, "Only if that work has stopped")]

@@ -1,6 +1,9 @@
 import type { Cause } from "@/lib/contract";
 
-/** An issue that returns within this time, not counting an outage, continues if one of its holds has lasted. */
+/**
+ * How long an issue is remembered after it was last seen, or after the last outage. If it returns by then with a hold
+ * that is older than the interruption, it keeps its start time.
+ */
 const INTERRUPTION_MS_MAX = 60_000;
 
 interface Dated extends Pick<Cause, "kind"> {

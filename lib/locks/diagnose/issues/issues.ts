@@ -29,6 +29,7 @@ export class Causes {
     const { readAt, now } = context;
     const store = this.#store;
     const nodes = cluster.nodes.map(({ id }) => id);
+    // A free lock can have an issue because of its earlier holds, which no change of a key announces.
     store.assessFreeLocks(nodes, context);
     const inspect = ({ resource, states }: LockRow, showsAddresses = false): [LockFacts, Assessment] => {
       // An issue is described on demand, when its lock may have left the list.
@@ -63,6 +64,7 @@ export class Causes {
         const outcomes = [...store.holds.listActedOn()].flatMap((name) =>
           listActionOutcomes(store.holds.listStates(name), now),
         );
+        // What became of the locks on which operators have acted.
         const followed = summarizeActions(outcomes, now, (at) => toEpoch(at, context));
         const { confirmed, possible } = store.rows.counters();
         // These are confirmed locks, which every role may see.

@@ -27,6 +27,9 @@ const FAILURE_STAGES: readonly Trouble[] = ["down", "loading", "quarantined"];
  * same.
  */
 export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
+  // `canLose` is the number of available nodes beyond the quorum, for any lock client. It includes nodes that only this
+  // engine refuses (`openToOthers`), such as drained ones. `cluster.canLose` is the same number for this engine alone.
+  // `isCopy` marks a node of a single server with replicas, where another node stands for that server.
   const { canLose } = assessAvailability(cluster);
   const hasQuorum = canLose >= 0;
   const blocksQuorum = (node: ClusterNode): boolean => !hasQuorum && !node.voting && !node.openToOthers && !node.isCopy;

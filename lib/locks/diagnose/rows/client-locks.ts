@@ -8,7 +8,10 @@ import { joinRows } from "./row-groups";
 /** How many locks of a group that seems unchanged a poll still compares with the clients' reports. */
 const COMPARED_MAX = 200;
 
-/** Selects rows for the client registry by their groups, so that a poll does not visit every lock. */
+/**
+ * Selects the rows that the client registry checks in each poll. The registry matches locks with the engine's clients,
+ * which report what they hold and wait for. Rows are selected by group, so that a poll does not visit every lock.
+ */
 export function toListedLocks(rows: LockRows): ListedLocks {
   const unidentified = new Rotation(rows, 1);
   return {
@@ -18,6 +21,8 @@ export function toListedLocks(rows: LockRows): ListedLocks {
       joinRows(
         rows.groups.list().map((group) => {
           const { first } = group;
+          // A new *owner* is a client that took over a lock from another one, so it can concern any group.
+          // `hasActivity` means that a client reports holding the lock or waiting for it.
           const mayHaveNewClient = hasNewOwner || (hasNewClient && isUnidentified(first));
           if (mayHaveNewClient || first.hasActivity || !first.hasSameClients(clients)) return group;
           return { rows: first.client === null ? [] : rotate(group.rows, turn, COMPARED_MAX) };
@@ -27,6 +32,7 @@ export function toListedLocks(rows: LockRows): ListedLocks {
   };
 }
 
+/** Whether the lock's token may name a client of the engine (`isTagged`), but that client is still unknown. */
 function isUnidentified({ isTagged, client }: LockRow): boolean {
   return isTagged && client === null;
 }

@@ -4,6 +4,7 @@ import type { LockRow } from "./row";
 
 /** Memory limit for the resource names of all orders together: a sixteenth of the heap. */
 const BYTES_MAX = getHeapStatistics().heap_size_limit / 16;
+/** The estimated memory of an empty order, and of one name in addition to its characters. */
 const ORDER_BYTES = 800;
 const NAME_BYTES = 32;
 /** An order from which no page was read for this time is removed, milliseconds. */

@@ -1,3 +1,7 @@
+// Groups the rows of the lock list, so that periodic work visits each group instead of each lock. A *row* is the
+// summary of one listed lock. Its *traits* are the fields that such work tests, such as its family, verdict, status and
+// kind of issue (see `encodeTraits`). A thousand healthy `order:*` locks with equal traits are one group.
+
 import type { LockRow } from "./row";
 import { encodeTraits, selectSample } from "./traits";
 

@@ -132,6 +132,7 @@ export class AccessWatch {
     const movedMs = Math.abs((expiresAt ?? 0) - (sampled.expiresAt ?? 0));
     if (sampled.expiresAt === undefined || movedMs > RESOLUTION_MS / 3) sampled.renewedAt = now;
     sampled.expiresAt = expiresAt;
+    // The access counts only if it is clearly later than the console's last read and the last renewal.
     if (time.idleMs + RESOLUTION_MS >= Math.min(time.readMsAgo, now - sampled.renewedAt)) return;
     if (sampled.count === 0) sampled.from = now;
     sampled.count += 1;

@@ -23,8 +23,13 @@ const MANY_NAMES = 20;
 const NO_EXPECTATION: Expectation = { normal: null, isTentative: false, longestMs: 0 };
 
 /**
- * Learns the normal holds at up to three *levels*: the name, the name with its IDs masked, and its learned family.
- * Where a masked name covers many names, only those that had an unusual hold are followed one by one.
+ * Learns how long locks are normally held. A lock's *expectation* is the baseline with which its current hold is
+ * compared. Holds are learned at up to three *levels*: the name (`order:17`), the *masked* name (`order:*`), and its
+ * learned family. Where a masked name covers many names, only those that had an unusual hold are followed one by one.
+ *
+ * `age` has the limits of the lock's purpose, and is null if the length of its holds says nothing. `age.byFamily` is
+ * the worst severity that a comparison with other names can give; with `none`, a name is compared only with itself. An
+ * expectation is *tentative* if it comes from other names, which may be different jobs.
  */
 export class Expectations {
   readonly #families: Families;
@@ -60,6 +65,10 @@ export class Expectations {
     return this.#names.get(masked) !== "many";
   }
 
+  /**
+   * Returns the baseline of the narrowest level that has enough holds, starting at the level that stands for this
+   * lock's job. Its longest hold is raised to the longest of the narrower levels.
+   */
   find(resource: string, age: AgeLimits | null): Expectation {
     if (age === null) return NO_EXPECTATION;
     this.#followMerges();
@@ -105,6 +114,7 @@ export class Expectations {
       return;
     const heldMs = Math.round(seenAt - startedAt);
     const expected = this.find(resource, age);
+    // A hold that kept a client waiting for minutes may have hung, so it must not raise the longest normal hold.
     if (hasBlocked(hold) && heldMs > (expected.normal?.longestMs ?? 0)) return;
     const shape = { isUnbounded: age.isUnbounded || hold.expiresAt === null, isStartExact: true };
     const limits = findHoldLimits({ ...expected, longestMs: this.#get(resource)?.longestMs ?? 0 }, age, shape);

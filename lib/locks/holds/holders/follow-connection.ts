@@ -17,7 +17,7 @@ const LAST_IN_USE_MS = 30_000;
 /** A new connection from the same host counts as a reconnect only within this time of the close. */
 const RECONNECT_MS_MAX = 60_000;
 
-/** What traces have shown about the holder of a lock. */
+/** What traces have shown about the holder of a lock (its *owner*), which may use several connections. */
 export interface Owner {
   /** Whether the holders of its family keep their connections until they release. */
   readonly keepsConnections: "yes" | "no" | "unknown";
@@ -75,12 +75,21 @@ export function followConnection(
   if (closedAt !== null) return addReconnect(connection, closedAt, snapshot);
   // A connection that the owner opened after this list can only be in the next one.
   if (others.some((other) => other.usedAt >= snapshot.sentAt)) return connection;
+  // The connection was never listed. Behind a proxy, `CLIENT LIST` may show other addresses than `MONITOR`, so its
+  // absence counts only once the two are known to agree.
   if (connection.id === null && !snapshot.hasTracedAddresses) return connection;
   return close(connection, others, snapshot, owner);
 }
 
 /**
- * Marks a connection as closed, and decides the cause.
+ * Marks a connection as closed, and decides the cause. Only `unexpected` raises an issue; the others are possible
+ * explanations other than a crash of the holder.
+ *
+ * - `console`: the console's own connection closed too, so the network or the server may be at fault.
+ * - `unobserved`: it was last seen open too long ago to tell whether it was in use.
+ * - `timeout`, `idle`: it was idle long enough for the server, or for a pool, to close it.
+ * - `usual`: locks of this family can outlast their connections. `unlearned`: too few holds were traced to tell.
+ * - `replaced`: a new connection has the same host and name, so the holder may have reconnected.
  *
  * @param others the owner's other connections, of which none is open
  */
@@ -94,6 +103,7 @@ function close(
   const { clients, sentAt, receivedAt, previous, reconnectedAt, timeoutMs } = snapshot;
   const findBefore = (use: UsedConnection): ListedClient | undefined =>
     previous && previous.sentAt > use.usedAt ? findClient(use, previous) : undefined;
+  // The owner's connections that closed since the previous list, and the last time at which one was known to be open.
   const together = [connection, ...others.filter((use) => findBefore(use) || use.usedAt >= (previous?.sentAt ?? 0))];
   const openAt = Math.max(...together.map((use) => (findBefore(use) && previous?.sentAt) ?? use.usedAt));
   const idleMs = SECOND_MS * Math.ceil(((findBefore(connection)?.idleMs ?? 0) + receivedAt - openAt) / SECOND_MS);
@@ -118,6 +128,7 @@ function close(
   const host = hostOf(address);
   const othersFromHost = listByOrigin(clients, host).filter(({ ageMs }) => ageMs >= sentAt - openAt).length;
   const ofHost = othersFromHost === 0 && previous?.sentAt === openAt ? listByOrigin(previous.clients, host) : [];
+  // Several connections closed together while one was in use: all those of the owner, or all those of its host.
   const isWholeOwner = together.length > 1 && isInUse(ownerUsedAt);
   const isWholeHost = ofHost.length > 1 && ofHost.some((each) => isInUse(findUsedAt(each.address)));
   const wasInUse = isInUse(ownerUsedAt) || (othersFromHost === 0 && openAt - ownerUsedAt <= LAST_IN_USE_MS);

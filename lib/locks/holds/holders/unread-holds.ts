@@ -1,5 +1,5 @@
-// Reports *unread holds*: those that a trace saw and no reading did. The record already counts the others, so each hold
-// counts once. Times are monotonic milliseconds.
+// Reports *unread holds*: those that a trace saw and no reading did. `Holds` (the *record*) already counts those that
+// were read, so each hold counts once. Times are monotonic milliseconds.
 
 import { pushBounded } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";

@@ -1,3 +1,7 @@
+// Combines the nodes' evidence of holds that were too short to be read. A *span* is the start and end of one such hold
+// on one node, inferred from the arrival times of that node's tracking messages. With five nodes, similar spans on
+// three of them are one hold.
+
 import type { Span } from "./decode";
 
 /** The messages of one acquire arrive from all nodes within this time. */

@@ -1,5 +1,12 @@
 // Turns the keys of one lock on all nodes into its verdict, its layout and the node readings that the API shows. It
 // also has the corrections that are applied to the keys before they are judged.
+//
+// - `states` has the lock's key on each node. `silent` says why a node's key is unknown now; `key` is then the last one
+//   read.
+// - `known.claims` says for each token what earlier readings prove: that its client locks on several nodes, or on one
+//   server (`alone`). A `subset` claim means that a token of several nodes was renewed without a majority.
+// - A node is *not counted* if it is not an independent master: a replica, a second address of a server, or a Cluster
+//   member. If it `hasVotesOfOthers`, its keys may be those of a master that is missing from the node list.
 
 import type { LockState, Reading } from "@/lib/contract";
 import { type NodeReading, type Verdict, verdictOf } from "@/lib/engine/core";
@@ -32,6 +39,7 @@ function verdictAt(states: readonly NodeKeyState[], context: ViewContext, known:
     const reading = readingAt(state, now, holdsAlone(state, context, known));
     const reason = notCountedFor(state, context);
     if (reason === null) return reading;
+    // The token may be the vote of an unlisted master, so it counts as unknown unless it holds the lock by itself.
     const isPerhapsVote = reading.kind === "token" && context.hasVotesOfOthers?.(state.node) === true;
     hasPerhapsVote ||= isPerhapsVote;
     return isPerhapsVote && reading.isEnough !== true ? { kind: "unknown", reason } : { ...reading, mayVote: false };
@@ -238,6 +246,10 @@ export function findNextHolderExpiry(states: readonly NodeKeyState[], now: numbe
   return next;
 }
 
+/**
+ * Whether `completeReading` may change the key: it counts as a lock only if several masters have its value
+ * (`if_agreed`), or its content says when its last holder expires.
+ */
 function isIncomplete({ key }: NodeKeyState): boolean {
   const recognition = key?.recognition ?? null;
   return recognition !== null && (recognition.counts === "if_agreed" || recognition.heldUntil !== undefined);
@@ -348,10 +360,11 @@ export function unifyFingerprints(
 }
 
 /**
- * Keeps the last known keys of an unreachable node. When it comes back, some keys are read before all of them are: taking those for the last
- * known ones would hide a key that was lost meanwhile.
+ * Keeps the last known key of an unreachable node until the node counts as reachable again. A returning node is read
+ * key by key, and taking those early readings as the last known state would hide that a key was lost meanwhile. A key
+ * that the mirror omits because too many keys match (`LEFT_OUT`) is exempt.
  *
- * @param before what this gave of the reading before
+ * @param before the result for the previous reading
  */
 export function keepLastKnown(
   states: readonly NodeKeyState[],

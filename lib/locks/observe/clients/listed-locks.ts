@@ -1,3 +1,7 @@
+// The view of the lock list that `ClientRegistry` needs. That *registry* matches locks with the engine's clients. In
+// each poll it compares a lock's holder and waiters with what the clients now say, and has the lock assessed again if
+// they differ. A client's *record* is the description of itself that it stores on the nodes.
+
 import type { NodeKeyState } from "../mirror/key-state";
 import type { ClientDirectory } from "./directory";
 
@@ -13,6 +17,7 @@ export interface ListedLock {
 /** What has changed in the clients' records since the last poll. */
 export interface RecordChanges {
   readonly hasNewClient: boolean;
+  /** A lock was found to be taken over by a client other than the one that its token names. */
   readonly hasNewOwner: boolean;
 }
 

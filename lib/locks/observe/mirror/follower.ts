@@ -99,6 +99,7 @@ interface Narrowing {
 export class Follower {
   readonly #setup: FollowerSetup;
   readonly queue: ChangeQueue;
+  /** Tells a renewal from a release and a new acquire with the same value. */
   readonly continuity: Continuity;
   interruption: Interruption | null = null;
   readonly #master: Master;
@@ -164,7 +165,7 @@ export class Follower {
     if (this.reason !== reason) this.#setup.onChange();
   }
 
-  /** Why only the prefixes of locks are tracked; null unless that is so. */
+  /** Why tracking is narrowed; null while it is not narrowed. */
   get narrowedBecause(): string | null {
     return this.#prefixes === null ? null : (this.#narrowed?.why ?? "tracking is being widened");
   }
@@ -279,8 +280,8 @@ export class Follower {
   }
 
   /**
-   * Receives every report until now, but reads only this key, and only if it has changed. The key stays in the queue: a batch under way
-   * tells by that whether its own reading is older than a report.
+   * Waits for all earlier reports, but reads only this key, and only if it has changed. The key stays in the queue,
+   * because a batch under way checks the queue to learn whether its own reading is older than a report.
    *
    * @returns whether `continuity` knows of every change of the key before the call
    */
@@ -471,9 +472,11 @@ export class Follower {
    */
   #count(changes: number, others: number): void {
     const { perSecond, othersPerSecond } = this.#load.countChanges(this.#lastReportAt, changes, others);
+    // This is the lowest of the limits below.
     if (perSecond <= OVERLOADED_OTHERS_PER_SECOND_MAX) return;
     const othersMax = this.#setup.isOverloaded?.() ? OVERLOADED_OTHERS_PER_SECOND_MAX : OTHERS_PER_SECOND_MAX;
     const { isShared, patterns } = this.#setup;
+    // Whether tracking covers every key of a shared server, so that narrowing can leave out other programs' keys.
     const tellsOthers = isShared && this.#narrowed === null && prefixesOf(patterns.all).length === 0;
     if (tellsOthers && othersPerSecond > othersMax) this.#narrow("the server is too busy to track every key");
     else if (perSecond > CHANGES_PER_SECOND_MAX) this.#reduce(`${perSecond} changes per second: polling is cheaper`);

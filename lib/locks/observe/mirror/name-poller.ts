@@ -14,12 +14,17 @@ const NEVER = Number.NEGATIVE_INFINITY;
 /**
  * Polls the stored locks of one node by name, in rounds, where tracking does not keep them current. Times are monotonic
  * milliseconds.
+ *
+ * - A name is *stored* if it is in the mirror's `table`. The `column` reads this node's keys into that table.
+ * - A name is *reported* if the `follower` receives its changes by tracking. *Narrowed* tracking covers only the
+ *   prefixes of locks.
+ * - A stored name is *pending*, and so polled, until it is reported and has been read once since tracking began.
  */
 export class NamePoller {
   readonly #setup: ColumnSetup;
   readonly #column: NodeColumn;
   readonly #follower: Follower;
-  /** Stored names that are not tracked, or were not read since their tracking began; null for all. */
+  /** The pending names; null if every stored name is pending. */
   #pending: Set<string> | null = null;
   readonly #recent = new RecentMap<true>(RECENT_MAX);
   /** The locks that the last complete round read. `readAt` is when that round began. */

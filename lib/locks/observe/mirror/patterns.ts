@@ -28,7 +28,8 @@ export class Patterns {
   }
 
   /**
-   * Whether a name matches a pattern and is neither a helper key nor excluded by a rule.
+   * Whether a name matches a pattern and is neither a helper key nor excluded by a rule. A helper key is an additional
+   * key that a lock client keeps beside its locks.
    *
    * @param isThere some node has the key, so the patterns that it matches are no longer `unmatched`
    */

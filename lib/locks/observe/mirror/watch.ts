@@ -70,14 +70,23 @@ type WatchState =
   | { readonly kind: "stopped" };
 
 /**
- * Keeps the keys of one node current. Known locks are followed by tracking or by name, and others are discovered by scans. A node that hangs delays
- * no other.
+ * Keeps the mirror's keys of one node current. Each node has its own watch, so a node that hangs delays no other. Known
+ * locks are followed by tracking (`Follower`) or polled by name (`NamePoller`), and others are discovered by scans.
+ *
+ * - The `column` stores this node's keys. They are current as of `column.asOf`, which is null before the first complete
+ *   scan.
+ * - A *pass* is one full scan. It is *void* if it was abandoned and must start again.
+ * - A *proof* is a round trip on the tracking connection, followed by a reading of the keys reported until then.
+ * - Tracking is *narrowed* when it covers only the prefixes of locks. A *gap* is an interruption of tracking.
  */
 export class NodeWatch {
   readonly column: NodeColumn;
   readonly #setup: WatchSetup;
+  /** Reads every key. */
   readonly #scanner: Scanner;
+  /** Recovers a large server: it reads only stored keys, the names of known locks, and a sample of the rest. */
   readonly #sampleScanner: Scanner;
+  /** Reads only new keys with the names of known families and rules. */
   readonly #knownScanner: Scanner;
   readonly #startedAt: number;
   readonly #follower: Follower;

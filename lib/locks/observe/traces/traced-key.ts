@@ -1,5 +1,11 @@
 // Infers the effect of each traced command on one key, and reports it as events. Times are monotonic milliseconds,
 // except in the `KeyModel`, which simulates the key on the server's clock.
+//
+// - A *use* is what one command or script did to the key, as a list of *effects* such as `create` or `delete`.
+// - `MONITOR` shows no replies, so the model infers them as *steps*: acquired, refused, renewed, deleted or missed. A
+//   step's `tenure` is the hold that it concerns, and `KeyRoles` decides which steps count.
+// - An *own action* is a revoke or a force-expire by a console.
+// - A *thread* is a holder or waiter whose token names a client and one of its threads, as Redisson's tokens do.
 
 import { setBounded } from "@/lib/contract";
 import {
@@ -83,15 +89,15 @@ export class TracedKey {
   #expiredAt = Number.NEGATIVE_INFINITY;
   #refusedNearExpiry: readonly KeyUse[] = [];
   #isKnownAbsent = false;
-  /**
-   * When a command last deleted the key that the model had. `#removedAt` also counts unconditional deletes of a key
-   * that the model lacked.
-   */
+  /** When a command last deleted the key while the model had it. */
   #deletedAt = Number.NEGATIVE_INFINITY;
-  /** When a command last deleted the key, did something unknown to it, counted in it, or set its value. */
+  /** As `#deletedAt`, but also counts an unconditional delete of a key that the model lacked. */
   #removedAt = Number.NEGATIVE_INFINITY;
+  /** When a command last had an unknown effect on the key. */
   #unknownAt = Number.NEGATIVE_INFINITY;
+  /** When a command such as `INCR` last changed the value. */
   #countedAt = Number.NEGATIVE_INFINITY;
+  /** When another kind of write last set the value. */
   #setAt = Number.NEGATIVE_INFINITY;
 
   constructor({ offsetMs, completeFrom, connections }: TracedKeySetup) {

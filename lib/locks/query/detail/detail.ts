@@ -44,6 +44,7 @@ export async function detailOf(
   const lock = toLockState({ ...assessed, facts, assessment }, context);
   const looksLikeData = ![null, "hidden"].includes(findDataSign(facts));
   const obstacles = obstaclesOf(lock, (node) => topology.statuses.get(node), queues, looksLikeData);
+  // The lock with only the nodes that decide who holds it: all of them, or one server without its replicas.
   const deciding = { ...lock, nodes: [...selectDeciding(lock.nodes, topology)] };
   const waiters = fairQueue ? describeQueued(fairQueue) : await waitersOf(lock, { masters, layouts });
   // The queue of a name without a key may have only dead waiters.
