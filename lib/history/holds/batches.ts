@@ -89,6 +89,7 @@ export async function importBatches(store: Store, batches: readonly Batch[]): Pr
       const id = missing.some(({ until }) => until > writer.until) ? null : writer.id;
       await writeBatches(transaction, cluster, missing, { ...writer, id });
     });
+    // If the database rejects a value, the batches of this transaction are skipped and the import continues.
     await written.catch((error: unknown) => (isCausedByRow(error) ? undefined : Promise.reject(error)));
   }
 }

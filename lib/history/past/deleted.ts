@@ -29,6 +29,7 @@ export async function readDeleted(
       .filter(isRelevant)
       .map((each) => ({ ...omitPattern(each), from: Math.max(each.from, from), until: Math.min(each.until, end) }))
       .filter((each) => each.from <= each.until);
+  // Such a store also reads the rows of the cluster `main` from before `inheritsUntil`, so their deletions count too.
   const inherited = inheritsUntil === null ? [] : await read("main", Math.min(to, inheritsUntil));
   return joinDeletions([...(await read(owner.cluster, to)), ...inherited]).sort((a, b) => a.from - b.from);
 }

@@ -4,7 +4,7 @@ import { compareReports, SAME_INCIDENT_MS } from "../incident-rows";
 import { groupReports } from "./group-reports";
 import type { Range } from "./timelines";
 
-/** The most incidents of each kind that are returned. */
+/** The most incidents that are returned. The limit applies separately to each kind, such as overlaps and reruns. */
 export const INCIDENTS_MAX = 200;
 
 /** Locks that two clients held at the same time, newest first, each by its best report. @param recent what this process has in memory */

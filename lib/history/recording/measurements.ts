@@ -62,8 +62,8 @@ export class MeasurementRecorder {
 
   /** Queues the rows of a measurement, without using the database. */
   observe({ at, nodes, voting, n, counts, problems, periods, doubleHolders }: Measurement): void {
-    // Samples are dropped first, so a full queue holds only changes. Dropping a change would extend the state before
-    // it, so the history gets a gap instead.
+    // `#dropSamples` drops counts, problems and holds first, so a full queue holds only changes. Dropping a change
+    // would extend the state before it, so the history gets a gap instead.
     const isFull = this.#pending.size > PENDING_ROWS_MAX;
     if (isFull || !this.#continuesRun(at)) this.#resetRun();
     if (isFull) {

@@ -86,7 +86,10 @@ export type Judgement =
   | { readonly kind: "same" | "changed" | "removed" }
   /** The trace has not reached the reading yet, and will tell a renewal from a new hold. */
   | { readonly kind: "postponed" }
-  /** The nodes disagree, perhaps only because an acquire or a release is under way. Nothing changes until a second reading has this finding too. */
+  /**
+   * The nodes disagree, perhaps only because an acquire or a release is under way. Nothing changes until a second
+   * reading has the same `finding`: the verdict and each node's fingerprint.
+   */
   | { readonly kind: "unconfirmed"; readonly finding: string };
 
 /** One reading of a resource on all nodes, and what the votes add up to. */
@@ -101,7 +104,16 @@ interface TalliedReading extends JudgedLock {
 /** Stands in for the facts of a hold that could not be computed. */
 const NO_HOLD_FACTS: ResourceFacts = new Holds().factsOf("");
 
-/** The listed locks. Turns each reading into the current hold and its assessment, without I/O. */
+/**
+ * The listed locks, with one *row* each. Turns each reading into the current hold and its assessment, without I/O.
+ *
+ * - proof: why the key counts as a confirmed lock
+ * - claim: what the readings prove about where a token's client locks, such as on a majority or on one server
+ * - overlap on different masters (`rivals`): two holders have the lock at once, each with its keys on other nodes
+ * - uneven period: a time in which the token's expiry differs unusually much between the nodes
+ * - series, vacancy: a lock's repeated expiries or crashes; a leader's lock that has lost its holder
+ * - keyless row: a free lock that is shown only because of its issue
+ */
 export class LockStore {
   readonly holds: Holds;
   readonly lists: ListConflicts;

@@ -1,4 +1,13 @@
-// The part of `step` that follows a hold's keys. Times are monotonic milliseconds.
+// The part of `step` that begins, continues and ends a hold from the readings of its keys. Times are monotonic
+// milliseconds.
+//
+// - A record's `kind` is `keys` until its token has a quorum, and then `hold`. A `marker` is what a revoke wrote, and
+//   an `unseen` record is known only from an operator's action.
+// - A hold stops being *observed* when nothing shows whether it lasts, as in an outage. A reading can resume it.
+// - A *departure* is the disappearance of the hold's key from one node, and a *disruption* is a possible cause, such as
+//   a restart. A *dispossessed* hold was lost, force-expired or revoked.
+// - A reading's `scope` says whether its value can repeat in a later hold, and its `fate` says what a trace or tracking
+//   showed since the previous reading. `isFound` means that the key's write was not seen, so its age is unknown.
 
 import { createHold, findExactTtl, type HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
@@ -188,6 +197,7 @@ export function explainEnd(hold: HoldDraft, disruptions: readonly ServerDisrupti
   const released = departures.filter((key) => key.isReported && findFate(key, record, disruptions).kind === "released");
   const isReleased = released.length > 0 && ending.kept.every((node) => departures.some((key) => key.node === node));
   record.releasedAt = isReleased ? Math.round(Math.min(...released.map(({ at }) => at))) : null;
+  // The client released by `finishedBy` at the latest, and had not finished before `finishedAt`.
   hold.finishedBy = isReleased ? Math.min(...released.map(({ at, foundAt }) => foundAt ?? at)) : null;
   hold.finishedAt = isReleased ? Math.min(...released.map(({ at, stalledAt }) => stalledAt ?? at)) : null;
   if (hold.finishedAt !== null) proveActivity(record, hold.finishedAt);

@@ -1,5 +1,10 @@
 // The part of `step` that finds a hold's proven span: from its latest possible start (`provenFrom`) to its earliest
-// possible end (`provenUntil`). The span only widens, so a proven overlap stays proven.
+// possible end (`provenUntil`). Two holds are proven to overlap if each starts before the other ends. The span only
+// widens, so a proven overlap stays proven.
+//
+// For another library, a reading with a quorum of keys (`quorumAt`) proves the start. For this project's engine it does
+// not, since the client may miss the replies and give up. There the proof is a renewal, a release, or a *report*: the
+// client's own statement that it held or released the lock.
 
 import { type HoldRecord, TIMING_ERROR_MS } from "@/lib/contract";
 import { quorumWaitMs } from "@/lib/engine/core";
@@ -17,9 +22,10 @@ const NAMED_WITHIN_MS = 2000;
 export function proveByReading(hold: HoldDraft, seen: Reading): void {
   const { record } = hold;
   hold.quorumAt ??= seen.at;
-  // Of another library, only the keys are known. A key that a scan found may be a restored copy that nobody holds.
+  // `findHolder` is null if the token names no client of the engine.
   if (seen.findHolder === null) proveStart(record, hold.quorumAt);
   else if (record.renewals > 0) proveByUse(hold, seen.at);
+  // An acquire or a renewal shows an active holder. A key that a scan found may be a restored copy that nobody holds.
   if (record.isStartExact) proveActivity(record, record.startedAt);
   if (record.renewals > 0) proveActivity(record, record.firstSeenAt);
 }
@@ -44,9 +50,11 @@ function proveByUse(hold: HoldDraft, at: number): void {
 
 export function proveByReport(hold: HoldDraft, { kind, at, receivedAt, startedAt, isExact }: HoldReport): void {
   const { record } = hold;
-  // Earlier clients date a hold from before the votes on its acquire, and the release of a valid lock from after the votes on that.
+  // Earlier versions of the client (`isExact` is false) include the wait for votes: their start is too early by up to
+  // that wait, and their release of a valid lock is too late by as much.
   const errorMs = isExact ? 0 : findVoteWaitMs(record);
   proveStart(record, Math.min(receivedAt, startedAt + errorMs, isExact ? ALWAYS : findGrantDeadline(hold)));
+  // A release gets that correction only if the lock may still have been valid.
   const mayBeEarlier = kind === "late_release" && at - errorMs < (record.expiresAt ?? ALWAYS);
   proveActivity(record, mayBeEarlier ? at - errorMs : at);
 }

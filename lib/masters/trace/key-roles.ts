@@ -1,4 +1,9 @@
-// Decides which acquires, renewals and refusals of one key count, and so who holds and who waits. Timed and continuous traces both use it.
+// Decides which connections hold one key and which wait for it. Timed and continuous traces both use it.
+//
+// A *use* is what one command or script did to the key, as a list of *effects*, such as `create` or `compare`. A *step*
+// is the inferred outcome of a use, and its `tenure` is the hold that it concerns. The step is `missed` if it is a
+// release or renewal that came too late. Some steps mislead: a client that sends `SETNX` and then `EXPIRE` whatever the
+// reply seems to renew the lock, although it is waiting. `KeyRoles` ignores such steps.
 
 import { setBounded } from "@/lib/engine/core";
 import type { ReplayedHold, Step } from "./key-model";
@@ -19,7 +24,7 @@ export class KeyRoles {
   /** The calls that keep being refused; null until the first refusal. */
   retries: Retries | null = null;
   refusedAt = Number.NEGATIVE_INFINITY;
-  /** The connections that were refused since their last acquire, and whether that was their latest step. */
+  /** The connections that were refused since their last acquire. The value is false after a renewal or deletion. */
   #refused: Map<string, boolean> | null = null;
   #refusedWithoutTtlAt = Number.NEGATIVE_INFINITY;
   /** The connections whose acquire or renewal of the latest hold was accepted. */
@@ -33,6 +38,7 @@ export class KeyRoles {
    */
   add({ kind, use, tenure, withdrawsRefusal }: Step, at: number): boolean {
     const { address } = use;
+    // This renewal began with an attempt to acquire, so the refusal of that attempt was no wait.
     if (withdrawsRefusal && this.#refused?.delete(address)) this.retries?.noteAcquire(address, null);
     if (kind === "refused") return this.#noteRefusal(use, tenure, at);
     if (kind === "renewed" && !this.mayRenew(use, at)) return false;
@@ -53,7 +59,10 @@ export class KeyRoles {
     this.retries?.noteAcquire(address, values.find(mayBeToken) ?? null);
   }
 
-  /** Whether a change of the TTL can be a renewal. Without a token it may also come from a client that was just refused. */
+  /**
+   * Whether a change of the TTL can be a renewal. It must have compared a token if it may come from a refused client:
+   * the same use also tried to create the key, its connection was refused, or a `SETNX` was just refused.
+   */
   mayRenew(use: KeyUse, at: number): boolean {
     const mayBeRefused =
       hasEffect(use, "create") ||
@@ -65,9 +74,10 @@ export class KeyRoles {
   /** @param current the hold that lasts; undefined while the key is free */
   findRole(address: string, current: ReplayedHold | undefined): Role {
     const isWaiting = this.#refused?.get(address) === true;
+    // `current.addresses` can include connections whose renewal `add` ignored; `#holders` has only the accepted ones.
     // Threads can share a connection, so an accepted holder may also be refused.
     const isAccepted = this.#holders?.tenure === current && this.#holders?.addresses.has(address);
-    // All connections over a Unix socket have one address, so the renewal need not be the refused client's.
+    // All connections over a Unix socket have one address, so the refusal may have been another client's.
     const isShared = address.startsWith("unix:");
     if (current?.addresses.has(address) && (isAccepted || isShared || !isWaiting)) return "holder";
     return isWaiting ? "waiter" : "other";
@@ -97,6 +107,7 @@ export class KeyRoles {
 export function listCompared(use: KeyUse): readonly string[] {
   if (use.script === null)
     return use.effects.flatMap(({ only }) => (typeof only === "string" && mayBeToken(only) ? only : []));
+  // `leave` removes one member, as `HDEL` and `SREM` do.
   if (!hasEffect(use, "compare", "leave")) return [];
   // A script that renews many locks has all their tokens as arguments, or packed into one. Its commands show that of this key.
   const named = use.effects.flatMap(({ kind, value = "" }) =>

@@ -1,5 +1,10 @@
 // Finds deletions that did not compare the token and did not come from the holder. A pool releases over any of its
 // connections, so a deletion from another connection is reported only with further evidence.
+//
+// The input is a list of *steps* (`turn` in the code): the inferred outcomes of the traced commands on one key. A
+// step's `tenure` is the hold that it concerns, with the `addresses` of the connections that acquired or renewed it. A
+// hold has *lapsed* if the next one began without its deletion. A step is `missed` if it is a release or renewal that
+// came when the key was gone or had another holder.
 
 import type { Step } from "./key-model";
 
@@ -29,6 +34,7 @@ interface LinkedStep extends Step {
 
 /** An attempt this early may have found the key released since its reading. */
 const UNSURE_START_MS = 50;
+/** A cleanup follows its refusal within twice the hold's age at the refusal, clamped to these two limits. */
 const AT_ONCE_MS = 5;
 const CLEAN_UP_MS_MAX = 150;
 /** A cleanup follows the last refusal within this share of the client's pause between two attempts. */
@@ -91,6 +97,9 @@ function findUncheckedDeletes(steps: readonly Step[], from: number, until: numbe
   const usuallyChecks = steps.some(({ kind, isChecked }) => kind === "deleted" && isChecked);
   // A connection of a single client releases what it has acquired, or cleans up after a refusal, before its next attempt.
   const unreleased = new Set(turns.flatMap((turn) => (isHolding(turn) && isAttempt(turn.next) ? turn.tenure : [])));
+  // The clients seem to use pools if a deletion that no holder missed fits no single connection: either the holder's
+  // connection went on to its next attempt without a release, or the deleting connection had neither held the lock nor
+  // cleaned up after a refusal.
   const isPooled = deletions.some(
     (turn) =>
       !missed.has(turn.tenure) &&
@@ -101,6 +110,7 @@ function findUncheckedDeletes(steps: readonly Step[], from: number, until: numbe
     const { tenure, use, before } = turn;
     // The holder's own release or renewal found the key gone.
     const isMissed = missed.has(tenure);
+    // The deletion counts as another client's if the holder missed its key, or its connection is not the hold's.
     const isSure = isMissed || !tenure.addresses.has(use.address);
     const hasLapsed = before !== undefined && before.kind !== "refused" && before.tenure.isLapsed;
     if (isSure && (hasLapsed || (tenure.followsLapse && (isMissed || before === undefined)))) return "expired";

@@ -33,6 +33,7 @@ export function hasKnownRenewalInterval({ hold }: LockFacts): boolean {
   return hold.renewals > 2;
 }
 
+/** `ttl_reset` means that the TTL was set again, but possibly by someone other than the holder. */
 function findRenewalState(facts: LockFacts): HolderState["renewal"] {
   const { hold, verdict, refusals, purpose, now } = facts;
   // The renewals of a lock that is left to expire are meant to end.
@@ -66,7 +67,10 @@ export function detectLongPause(facts: LockFacts): boolean | number {
   return detectUnrenewedFor(facts, findSlowRenewalMs(facts));
 }
 
-/** Whether a regular renewal is missing, even if the library or the purpose explains that. */
+/**
+ * Whether a regular renewal is missing, even if the library or the purpose explains that. `unrenewed` has the time
+ * since the last renewal and its limit, and is null while the usual interval is unknown.
+ */
 export function hasMissedRenewal({ unrenewed }: LockFacts["hold"]): boolean {
   return unrenewed !== null && unrenewed.forMs >= unrenewed.limitMs;
 }

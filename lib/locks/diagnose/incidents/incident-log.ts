@@ -16,7 +16,7 @@ const BURST_MAX = 5000;
 const OUTLASTED_PER_MINUTE_MAX = { doubtful: 3, observed: 60 };
 const OUTLASTED_PATTERNS_MAX = 1000;
 /**
- * How long an unproven overlap waits for the first holder to report that it had released in time. The lock is checked
+ * How long a possible overlap waits for the first holder to report that it had released in time. The lock is checked
  * again when the second hold settles.
  */
 const REPORT_MS = 2000;
@@ -31,7 +31,14 @@ interface Entry {
   readonly epochOffsetMs: number;
 }
 
-/** Publishes the overlaps in the record of holds as incidents, one for each first hold, and keeps the latest of them current. */
+/**
+ * Publishes overlaps as incidents, one for each first hold, and keeps the latest of them current.
+ *
+ * In an *overlap*, a `second` hold starts while the holder of the `first` may still rely on the lock. It is *proven* if
+ * the first holder is known to have been active after that (`activeAt`), and otherwise *possible*. A possible overlap
+ * after an operator removed the lock is *expected*. An incident's `successors` counts the holds that overlap its first
+ * hold.
+ */
 export class IncidentLog {
   /** When the console started, Unix time. */
   readonly since: number;
@@ -54,7 +61,7 @@ export class IncidentLog {
     return Array.from(this.#entries.values(), ({ incident }) => incident).reverse();
   }
 
-  /** Calls back with each new incident, and again when an expected overlap turns out to be a fact. @returns unsubscribes */
+  /** Calls back with each new incident, and again when an overlap is no longer expected. @returns unsubscribes */
   onIncident(listener: (incident: DoubleHolder) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -89,6 +96,7 @@ export class IncidentLog {
   #revise(entry: Entry, overlap: Overlap, now: number): void {
     const { incident: before, epochOffsetMs } = entry;
     const { firstSeenAt } = overlap.second;
+    // A proven overlap replaces the possible one that the incident describes.
     if (overlap.activeAt !== null && isPossibleOverlap(before)) entry.reportedAt = firstSeenAt;
     const isNew = firstSeenAt > entry.countedUntil;
     if (isNew) entry.countedUntil = firstSeenAt;
@@ -115,7 +123,8 @@ export class IncidentLog {
     // Possible overlaps must not use up the share of the proven ones.
     const share = `${activeAt === null} ${first.pattern}`;
     const recent = (this.#outlastedAt.get(share) ?? []).filter((at) => now - at < 60_000);
-    // The engine's client would have proven an overlap of any length. A plain DEL in a trace never can.
+    // A possible overlap gets the lower limit, since a client of the engine would have proven a real one. A traced
+    // holder keeps the higher limit, since its plain DEL can never prove an overlap.
     const kind = activeAt === null && first.connections.length === 0 ? "doubtful" : "observed";
     if (recent.length >= OUTLASTED_PER_MINUTE_MAX[kind]) {
       countDrops("overlaps");

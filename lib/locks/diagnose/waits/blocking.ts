@@ -48,6 +48,7 @@ function indexByWaiter(
   const awaited = new Map<string, Step[]>();
   for (const resource of clients.listAwaited()) {
     const row = rows.get(resource);
+    // With `freeFromMs` at 0, others can acquire the lock now.
     if (row === undefined || row.freeFromMs === 0) continue;
     const holder = clients.findHolder(row.fingerprint, row.states);
     if (holder?.holding.intent === "leader") continue;

@@ -97,6 +97,7 @@ export class HoldMatcher {
       else if (found === entry.traced?.get(node)) {
         counts.kept += 1;
         const readAt = keys.find((each) => each.node === node)?.key?.sentAt ?? record.firstSeenAt;
+        // A key is *kept alive* if only refused clients have extended its TTL since the previous reading.
         counts.keptAlive += Number(found.keptAliveAt !== null && (found.renewer?.at ?? readAt) <= readAt);
       }
     }

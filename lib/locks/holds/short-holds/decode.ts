@@ -36,7 +36,13 @@ interface Path extends Pick<MessageRun, "phase" | "startedAt"> {
   readonly last: (Span & { readonly before: Path["last"] }) | null;
 }
 
-/** @param seed nodes that have the same messages and seed get the same holds */
+/**
+ * Infers the holds from a run of messages. The state after each message is a *phase*: 0 while the key is free, and
+ * otherwise the number of messages that the current hold has had, without extra writes. With the usual two messages per
+ * hold, the acquire leads to phase 1 and the release back to 0.
+ *
+ * @param seed nodes that have the same messages and seed get the same holds
+ */
 export function decode(run: MessageRun, model: MessageModel, seed: number): Decoded {
   const { times, found } = run;
   const { messagesPerHold, exceptionCost } = model;
@@ -47,6 +53,7 @@ export function decode(run: MessageRun, model: MessageModel, seed: number): Deco
     const nextAt = times[index + 1];
     const byPhase: (Path | undefined)[] = [];
     const offer = (from: Path, phase: number, last: Path["last"], isException: boolean, extraCost = 0): void => {
+      // A reading after this message rules out the phase: it found the key in phase 0, or found none in another.
       if (found[index] === (phase === 0)) return;
       const heldCost = phase === 0 || nextAt === undefined ? 0 : model.findHeldCost(nextAt - at, phase);
       const cost = from.cost + extraCost + (isException ? exceptionCost : 0) + heldCost;

@@ -7,8 +7,8 @@ import { shareRuns } from "../../common/shared-work";
 const BATCH_MAX = 500;
 const BATCH_MIN = 10;
 /**
- * Keys that wait to be read; when there are more, everything is read again. Below that it would not be cheaper: a reading of everything
- * also reads what has not changed, and meanwhile each changed lock is read once more before it is judged.
+ * The most keys that wait to be read. Beyond it, the whole node is read again. For fewer keys that would not be
+ * cheaper: it also reads the unchanged keys, and meanwhile each changed lock is read once more before it is judged.
  */
 const WAITING_MAX = 250_000;
 /** The two reports of a short lock, its acquire and its release, arrive within this time. */
@@ -132,7 +132,7 @@ export class ChangeQueue {
   }
 
   /**
-   * Reads every key that changed more than `SHORT_LOCK_MS` ago. The short locks among them cost one command together.
+   * Like `readLasting`, but includes the keys with paired reports. One command checks that a batch of those is gone.
    */
   readSettled(): Promise<boolean> {
     this.#wantsPaired = true;

@@ -109,8 +109,13 @@ export interface ColumnSetup {
 }
 
 /**
- * One node's column of the `KeyTable`. It reads the node's keys into the table, and knows whether the node can be
- * reached. A node is "silent" while it is unreachable or has not been read yet.
+ * One node's column of the `KeyTable`, which has a *row* for each mirrored name, with its key on each node in `seen`.
+ * The column reads the node's keys into the table, by scans and by name, and knows whether the node can be reached.
+ *
+ * - A node is *silent* while it is unreachable or has not been read yet.
+ * - A key is *found* (`isFound`, `asFound`) if it was discovered without its write being seen, so its age is unknown.
+ * - `Admission` decides which names get a row. A key is *dropped* if it was read and got none, and *left out* if it may
+ *   be a lock but found no room or has an overlong name. With `admission.filter`, scans skip keys by their value.
  */
 export class NodeColumn {
   readonly master: Master;
@@ -166,6 +171,7 @@ export class NodeColumn {
     if (scope === "sample" && this.#sample?.startedAt !== startedAt)
       this.#sample = { startedAt, sampler: new NameSampler() };
     const sampler = scope === "sample" ? this.#sample?.sampler : undefined;
+    // True for the names that this scan may skip.
     const isKnown = (resource: string): boolean => {
       const row = table.findScanned(resource);
       if (row === undefined) return scope !== "all" && !lockNames.includes(resource) && !sampler?.take(resource);
@@ -274,6 +280,7 @@ export class NodeColumn {
     );
   }
 
+  /** Whether this node may have the row's key although none is stored, because its scan may have missed the key. */
   #isUnread({ seen, absentOn }: Row): boolean {
     const { nodeIndex, admission } = this.#setup;
     if (seen[nodeIndex] !== null || absentOn?.includes(nodeIndex)) return false;
@@ -550,6 +557,7 @@ export class NodeColumn {
     if (row === undefined) return undefined;
     if (key === null) table.remove(row, nodeIndex);
     else table.put(row, nodeIndex, keepFoundFlag(before, key));
+    // Other nodes may have skipped this name before it had a row, so the listener is always told of a new row.
     const needsReview = known === undefined && admission.filter !== undefined;
     if (!needsReview && !isChanged(before, key)) return row;
     this.#setup.onStored?.(resource);

@@ -13,12 +13,13 @@ const LONG_RUN = /[a-z\d]{8,}/gi;
 /** A run that reads as a word, such as `importWorker`, `worker01` or `DESKTOP`. */
 const WORD = /^(?:(?:[A-Z]?[a-z]{2,15})(?:[A-Z][a-z]{2,15})*|[A-Z]{3,15})\d{0,4}$/;
 const HEX = /^[\da-f]+$/i;
+/** What must remain after masking: a word of three or more letters, or an IPv4 address. */
 const READABLE = /(?<![a-zA-Z\d])(?:[A-Z]?[a-z]{2}|[A-Z]{2})[a-zA-Z]|\d+(?:\.\d+){3}/;
 
 /** A value as the name of its holder, with the random parts masked; null for a constant, a document or a random token. */
 export function readHolderName(resource: string, value: Bytes): string | null {
   if (value.length > LENGTH_MAX || DOCUMENT.test(value) || CONSTANT.test(value)) return null;
-  // A broad rule also confirms sessions and credentials.
+  // An admin's broad rule can confirm a session or a credential as a lock, and such a value must stay hidden.
   if (hasDataWord(resource) && !hasLockWord(resource)) return null;
   const masked = value
     .replace(UUID, MASK)

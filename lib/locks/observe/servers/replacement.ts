@@ -42,5 +42,6 @@ function findShardReplacement(before: MasterStatus, status: MasterStatus): "rest
 /** Whether a server is known to have started without keys. */
 export function hasStartedEmpty({ persistence, counters }: MasterStatus): boolean {
   const loadedKeys = counters?.loadedKeys ?? null;
+  // `loadedKeys` counts the keys of a snapshot, so it is ignored for a server with an append-only file.
   return loadedKeys === null || persistence?.startsWith("aof") ? persistence === "none" : loadedKeys === 0;
 }

@@ -20,8 +20,12 @@ const ALWAYS = Number.POSITIVE_INFINITY;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 /**
- * Detects the disruptions of one node. An interruption of tracking shows when keys may have disappeared without a
- * report. The node's status shows why, up to one probe later. Times are monotonic milliseconds.
+ * Detects the *disruptions* of one node: occurrences that may have removed keys, such as a restart or a flush. Times
+ * are monotonic milliseconds.
+ *
+ * An *interruption* of tracking shows when keys may have disappeared without a report, and starts an unexplained
+ * disruption. The node's status shows the cause up to one probe later, and the disruption then gets a server *event*.
+ * Keys that were written before its `keptUntil` may have survived: all with `ALWAYS`, and none with `NEVER`.
  */
 export class ServerWatch {
   /** The recent disruptions, in the order of their last update. */
@@ -32,6 +36,7 @@ export class ServerWatch {
   readonly #clockSteps = new ClockSteps();
   /** The status at the previous comparison. */
   #before: DatedStatus | null = null;
+  /** The replication offsets over time, which date the writes that a failover has lost. */
   readonly #marks = new ReplicationOffsets();
   #interruption: Interruption | null = null;
   /** The latest interruption while nothing explains it, and until when the node was unreachable after it. */
@@ -82,6 +87,7 @@ export class ServerWatch {
     this.#interruption = interruption;
     const { kind, at, unread, prefixes } = interruption;
     const disruption = { ...this.#create(kind, at, at), unread, prefixes };
+    // `unread` is null for a disruption that has no interruption yet.
     const counted = this.disruptions.find(
       (each) => each.kind === kind && each.unread === null && at - each.to < PROBE_MS,
     );
@@ -205,6 +211,7 @@ export class ServerWatch {
 
   /** Assigns a cause to a disruption, and records its server event. */
   #confirm(kind: "restart" | "failover" | "flush", disruption: ServerDisruption, keptUntil: number): ServerDisruption {
+    // No key of the node has survived. That is never assumed for a failover or a Redis Cluster.
     const isTotal = kind !== "failover" && keptUntil === NEVER && this.#before?.status.shards === undefined;
     const confirmed = { ...disruption, kind, keptUntil, isTotal, event: this.#addEvent(kind, disruption.to) };
     this.#unexplained = null;

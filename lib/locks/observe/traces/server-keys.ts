@@ -42,7 +42,7 @@ export interface KeyInterest {
 }
 
 export class ServerKeys {
-  /** Since when every command on a possible lock has been followed. A key that was never dropped may be complete from earlier. */
+  /** Since when every command on a possible lock has been followed. A key's own `completeFrom` can be earlier. */
   completeFrom: number;
   /** The time of the latest call. */
   readUntil = Number.NEGATIVE_INFINITY;
@@ -155,6 +155,7 @@ export class ServerKeys {
       this.#report(resource, key, now, key.expire(this.readUntil));
       key.forgetOld(now);
       if (now - key.usedAt < FREE_MS) continue;
+      // A listed lock is kept until it expires if the trace has seen who acquired or renewed it.
       if (key.hasKnownWriter && now < (key.expiresAt ?? now) && this.#interest.isListed(resource)) continue;
       const mayBeReleasedLate = now < key.lapsedAt + LATE_RELEASE_MS && this.#interest.hasHolds(resource);
       if (!mayBeReleasedLate && !(now - key.usedAt < UNLISTED_MS && key.expiresAt !== null)) this.#drop(resource);

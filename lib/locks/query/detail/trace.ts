@@ -39,6 +39,7 @@ export function describeTrace(
   const own = found.runs.get(resource);
   const concluded = latest && { at: latest.at, durationMs: latest.at - latest.from };
   const later = concluded && own && own.at > concluded.at ? own : concluded;
+  // The trace of the current hold takes precedence. Any other trace is shown only if the lock has a conclusion.
   const run = trace ? { at: toEpoch(trace.at, context), durationMs: trace.durationMs } : later;
   if (run === undefined) return null;
   const hasSteps = maySeeAddresses && own !== undefined && Math.abs(own.at - run.at) <= MARGIN_MS;
@@ -56,6 +57,8 @@ export function describeTrace(
 /**
  * Adds the waiters that traces found. The count from the last timed trace is used only if no queue or client reports a
  * waiter now.
+ *
+ * @param isIdentifying whether a continuous trace runs on some node
  */
 export function addTracedWaiters(
   known: LockDetail["waiters"],

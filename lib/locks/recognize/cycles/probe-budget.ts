@@ -14,7 +14,12 @@ const NAMES_PER_FAMILY = 3;
 const TURN_MS = 10 * 60_000;
 const FAMILIES_MAX = 2000;
 
-/** Limits the readings that only counting cycles needs, so that an idle console stays cheap. Times are monotonic milliseconds. */
+/**
+ * Limits probes, so that an idle console stays cheap. Times are monotonic milliseconds.
+ *
+ * A *cycle* is one new token under a name, followed by its deletion. Enough cycles confirm the name as a lock. A
+ * *probe* reads the key as soon as a tracking message arrives, only to count those cycles.
+ */
 export class ProbeBudget {
   readonly #turns = new RecentMap<{ readonly since: number; readonly names: Set<string> }>(FAMILIES_MAX);
   /** The time until which each budget is exhausted. */

@@ -1,4 +1,9 @@
 // When a hold is stuck, and how severe that is. Several conditions share these rules.
+//
+// A hold is *overdue* when it lasts unusually long (the condition `held_long`), and *abandoned* when its holder is
+// disconnected, is unresponsive or has stopped renewing. A condition is *unexplained* unless an outage, the lock's
+// purpose or a manual hold makes it expected. `previous` is the last assessment of the same hold, and
+// `hold.wasCritical` says that the hold was stuck and critical before this process resumed it from the database.
 
 import {
   type ConditionKind,
@@ -20,9 +25,9 @@ export const HOLDER_ABSENT: readonly ConditionKind[] = ["holder_disconnected", "
 export const ABANDONED: readonly ConditionKind[] = [...HOLDER_ABSENT, "stopped_renewing"];
 
 /**
- * The longest wait that counts toward a stuck lock. Without a baseline, waiters that only a trace shows count as 0,
- * since they may be a leader's standbys. They do count if the holder's connection is closed and their attempts keep
- * extending the TTL.
+ * The longest wait that counts toward a stuck lock. It is 0 if only a trace shows the waiters and the lock has no
+ * baseline (no expected or normal hold time), since such waiters may be a leader's standbys. They still count if the
+ * holder's connection is closed and their attempts keep extending the TTL.
  */
 export function measureHarmfulWaitMs(facts: LockFacts): number {
   const { isWaitingTraced, hold, refusals, connection } = facts;
@@ -30,15 +35,18 @@ export function measureHarmfulWaitMs(facts: LockFacts): number {
   return isWaitingTraced && !hasBaseline(hold) && !isLeft ? 0 : measureCertainWaitMs(facts);
 }
 
-/** The part of the longest wait that is known to have been behind one hold. */
+/**
+ * The part of the longest wait that is known to have been behind one hold. If the key may have been released and taken
+ * again, `heldMs` counts only from then, and limits the wait.
+ */
 export function measureCertainWaitMs({ waiting, hold, heldMs }: LockFacts): number {
   const longestMs = waiting?.longestMs ?? 0;
   return hold.maybeRetakenAt === undefined ? longestMs : Math.min(longestMs, heldMs ?? 0);
 }
 
 /**
- * Whether the hold has lasted for `limitMs`, or in how many milliseconds to check again. The limit counts as passed
- * only when no unread change can be an earlier release.
+ * Whether the hold has lasted for `limitMs`, or in how many milliseconds to check again. The last `unreadMs` are left
+ * out, since a change in that time may be a release that the console has yet to read.
  */
 export function detectHeldFor(
   { heldMs, unreadMs }: Pick<LockFacts, "heldMs" | "unreadMs">,
@@ -58,6 +66,7 @@ export function isOverdueStuck(facts: LockFacts): boolean {
   if (hasLongTtl(hold)) return false;
   if (hold.wasCritical || wasOverdueStuck(previous) || detectHeldFor(facts, findStuckLimitMs(hold)) === true)
     return true;
+  // A tentative baseline comes from other names, which may be different jobs.
   return !hold.usual.isTentative && measureHarmfulWaitMs(facts) >= BLOCKING_MS;
 }
 
