@@ -38,7 +38,15 @@ interface Loaded {
   readonly steps: readonly Slice[];
 }
 
-/** How busy each family has been: the last seconds from memory, and the last day from the statistics. Times are Unix time. */
+/**
+ * How busy each family has been. Times are Unix time. There are three sources: the acquires of the last minute, in
+ * memory; the stored statistics of the last `FAMILY_MINUTES` ("the minutes"); and those of the last day.
+ *
+ * A family's `perSecond` is the first of these that applies:
+ * - Its rate over `RATE_OVER_MS`, if that time had `RATE_HOLDS_MIN` holds.
+ * - Its average over the minutes, if the family is rare enough for so few recent holds to be normal.
+ * - Its rate over the last minute, as after traffic has stopped; null until `RATE_OVER_MS` has been observed.
+ */
 export class FamilyTrends {
   readonly #store: Store;
   readonly #familyOf: FamilyOf;
@@ -46,7 +54,7 @@ export class FamilyTrends {
   readonly #acquires = new Map<number, Map<string, number>>();
   /** The time of the first acquire seen for each pattern. The statistics have it only to the minute. */
   readonly #firstAcquires = new Map<string, number>();
-  /** The families that had holds before the last minutes, and so were counted throughout them. */
+  /** The families that had holds before the stored minutes began. A newer one is averaged only from its first hold. */
   #established: ReadonlySet<string> = new Set();
   #countedSince: number | null = null;
   #countedUntil = 0;
@@ -94,7 +102,8 @@ export class FamilyTrends {
       const trend = byFamily.get(family) ?? quiet;
       const quietMinutes = trend.minutes.slice(trend.minutes.findLastIndex(Boolean) + 1).filter((rate) => rate === 0);
       const quietMs = Math.max(RATE_OVER_MS, quietMinutes.length * MINUTE_MS);
-      // An average says nothing about the present if it predicts many holds for a time that had few or none.
+      // The average is used only if it predicts fewer than twice `RATE_HOLDS_MIN` holds for `quietMs`, a time that had
+      // few or none. The factor 2000 is that 2 times 1000 ms per second.
       const isRare = (trend.perSecond ?? 0) * quietMs < 2000 * RATE_HOLDS_MIN;
       const countedMs = Math.min(MINUTE_MS, now - (this.#countedSince ?? now));
       const isCounted = countedMs >= RATE_OVER_MS;

@@ -15,7 +15,7 @@ import { type Period, readUncounted } from "./counted-time";
 import { readHoldsOf } from "./hold-rows";
 import { findRecordStart, readCoverage } from "./read-stats";
 
-/** A console has written its first statistics this long after its start. */
+/** A console writes its first statistics within this time. If none are stored, only earlier time counts as a gap. */
 const FIRST_WRITE_MS = 10_000;
 /** A failover is noticed within this time of the start of its gap. */
 const NOTICED_MS = 60_000;
@@ -63,6 +63,7 @@ export async function readHolds(
     const list = select(await readHoldsOf(store, resource, { from, to, limit: limit + 1 }));
     const oldestAt = list.holds.at(-1)?.startedAt ?? to;
     const range = { from: list.hasMore ? oldestAt : (asked.from ?? oldestAt), to: Math.min(to, now) };
+    // The filter hides all lock names: only the events themselves are needed.
     const events = await readServerEvents(store, { ...range, to: range.to + NOTICED_MS }, () => false);
     const deleted = await readDeleted(
       store,

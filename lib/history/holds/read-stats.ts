@@ -133,6 +133,8 @@ function summarize(
 /**
  * The share of time for which a family's busiest lock was held, and whether it was saturated. Steps with figures but no
  * busy locks, as earlier versions wrote them, are left out.
+ *
+ * @param quietMs the time since the family's last counted use
  */
 function measureBusiest(
   byStep: ReadonlyMap<number, readonly Entry[]>,

@@ -60,7 +60,11 @@ export class HoldRecorder {
     return this.#pending;
   }
 
-  /** @param coverage since the last call, which was at most a few seconds ago */
+  /**
+   * Queues a batch with the changes since the last call, which was at most a few seconds ago.
+   *
+   * @param coverage how much of that time was observed, and for how much of it a server was polled
+   */
   add(changes: HoldChanges, now: number, coverage: Pick<Slice, "observedMs" | "polledMs">): void {
     const { ended, inferred, stored, waitedMs } = changes;
     this.trends.add(
@@ -127,7 +131,8 @@ export class HoldRecorder {
       const { cluster } = this.#store.owner;
       const writer = await lockWriter(transaction, cluster);
       const ageMs = this.#wallClock() - writer.until;
-      // A time in the future was written before the clock stepped back.
+      // `writer` is the stored state: who wrote last, the number of its last batch, and until when it has covered the
+      // time. An `until` in the future was written before the clock stepped back.
       const isWritten = (batch: NumberedBatch): boolean =>
         writer.id === this.#id ? batch.number <= writer.number : ageMs > -TAKE_OVER_MS && batch.until <= writer.until;
       isWriter = writer.id === null || writer.id === this.#id || Math.abs(ageMs) > TAKE_OVER_MS;

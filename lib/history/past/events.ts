@@ -31,6 +31,7 @@ interface SearchableEvent {
 
 /** What `readHistory` has already read about the range. */
 interface EventSources {
+  /** The timelines of the range, such as the states of each node. */
   readonly lanes: Omit<History, "events" | "summary">;
   readonly stuck: readonly StuckLockGroup[];
   readonly outages: readonly Outage[];

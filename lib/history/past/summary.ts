@@ -56,6 +56,7 @@ export function listSummaryItems(range: Range, happened: SummaryFacts, timeZone:
   const { outages, freed, doubleHolders, serverEvents, gaps, deleted = [] } = happened;
   const losses = serverEvents.filter(({ lost }) => lost > 0);
   const possible = doubleHolders.filter((incident) => isPossibleOverlap(incident) && !isExpectedOverlap(incident));
+  // A gap that covers the whole range means that nothing was measured.
   const isMeasured = !gaps.some(({ at, until }) => at === range.from && until === null);
   const said = [
     ...outageSentences(outages, words, range),
@@ -83,6 +84,7 @@ export function listSummaryItems(range: Range, happened: SummaryFacts, timeZone:
   const isCalm = outages.length + freed.length + doubleHolders.length + losses.length === 0;
   const calm = "No outages, force-expires or revokes.";
   const meanwhile = `In the recorded periods: ${calm.charAt(0).toLowerCase()}${calm.slice(1)}`;
+  // The claim that nothing happened needs complete records. Deleted holds do not affect it.
   const isKept = deleted.every(({ what }) => what === "holds");
   return [...(isCalm && isMeasured && isKept ? [gaps.length === 0 ? calm : meanwhile] : []), ...said];
 }

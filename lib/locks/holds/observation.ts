@@ -1,4 +1,7 @@
-// What can be observed of a hold. Times are monotonic milliseconds.
+// The inputs of `step` (step.ts), which applies one `Observation` at a time to a hold. The main one is a `Reading`: a
+// lock's keys on all nodes at one moment, as `toReading` summarizes them. The others add what assessments, traces,
+// clients and operators show. In the comments of `Observation`, "it" is the hold. A *silent* node gave no reading, and
+// a *stall* is a time in which the console itself was blocked. Times are monotonic milliseconds.
 
 import { type ClientIdentity, type Hold, type HoldRecord, type Refusals, TIMING_ERROR_MS } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
@@ -42,9 +45,10 @@ export type Observation =
       readonly kind: "traced_release";
       readonly at: number;
       readonly comparesToken: boolean;
+      /** The holder had already shortened the TTL in a way that counts as a release (`isLastTtl`). */
       readonly followsLastTtl: boolean;
     }
-  /** When the messages of its acquire and its release arrived. */
+  /** When the server's tracking messages for its acquire and its release arrived. */
   | { readonly kind: "timing"; readonly startedAt: number; readonly endedAt: number }
   /** More is known about what happened to the servers. */
   | { readonly kind: "disruptions"; readonly at: number }
@@ -100,6 +104,7 @@ export interface Reading {
   readonly isRevoked: boolean;
   /** No other holder can have this value. */
   readonly namesHolder: boolean;
+  /** How well the value identifies one hold, from a token that is new for each acquire to a constant such as `1`. */
   readonly scope: ValueScope;
   /** What an unbroken trace showed since the reading before, or else what tracking reported. */
   readonly fate: Exclude<KeyFate, "gap" | "unwatched">;
@@ -109,6 +114,7 @@ export interface Reading {
   readonly isCounted?: boolean;
   /** The lock's library may release by setting a last TTL instead of deleting the key. */
   readonly releasesByTtl?: boolean;
+  /** The holders of a shared lock, such as the readers of a read-write lock. */
   readonly sharers?: Recognition["sharers"];
   /**
    * Looks up the holder's client; null if the token cannot name one. It is a function because a new client's record can
@@ -166,6 +172,10 @@ interface JudgedKeys extends JudgedLock {
   readonly before: { readonly states: readonly NodeKeyState[]; readonly at: number } | undefined;
 }
 
+/**
+ * @param isExpiryMoved whether a key's expiry has changed since the previous reading
+ * @param traced what an unbroken trace showed since then; null without one
+ */
 export function toReading(
   { resource, states, before, verdict, recognition }: JudgedKeys,
   context: ViewContext,

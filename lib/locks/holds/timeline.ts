@@ -1,3 +1,9 @@
+// Turns a lock's hold records into the events of its timeline: each record's arrival, renewals, changes of verdict and
+// end. Only a record of the kind `hold` had a holder. `keys` never had a quorum, `marker` is the value that a revoke
+// wrote, and `unseen` is known only from an operator's action. `isHandedOver` means that a record replaced another
+// token before any reading found the lock free. The event kind `verdict` also serves for events without a kind of their
+// own.
+
 import {
   formatDuration,
   type HoldRecord,
@@ -11,9 +17,9 @@ import { describeAction } from "./operator-actions";
 
 const EVENTS_MAX = 50;
 /**
- * The time within which changes on several nodes count as one event: an acquire reaches all nodes within it. The
- * timeline leaves out a shorter verdict that is due to unreachable nodes, since a busy machine receives replies that
- * late.
+ * The time within which changes on several nodes count as one event: an acquire reaches all nodes within it. If
+ * unreachable nodes change the verdict for less than this time, the timeline omits that change, since replies can be
+ * that late on a busy machine.
  */
 export const MERGE_EVENTS_MS = 2000;
 

@@ -7,8 +7,9 @@ const VERIFIED_MAX = 250;
 const LASTING_MS = 400;
 
 /**
- * Chooses the idle or active pace. The console is active while a page is open, a node is in trouble, or a confirmed
- * lock is held for more than a moment.
+ * Chooses the pace, which is how often the nodes are asked: idle or active. The console is active while a page is open,
+ * a node is in trouble, a failure in the console may leave locks missing or outdated (`isVital`), or a confirmed lock
+ * is held for `LASTING_MS`.
  */
 export async function adjustPace({
   options,

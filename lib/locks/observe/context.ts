@@ -38,7 +38,10 @@ export interface ViewContext {
   /** A node's clock minus the wall clock here, milliseconds. */
   readonly clockOffsetMs?: (node: string) => number;
   readonly findUptimeMs?: (node: string) => number | null;
-  /** Every change of a lock on the node before this has been read; without a name, of every key. Monotonic milliseconds. */
+  /**
+   * The monotonic time before which every change of `resource` on the node has been read. Without `resource`, it covers
+   * every key of the node.
+   */
   readonly readUntil?: (node: string, resource?: string) => number;
   /**
    * The latest stall of the console, or the one from which it is still catching up. Reports of changes during a stall
@@ -55,6 +58,7 @@ export interface ViewContext {
 
 /** What an unbroken trace shows between two readings of a held key. */
 export interface TracedChange {
+  /** Whether the hold lasted throughout (`kept`), or ended in between. */
   readonly fate: "kept" | "ended";
   /** Only refused clients have changed its TTL. */
   readonly isByOthers: boolean;
@@ -163,7 +167,10 @@ export function contextOf(
   };
 }
 
-/** Whether a holder could have its lock extended on a node. `unsafe` bars the votes of this console only: its user may lack rights that others have. */
+/**
+ * Whether a holder could extend its lock on a node. An `unsafe` node counts too: that condition bars only this
+ * console's votes, and its Redis user may lack permissions that the holder's has.
+ */
 function canRenew({ isVoting, state, condition, wrongServer }: MasterStatus): boolean {
   if (wrongServer) return false;
   return isVoting || ((state === "up" || state === "slow") && condition === "unsafe");

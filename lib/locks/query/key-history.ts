@@ -21,8 +21,8 @@ interface KeyHistorySetup {
 export class KeyHistory {
   readonly #setup: KeyHistorySetup;
   /**
-   * The monotonic time from which this process is expected to have watched keys: the start of a CLI command, or
-   * negative infinity for a console server. `readKeyFate` reports a gap since an earlier time as `unwatched`.
+   * The monotonic time from which this process is expected to have watched keys. It is positive infinity (never) until
+   * `Inventory.start` sets it: to the current time for a CLI command, and to negative infinity for a console server.
    */
   watchesFrom = Number.POSITIVE_INFINITY;
 
@@ -44,7 +44,11 @@ export class KeyHistory {
     return watched.filter(Boolean).length;
   }
 
-  /** What became of a key on one node since a monotonic time. An unbroken trace decides where tracking leaves that open. */
+  /**
+   * What became of a key on one node since a monotonic time. An unbroken trace decides where tracking leaves that open.
+   * `gap` means that no write was seen, but the key was not tracked throughout. It becomes `unwatched` if `since` is
+   * before `watchesFrom`, since this process was not expected to track the key then.
+   */
   async readKeyFate(query: KeyQuery, since: number): Promise<KeyFate> {
     const tracked = (await this.#findWatch(query.node)?.readKeyFate(query.resource, since)) ?? "gap";
     if (tracked === "ended" || tracked === "unchanged") return tracked;

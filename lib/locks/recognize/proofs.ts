@@ -1,5 +1,9 @@
 // The table of proofs that a key is a lock. Viewers see the name of every confirmed lock, even one that looks like
 // data, so a proof by behavior must exclude what may be private data.
+//
+// A row's name is internal. It returns the API's `confirmedBy`, which rows can share: `retries` and `releases` both
+// give "trace". `records` is what has been learned about each family. In a *cycle*, a name is taken and then deleted. A
+// value's *form* is its length, and whether it has capitals and punctuation.
 
 import type { Confirmation } from "@/lib/contract";
 import {
@@ -88,6 +92,10 @@ export const PROOFS = {
   /** A library's layout, a token under a lock's name, or one value on several masters. See `certainty.ts` in lib/masters/layouts. */
   key: { find: findKeyProof },
   removedFromMasters: { find: ({ wasOnMasters }) => (wasOnMasters ? "masters" : null) },
+  /**
+   * Clients wait for the lock or report it as theirs, or an earlier hold with a `behavior` proof still has an issue.
+   * Contention that only a trace shows (`CONTENDED_HOLDS_MIN`) belongs to `cycles` instead.
+   */
   contention: { find: ({ isContended, pastProof }) => (isContended || pastProof === "behavior" ? "behavior" : null) },
   /** One connection retried throughout a timed trace. Deduplication keys refuse retries too, and outlast any work. Observed in lib/api/actions/traces/trace-findings.ts. */
   retries: {

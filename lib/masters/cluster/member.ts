@@ -27,7 +27,8 @@ export class Member extends VotingNode {
     const { host, port, address } = info;
     // The path of a Unix socket would take precedence, and lead to the seed.
     const createClient: ClientFactory = (safe) => createSeedClient({ ...safe, host, port, path: undefined });
-    // A member is never guarded, but a read-only console must not try scripts on it: its user may lack the permission.
+    // A member has no restart guard. Only a read-only console passes its guard on, which keeps the member from trying
+    // scripts: its Redis user may lack the permission.
     const guard = seedGuard?.isReadOnly ? { guard: seedGuard } : {};
     super({ id: nodeId(address), address, database: 0, createClient, ...guard });
     this.createClient = createClient;

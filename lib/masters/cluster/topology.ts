@@ -13,6 +13,7 @@ export interface MemberInfo {
   readonly primaryId: string | null;
   /** Whether the cluster's own failure detection has flagged it `fail`. */
   readonly hasFailed: boolean;
+  /** Its configuration epoch. A failover gives the new primary a higher one. */
   readonly epoch: number;
   readonly ranges: readonly (readonly [first: number, last: number])[];
   /** The number of hash slots in `ranges`. */

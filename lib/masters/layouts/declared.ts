@@ -1,3 +1,7 @@
+// Builds a layout from an operator's description, for locks that the built-in layouts do not know. Two things are read
+// from a key. The *holder* is a name for display, such as `worker-3` in the value `worker-3:9f2c`. The *owner* is the
+// secret content that identifies the hold, here the whole value. A release checks that the key still has this owner.
+
 import { bytesOf } from "./bytes";
 import { globMatcher } from "./glob";
 import {
@@ -63,8 +67,10 @@ export function declaredLayout(declared: DeclaredLayout): Layout {
       return {
         confidence: "certain",
         holderLabel: holderOf(sample),
+        // Different clients may write the same value: a description does not say whether values are unique.
         mayRepeat: true,
         owner,
+        // A revoke replaces the whole value of a string, so it does not apply to other types.
         isRevocable: type === "string" && refusal === null,
         release: () => (refusal === null ? releaseOf(sample, declared, owner) : refused(refusal)),
       };

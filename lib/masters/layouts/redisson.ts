@@ -31,6 +31,7 @@ const lock: Layout = {
       confidence: "certain",
       holderLabel: Number(count) > 1 ? `${nameOf(match)}, hold count ${count}` : nameOf(match),
       holderProcess: describeClient(match),
+      // The thread is the part of the owner that is the same on all nodes.
       group: `lock ${match[2]}`,
       releasesByTtl: false,
       owner: field,

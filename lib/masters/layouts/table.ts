@@ -30,8 +30,10 @@ import { wellKnownKeys } from "./well-known-keys";
 export const NUMBER_LAYOUT_ID = "number";
 
 /**
- * A number is not a token but a count, such as the permits of a Redisson semaphore or the count of a redlock4j latch, even with an expiry and the
- * same on all masters. Longer numbers may be a time or random. Applications also write `1` into a key that they call a lock.
+ * Matches a number of up to 12 digits, which never counts as a lock by this layout (`counts`). It is usually a counter,
+ * such as the permits of a Redisson semaphore or a redlock4j latch, even with an expiry and the same value on all
+ * masters. Longer numbers may be a time or random. `isLikely` excludes names with "lock" or "mutex", because
+ * applications also write `1` into a key that they use as a lock.
  */
 const number = stringLayout({
   id: NUMBER_LAYOUT_ID,
@@ -110,8 +112,8 @@ export function layoutsWith(declared: readonly DeclaredLayout[]): Layouts {
     identify(sample) {
       const isTooLong = isNameTooLong(sample.key);
       for (const layout of byType.get(sample.type) ?? []) {
-        // Any client can write a key whose name makes an expression run very long. The layouts of an operator are still used, since they have
-        // patterns.
+        // Any client can write a name so long that the built-in regular expressions become slow. An operator's layouts
+        // come first and still apply, since they match names by glob patterns.
         if (isTooLong && !operatorLayouts.includes(layout)) return null;
         const found = layout.identify(sample);
         if (found === null) continue;

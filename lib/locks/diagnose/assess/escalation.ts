@@ -1,4 +1,6 @@
-// What to do about a running holder that blocks others: ask it, stop it, and only then revoke.
+// What to do about a running holder that blocks others: ask it, stop it, and only then revoke. A release request needs
+// a client that reports itself and responds. A revoke replaces the token, so that the holder's renewals fail. A
+// condition is *unexplained* unless an outage, the lock's purpose or an operator's manual hold makes it expected.
 
 import { expectsRenewal } from "@/lib/contract";
 import { listActions } from "./actions";
@@ -11,7 +13,7 @@ import type { AdviceRow, Situation } from "./situation";
 /** How long a holder gets to clean up before a release request counts as ignored. */
 const CLEANUP_MS = 10_000;
 
-/** Rows of the table in `advice.ts`. */
+/** The last rows of the table in `advice.ts`, in which the first matching row decides. */
 export const ESCALATION: readonly AdviceRow[] = [
   {
     when: (s) => isBlocking(s) && findRequestAgeMs(s.facts) === null && listActions(s.facts).request_release.allowed,
@@ -46,10 +48,15 @@ function isOverdue({ conditions }: Situation): boolean {
   );
 }
 
+/**
+ * Whether the holder blocks others: clients have waited unusually long (`queue_stalled`), wait in a cycle (`deadlock`),
+ * or were refused throughout a trace (`clients_refused`). Two cases are left to other advice: a key without a TTL, and
+ * a token that was written again after an operator removed it (`token_returned`).
+ */
 function isBlocking(situation: Situation): boolean {
   const { facts, conditions } = situation;
   if (facts.verdict.noExpiry || hasUnexplained(conditions, "token_returned")) return false;
-  // A trace shows a few seconds, so it only counts against a holder that is overdue anyway.
+  // A trace covers only a few seconds, so its refusals count only if the hold is also overdue.
   return (
     hasUnexplained(conditions, "queue_stalled", "deadlock") ||
     (hasUnexplained(conditions, "clients_refused") && isOverdue(situation))
@@ -64,6 +71,7 @@ function wouldRevokeHelp(situation: Situation): boolean {
   return isBlocking(situation) && listActions(facts).revoke.allowed && expectsRenewal(findHolderState(facts));
 }
 
+/** The time since a release was requested; null without a request, or without a responsive client. */
 function findRequestAgeMs({ holder }: LockFacts): number | null {
   return holder?.client.status === "responsive" ? holder.releaseRequestedMsAgo : null;
 }

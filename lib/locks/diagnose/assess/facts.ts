@@ -82,7 +82,9 @@ export interface LockFacts {
   readonly spreadMs: number;
   /** How long that difference is known to have been unusually large; null if it is not. */
   readonly unevenForMs: number | null;
+  /** The configured `REDLOCK_MAX_TTL_MS`; null without one. */
   readonly maxTtlMs: number | null;
+  /** What is known about the holder's client; null unless that client reports itself. */
   readonly holder: HolderFacts | null;
   /** Clients that were seen to wait behind this holder. */
   readonly waiting: Waiting | null;
@@ -137,11 +139,15 @@ export interface LockFacts {
   readonly previous: Assessment | null;
 }
 
-/** What makes a condition expected, so that it raises no issue. */
+/**
+ * What makes a condition expected, so that it raises no issue: an outage of the nodes, the lock's purpose, or an
+ * operator who holds the lock manually.
+ */
 export type Explanation = "outage" | "purpose" | "manual";
 
 /** What a condition means for its lock. Without a severity it raises no issue. */
 export interface Rating {
+  /** The status that the condition proposes for the lock; null for none. */
   readonly status: LockStatusKind | null;
   readonly severity: Severity | null;
 }
@@ -188,7 +194,7 @@ export interface LockIssue {
   readonly isForceExpireUnfinished: boolean;
   /** The issue rests on conditions from before an outage, which keeps the console from checking them now. */
   readonly isUnconfirmed: boolean;
-  /** It is about closed connections, whatever the family. */
+  /** Its worst condition is `connection_closed`. Such issues are grouped across families. */
   readonly isOfConnection: boolean;
   /** Null unless the issue is about the current holder. */
   readonly holderState: HolderSummary | null;

@@ -28,11 +28,13 @@ export function toSituation(facts: LockFacts, assessment: Assessment): Situation
   const active = conditions.filter(({ explainedBy }) => explainedBy === null);
   const raised = active.filter(({ severity }) => severity !== null);
   const own = raised.filter(({ kind }) => kind !== "force_expire_unfinished");
+  // A condition that applies to a free lock is about earlier holds or other clients.
   const series = own.find((condition) => findConditionRow(condition).appliesWhileFree);
   // The current hold comes before earlier ones, and those before a node's failure.
   const current = own.find(
     (each) => !findConditionRow(each).appliesWhileFree && !(series && findConditionRow(each).followsNodes),
   );
+  // A key may have been abandoned if its start was not observed, or if it is only a possible lock.
   const mayBeOrphan = !facts.hold.isStartExact || facts.certainty === "possible";
   return {
     facts,

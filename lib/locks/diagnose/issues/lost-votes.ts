@@ -1,3 +1,7 @@
+// Finds and describes locks that are still held, but on fewer nodes than before. For example, a lock on 4 of 5 nodes
+// has one spare vote. After one of the four restarts without its data (an "empty restart"), it has none, and the next
+// such restart can end its quorum.
+
 import { type Cause, compareNames, countOf, lockIdsOf, readableKey } from "@/lib/contract";
 import { isHeld, type LockFacts } from "../assess/facts";
 import type { LockRow } from "../rows/row";
@@ -15,11 +19,19 @@ export interface LostVotes {
 export function findLostVotes(facts: LockFacts): LostVotes | null {
   const hold = facts.holds.at(-1);
   if (!hold?.departures.length || hold.record.end !== null || facts.confirmedBy === null || !isHeld(facts)) return null;
+  // A departure is a key of this hold that is gone (`at`), or whose TTL was shortened. Only keys that went before their
+  // expiry (`endAt`) count.
   const nodes = hold.departures.flatMap(({ node, at, endAt }) => (at < endAt ? node : []));
   return { nodes: nodes.sort(), spare: Math.max(0, facts.verdict.votes - hold.quorum) };
 }
 
-/** The locks that are still held, but whose keys have gone from these nodes. A node that has restarted votes again, so the cluster looks whole. */
+/**
+ * Describes the held locks whose keys have gone from any of `nodes`; undefined if there are none. The state of the
+ * nodes does not show this risk, because a restarted node votes again.
+ *
+ * @param all groups of rows with equal `lostVotes`, so the `first` row stands for its group
+ * @param itemsMax the most locks to list, those with the fewest spare votes first
+ */
 export function describeLostVotes(
   nodes: readonly string[],
   all: readonly RowGroup[],
@@ -29,6 +41,7 @@ export function describeLostVotes(
   const countSpare = ({ lostVotes }: LockRow): number => lostVotes?.spare ?? 0;
   const found = joinRows(groups);
   const named = selectFirst(
+    // A group's sample has its first `NAMED_MAX` locks by name, so only a longer list needs all rows.
     itemsMax > NAMED_MAX ? found : groups.flatMap(({ sample }) => sample),
     Math.max(itemsMax, SUMMARIZED_MAX),
     (a, b) => countSpare(a) - countSpare(b) || compareNames(a.resource, b.resource),

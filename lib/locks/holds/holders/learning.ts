@@ -1,5 +1,8 @@
-// Learns from traced releases how a family's holders behave, and whether its keys are locks. Times are monotonic
-// milliseconds.
+// Learns two things from the releases that a trace shows. Times are monotonic milliseconds.
+// - A family's *habits*: whether its holders keep their connection until they release, release from their own host, and
+//   compare their token. They decide, for example, whether a closed connection suggests a dead holder.
+// - Whether its keys are locks: because tokens are set only if absent and deleted after a comparison (`releases`), or
+//   because holds are *contended*, which means that other clients were refused during them (`contention`).
 
 import { PURPOSES, type Purpose } from "@/lib/contract";
 import { confirmKey, isLockLibraryToken, type Layouts, NO_FORM } from "@/lib/masters/layouts";
@@ -47,6 +50,7 @@ export class ReleaseLearner {
     const { holds, layouts, rules } = this.#setup;
     const { resource, hold, deletion, recorded } = release;
     const records = holds.familyRecords;
+    // Habits are kept by family, except for the purpose `schedule`. So "mutex" selects those of the whole family.
     const wholeFamily = { resource, purpose: "mutex" } as const;
     const habits = records.findHabits(wholeFamily);
     // Recognizing a value is the costliest step of a trace, and would show nothing new.
@@ -74,6 +78,7 @@ export class ReleaseLearner {
     purpose: Purpose,
     comparesToken: boolean,
   ): void {
+    // A hold shorter than `probeMs` only tested whether the lock is free.
     if (at - hold.seenFrom < (PURPOSES[purpose].age?.probeMs ?? 0)) return;
     const habits = this.#setup.holds.familyRecords.openHabits({ resource, purpose });
     const isOwnConnection = deletion !== null && deletion.address === hold.acquirer?.address;
@@ -81,6 +86,7 @@ export class ReleaseLearner {
     const closedAt = recorded && findAlarmingClose(recorded.record);
     // Where holders compare their token, a plain delete comes from someone who cleans up after them.
     const isByHolder = deletion === null || comparesToken || !habits.comparesToken;
+    // A holder that releases after its connection has closed shows that such a close need not mean its death.
     if (recorded && closedAt != null && at > closedAt) {
       if (!isByHolder) return;
       habits.noteOutlasted(recorded.record.firstSeenAt, closedAt);
@@ -97,6 +103,7 @@ export class ReleaseLearner {
   #learnContention({ resource, node }: Release, content: KeyContent): boolean {
     const records = this.#setup.holds.familyRecords;
     const isKnown = confirmKey(resource, content) !== null || records.isContended(resource);
+    // `NO_FORM` is a document, or a key that is not a short string.
     if (isKnown || content.valueForm === NO_FORM || !mayProveByContention(resource, content)) return false;
     const count = (this.#contended.get(`${node} ${resource}`) ?? 0) + 1;
     this.#contended.set(`${node} ${resource}`, count);

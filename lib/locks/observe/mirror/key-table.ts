@@ -23,9 +23,13 @@ type Seen = readonly (StoredKey | null)[];
 const NOTHING: Seen = [];
 
 /**
- * Why a row is kept. `pending`: that depends on the other nodes. `tagged`: its token may name a client whose record has not been read.
- * About 3 in 16 SHA-1 hashes have that form too, so a cache of them takes memory, but displaces no confirmed lock.
- * `unreadable`: the user may not read the key.
+ * Why a row is kept. `Admission` limits the rows of each rank separately.
+ * - `lock`: it counts as a lock.
+ * - `possible`: it only looks like one.
+ * - `pending`: its rank depends on the keys of the other nodes.
+ * - `tagged`: its token may name a client whose record is still unread. About 3 in 16 SHA-1 hashes have that form too,
+ *   so a cache of such hashes takes memory, but displaces no confirmed lock.
+ * - `unreadable`: the console's Redis user may not read the key.
  */
 export type Rank = "lock" | "possible" | "pending" | "tagged" | "unreadable";
 

@@ -44,8 +44,8 @@ export class OutOfScopeKeys {
   }
 
   /**
-   * The scan state to report once the node's own scan is complete. If it is `complete` and has a reason, the reason is
-   * only a note.
+   * The scan state to report once the node's own scan is complete. It stays `running` while locks may be among the
+   * unread keys, so that the list does not look complete. With `complete`, a reason is only a note.
    */
   get scan(): ColumnScan {
     if (this.#databases === undefined) return { state: "running", reason: "not read yet" };
@@ -69,6 +69,7 @@ export class OutOfScopeKeys {
     for (const reading of answer.readings) {
       const isOther = !isHelperKey(reading.resource, reading.type) && !patterns.keeps(reading.resource, true);
       const recognition = layouts.identify(toKeySample(reading))?.recognition;
+      // `counts` is left out if a key on one node is enough to count as a lock.
       sample.set(reading.resource, isOther ? recognition !== undefined && recognition.counts === undefined : null);
     }
     this.#sample = sample;

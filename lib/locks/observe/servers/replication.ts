@@ -1,4 +1,7 @@
-// Which writes a promoted replica has received. Times are monotonic milliseconds.
+// Estimates until when a promoted replica received its primary's writes. A replication offset counts the bytes of
+// writes, so samples of the primary's offset convert an offset to a time. For example, the primary had offset 100 at 1
+// s and 200 at 2 s, and the replica was promoted at 150: it has every write before 1 s, and lacks some later ones.
+// Times are monotonic milliseconds.
 
 import { setBounded } from "@/lib/contract";
 import type { MasterStatus } from "@/lib/engine/redis";
@@ -11,9 +14,9 @@ type Primary = Pick<MasterStatus, "replicationId" | "formerReplicationId" | "cou
 /** A replication offset that a primary's status has shown. */
 interface OffsetSample {
   readonly offset: number;
-  /** The primary still had this offset at this time or later. */
+  /** The earliest time at which the last status with this offset can have been read. */
   readonly at: number;
-  /** The primary had reached this offset by this time. */
+  /** When the first status with this offset was noted. The primary had reached the offset by then. */
   readonly reachedBy: number;
 }
 
@@ -21,9 +24,15 @@ interface OffsetSample {
 export interface Promotion {
   /** The replica received every write before this time. */
   readonly replicatedUntil: number;
-  /** It may have received writes until this time, although it was behind. */
+  /**
+   * Writes until this time may have arrived too. It exceeds `replicatedUntil` only if a sample has exactly the
+   * replica's offset, and that sample's `reachedBy` is later.
+   */
   readonly mayHaveUntil: number;
-  /** It had stopped receiving writes when the former primary was last read. Otherwise it may have all of them. */
+  /**
+   * True if the former primary was seen at or beyond the replica's final offset, so the replica received nothing after
+   * the last sample. False if the replica got further than every sample, and so may have all writes.
+   */
   readonly wasBehind: boolean;
 }
 
@@ -52,6 +61,7 @@ export class ReplicationOffsets {
     const marks = this.#marks.get(formerReplicationId ?? "");
     if (marks === undefined || !counters?.promotionOffset) return null;
     this.#marks.delete(formerReplicationId ?? "");
+    // `promotionOffset` is the first offset that did not come from the former primary.
     const receivedOffset = counters.promotionOffset - 1;
     const last = marks.findLast(({ offset }) => offset <= receivedOffset);
     const replicatedUntil = last?.at ?? Number.NEGATIVE_INFINITY;

@@ -36,7 +36,8 @@ export class Discovery {
   /**
    * Samples now, within a few seconds. Calls at the same time share one sample. Never rejects because of a node.
    *
-   * @param isVisible other keys are in no group, since a group's pattern can spell out a whole name
+   * @param isVisible selects the keys that the caller may see. Only those are grouped, since a group's pattern can
+   * reveal a whole name.
    */
   async run(isVisible: (key: string) => boolean, familyOf?: FamilyOf): Promise<DiscoveryAnswer> {
     this.#underWay ??= this.#sampleAll().finally(() => {

@@ -1,4 +1,8 @@
-// The conditions under which two clients can hold one lock.
+// The conditions under which two clients can hold one lock. Each rests on one field of `LockFacts`:
+// - `rivals`: two holds, `first` and `second`, that both have their keys now, on different masters.
+// - `lost`: a hold whose keys are gone. Its `claimedUntil` is set while its client still reports the lock as its own.
+// - `listConflict`: two clients of one family whose lists of masters allow two separate quorums.
+// A rating with `status: null` leaves the lock's status to its verdict and its other conditions.
 
 import { describeClient, readableKey } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";

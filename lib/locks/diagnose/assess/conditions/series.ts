@@ -1,4 +1,8 @@
-// The conditions that follow from a lock's earlier holds.
+// The conditions that follow from a lock's earlier holds. They rest on two fields of `LockFacts`:
+// - `series`: what repeats in those holds, namely crashes (`crashLoop`) or expiries without a release (`expiries`).
+//   `reruns` is set if jobs of a queue ran again after their locks had expired. `hasShortenedTtl` means that the last
+//   holder to release after the expiry had shortened the TTL itself, possibly as a cooldown after its work.
+// - `vacancy`: set while a leader's lock is free. `wasCritical` means that its last hold ended with a critical issue.
 
 import {
   describeClient,
@@ -14,9 +18,12 @@ import { investigate, prefixReason } from "../phrases";
 import type { ConditionRow } from "./row";
 import { ABANDONED } from "./stuck";
 
-/** How long a leader's lock may be free before a warning, unless it was released. A standby takes over sooner. */
+/** A leader's lock that ended without a release is a warning once it is free this long. A standby takes over sooner. */
 const NO_LEADER_MS = 60_000;
-/** How long it may be free before that is critical, or after a release a warning. A deployment ends sooner. */
+/**
+ * After this time, a free leader's lock is a warning if it was released, and critical otherwise. A deployment ends
+ * sooner.
+ */
 const NO_LEADER_LONG_MS = 15 * 60_000;
 
 const LEADER_ENDS: Readonly<Record<NonNullable<HoldRecord["end"]>, string>> = {
@@ -34,6 +41,7 @@ export const CRASH_LOOP: ConditionRow = {
   appliesWhileFree: true,
   detect: ({ series }) => series?.crashLoop != null,
   rating: ({ series }, found) => ({
+    // A problem of the current hold decides the status, if there is one.
     status: hasUnexplained(found, ...ABANDONED, "held_long", "queue_stalled") ? null : "crash_loop",
     severity: series?.crashLoop?.hadWaiters ? "critical" : "warning",
   }),

@@ -1,4 +1,7 @@
-// The conditions of a missing or unusual TTL.
+// The conditions of a missing or unusual TTL. In `facts.hold`, `fullMs` is the longest remaining TTL seen for this
+// token, `length` is the usual TTL of its name or family, and `ttlJump` is set if a recent renewal raised the TTL far
+// above the one before. `found` has the conditions detected so far in `detect`, and all of them in `rating`. A
+// condition without a severity is shown, but raises no issue.
 
 import { type Evidence, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
 import { type DetectedConditions, hasUnexplained, isHeld, type LockFacts, type Rating } from "../facts";
@@ -57,6 +60,7 @@ export const LONG_EXPIRY: ConditionRow = {
     if (facts.heldMs === null || (facts.purpose === "leader" && !hasUnexplained(found, ...ABANDONED))) return false;
     const { ttlJump } = facts.hold;
     if (ttlJump === undefined || facts.certainty !== "confirmed") return hasLongTtl(facts.hold);
+    // A small jump counts only beside another condition.
     return found.length > 0 || ttlJump.toMs >= SUSPECT_JUMP_FACTOR * ttlJump.fromMs;
   },
   rating: (facts) =>
@@ -112,7 +116,13 @@ export const ABOVE_MAX_TTL: ConditionRow = {
     ),
 };
 
-/** Whether a TTL is missing where one belongs. */
+/**
+ * Whether a TTL is missing where one is expected; a number is the milliseconds after which to check again.
+ *
+ * It is expected at once if the token is on several masters, if its client reports itself (`holder`), or if this hold
+ * had a TTL before. It is expected after `SECOND_COMMAND_MS` if all holds of the family had one, or if the lock's
+ * purpose needs one, unless its library sets none by default.
+ */
 function detectMissingTtl(facts: LockFacts): boolean | number {
   const { hold, heldMs, verdict, holder, purpose, layout } = facts;
   // A revoked key, or one without a quorum, has no age to be judged by.
@@ -132,7 +142,8 @@ function rateNoExpiry(facts: LockFacts, found: DetectedConditions): Rating {
   if (detectMissingTtl(facts) === true) severities.push("critical");
   const before = facts.previous?.conditions.find(({ kind }) => kind === "no_expiry")?.severity ?? null;
   const hasRule = (facts.rule?.expectedHoldMs ?? facts.rule?.intent) !== undefined;
-  // Only a rule ends its alert early. An outage, or the removal of another orphan, just hides the evidence.
+  // The evidence can disappear while the problem remains, as in an outage or when another abandoned lock is removed. So
+  // an outage keeps the previous severity, and `critical` stays until a rule sets a hold time or an intent.
   if (facts.isInOutage || (before === "critical" && !hasRule)) severities.push(before);
   const severity = (["critical", "warning"] as const).find((each) => severities.includes(each)) ?? null;
   return { status: severity && "no_expiry", severity };
