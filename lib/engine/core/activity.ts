@@ -78,6 +78,7 @@ export class EngineActivity implements Activity {
     return Array.from(this.#engine.waits, ({ since, ...wait }) => ({ waitingMs: Math.round(now - since), ...wait }));
   }
 
+  /** The nodes of each lost lock whose validity is over while its `using` function still runs. */
   overruns(): ReturnType<Activity["overruns"]> {
     const ended = this.#engine.running.holdings().filter((holding) => holding.remaining() === 0 && holding.isOverdue);
     return ended.map((holding) => holding.engine.lockNodes);

@@ -410,8 +410,8 @@ export class Holding implements LockKey {
 /**
  * The controller's signal, which reads the clock whenever it is read itself.
  *
- * A timer alone fires too late after the process was stopped or the event loop was blocked: code that was due before the timer runs first, reads
- * `aborted` as false and writes once more. Measured in every library, in three runs of three.
+ * A timer alone fires too late after the process was stopped or the event loop was blocked: code that was due before
+ * the timer runs first, reads `aborted` as false and writes once more.
  *
  * @param refresh aborts the controller if the validity has ended
  */

@@ -118,6 +118,7 @@ async function retry(
   let next: Attempt | null = first;
   let last: LostAttempt | null = null;
   const latest: LostAttempt["settled"][] = [];
+  // Set when the deadline leaves time for only one more attempt.
   let isLastInTime = false;
   if (first !== null) turns?.noteRefusal(first, clock.now(), engine.random.fraction());
   for (let attempts = 1; ; attempts += 1) {
@@ -125,6 +126,8 @@ async function retry(
     const isLastByCount = (retryCount >= 0 && attempts > retryCount) || engine.lines.isClosed;
     // Every caller makes at least one attempt of its own, so the last one is made from any position in the line.
     const isDue = next === null && turns?.isPausing(clock.now()) !== true;
+    // A caller further back wakes the first waiter instead of trying itself: always during a gap between this process's
+    // holds (see `Turns`), and otherwise if the line has made no attempt for a whole retry delay.
     if (next === null && ((isDue && waiter.isFirst()) || isLastByCount || isLastInTime))
       next = await attemptInLine(engine, call, waitState);
     else if (isDue && turns?.isInGap) waiter.wakeFirst();

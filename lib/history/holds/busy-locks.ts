@@ -23,7 +23,7 @@ export type BusyLock = z.infer<typeof busyLockSchema>;
 /** How much one lock was used in some period. */
 export interface Usage {
   heldMs: number;
-  /** The holds that ended, except exempt and rewritten ones. */
+  /** The holds that ended, except those without an age limit and those that probably went on under a new write. */
   holds: number;
   longestMs: number;
 }
@@ -64,6 +64,7 @@ export function selectStoredLocks(all: readonly BusyLock[], added: readonly Busy
  * lock was acquired more than once.
  */
 export function findBusiest(steps: readonly (readonly BusyLock[])[]): Usage {
+  // `base` is the credit that every lock gets. `leads` has each stored lock's usage minus its step's credit.
   const base = { heldMs: 0, holds: 0 };
   const leads = steps.flatMap((locks) => {
     const last = locks.length >= LEADING_MAX + RISING_MAX ? locks[LEADING_MAX - 1] : undefined;

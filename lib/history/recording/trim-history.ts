@@ -2,7 +2,14 @@ import { sql } from "kysely";
 import type { Store } from "@/lib/database";
 import { deleteOldRows } from "./delete-rows";
 
-/** Deletes old runs, with what they measured. @param before epoch milliseconds @throws WriteFailure */
+/**
+ * Deletes the runs that ended before `before`, and the old quorum and node states of consoles that have no run left. A
+ * state is stored when it changes, so a console that still has a run needs its last old row. `trim.ts` deletes the
+ * earlier ones.
+ *
+ * @param before epoch milliseconds
+ * @throws WriteFailure
+ */
 export async function trimHistory(store: Store, before: number): Promise<void> {
   await deleteOldRows(store, { table: "runs", time: "until", before }, "age");
   const condition = sql`console NOT IN (SELECT console FROM ${sql.table("runs")} WHERE cluster = ${store.owner.cluster})`;

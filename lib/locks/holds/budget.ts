@@ -1,11 +1,12 @@
 /**
  * The budget that a hold counts against. A `notable` hold has a condition of its own, a loss, a missing holder, a late
- * release, a rerun or an operator's action.
+ * release, a rerun or an operator's action. An `estimated` hold was too short to be read, and is inferred from tracking
+ * messages.
  */
 export type HoldClass = "notable" | "expired" | "ordinary" | "estimated";
 
 const MINUTE_MS = 60_000;
-/** Holds of one pattern and class that are stored in a minute. */
+/** Holds of one pattern (a family of names) and class that are stored in a minute. */
 const PER_PATTERN: Readonly<Record<HoldClass, number>> = { notable: 600, expired: 120, ordinary: 120, estimated: 30 };
 /**
  * Holds per minute that are shared among the patterns that exceeded `PER_PATTERN` in the previous minute. A week of

@@ -17,6 +17,7 @@ import { createEstimatedState, toRecord } from "./state";
 const ENDED_MAX = 50_000;
 /** Holds that one `take` returns, so that it is short after an event that ended many. */
 const ENDED_AT_ONCE = 2500;
+/** The most holds that wait to be stored. Notable holds may fill the queue to twice this size. */
 const CHANGED_MAX = 10_000;
 const PERIODS_MAX = 500;
 /** A stored hold that still lasts is written again at this interval. That is done for at most `LASTING_MAX` holds. */
@@ -25,7 +26,14 @@ const LASTING_MAX = 2500;
 
 type Condition = Hold["conditions"][number];
 
-/** Buffers changed holds until they are stored, within the budget. */
+/**
+ * Buffers what lib/history stores about holds, until `take` and `takePeriods` collect it. `offer` and `offerInferred`
+ * queue single holds, as far as `HoldBudget` admits them. The `count` methods queue holds for the statistics, which
+ * have no budget.
+ *
+ * A *pattern* is a hold's family. A *notable* hold had a problem or an operator's action (see `HoldClass`). An
+ * *inferred* hold was too short to be read, and is known only from tracking messages.
+ */
 export class HoldLedger {
   readonly #budget = new HoldBudget();
   /** The class in which each hold was last offered; `stored` or `notable stored` once it was admitted. */
@@ -136,7 +144,7 @@ export class HoldLedger {
     return { started, ended, inferred, stored, waitedMs };
   }
 
-  /** The conditions that have ended since the last call, and the lasting ones of these holds. */
+  /** The conditions that have ended since the last call, and the open conditions of the `current` holds. */
   takePeriods(current: readonly HoldRecord[], epochOffsetMs: number): IssuePeriod[] {
     const lasting = current.flatMap((hold) => {
       const condition = hold.conditions.at(-1);

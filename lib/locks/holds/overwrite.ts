@@ -1,4 +1,7 @@
-// Decides whether a write ended a hold. A key that was never seen free may not have been released at all.
+// Decides whether a write ended a hold, when no reading found the key free in between. The holder may only have updated
+// its value, as from `host-1 12:00:00` to `host-1 12:00:30`. Or one client released and another acquired. `seen.fate`
+// is what a trace or tracking showed between the readings: `ended`, `kept` if a trace proves that the hold went on, or
+// `rewritten` if the key may have been gone between writes.
 
 import type { HoldRecord } from "@/lib/contract";
 import { isRandomTokenLayout } from "@/lib/masters/layouts";
@@ -19,12 +22,16 @@ export function judgeOverwrite(hold: HoldState, seen: Reading): HoldRecord["over
 
   const [before, after] = [findKey(hold.keys, record.fingerprint), findKey(seen.nodeKeys.states, seen.fingerprint)];
   const isHeldByClients = record.kind === "hold" && isHeld(seen.verdict) && !seen.isRevoked;
+  // `releasesByTtl`: the library may release by setting a last TTL, so its next hold needs no deletion.
   if (!before || !after || !isHeldByClients || hold.releasesByTtl || hasOtherRandomId(before, after)) return null;
 
   if (isSharedCount(before) && isSharedCount(after)) return "rewritten";
+  // A trace shows that only `INCR` or `DECR` has changed the value.
   if (seen.isCounted) return "rewritten";
+  // These are hashes: of the value with its timestamps masked, and of the random IDs in it.
   const { withoutTimes = null, randomIds = null } = after.valueParts ?? {};
   const hasOnlyNewTime = withoutTimes !== null && withoutTimes === before.valueParts?.withoutTimes;
+  // A trace, unchanged random IDs or a single write suggests that the holder is the same.
   const hasStayed = seen.fate === "kept" || randomIds !== null || isSingleWrite(seen);
   return hasOnlyNewTime && hasStayed ? "rewritten" : "replaced";
 }

@@ -1,9 +1,15 @@
-// Decides whether a key that has the same value as before was renewed, or released and taken again.
+// Decides whether a key that has the same value as before was renewed, or released and taken again. The answer depends
+// on the key's *fate*, which is what was observed between the two readings, and on the value's *scope*, which is how
+// likely a later hold is to repeat the value. The scopes range from `engine`, a token that is new for each acquire,
+// through `unique`, `random` and `reusable`, such as a process ID, to `constant`, such as `1`.
 
 import type { KeyFate } from "../observe/mirror/continuity";
 import type { ValueScope } from "../recognize/value-scope";
 
-/** Whether the key is still in the same hold. The record accepts `probably`. For `decideHold`, which guards a removal, only `yes` is evidence. */
+/**
+ * Whether the key is still in the same hold. `probably` is enough to continue a recorded hold. `decideHold`, which
+ * guards the removal of a lock, takes only `yes` as evidence.
+ */
 export type SameHold = "yes" | "probably" | "unknown" | "probably_not" | "no";
 
 type ByScope = Readonly<Record<ValueScope, SameHold>>;
@@ -30,7 +36,11 @@ const WITHOUT_OBSERVATION: ByScope = {
   constant: "unknown",
 };
 
-/** @param fate what was observed of the key in between @param hasTtl a key without one needs no renewal, so a write is not taken for one */
+/**
+ * @param fate `kept`: a trace shows that the hold went on. `renewed`: the key was read with the same value after each
+ * write. `rewritten`: it may have been gone between writes. `gap`, `unwatched`: writes may have been missed.
+ * @param hasTtl only a key with a TTL needs renewals, so a write to any other key is weaker evidence
+ */
 export function judgeSameHold(fate: KeyFate, scope: ValueScope, hasTtl: boolean = true): SameHold {
   switch (fate) {
     case "ended":

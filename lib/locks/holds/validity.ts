@@ -1,4 +1,7 @@
-// For how long holders may rely on a lock, whatever its keys show. Holds are those of one lock, oldest first, and times are monotonic milliseconds.
+// Computes for how long holders may rely on a lock, whatever its keys show. A holder knows only of its own release and
+// expiry. So if a key with 30 s left is lost, force-expired or revoked, its *former holder* may work for another 30 s.
+// Of the records in `holds`, only kind `hold` had a holder: `keys` never had a quorum, and `marker` is the value that a
+// revoke wrote. They are those of one lock, oldest first. Times are monotonic milliseconds.
 
 import { findValidUntil, type HoldRecord, type Loss } from "@/lib/contract";
 import { driftMs, type Verdict } from "@/lib/engine/core";
@@ -66,6 +69,7 @@ interface HolderView {
   readonly verdict: Verdict;
   readonly isRevoked: boolean;
   readonly holder: HolderFacts | null;
+  /** A hold was dropped from memory while its holder may still rely on it. */
   readonly mayLackHolder?: boolean;
   readonly now: number;
 }
@@ -85,13 +89,15 @@ export function measureHolderValidityMs({
   const last = holds.findLast(({ record }) => record.kind === "hold");
   const times = listFormerHolders(holds, now).map(({ record }) => measureValidityMs(record, now));
   const isUnseen = verdict.kind === "possibly_held";
-  // A revoke keeps the TTL, so its marker stands for a holder that the record lacks.
+  // A revoke keeps the TTL, so its marker gives the validity of the revoked holder. If that hold was recorded, it is
+  // among the former holders already.
   if (isHeld(verdict.kind)) times.push(isRevoked && last?.record.end === "revoked" ? 0 : verdict.heldForAtLeastMs);
   else if (isUnseen && holder?.validUntil !== undefined) times.push(holder.validUntil - now);
   else if (last?.record.end === null && (isLasting(last) || isUnseen)) times.push(measureValidityMs(last.record, now));
   if (times.includes(null)) return null;
   const longestMs = Math.round(Math.max(0, ...times.map(Number)));
   if (longestMs > 0 || isHeld(verdict.kind)) return longestMs;
+  // No known holder remains. The result is 0 unless a holder may have been missed.
   const mayBeLost = last !== undefined && toRecord(last).end === "unknown" && findValidUntil(last.record) > now;
   // Keys that were found on a minority may have had a quorum before.
   const mayHaveHeld = verdict.votes > 0 && last === undefined && holds.at(-1)?.record.isStartExact !== true;

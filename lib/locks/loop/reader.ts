@@ -8,7 +8,11 @@ import type { Parts } from "./wiring";
 
 const RESCAN_AFTER_MS = 5000;
 
-/** Has the mirror read the nodes, and passes what it finds to the other parts. */
+/**
+ * Makes the mirror read the nodes, and passes what it finds to the other parts. A *report* is a tracking message that
+ * names a changed key. The key is read later, so one reading can follow several reports. A *stall* is a period in which
+ * this process handled no messages, so the arrival of a report after it says little about the time of the write.
+ */
 export class Reader {
   readonly #parts: Parts;
   #servers: readonly ServerWatch[] | undefined;
@@ -93,7 +97,13 @@ export class Reader {
     this.#cancelRescan?.();
   }
 
-  /** Adds what the unread reports and the console's own delays say about the time of a change. */
+  /**
+   * Adds what the unread reports and the console's stalls say about the time of a change. In `change`, `readAt` is when
+   * the earlier key was last read, and `knownUntil` is a time before the change. `changedAt` and `writtenAt` are when
+   * the node reported that the earlier key had changed and that the present one was written; infinite without a report.
+   *
+   * @param written the present key, if a write explains the change
+   */
   #dateChange(resource: string, change: KeyChange, written?: KeyState | null): KeyChange {
     const { mirror, delay, options } = this.#parts;
     const { node, fingerprint, readAt, knownUntil, writtenAt } = change;
@@ -115,6 +125,7 @@ export class Reader {
         })
       : undefined;
     const [only] = reports?.length === 1 && stall === undefined ? reports : [];
+    // `isPaired` means an even number of reports. It reveals two that arrived at the same time.
     const isSingleWrite = only !== undefined && only.firstAt === only.lastAt && !only.isPaired;
     return { node, fingerprint, readAt, knownUntil, writtenAt, changedAt, stall, isSingleWrite, write };
   }

@@ -16,7 +16,10 @@ export interface Interest {
   findCertainty(resource: string): Certainty | undefined;
   /** Whether any lock was listed since the start. */
   hasListed(): boolean;
-  /** Whether a client record of the engine, a trace or the name's cycles show that this token is a lock's. */
+  /**
+   * Whether this token is a lock's, according to a client record of the engine, a trace, or the name's *cycles*: it was
+   * repeatedly written with a new token and deleted.
+   */
   isLockToken(resource: string, fingerprint: string, content: KeyContent): boolean;
   /** Whether the engine's client of this ID is known. */
   isClient(clientId: string): boolean;

@@ -55,6 +55,7 @@ export function pageOf(store: LockStore, query: LocksQuery & Listing, context: V
   };
 }
 
+/** For each term of the `exclude` filter, how many locks it hides. Free locks are not counted. */
 function countExcluded({ rows }: LockStore, listing: Listing, context: ViewContext): LockPage["excluded"] {
   const matches = rows.list({ ...listing, exclude: undefined }, context).filter(({ verdict }) => verdict !== "free");
   return splitExclusions(listing.exclude ?? "").map((term) => {

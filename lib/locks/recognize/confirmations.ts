@@ -35,7 +35,11 @@ interface Earlier extends Pick<Proof, "observedBy"> {
 
 interface EndedLock extends Earlier, Pick<HoldRecord, "resource" | "fingerprint" | "renewals"> {}
 
-/** Applies the table in `proofs.ts` and the rules to each reading, and decides which keys are listed. */
+/**
+ * Decides for each reading whether the key is a confirmed lock, and whether it is listed. A *proof* is a row of the
+ * table in `proofs.ts`, and a `Confirmation` is its result as the API names it: the `renewals` proof, for example,
+ * gives `behavior`. Admins' rules override the table, and so do configured patterns where no rule matches.
+ */
 export class Confirmations {
   readonly #declarations: Declarations;
   readonly #records: FamilyRecords;
@@ -76,7 +80,8 @@ export class Confirmations {
       revokedProof,
       storedProof,
     });
-    // The tokens of a known library always look random.
+    // The family learns the form of its tokens, to confirm later ones that happen to look regular. Keys that probably
+    // belong to a known library are skipped, since its tokens always look random.
     const unknown =
       observedBy === null ? undefined : states.find(({ key }) => key?.recognition?.confidence !== "probable")?.key;
     if (unknown) this.#records.noteTokenForm(resource, unknown);
@@ -102,6 +107,7 @@ export class Confirmations {
     const { resource, states, observedBy, fingerprint, renewals } = lock;
     if (observedBy !== null) {
       if (end === "unknown") this.#unreachable.set(resource, { states, observedBy });
+      // A confirmed lock is still counted if its proof may be `renewals` itself, or is the weaker `cycles`.
       if (observedBy !== "behavior" && observedBy !== "cycles") return;
     }
     if (end !== "released" || renewals === 0 || ttlMs === null || fingerprint === null) return;

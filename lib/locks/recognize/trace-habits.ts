@@ -1,4 +1,6 @@
-// How the holders of one family behave in traces. Times are monotonic milliseconds.
+// Learns from traces how the holders of one family behave: whether they keep their connection until the release, and
+// whether other hosts release their locks. Traces can also confirm a family as locks, in two independent ways: by its
+// releases (`isConfirmed`) or by contention (`isContended`). Times are monotonic milliseconds.
 
 import type { Learned } from "@/lib/contract";
 
@@ -37,13 +39,13 @@ interface Outlasted {
 }
 
 export class TraceHabits {
-  /** Its releases have confirmed the family as locks. */
+  /** Confirmed by releases: several tokens were set only if absent, and deleted after a comparison. */
   isConfirmed = false;
-  /** Several of its names were taken, refused to others and deleted. */
+  /** Confirmed by contention: several names of the family were taken, refused to others and deleted. */
   isContended = false;
   /** The latest release over the acquiring connection compared the token. */
   comparesToken = false;
-  /** It has a confirmed lock, so its name may be stored. */
+  /** The family has a lock that was confirmed by any proof, so the family's name may be stored. */
   isLock = false;
   /** The number of releases on each node. A hold on five masters is released five times, and must count once. */
   readonly #releasesByNode = new Map<string, number>();
@@ -68,13 +70,17 @@ export class TraceHabits {
     return this.#releases >= RELEASES_MIN ? "yes" : "unknown";
   }
 
-  /** Its locks are released from other hosts than those that take them, as when a web process queues a job for a worker. */
+  /**
+   * Whether other hosts release the family's locks, as when a web process queues a job for a worker. That must be true
+   * of each of the last `RECENT_HOLDS` releases, or of all if there are fewer, and of at least `RELEASES_MIN`.
+   */
   get isReleasedElsewhere(): boolean {
     return this.#sinceOwnHost >= Math.max(RELEASES_MIN, Math.min(RECENT_HOLDS, this.#releases));
   }
 
   noteRelease({ node, isFromOwnHost, showsConnection }: Release): void {
-    // A node's first release is taken to repeat the latest one that another node has shown, if any has.
+    // `#releases` is the highest count of any node. A node's first release counts as a copy of the latest one on the
+    // other nodes: if they have shown 7, its count starts at 7. The very first node adds a new release.
     const count = (this.#releasesByNode.get(node) ?? this.#releases - Number(this.#releasesByNode.size > 0)) + 1;
     this.#releasesByNode.set(node, count);
     if (count <= this.#releases) return;
@@ -111,7 +117,11 @@ export class TraceHabits {
     return true;
   }
 
-  /** A name was set only if absent, refused to others and deleted. @returns whether that has just confirmed the family */
+  /**
+   * Notes a name that was set only if absent, refused to others and deleted.
+   *
+   * @returns whether that has just set `isContended`
+   */
   noteContendedName(resource: string, namesMin: number): boolean {
     if (this.isContended || this.#contendedNames.add(resource).size < namesMin) return false;
     this.isContended = true;
@@ -128,6 +138,7 @@ export class TraceHabits {
       isConfirmed,
       isContended,
       comparesToken,
+      // Only version 0.5 and earlier read these two fields, and require them.
       survivedIdleMs: 0,
       outlastedAt: null,
       releases: { count: Math.min(RECENT_HOLDS, this.#releases), sinceOwnHost: this.#sinceOwnHost },
@@ -145,6 +156,7 @@ export class TraceHabits {
     this.#releases = count;
     this.#sinceOwnHost = sinceOwnHost;
     this.#outlasted = (stored.outlasted ?? []).map((since) => ({
+      // The times are not stored. With NaN, `noteOutlasted` takes no new hold for a duplicate of this one.
       startedAt: Number.NaN,
       closedAt: Number.NaN,
       position: this.#releasesWithConnection - since,

@@ -61,6 +61,7 @@ export class ShardReader {
       if (reply.kind !== "answer") throw new NoAnswer(reply);
       const [next, keys] = reply.value as [Buffer, Buffer[]];
       const names = selectNames(keys, step.prefixes ?? []).filter((name) => !step.isKnown?.(name));
+      // With `CLIENT NO-TOUCH`, a read leaves the key's idle time unchanged, so all keys can be read.
       const { wanted, listSkipped } =
         step.needsContent === undefined || shard.noTouch.isOn
           ? selectAll(names)

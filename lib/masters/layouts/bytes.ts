@@ -8,7 +8,7 @@ export function bytesOf(key: string): Bytes {
   return toLatin1(bytes);
 }
 
-/** Whether bytes are UTF-8. */
+/** Whether bytes are valid UTF-8, which is when `bytesOfKey` returns null. */
 export function isText(bytes: Bytes): boolean {
   return bytesOfKey(keyFromBytes(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)))) === null;
 }

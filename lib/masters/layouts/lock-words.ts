@@ -25,7 +25,10 @@ export function hasLockWord(name: string): boolean {
 
 const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/i;
 
-/** Letters and digits alternate in random text, unlike in a host name, a time or a word. */
+/**
+ * Whether the value has a run of 16 or more characters that is hexadecimal, alternates digits and letters, or mixes
+ * cases irregularly. Random text does that, unlike a host name, a time or a word.
+ */
 function hasRandomPart(value: Bytes): boolean {
   const parts = value.match(/[A-Za-z0-9+]{16,}/g) ?? [];
   return parts.some((part) => /^(?=.*[a-f])[0-9a-f]+$|\d\D+\d+\D|(?:[a-z][A-Z]{2}.*){2}/.test(part));

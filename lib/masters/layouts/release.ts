@@ -65,7 +65,9 @@ function signalFor(key: Bytes): readonly ReleaseStep[] {
   return [{ kind: "signal", key: `lock-signal:${key.slice(SIGNALLED_PREFIX.length)}`, item: "1", ttlMs: SIGNAL_MS }];
 }
 
-/** Removes elements that were read from a set or sorted set. */
+/**
+ * Removes members of a set or sorted set, if all of `members` still exist. `alongside` is removed without that check.
+ */
 export function removeMembers(key: string, members: readonly Bytes[], alongside: readonly Bytes[] = []): Release {
   const own = bytesOf(key);
   return recipe(

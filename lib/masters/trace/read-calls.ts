@@ -18,6 +18,7 @@ export interface CallListener {
 }
 
 interface CallRequest extends MonitorLimits {
+  /** Whether to send SUBSCRIBE after MONITOR, which puts the connection under the buffer limit for subscribers. */
   readonly maySubscribe: boolean;
   readonly listeners: readonly Partial<CallListener>[];
   /** Runs just before MONITOR. */

@@ -61,6 +61,7 @@ export class Retries {
   forgetOld(now: number): void {
     for (const calls of [this.#calls, this.#latestByAddress])
       for (const [name, { lastAt }] of calls) {
+        // `setBounded` moves an updated entry to the end, so the remaining entries are newer.
         if (now - lastAt <= PAUSES_MISSED * PAUSE_MS_MAX) break;
         calls.delete(name);
       }

@@ -1,4 +1,5 @@
-// The rules that would explain a lock's issue, as the last step of its advice.
+// Suggests a rule as the last step of a lock's advice. A rule is an admin's declaration about a name pattern, such as
+// its purpose or expected hold time, and can make the lock's issue count as normal.
 
 import { findConditionRow } from "./assess";
 import { type Condition, type ConditionKind, hasUnexplained, type LockFacts } from "./facts";
@@ -21,6 +22,8 @@ export function offerRules(facts: LockFacts, raised: readonly Condition[]): Step
       text: "To get alerts for it, mark it as a lock.",
       buttons: ["mark"],
     };
+  // Late releases and jobs that were run again suggest that the expiry is unintended, so no rule is offered. A holder
+  // that had shortened its TTL is an exception, since that may be a cooldown.
   if (hasUnexplained(raised, "expiring"))
     return (series?.expiries?.releasedLate && !series.hasShortenedTtl) || series?.expiries?.reruns
       ? null
@@ -29,7 +32,7 @@ export function offerRules(facts: LockFacts, raised: readonly Condition[]): Step
     (each) => each.kind !== "no_expiry" && each.kind !== "long_expiry" && !findConditionRow(each).followsNodes,
   );
   if (own.length === 0 || !own.every(({ kind }) => MAY_BE_NORMAL.includes(kind))) return null;
-  // Every rule below would make it a lock for good, and a retried idempotency key looks the same.
+  // Every rule below would also confirm the key as a lock, but a retried idempotency key looks the same in a trace.
   if (confirmedBy === "trace" && hold.renewals === 0)
     return {
       text: "Only the commands on this key suggest a lock, so add a rule that says whether it is one.",

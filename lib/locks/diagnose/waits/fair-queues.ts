@@ -16,8 +16,8 @@ export interface FairQueue {
 }
 
 /**
- * Reads a lock's fair queues that have waiters, sorted so that the one that clears last comes first. The loop does not
- * call it, since it follows no name without a key.
+ * Reads a lock's fair queues that have waiters, sorted so that the one that clears last comes first. The loop follows
+ * only names that have a key, and so does not call this function.
  *
  * @param wallNow epoch milliseconds
  */
@@ -55,6 +55,7 @@ async function readQueue(master: Master, keys: FairQueueKeys, wallNow: number): 
     key: keyFromBytes(Buffer.from(keys.queue, "latin1")),
     waiters,
     dead,
+    // Only the head of a long queue is read, so `left` may lack some of the dead waiters.
     clearsInMs: dead <= left.length && Number.isFinite(lastMs) ? Math.round(lastMs) : null,
   };
 }

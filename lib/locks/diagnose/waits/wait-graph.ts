@@ -144,7 +144,8 @@ export class WaitGraph {
 
   #findCycles(): void {
     const waiting = [...this.#holds].flatMap(([resource, { ownerId: to, waits, purpose, acquiredAt }]) => {
-      // A standby expects to wait for its leader, and a lock that is left to expire ends without its holder.
+      // Waiting is normal for some purposes: a candidate waits for the leader, and a lock that is left to expire ends
+      // without its holder.
       if (to === null || PURPOSES[purpose].ignores.includes("queue_stalled")) return [];
       // A client that waits for its own lock has several tasks queueing for it.
       return [...waits]
@@ -163,7 +164,7 @@ export class WaitGraph {
       const formedAt = Math.max(...cycle.map(({ wait }) => wait.since));
       if (threads.length > 0 && cycle.some(({ wait }) => wait.seenAt - formedAt < THREAD_DEADLOCK_MS)) continue;
       const deadlock = {
-        // The ID of a thread is its token.
+        // Threads are keyed by label, because a thread's ID is its secret token.
         key: (threads.length > 0 ? threads.map(({ label }) => label) : members.toSorted()).join(),
         clients: members.length,
         limitMs: threads.length > 0 ? THREAD_DEADLOCK_MS : DEADLOCK_MS,

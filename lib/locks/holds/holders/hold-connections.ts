@@ -1,4 +1,6 @@
-// Keeps the connections of the current holds up to date. Times are monotonic milliseconds.
+// Keeps the connections of the current holds up to date: for each node, the client connection that acquired or renewed
+// the key. To *attribute* a hold is to find them, by matching the key as the mirror read it with the key as a trace
+// shows it. Either source can be ahead of the other by up to `TRACE_LAG_MS`. Times are monotonic milliseconds.
 
 import type { RecordedConnection } from "@/lib/contract";
 import { isProbablyUnique } from "../../recognize/value-scope";
@@ -56,7 +58,7 @@ export class HoldConnections {
   compareWritten(): void {
     const { holds, traces, reassess } = this.#setup;
     const traceEndedAt = Math.max(this.#traceEndedAt, ...traces.all.map(({ tracedUntil }) => tracedUntil));
-    // The end of a trace can take the connection from a hold that no reading would change.
+    // When a trace ends, a hold may lose its connection although its key is unchanged, so all holds are checked.
     const resources =
       traceEndedAt > this.#traceEndedAt ? new Set([...this.#written, ...this.#connected]) : this.#written;
     this.#traceEndedAt = traceEndedAt;
@@ -110,7 +112,8 @@ export class HoldConnections {
       const connection = this.#owners.findConnection(owned, followed, found, isAcquired);
       if (connection !== null) return connection;
     }
-    // The trace or the mirror may only be ahead of the other. The record then keeps who held the lock.
+    // The trace names no holder for this reading. While one source may just be ahead of the other, the hold keeps its
+    // known connection. `isSettled` means that both have had time to catch up.
     const isSettled =
       clock.now() - Math.max(traced.writtenAt, key.receivedAt) > TRACE_LAG_MS && keys.readUntil > key.receivedAt;
     const isAgreed = hasSameExpiry(traced, key);
@@ -121,6 +124,8 @@ export class HoldConnections {
       return known;
     }
     if (!isAgreed && !isTraceAhead) onContradiction(node, hold.record.resource, key);
+    // The known connection can stay only if the value belongs to one hold, or if both sources agree on the expiry and
+    // the last traced write came before that connection's last use.
     return isUnique || (isAgreed && traced.writtenAt < (known?.usedAt ?? 0))
       ? this.#owners.keepUntracedConnection(owned)
       : undefined;

@@ -58,8 +58,8 @@ export class Holders implements TraceView {
   }
 
   /**
-   * Records the writes, late releases and unread holds that had to wait for the mirror, or for the traces of other
-   * nodes. Call it in each turn of the loop.
+   * Records the writes, late releases and unread holds (those that only a trace saw) that had to wait for the mirror,
+   * or for the traces of other nodes. Call it in each turn of the loop.
    */
   settle(now: number): void {
     this.connections.compareWritten();
@@ -79,6 +79,7 @@ export class Holders implements TraceView {
     this.#unread.settle(Number.POSITIVE_INFINITY);
   }
 
+  /** Whether the traces show that the hold was kept or has ended; `behind` until they reach the reading in `states`. */
   compare(resource: string, states: readonly NodeKeyState[]): TracedChange | "behind" | null {
     return this.#matches.compare(resource, states);
   }

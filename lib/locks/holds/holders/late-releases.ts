@@ -51,7 +51,8 @@ function rulesOutEarlier(
 /** Adds a late release to its recorded hold, if it has one. */
 export function recordLateRelease(setup: HoldersSetup, release: LateRelease, now: number): void {
   const { hold, at, token } = release;
-  // The holder did not delete the key, so the hold can count as released only through a last TTL (`isLastTtl`).
+  // The holder did not delete the key, so the hold counts as released only if the holder had set a last TTL in place of
+  // a deletion (`isLastTtl`).
   const followsLastTtl = hold.end !== null && decideTracedEnd(hold.end) === "released";
   if (hold.recorded === undefined || !mayBeReleasedLate(hold.recorded.hold, followsLastTtl)) return;
   recordSuccessor(setup, release, hold.recorded);

@@ -1,4 +1,6 @@
-// Finds the connection of each hold's owner in the trace, and follows it in the servers' client lists. Times are
+// Finds the connection of each hold's owner in the trace, and follows it in the servers' client lists. The owner's
+// connection is that of the *writer*: the traced command that renewed or acquired the key. A family's *habits* say
+// whether its holders normally stay connected until they release, and so whether a close is unexpected. Times are
 // monotonic milliseconds.
 
 import { PURPOSES, type RecordedConnection } from "@/lib/contract";
@@ -57,6 +59,7 @@ export class Owners {
       const isSameProcess = hold.thread !== null && known.status === "open";
       if (wasUsed || isSame || isSameProcess) return known;
     }
+    // A `ttl_change` names no token and may come from any client, so it never replaces a known connection.
     if (kind === "ttl_change" && known !== undefined) return known;
     const closedAt = kind === "acquire" ? null : findAlarmingClose(record);
     if (closedAt !== null && at > closedAt)
@@ -89,8 +92,9 @@ export class Owners {
 
   /** What is known to have become of a key since its connection last used it. */
   #findFateSinceUse({ record, watched }: HoldState, key: KeyState, known: RecordedConnection): KeyFate {
-    // A CLI command continues from a running console, whose trace has stored every change of holder except those of the
-    // last seconds.
+    // A CLI command resumes the holds that a running console has stored (`watched` is set if that was recent). That
+    // console's trace has stored every change of holder except those of the last seconds, so the hold counts as kept.
+    // For a constant value, that applies only if the key has a TTL and was never renewed.
     const isDistinct =
       this.#setup.holds.values.find(key) !== "constant" || (key.remainingMs !== null && record.renewals === 0);
     if (this.#setup.isCliCommand && watched !== null && isDistinct) return "kept";
@@ -104,6 +108,7 @@ export class Owners {
   follow(entry: HoldEntry): readonly RecordedConnection[] {
     const { clock, holds, traces } = this.#setup;
     const { record, isConfirmed, departures } = entry.hold;
+    // A holder that has shortened its TTL may have done so in place of a release, and is then free to disconnect.
     const isDisconnectExpected =
       PURPOSES[record.purpose].ignores.includes("connection_closed") ||
       departures.some(({ shortenedTo }) => shortenedTo !== null) ||

@@ -1,3 +1,7 @@
+// A *short hold* ends before the mirror reads its key, so it is inferred from the number of tracking messages: usually
+// one for the acquire and one for the release. Extra readings check that inference. A *probe* shows whether the key is
+// a lock, and an *early reading* shows whether it is held when the message count predicts that.
+
 import type { Estimates } from "./family-estimates";
 
 /** All families share a budget of this many probes, which regains one every `REGAIN_MS`. */
@@ -18,6 +22,7 @@ const AFTER_MISPREDICTION_MS = 30_000;
 
 /** Limits the readings that only short holds need, so that an idle console stays cheap. Times are monotonic milliseconds. */
 export class ExtraReadings {
+  /** The probe budget as a time: each probe adds `REGAIN_MS`, and the budget is used up while this is in the future. */
   #spentUntil = Number.NEGATIVE_INFINITY;
 
   /**

@@ -1,3 +1,9 @@
+// Finds which client holds or waits for each listed lock, and whether that client still responds. A *client* is a
+// process that uses this project's engine. It stores a *record* on the nodes and subscribes to a channel, and is
+// *absent* while no node shows that subscription. In a *roll call*, the console asks all clients for a *report* of
+// their holds and waits. A token's *tag* names the client that acquired the lock; after a takeover, an *owner* key
+// names the new holder. A client's `baselines` are its keys as read after it became absent, kept to detect renewals.
+
 import {
   append,
   escapeInvisible,
@@ -38,8 +44,8 @@ const DECIDE_MS_MAX = 4000;
 const LOCK_READS_MAX = 200;
 
 /**
- * If more replies to a roll call are missing, they are probably just late. Clients that replied to the previous one are
- * then not checked until the next poll.
+ * When more replies to a roll call than this are missing, they are probably just late. Clients that replied to the
+ * previous roll call are then checked only in the next poll.
  */
 const LATE_REPLIES_MAX = 50;
 
@@ -185,6 +191,9 @@ export class ClientRegistry implements ClientDirectory {
     return this.#waiters.keys();
   }
 
+  /**
+   * A number that changes with the count of a lock's waiters, and with what its holder reports about release requests.
+   */
   summarizeActivity(resource: string, fingerprint: string | null, client: HolderClient | null): number {
     const hold = client === null ? undefined : this.records.clients.get(client.id)?.holds.get(fingerprint ?? "");
     const stage = hold === undefined ? 0 : hold.releaseRequestedMsAgo !== null ? 3 : hold.canRequestRelease ? 2 : 1;

@@ -1,3 +1,10 @@
+// The mirror has limited memory, so each of its rows has a *rank*, which says why it is kept and which limit applies:
+// - lock: the key is known to be a lock
+// - tagged: its token may name a client of the engine whose record is still unread
+// - pending: the same value on another master may confirm it, so it waits until those are read
+// - possible: it only looks like a lock
+// - unreadable: the console's Redis user may not read it
+
 import type { KeyReading, Master, ScanStep } from "@/lib/masters";
 import {
   confirmKey,
@@ -15,7 +22,10 @@ import type { KeyTable, Rank, Row } from "./key-table";
 import type { Patterns } from "./patterns";
 import { SeenValues } from "./seen-values";
 
-/** Row limits, as multiples of `KeyTable.rowsMax`. Each rank has its own, so that none crowds out another. */
+/**
+ * Row limits, as multiples of `KeyTable.rowsMax`. Each rank has its own, so that none crowds out another.
+ * `RECOGNISED_ROOM` is for `lock` and `tagged` keys that a layout recognizes; other keys of these ranks get 1.
+ */
 const RECOGNISED_ROOM = 1.4;
 const PENDING_ROOM = 0.5;
 export const POSSIBLE_ROOM = 0.1;
@@ -62,7 +72,10 @@ export class Admission {
     this.filter = listsEverything ? undefined : { mustRead, readsExpiring: masters.length > 1 };
   }
 
-  /** Whether a scan must read a key although that counts as a use of it: a lock always, any other key only if it is new or has changed. */
+  /**
+   * Whether a scan must read a key's value, although that resets its idle time and so affects eviction. A lock is
+   * always read, and any other key only if it is new or has changed.
+   */
   needsContent(resource: string, key: KeyExpiry, node: number): boolean {
     const { table, patterns, findCertainty } = this.#setup;
     if (hasLockWord(resource) || patterns.isMarkedAs("locks", resource)) return true;
@@ -107,6 +120,7 @@ export class Admission {
     if (key.content.isForbidden) return "unreadable";
     if (!this.#mayBeListed(resource, key)) return null;
     if (masters.length === 1) return "possible";
+    // `add` returns whether another node may have had the same value under this name.
     if (this.#seen.add(resource, key.fingerprint, node)) return "pending";
     if (!looksLikeLock(resource, key.content)) return null;
     const mayWait = this.#hasRoom("possible", resource, key) && table.ranks.pending < table.rowsMax * PENDING_ROOM;
@@ -186,8 +200,9 @@ export class Admission {
 }
 
 /**
- * Whether a key may be a lock of the engine, which always sets a TTL. Random values have the same form, but a client's record can be read later
- * than its locks, or never, so the limit for possible locks must not apply.
+ * Whether a key may be a lock of the engine: its token has the form that names a client, and it has a TTL, which the
+ * engine always sets. Random values can have that form too. But a client's record may be read after its locks, or
+ * never, so such keys are ranked `tagged` and are exempt from the limit for possible locks.
  */
 function mayNameClient({ clientTag, remainingMs }: StoredKey): boolean {
   return Boolean(clientTag) && remainingMs !== null;

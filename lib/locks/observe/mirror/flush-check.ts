@@ -7,7 +7,8 @@ const LOCKS_LEFT_MIN = 0.5;
 const LOCKS_READ_MAX = 100;
 
 /**
- * Whether a reported flush was one of another database. This one may have been filled again by now, but hardly with the same locks.
+ * Whether the console's database survived a flush. Tracking reports a flush without saying of which database. A flushed
+ * database may have been filled again by now, but hardly with the same locks.
  *
  * @param keysBefore the size of the database before the flush
  */

@@ -21,6 +21,7 @@ export class LockNames {
   readonly #setup: LockNamesSetup;
   #families: ReadonlySet<string> = new Set();
   #prefixes: readonly string[] = [];
+  /** `#prefixes` after `coverWithPrefixes`: a short list that rules out most names before their family is looked up. */
   #cover: readonly string[] = [];
   #updatedAt = Number.NEGATIVE_INFINITY;
 
@@ -44,7 +45,7 @@ export class LockNames {
     return this.#prefixes;
   }
 
-  /** Whether any family or rule is known. */
+  /** Whether any family, rule or configured pattern has a prefix. `CLIENTS_PREFIX` is always in the list. */
   get areAnyKnown(): boolean {
     return this.prefixes.length > 1;
   }

@@ -1,5 +1,6 @@
 // Chooses the keys of a large server whose values a fast scan reads. Names are grouped into "shapes" by their leading
-// segments, with IDs ignored. The first names of each shape are read, and more of them where those were locks.
+// segments, with IDs ignored: `user:17:cart` and `user:42:cart` have the shape `user:*:cart`. The first names of each
+// shape are read, and more of them where those were locks.
 
 /** The number of names of one shape that are read. The count starts again after each lock among them. */
 const SAMPLE_SIZE = 200;

@@ -8,6 +8,7 @@ export class UnreadShards {
   readonly #master: Master;
   readonly #clock: Clock;
   readonly #onChange: () => void;
+  /** By gap ID. `endedAt` is when the shard became readable again; infinite until then. */
   readonly #gaps = new Map<string, { readonly gap: ShardGap; endedAt: number }>();
 
   constructor(master: Master, clock: Clock, onChange: () => void) {

@@ -1,4 +1,4 @@
-// The trace and the client lists of one run of one server. Times are monotonic milliseconds.
+// The trace and the client lists of one server, until it restarts. Times are monotonic milliseconds.
 
 import type { Clock } from "@/lib/engine/core";
 import type { CallListener, ClientList, TracedServer, WatchEnd } from "@/lib/masters";
@@ -10,7 +10,10 @@ const RETRY_MS: Readonly<Record<WatchEnd["kind"], number>> = {
   paused: 5000,
   refused: 60_000,
 };
-/** Each pause is twice as long as the one before, up to this time. A trace that lasts this long resets that. */
+/**
+ * The delay before retrying a `paused` trace doubles each time, up to this limit. A trace that lasts this long resets
+ * the delay.
+ */
 const PAUSE_MS_MAX = 2 * 60_000;
 /**
  * The pause after `CLIENT LIST`, per client. The command takes up to 4 µs for each, so it uses under 1 % of the

@@ -1,4 +1,4 @@
-// The six facts that a lock's page, the API and `why` give about every key. No threshold decides which are told.
+// The six facts that a lock's page, the API and `why` give about every key. All six are given, even for a healthy lock.
 
 import {
   atLeast,
@@ -102,7 +102,7 @@ function describeAge(facts: LockFacts): KeyFact {
   if (hold.occupiedSince !== undefined) {
     const written = formatTime(now - (hold.maybeRetakenAt ?? hold.firstSeenAt));
     const occupied = formatTime(now - hold.occupiedSince);
-    // The baseline may consist of the times between these writes.
+    // Only a rule's limit is shown: the baseline may measure the times between these writes, instead of whole holds.
     const limit = hold.expected === undefined ? "" : normal;
     return known(`Written ${written} ago, and not seen free for ${occupied}${limit}: one long hold, or many in a row`);
   }

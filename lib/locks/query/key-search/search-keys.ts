@@ -120,6 +120,8 @@ function createMatcher(text: string): { readonly glob: string | Buffer; accepts(
   const others = text.replace(/[ -~]/g, "");
   if (composed === text.normalize("NFD") && others.toLowerCase() === others.toUpperCase())
     return { glob: toGlob(text), accepts: () => true };
+  // A glob cannot ignore the case or normalization of other characters than ASCII. So the server matches the longest
+  // ASCII part, and `accepts` compares the whole text.
   const asciiParts = composed.split(/[^ -~]/).filter((part) => text.includes(part));
   const [longest = ""] = asciiParts.sort((a, b) => b.length - a.length);
   return {

@@ -7,7 +7,10 @@ const CYCLES_MIN = PROOFS.cycles.behavior.timesMin;
 const WITHIN_MS = 24 * 3_600_000;
 /** More than half of the cycles must have been held for at most this long. */
 const TYPICAL_MS_MAX = 60_000;
-/** `SET` and `EXPIRE` look like a handover, so a token of no known library must also be seen to be gone this often. */
+/**
+ * An overwrite with `SET` and then `EXPIRE` sends two messages, as a handover does. So the key must also be found
+ * absent this often, unless its tokens are those of a known lock library.
+ */
 const ABSENCES_MIN = 3;
 /** A server can report a release and the next acquire as one write, so an overwrite cancels only some cycles. */
 const CYCLES_PER_OVERWRITE = 3;
@@ -28,8 +31,10 @@ interface Cycle {
 }
 
 /**
- * Counts the *cycles* of one name on one node: how often it got a new token that was then deleted. In a *handover*, the
- * next token is written before a reading finds the key absent. Times are monotonic milliseconds.
+ * Counts the *cycles* of one name on one node: how often it got a new token that was then deleted. Enough cycles
+ * confirm it as a lock. In a *handover*, the next token is written before a reading finds the key absent. An
+ * *overwrite* replaces the value without a deletion, as a cache does, and cancels cycles. Only the number of tracking
+ * messages tells them apart: two for a handover, one for an overwrite. Times are monotonic milliseconds.
  */
 export class CycleCount {
   #cycles: readonly Cycle[] = [];
@@ -77,7 +82,9 @@ export class CycleCount {
       this.#wasReplaced = false;
       return;
     }
-    // A handover is a deletion and a write, and so has one more message than an overwrite.
+    // `spare` is the number of messages beyond those expected: one for a deletion, two for a handover. One missing
+    // message may just be late, so it is carried over as -1. If it is still missing at the next change, the key was
+    // overwritten.
     const spare = this.#spareMessages - (key === null ? 1 : 2);
     const isOverwritten = key === null ? this.#wasReplaced && spare < 0 : spare < -1;
     const isHandover = isProbe && spare <= 1 && heldMs >= HANDOVER_MS_MIN;

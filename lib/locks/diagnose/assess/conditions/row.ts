@@ -7,12 +7,17 @@ export interface ConditionRow {
   readonly kind: ConditionKind;
   /** When it applies, and what a computed rating depends on, for docs/conditions.md. */
   readonly summary: string;
-  /** Whether it applies; or in how many milliseconds it will if nothing changes, with 0 or less for now. */
+  /**
+   * Whether it applies; or in how many milliseconds it will if nothing changes, with 0 or less for now.
+   *
+   * @param found the conditions that earlier rows have detected
+   */
   detect(facts: LockFacts, found: DetectedConditions): boolean | number;
   /**
    * Whether the rating has become worse with time, or in how many milliseconds it will. The lock is reassessed then.
    */
   worsensIn?(facts: LockFacts): boolean | number;
+  /** The circumstances in which the condition is expected, and so raises no issue. */
   readonly explainedBy?: readonly Exclude<Explanation, "purpose">[];
   readonly rating: Rating | ((facts: LockFacts, found: DetectedConditions) => Rating);
   readonly issue: IssueKind;
