@@ -4,7 +4,10 @@ import type { ReleaseRecipe } from "./layouts";
 /** TIME and PTTL are rounded separately, so two readings of one expiry can differ by this much. */
 export const EXPIRY_TOLERANCE_MS = 1;
 
-/** Input of `lua/release-by-recipe.lua`. */
+/**
+ * Encodes a recipe for `lua/release-by-recipe.lua`: the accepted expiry times or `any`, and then each expectation and
+ * step as pairs of a name and a value.
+ */
 export function recipeInput(recipe: ReleaseRecipe): ScriptInput {
   const pairs = (["expects", "steps"] as const).flatMap((list) =>
     recipe[list].flatMap(({ kind, ...fields }) => [[list, kind], ...Object.entries(fields)]),

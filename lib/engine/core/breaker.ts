@@ -21,6 +21,7 @@ import { type RequestOf, type Sender, toFault, toSender, type VerbName, type Vot
  */
 const TRIAL_INTERVAL_NODE_TIMEOUTS = 100;
 
+/** The fault of a request after the engine has quit. It is unrelated to the state of the circuit. */
 const CLOSED: Fault = { kind: "unreachable", reason: "closed" };
 
 /** The timeout of a node that does not measure its round trips. */
@@ -30,11 +31,12 @@ const UNMEASURED = { voteMs: NODE_TIMEOUT_MS };
 const UNSENT_TOKENS_MAX = 10_000;
 
 /**
- * A circuit breaker around one node: when the node stops answering it costs one time limit, and after that nothing.
+ * A circuit breaker around one node. After one timeout the circuit is open: the node is reported as `unreachable` at
+ * once, until any request to it settles.
  *
- * Without it tens of thousands of commands would wait at a hung node, which would vote on all of them when it continues, and with a hung majority every
- * attempt would take the whole time limit. An unresponsive node is reported as `unreachable` at once, until any request to it settles. It is only sent
- * releases, and only those whose acquire it was sent, since it may still execute that acquire.
+ * Without it, tens of thousands of commands would wait at a hung node, which would vote on all of them when it
+ * continues. With a hung majority, every attempt would also take the whole timeout. While the circuit is open, the node
+ * gets only occasional trial requests, and the releases of acquires that it was sent and may still execute.
  */
 export class BreakerNode implements VoteSink<unknown> {
   readonly id: NodeId;

@@ -7,7 +7,12 @@ export interface Clocks {
   readonly wallClock: () => number;
 }
 
-/** Runs `callback` every `everyMs`. Runs that a paused process has missed are not made up. @returns stops it */
+/**
+ * Runs `callback` every `everyMs`. Runs that a paused process has missed are not made up.
+ *
+ * @param keepsAlive whether the timer keeps the process alive
+ * @returns a function that stops the timer
+ */
 export function repeat(clock: Clock, everyMs: number, callback: () => void, keepsAlive = false): () => void {
   const run = (): void => {
     // Scheduled first, so that the callback can cancel it.

@@ -215,6 +215,10 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     this.#update();
   }
 
+  /**
+   * Awaits a node that has been down for less than `waitMs`, or is already awaited. Any other gets the fault as its
+   * vote.
+   */
   #recordUnreachable(nodeIndex: number, { kind, reason, downForMs, isReplyLost }: Unreachable): void {
     if (isReplyLost) this.#hasLostReply = true;
     const mayReturn = downForMs !== undefined && (downForMs < this.waitMs || this.#awaited?.has(nodeIndex));

@@ -17,7 +17,10 @@ export interface UsingContext {
  */
 export type Routine<Result> = (signal: LockSignal, context: UsingContext) => Promise<Result>;
 
-/** Runs `routine` and releases the lock afterwards. Only `rejectOnLost` can change its result, and never replaces its error. */
+/**
+ * Runs `routine` and releases the lock afterward. An error of the routine is passed on. Its result is returned, unless
+ * `rejectOnLost` is set and the lock was lost: then the loss is thrown.
+ */
 export async function runUnderLock<Result>(engine: Engine, lock: Lock, routine: Routine<Result>): Promise<Result> {
   if (engine.lines.isShutDown) {
     await lock.release();

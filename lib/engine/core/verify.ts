@@ -11,6 +11,12 @@ import { sleep } from "./timeouts";
 const READINGS_MAX = 4;
 const RETRY_DELAY_MS = 200;
 
+/**
+ * - lost: so many nodes deny the lock that no quorum can have it
+ * - held: a quorum still has it
+ * - unknown: the votes show neither
+ * - not_held: it has no validity left, whatever the nodes say
+ */
 type Result = "lost" | "held" | "unknown" | "not_held";
 
 interface Notices {
@@ -61,6 +67,10 @@ async function readUntilKnown(holding: Holding, fingerprint: string, notices: No
   }
 }
 
+/**
+ * Reads the nodes with `probeResource`, which asks them to extend a new token. A node that has this lock therefore
+ * votes `refused`, and names the lock's fingerprint as the holder.
+ */
 async function readOnce(holding: Holding, fingerprint: string): Promise<Result> {
   const { engine, resources, settings } = holding;
   const readings = await Promise.all(resources.map((resource) => probeResource(engine, resource, settings)));

@@ -42,7 +42,12 @@ interface LastingHold {
 type RecentUse = Usage & Pick<Portion, "until">;
 type Lock = Pick<Portion, "resource" | "pattern"> & Partial<Pick<HoldRecord, "client" | "label" | "startedAt">>;
 
-/** Divides the time for which locks are held among the observed minutes. All times are Unix times. */
+/**
+ * Measures how long each lock is held in each observed minute, to find saturated locks. A hold from 10:00:50 to
+ * 10:01:20 adds 10s to one minute, and 20s and one hold to the next. All times are Unix times.
+ *
+ * An ongoing hold is counted up to `END_DELAY_MS` ago, since its end can be reported that late.
+ */
 export class BusyMeter {
   /** Ongoing holds by resource. Each stays until its end is reported, which can be after the next hold has begun. */
   readonly #lasting = new Map<string, LastingHold[]>();
@@ -52,7 +57,13 @@ export class BusyMeter {
   #from = 0;
   #until = Number.NEGATIVE_INFINITY;
 
-  /** @param observedMs since the last call @returns the use that was not counted before */
+  /**
+   * Counts the holds that were reported since the last call: those that `ended`, the `inferred` ones, and the `stored`
+   * ones, from which it learns of ongoing holds.
+   *
+   * @param observedMs the observed time since the last call
+   * @returns the usage that was not counted before
+   */
   add({ ended, inferred, stored }: HoldChanges, now: number, observedMs: number): Portion[] {
     if (Math.abs(now - observedMs - this.#until) > BREAK_MS) {
       this.#from = now - observedMs;
@@ -80,7 +91,8 @@ export class BusyMeter {
         });
       }
     };
-    // The parts of one long hold must not look like the many holds of a saturated lock.
+    // Two kinds of hold add their time but do not count as holds. The length of an exempt one says nothing about
+    // others. A rewritten one is a part of one long hold, and must not look like the many holds of a saturated lock.
     for (const { hold } of ended) {
       const holds = hold.isExempt || hold.overwrite === "rewritten" ? 0 : 1;
       count(hold, this.#close(hold) ?? hold.startedAt, hold.seenAt, holds);
@@ -122,6 +134,7 @@ export class BusyMeter {
       usage.holds += own?.holds ?? 0;
       usage.longestMs = Math.max(usage.longestMs, own?.longestMs ?? 0);
       usedUntil = Math.max(usedUntil, own?.until ?? 0);
+      // While the lock is in use, the last seconds are left out, because their holds are not reported yet.
       const observedMs = Math.round(findReportedMs(this.#until - Math.max(at, this.#from), this.#until - usedUntil));
       const isBlocked = currentMs > Math.max(BLOCKED_MS, (BLOCKED_FACTOR * usage.heldMs) / usage.holds);
       if (age > 0 && !isBlocked && observedMs > END_DELAY_MS && isSaturated(usage, observedMs))

@@ -5,7 +5,7 @@ import { BUCKET_MS } from "../recording/measurements";
 import { readDoubleHolders } from "./double-holders";
 import { readTimelines } from "./timelines";
 
-/** How long before a moment a node's last change is looked for, milliseconds. */
+/** How far back a node's last change is looked for. A state that began earlier gets `since: null`. */
 const BEFORE_MS = 24 * 60 * 60 * 1000;
 const LOCKS_MAX = 500;
 

@@ -1,3 +1,5 @@
+// An *urgent* request acts on one lock, or reads one without polling it. `classifyRequest` decides that.
+
 import { append } from "@/lib/contract";
 import { type Clock, sleep } from "@/lib/engine/core";
 

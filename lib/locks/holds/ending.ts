@@ -1,5 +1,8 @@
 // Decides how a hold ended, and whether a shorter TTL is a release. Some holders release by setting a "last TTL" and
 // letting the key expire, instead of deleting it. Times are monotonic milliseconds.
+//
+// There are two sources: the readings of all nodes (`ending`), and a trace of the commands (`tracedEnd`). A *late
+// release* is one that the holder sent after its keys had gone. It is the only kind that sets a record's `releasedAt`.
 
 import { type HoldRecord, type Loss, TIMING_ERROR_MS } from "@/lib/contract";
 import type { ServerDisruption } from "../observe/servers/server-disruption";
@@ -18,8 +21,9 @@ export function decideEnd(hold: HoldState, ending: Ending, disruptions: readonly
   const { record, tracedEnd, isReleasedAfterLastTtl } = hold;
   const found = preferTrace(findReadEnd(hold, ending, disruptions), hold, ending);
   const { lostBy, mayBeLostBy, loss, expiresAt, endedAt: seenAt } = found;
-  // A holder that still sends a release did not mean its shorter TTL as one.
+  // If the holder sent a release after its shorter TTL ran out, that TTL was no release, and the hold expired.
   const end = found.end === "released" && isReleasedAfterLastTtl ? "expired" : found.end;
+  // A hold that was released by a last TTL ended when that TTL was set, provided that the key lasted until its expiry.
   const hasRunOut = tracedEnd !== null && tracedEnd.at >= (expiresAt ?? tracedEnd.at) - TIMING_ERROR_MS;
   const releasedAt = end === "released" && hasRunOut ? tracedEnd.lastTtlAt : null;
   const endedAt = releasedAt === null ? seenAt : Math.max(record.startedAt, Math.min(seenAt, Math.round(releasedAt)));
@@ -50,7 +54,10 @@ export function decideTracedEnd({ cause, lastTtlAt }: TracedEnd): "released" | "
   return cause === "deleted" ? "released" : "unknown";
 }
 
-/** Whether a new answer replaces the recorded end. What proved a loss or a late release may have been forgotten since. */
+/**
+ * Whether a new answer replaces the recorded end. An end that a server event or a late release proved is kept, since
+ * that evidence may have been forgotten since. Only an operator's removal or a server event replaces such an end.
+ */
 export function replacesEnd(decided: End, { loss, releasedAt }: HoldRecord): boolean {
   const isProven = (loss === null ? releasedAt : loss.event) !== null;
   return !isProven || decided.loss?.cause === "forced" || Boolean(decided.loss?.event);

@@ -1,4 +1,9 @@
-// One hold starts while another's holder may still rely on the lock, or is known to be working. Times are monotonic milliseconds.
+// Finds *overlaps*: one hold starts while another's holder may still rely on the lock, or is known to be working. Times
+// are monotonic milliseconds.
+//
+// A hold's `releasedAt` is set only by a *late release*, one that came after its keys had gone. An overlap is *proven*
+// if the times at which both holders are known to have relied on the lock (`provenFrom` to `provenUntil`) intersect.
+// Any other overlap is only possible.
 
 import {
   createHold,
@@ -42,7 +47,11 @@ export interface Overlap {
   readonly hasOtherMasters?: true;
 }
 
-/** Whether a hold that starts at this time overlaps one that has ended. An intent or a release request explains a late release. */
+/**
+ * Whether a hold that starts at `startedAt` may overlap `hold`, which has ended. The first holder may still rely on a
+ * lock that was lost, force-expired or revoked, or that expired and was released late. Such an expiry is ignored if the
+ * lock was meant to expire, or if an operator acted on it, as with a release request.
+ */
 export function mayOverlap(hold: HoldState, startedAt: number): boolean {
   const { record, isConfirmed } = hold;
   const isOutlasted =
@@ -75,6 +84,7 @@ export function listOverlaps(
   const records = holds.map(toRecord);
   return holds.flatMap((hold, index) => {
     const first = hold.record;
+    // If the same holder gets its keys back in a later hold, only the holds before that one are compared.
     const returned = findReturn(hold, holds);
     const withEarlier = isUnseenLoss(first) ? findOverlapWithEarlier(first, records) : null;
     const withLater = holds.slice(index + 1, returned && holds.indexOf(returned)).flatMap((later) => {
@@ -214,6 +224,7 @@ function findStart({ isStartExact, startedAt, firstSeenAt, provenFrom }: HoldRec
 /** When the first holder was last known to be running; null unless that proves an overlap with `second`. */
 function findActivity({ record, rewrittenAt }: HoldState, second: HoldRecord): number | null {
   const { provenFrom, provenUntil, loss, seenAt } = record;
+  // A holder that stopped within `NOTICE_MS` of a forced removal counts as active only if it wrote its token again.
   const isPrompt = loss?.cause === "forced" && (provenUntil ?? seenAt) < seenAt + NOTICE_MS;
   const activeAt = isPrompt ? rewrittenAt : provenUntil;
   return isProvenOverlap({ provenFrom, provenUntil: activeAt }, second, findErrorMs(record)) ? activeAt : null;

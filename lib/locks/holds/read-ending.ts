@@ -1,4 +1,9 @@
 // The part of `decideEnd` that rests on readings: what the fates of the keys on all nodes add up to.
+//
+// A *departure* is a hold's key that has gone from one node, and its *fate* says why and when. A fate is *doubtful* if
+// a release would look the same. `kept` lists the nodes that still had the key, and `silent` the unreachable ones that
+// had it last. A hold is lost when proven causes took more keys than its quorum can spare: with keys on all of five
+// nodes, two flushed nodes leave it held, and a third ends it.
 
 import { type HoldRecord, INCIDENT_CAUSES, type IncidentCause, type Loss, type LossCause } from "@/lib/contract";
 import type { ServerDisruption } from "../observe/servers/server-disruption";
@@ -35,7 +40,9 @@ export function findReadEnd(
   // How many keys the hold could lose and still keep its quorum.
   const spare = Math.max(0, fates.length + kept.length + silent.length - quorum);
   const causes = fates.filter(({ kind }) => kind in LOST_BY);
-  // A release goes to every node, so a remaining key settles the doubt. A cache evicts all day, also while a release is on its way.
+  // A release goes to every node, so a remaining key proves a doubtful cause. That excludes an eviction, which a cache
+  // can make while a release is on its way. It also excludes a key that may have expired during a stall of the console
+  // (`stalledAt`); `endAt` is the expiry that its holder was given.
   const proven = causes.filter(
     ({ kind, isDoubtful, key }) =>
       !isDoubtful || (kept.length > 0 && kind !== "evicted" && (key.stalledAt === undefined || key.at < key.endAt)),
@@ -47,6 +54,8 @@ export function findReadEnd(
     latest?.kind === "released" &&
     latest.key.isReported &&
     proven.every(({ disruption }) => disruption);
+  // The holder had not released if every departure has a cause, or if the remaining keys and those with a proven cause
+  // make a quorum.
   const isUnreleased = causes.length === fates.length || (kept.length + proven.length >= quorum && !isFinished);
   const toEnd = (end: ReadEnd["end"], at = noticedAt): ReadEnd => {
     const endedAt = Math.round(Math.max(record.startedAt, Math.min(at, noticedAt)));
@@ -84,6 +93,8 @@ export function findReadEnd(
 /**
  * Removes the doubt from a key's fate if the client still listed the lock afterward, and so had not released it. One
  * report is enough after a server event other than an eviction; otherwise it takes two.
+ *
+ * @param claims how many of the client's reports listed the lock after the hold's end
  */
 function applyClaims(fate: Fate, claims: number): Fate {
   const { kind, disruption, key } = fate;

@@ -1,3 +1,8 @@
+// Finds *series*: repeated expiries of one lock or pattern, and repeated crashes of one lock's holders. A hold's
+// `pattern` is its family, and `OTHER_PATTERNS` stands for the families beyond the limit. A lock is *flagged* while it
+// has a series or a recent overlap, or is an example of its pattern's series. Holds of a *retired* client, one from a
+// demonstration that has ended, raise no issue. A hold's `releasedAt` is set only by a release after its keys had gone.
+
 import { findExactTtl, type HoldRecord, type IsRetired, OTHER_PATTERNS } from "@/lib/contract";
 import { RecentMap } from "../common/recent-map";
 
@@ -276,7 +281,12 @@ function summarize(name: string, holds: readonly HoldRecord[], { seenAt, client 
   return { name, holds: holds.length, expired: expired.length, releasedLate, ttlMs, client, lastAt: seenAt, until };
 }
 
-/** @param holds whose holders crashed, oldest first */
+/**
+ * Finds a crash loop in the crashes since the last pause of more than `LASTS_MS`. It takes `SERIES_MIN` crashes within
+ * `LASTS_MS`, and as many different clients. The loop ends `LASTS_MS` after the last crash.
+ *
+ * @param holds the holds whose holders crashed, oldest first
+ */
 function findCrashLoop(holds: readonly HoldRecord[], now: number): CrashLoop | null {
   const times = holds.map(({ holderLostAt }) => holderLostAt ?? now);
   const until = (times.at(-1) ?? Number.NEGATIVE_INFINITY) + LASTS_MS;

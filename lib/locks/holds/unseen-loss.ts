@@ -1,10 +1,15 @@
-// A hold on the former master of a planned failover, which only its client's report shows. Times are monotonic milliseconds.
+// An *unseen loss* is a hold that began during a planned failover, and that only the former master had. No reading saw
+// it, so the console learns of it when its client reports a late release. Its record is lost from its start (`endedAt`
+// equals `startedAt`), while its holder relied on it until `releasedAt`. Times are monotonic milliseconds.
 
 import { createHold, type HoldRecord } from "@/lib/contract";
 import type { HoldReport } from "../observe/clients/directory";
 import { createState, type HoldState } from "./state";
 
-/** @param report of its release @param event the ID of the failover */
+/**
+ * @param report the client's report of the late release
+ * @param event the ID of the failover
+ */
 export function createUnseenLoss(resource: string, fingerprint: string, report: HoldReport, event: string): HoldState {
   const [startedAt, at] = [Math.round(report.startedAt), Math.round(report.at)];
   const record: HoldRecord = {

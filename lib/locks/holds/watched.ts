@@ -1,3 +1,6 @@
+// A hold is *resumed* when a reading finds it again after it was not observed, as after an outage or a restart of the
+// console.
+
 import type { ClientStatus, HoldRecord } from "@/lib/contract";
 
 /** The age up to which a stored hold describes the present. A hold that lasts is stored once a minute. */
@@ -14,6 +17,7 @@ export interface ResumedProblems {
   readonly resumedAt: number;
   readonly absence: { readonly status: ClientStatus; readonly since: number } | null;
   readonly waitingSince: number | null;
+  /** It was rated critical, as a stuck lock or as a key without a TTL that was held long. */
   readonly wasCritical: boolean;
   /** A second token was in use on other masters. */
   readonly hadRival: boolean;

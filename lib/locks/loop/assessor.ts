@@ -74,6 +74,7 @@ export class Assessor {
     for (;;) {
       // A flush is one event: its locks are judged when every flushed node has dropped them, not once for each node.
       if (backlog.size > BATCH_SIZE) await Promise.allSettled(mirror.columns.map(({ removal }) => removal));
+      // `changed` were queued one by one, and `others` come from a round over all locks.
       const { changed, others } = backlog.take(BATCH_SIZE);
       await mirror.complete(changed, others);
       for (const resource of changed) backlog.drop(resource);

@@ -32,15 +32,18 @@ interface PublisherSetup {
 }
 
 /**
- * Passes the mirrored keys to the store, and tells the listeners what has changed. A disagreement between nodes is
- * published only after a second reading confirms it.
+ * Passes the mirrored keys to the store, and tells the listeners what has changed.
+ *
+ * Nodes may disagree only because an acquire or a release is under way. The store then returns a *finding*, a text of
+ * the verdict and each node's fingerprint, and the lock is read again. It is published when two readings in a row have
+ * the same finding, when the nodes agree, or after `READINGS_MAX` readings.
  */
 export class Publisher {
   readonly #setup: PublisherSetup;
   readonly #listeners = new Set<(difference: LockDifference) => void>();
   /** The findings that wait for a second reading, by resource. */
   readonly #awaitingSecondReading = new Map<string, { readonly finding: string; readonly readings: number }>();
-  /** The first change on each node that is not judged yet, with the latest write. */
+  /** By resource, each node's first change since the lock was last judged. Its `write` is that of the latest change. */
   readonly #changes = new Map<string, KeyChange[]>();
   readonly #failed = new Set<string>();
   #publishedScan = "";
@@ -66,7 +69,7 @@ export class Publisher {
   }
 
   noteChange(resource: string, change: KeyChange): void {
-    // A scan finds a hundred thousand keys of which no time is known.
+    // A change without any known time is not stored, since a scan can report a hundred thousand of them.
     if (![change.readAt, change.writtenAt, change.knownUntil].some(Number.isFinite)) return;
     const changes = this.#changes.get(resource) ?? [];
     const first = changes.find(({ node }) => node === change.node);
@@ -90,7 +93,8 @@ export class Publisher {
   /**
    * Assesses locks from the mirror, and notifies the listeners.
    *
-   * @param confirm returns the finding of a lock's previous reading, true if no second reading is needed, or false
+   * @param confirm decides what happens to a lock on which the nodes disagree. True publishes it at once, false waits
+   * for a second reading, and a finding publishes it if this reading has the same one.
    */
   publish(resources: readonly string[], confirm: (resource: string) => string | boolean = () => false): void {
     if (this.#isStopped) return;
@@ -108,7 +112,8 @@ export class Publisher {
         this.#setup.postpone(resource);
         return;
       }
-      // The first review applies the limits, and the second drops the keys of a lock that has left the list.
+      // `review` drops keys that cannot be locks, or for which the mirror has no room. It keeps those of a listed lock,
+      // so it runs again after `judge`, which may remove the lock from the list.
       mirror.admission.review(resource);
       const states = mirror.columns.map((column, index) => column.stateOf(resource, roundTripsMs[index] ?? null));
       const judgement = store.judge(resource, states, context, confirm(resource), this.#changes.get(resource));

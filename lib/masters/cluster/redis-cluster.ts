@@ -103,6 +103,7 @@ export class RedisCluster {
     if (source.kind === "patterns") return countOn(this.members.reachable, source);
     if (source.kind === "shard_subscribers") return this.#countSharded(source.channel);
     const read = readWaiters({ send: this.send, isUsable: true, reason: "" }, source);
+    // `isShared` means that other locks use the channel too. A lock's own channel may be ordinary or sharded.
     if (source.kind !== "subscribers" || source.isShared) return read;
     const [ordinary, sharded] = await Promise.all([read, this.#countSharded(source.channel)]);
     if (ordinary.kind !== "waiters") return ordinary;
@@ -172,6 +173,7 @@ export class RedisCluster {
       : null;
   }
 
+  /** Identifies the cluster, and calls `onChange` if the state of the cluster or of a member has changed. */
   #review(): void {
     const { topology, readable, reason, isReady } = this.members;
     if (topology.length > 0) this.#clusterId = this.#setup.clusterIds.identify(this.#setup.id, topology);

@@ -1,4 +1,5 @@
 // Splits the output of MONITOR into lines and words. It looks at each byte once, and keeps a bounded part of each line.
+// In `+1700000000.123456 [0 10.0.0.1:5000] "DEL" "lock:a"`, the words are `DEL` and `lock:a`.
 
 export interface MonitorLine {
   /** The text before the first word, or the start of a line that is no command. */

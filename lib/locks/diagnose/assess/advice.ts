@@ -1,4 +1,9 @@
 // The table of advice. The first row that matches a key's situation gives its answer.
+//
+// Rows test the key's `facts` and its conditions. A condition is *unexplained* if its `explainedBy` is null, and
+// `raised` if it also has a severity. `worst` is the worst raised condition about the current hold; without one, it is
+// `no_expiry` for a key that may have been abandoned. `series` is the worst raised condition about earlier holds,
+// unless one about the current hold takes precedence. `hasReturned` means that a removed token was written again.
 
 import { type Advice, capitalize, expectsRenewal, isImpliedIntent, PURPOSES, RESTART_WAITERS } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
@@ -275,6 +280,8 @@ export function advise(facts: LockFacts, assessment: Assessment): Advice {
   const situation = toSituation(facts, assessment);
   const row = TABLE.find(({ when }) => when(situation));
   const advice = row?.advise(situation) ?? addCaveat(adviseOnWorst(situation), situation);
+  // Advice to revoke or force-expire always has a `check`: what to verify first. If the console would refuse the
+  // removal, the advice becomes that check and the reason for the refusal.
   const refusal = advice.check === null ? undefined : findRefusal(facts);
   const allowed = refusal === undefined ? advice : investigate("", advice.check ?? "", refusal);
   const rules =
@@ -328,6 +335,7 @@ function adviseOnRestoring(facts: LockFacts): string {
   return `Its holder may still rely on it, but has no key on ${empty.join(", ")}, so a second client may acquire it when the other nodes return. Let its validity end, or check that its work has stopped, and then restore the nodes.`;
 }
 
+/** Whether too few nodes were read to tell who holds the lock. */
 function isUndecided(facts: LockFacts): boolean {
   // A single-server lock only needs its own node.
   if (isHeld(facts)) return false;

@@ -1,3 +1,8 @@
+// Describes an overlap as an incident, with its length, cause and timeline. In an overlap, the holder of `second`
+// acquired the lock while the holder of `first` may still have relied on it. `activeAt` is when the first holder was
+// last known to be running; it is null if the overlap is only possible. `releasedAt` is the time of a release that came
+// after the hold's keys had gone.
+
 import { type DoubleHolder, formatDuration, type HoldRecord, resourceIdOf } from "@/lib/contract";
 import { describeLoss, isCause, LOSS_WORDS, nameFormerHolder } from "../../holds/loss-words";
 import { describeAction } from "../../holds/operator-actions";
@@ -16,7 +21,7 @@ const THROUGH = " through this console";
 
 type Event = { readonly at: number | null; readonly text: string };
 
-/** An overlap as the API returns it. @param epochOffsetMs see `ViewContext` */
+/** An overlap as the API returns it. @param epochOffsetMs converts a monotonic time to Unix time */
 export function describeOverlap(overlap: Overlap, epochOffsetMs: number): Omit<DoubleHolder, "id"> {
   const { first, second, until, activeAt } = overlap;
   const { resource, expiresAt } = first;
@@ -34,8 +39,10 @@ export function describeOverlap(overlap: Overlap, epochOffsetMs: number): Omit<D
     events.flatMap(({ at, text }) => (at === null ? [] : { at: toEpoch(at), text, fingerprint }));
   const knownMs = Math.max(0, Math.round(until - second.startedAt));
   const mayBeLonger = (overlap.longestMs ?? 0) > knownMs + MEASURED_WITHIN_MS;
-  // See `isReportedOverlap`. A length of zero means that there was no overlap.
+  // The length is measured if the first holder's release is known, and the overlap is either proven or ruled out.
+  // Otherwise it is an upper bound. `isReportedOverlap` tells the two apart in the result.
   const isMeasured = first.releasedAt !== null && (activeAt !== null || (knownMs === 0 && !mayBeLonger));
+  // Zero means that there was no overlap, so a measured length that may be longer is at least 1 ms.
   const overlapMs = Math.max(knownMs, isMeasured ? Number(mayBeLonger) : Math.ceil(overlap.longestMs ?? 0));
   return {
     kind: "double_holder",

@@ -1,3 +1,8 @@
+// A *conclusion* is a problem that a trace found in how clients use one lock, such as a `DEL` that does not compare the
+// token, or data under the lock's name. Its trace ran from `from` until `at`. It is about the holds that ended at the
+// times in `ends`, or without `ends` about all holds during the trace. The audit log stores conclusions in its
+// `lock.traced` entries.
+
 import { hash } from "node:crypto";
 import * as z from "zod";
 import {
@@ -19,6 +24,7 @@ const KEPT_MS = 7 * 24 * 3_600_000;
  * which arrives at about the same time as the traced command.
  */
 const SAME_END_MS = 250;
+/** A hold matches a traced end only if its recorded start is at most this long after that end. */
 const START_ERROR_MS = 25;
 
 const detailsSchema = z.object({ conclusions: z.array(storedConclusionSchema) });

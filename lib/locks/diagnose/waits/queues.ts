@@ -33,7 +33,9 @@ export class QueueWatch {
   readonly #queues = new Map<string, Queue>();
   /** The locks whose holds were resumed with recorded waiters. */
   readonly #resumed = new Set<string>();
-  // Separate rotations, so that many idle locks do not delay the checks of those that matter.
+  // A rotation visits its locks round-robin, one batch per poll. `#known` has the locks with known waiters, `#likely`
+  // those with renewals or evidence of a problem, and `#others` the rest. They are separate, so that many idle locks do
+  // not delay the checks of those that matter.
   readonly #known: Rotation;
   readonly #likely: Rotation;
   readonly #others: Rotation;

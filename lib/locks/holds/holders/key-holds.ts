@@ -1,4 +1,6 @@
-// Turns the events of one traced key into holds. Times are monotonic milliseconds.
+// Turns the events of one traced key into holds. `key-events.ts` describes each kind of event. A *late release* is one
+// that was sent after the hold's key had gone. A *last TTL* is one that a holder sets in place of deleting its key.
+// Times are monotonic milliseconds.
 
 import { setBounded } from "@/lib/contract";
 import { unescapeBytes } from "@/lib/masters";

@@ -1,4 +1,5 @@
-// What counting short holds keeps for each family. Times are monotonic milliseconds.
+// What counting short holds keeps for each family. A *short hold* ends before it can be read, and is inferred from
+// tracking *messages*, each of which says only that a key changed. Times are monotonic milliseconds.
 
 import type { InferredHold } from "@/lib/contract";
 import { RecentMap } from "../../common/recent-map";

@@ -1,5 +1,6 @@
-// Collects the tracking messages and readings of one key on one node, and puts them in order for `decode`. Times are
-// monotonic milliseconds.
+// Collects the tracking messages and readings of one key on one node, and puts them in order for `decode`, which infers
+// the holds. A message says only that the key changed, while a reading shows whether it exists. Times are monotonic
+// milliseconds.
 
 import type { KeyState, TimedKeyReading } from "../../observe/mirror/key-state";
 import { findValueScope } from "../../recognize/value-scope";

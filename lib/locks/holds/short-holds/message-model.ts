@@ -21,8 +21,12 @@ const SAMPLES_MAX = 500;
 
 /**
  * Learns from readings how the tracking messages of one family map to holds: how many messages a hold causes, and which
- * intervals between messages are held or free. `decode.ts` uses the resulting costs, and defines *cost* and
- * *exception*.
+ * intervals between messages are held or free. A message says only that a key changed. With two messages per hold, a
+ * free key is predicted to be held after 1, 3 or 5 messages, and free after 2, 4 or 6.
+ *
+ * `decode.ts` infers the holds from this model's *costs*: negative logarithms of odds, so higher means less likely. An
+ * *exception* is a message that departs from the usual number per hold, such as an extra write. `phase` is the number
+ * of messages that the current hold has had, and `found[i]` whether a reading after message `i` found the key.
  */
 export class MessageModel {
   messagesPerHold = 2;
@@ -51,7 +55,8 @@ export class MessageModel {
       if (isHeld === undefined) continue;
       // A single message about a missing key is that of an expiry.
       if (wasFree && count > 1) this.compare(count, isHeld);
-      // Readings fall into the long part of a hold, so whole holds lie between two that find one.
+      // Readings fall into the long part of a hold, so the messages between two that find the key add up to whole
+      // holds. That is scored like a free key that is free again.
       if (!wasFree && isHeld) this.compare(index - lastIndex, false);
       lastIndex = index;
       const isMispredicted = count > 1 && (count % this.messagesPerHold !== 0) !== isHeld;

@@ -1,3 +1,6 @@
+// Compares readings of one lock's keys, with one state per node. The round trip of a reading makes an expiry uncertain:
+// it lies between `earliestEnd` and `latestEnd`. `silent` is why a node's state is unknown, and null if it is known.
+
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../../observe/context";
 import {
@@ -36,7 +39,7 @@ export function isExtended(
   );
 }
 
-/** Whether an expiry was moved on any node, to either side: without that nothing is extended. */
+/** Whether a token's expiry moved on any node, in either direction. Every extension does that. */
 export function hasExpiryMoved(before: readonly NodeKeyState[], after: readonly NodeKeyState[]): boolean {
   return after.some(({ key }, index) => {
     const old = before[index]?.key ?? null;
@@ -45,7 +48,7 @@ export function hasExpiryMoved(before: readonly NodeKeyState[], after: readonly 
   });
 }
 
-/** Whether a key has moved its expiry, or is dated much more exactly than after a slow reply. */
+/** Whether a key kept its token but its reading changed, as with a new expiry or a much more exact one. */
 export function hasOtherCountdown(before: readonly NodeKeyState[], after: readonly NodeKeyState[]): boolean {
   return after.some(({ key }, index) => {
     const old = before[index]?.key ?? null;

@@ -1,3 +1,8 @@
+// A *placement* is where a client takes its lock: on a majority of the nodes, or on one server. It decides whether a
+// key on one node is a held lock or a `leftover`. If the layout allows both (`locksOn` is `either`), the placement is
+// inferred from the family's other locks. A *claim* is what readings have shown about the placement of one token, and
+// takes precedence. `votes` is the number of nodes that have the token.
+
 import type { VerdictKind } from "@/lib/engine/core";
 import type { Recognition } from "@/lib/masters/layouts";
 import { RecentMap } from "../../common/recent-map";
@@ -81,6 +86,7 @@ function nameOf(family: string, layoutId: string): string {
   return `${layoutId} ${family}`;
 }
 
+/** Whether the lock's token was extended on its only node, which shows that its client needs no majority. */
 function isProvedAlone({ fingerprint: shown, claims }: Judged): boolean {
   return claims.some(({ fingerprint, kind }) => fingerprint === shown && kind === "alone");
 }

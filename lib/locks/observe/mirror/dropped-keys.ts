@@ -1,6 +1,10 @@
 import { earliestEnd, type KeyExpiry, latestEnd } from "./key-state";
 
-/** Why a key has no row: it cannot be a lock, or its rank had no room. */
+/**
+ * Why the mirror did not store a key. `data` means that it is not taken for a lock. The others are the key's `Rank`, a
+ * class of keys with its own limit in the mirror, which had no room: a lock, a possible lock, a key that waits for the
+ * other nodes to be read, one whose value may name a client, and one that the console may not read.
+ */
 const REASONS = ["data", "lock", "possible", "pending", "tagged", "unreadable"] as const;
 export type DropReason = (typeof REASONS)[number];
 
@@ -48,7 +52,7 @@ export class DroppedKeys {
   note(resource: string, key: KeyExpiry, reason: DropReason): void {
     if (!this.#isUsed) return;
     const name = hashName(resource);
-    // The true expiry lies somewhere between the two ends.
+    // The round trip of the reading makes the expiry uncertain, so each step in which it may lie gets an entry.
     for (let step = stepOf(earliestEnd(key)); step <= stepOf(latestEnd(key) + 1); step += 1)
       this.#current.set(name, step, REASONS.indexOf(reason) + 1);
   }

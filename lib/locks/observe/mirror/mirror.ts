@@ -33,7 +33,13 @@ interface MirrorSetup extends Sources, Interest {
   isOverloaded(): boolean;
 }
 
-/** A local copy of the keys of all nodes. It reads and stores, and decides nothing about a lock. */
+/**
+ * A local copy of the keys of all nodes. It reads and stores, and decides nothing about a lock.
+ *
+ * `table` has one row per resource. Each node has a *column*, which reads its keys into the table, and a *watch*, which
+ * finds its changes by tracking or polling. A node is *silent* while it is unreachable or has not been read yet. A
+ * *proof* is here a round trip which shows that tracking has reported every earlier change.
+ */
 export class Mirror {
   readonly table: KeyTable;
   readonly patterns: Patterns;
@@ -116,6 +122,8 @@ export class Mirror {
       return [];
     const tracked = this.watches.filter(({ isTracked, column }) => isTracked && !column.isSilent);
     const readUntil = Math.min(now, ...tracked.map(({ changesReadUntil }) => changesReadUntil));
+    // A key expires only when the changes up to its expiry have been read, since one of them may be its renewal. If
+    // `readUntil` stands still for `PROOFS_AWAITED` intervals while a key is due, keys expire by the clock.
     const isWaiting = readUntil === this.#readUntil && this.table.nextExpiryAt <= now;
     this.#readUntil = readUntil;
     this.#waitingSince = isWaiting ? Math.min(this.#waitingSince, now) : Number.POSITIVE_INFINITY;
@@ -151,6 +159,7 @@ export class Mirror {
     await Promise.all(reads);
   }
 
+  /** Whether a node must be read before it can be called free. It may have skipped its key before the row existed. */
   needsReading(resource: string): boolean {
     return this.columns.some((column) => column.needsReading(resource));
   }

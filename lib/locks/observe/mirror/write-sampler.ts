@@ -24,7 +24,12 @@ interface Traffic {
   readonly bytesPerSecond: number;
 }
 
-/** Finds new busy families on a server whose tracking is narrowed, by tracking every key for a moment on a second connection. */
+/**
+ * Finds new families of locks on a server whose tracking is *narrowed*: limited to the prefixes of known locks, to
+ * reduce the load. A *sample* tracks all of the console's patterns for `SAMPLE_MS` on a second connection, and reads a
+ * few of the reported keys. A family that resembles locks and had more than one write can become a *candidate*, whose
+ * prefix the caller adds to the narrowed tracking.
+ */
 export class WriteSampler {
   readonly #setup: SamplerSetup;
   /**
@@ -46,9 +51,16 @@ export class WriteSampler {
     );
   }
 
-  /** @param onEnd gets the writes that are not tracked, unless the sample failed */
+  /**
+   * Starts a sample.
+   *
+   * @param onEnd gets the rate of the writes that `isTracked` rejects. It is not called if the sample failed or was
+   * stopped.
+   */
   start(isTracked: (name: string) => boolean, onEnd: (traffic: Traffic) => void): void {
     const { clock, master, patterns, column, listener, lockNames, nodeIndex, familyOf } = this.#setup;
+    // `writes` has the names by family, and `found` the families that resemble locks. `reads` counts by the first
+    // characters of a name, and has the total under the empty string.
     const [writes, reads, found] = [new Map<string, string[]>(), new Map<string, number>(), new Set<string>()];
     let [count, bytes, armedAt] = [0, 0, Number.NaN];
     const note = (name: string): void => {

@@ -1,4 +1,5 @@
-// The traces of all servers of a cluster. Times are monotonic milliseconds.
+// The traces of all servers of a cluster. A trace reads one server's commands with MONITOR, and its `keys` is null
+// while it is not running. Times are monotonic milliseconds.
 
 import type { Identification } from "@/lib/contract";
 import { type Clock, sleep } from "@/lib/engine/core";

@@ -77,6 +77,8 @@ function findNodeObstacle({ quarantined }: Reading, node: NodeState | undefined)
       `${isReplica ? "Read-only replica. " : ""}The console cannot acquire on this node: ${node.faults.join(" ")}`,
     );
   }
+  // With `needsGuard`, it is the console that declines to acquire there. That is an obstacle only if the server also
+  // refuses writes.
   if (node.refusesGrants !== null && (!node.needsGuard || node.refusesWrites))
     return barred(`Would refuse: ${node.refusesGrants}.`);
   return null;

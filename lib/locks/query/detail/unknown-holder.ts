@@ -6,7 +6,8 @@ import { mayRenewSoon } from "../../diagnose/assess/holder-steps";
 /**
  * Explains how to find the holder of a lock whose client and connection are unknown; undefined for any other lock.
  *
- * @param nodes the state of "Identify holders" on each node; undefined where a CLI command cannot know it
+ * @param nodes the state of "Identify holders", the continuous trace, on each node; undefined where a CLI command
+ * cannot know it
  */
 export function describeUnknownHolder(
   facts: LockFacts,

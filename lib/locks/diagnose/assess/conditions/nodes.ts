@@ -1,4 +1,9 @@
 // The conditions in which the nodes disagree, or too few of them count.
+//
+// `verdict.freeFromMs` is the time until another client can acquire the lock: 0 if the keys block no client, and null
+// if no end is known. `lost` is a hold whose keys are gone while its holder may still rely on it. `isMinorityInUse`
+// means that a token that never had a quorum is renewed, or reported as held. In a row, `followsNodes` means that a
+// node failure can cause the condition, and a number from `detect` is the milliseconds until it applies.
 
 import { type Evidence, formatDuration } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
