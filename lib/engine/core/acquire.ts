@@ -78,8 +78,10 @@ export function attempt(engine: Engine, call: AcquireCall): Promise<Attempt> {
 }
 
 /**
- * Replaces an interrupted attempt within its time, without using up a retry. Nothing is resent: the new request has its own token, and follows the release
- * of the old one. Each node may have one stale connection, which limits the number of restarts.
+ * Repeats an attempt that failed because a connection closed before its reply, or a request about fences stalled. The
+ * repeat gets the rest of the attempt's time, and uses up no retry. Nothing is resent: the new request has its own
+ * token, and follows the release of the old one. Each node may have one stale connection, so there are at most as many
+ * restarts as nodes.
  */
 function startOver(engine: Engine, call: AcquireCall, last: Attempt, endsAt: number): Attempt | Promise<Attempt> {
   const { restarts = 0 } = call;

@@ -1,4 +1,4 @@
-/** Edits that still count as a misspelling: one letter wrong, missing or too many, or two letters exchanged. */
+/** The most edits in a misspelling. A wrong, missing or extra letter is one edit; two swapped letters are two. */
 const EDITS_MAX = 2;
 
 /** The shortest name that is checked for misspellings. Shorter names are within two edits of many words. */

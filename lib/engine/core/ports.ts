@@ -159,7 +159,10 @@ export type Fault =
       readonly isReplyLost?: true;
     }
   | { readonly kind: "quarantined"; readonly forMs: number; readonly reason: string }
-  /** `lacksFence`: the node would have granted, but it has lost its fence counters, or never had any. */
+  /**
+   * `lacksFence`: the node would have granted, but it has lost its fence counters, or never had any. `code` is `clock`
+   * if the node is unsafe and its clock has a fault.
+   */
   | { readonly kind: "error"; readonly reason: string; readonly lacksFence?: true; readonly code?: "clock" };
 
 export type AcquireVote =

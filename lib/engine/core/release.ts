@@ -1,3 +1,7 @@
+// Releases a lock on all nodes. A release first sets the token's `Cancellation`, the flag that stops its other requests
+// from sending further commands. If the lock was already lost, or no quorum confirms the release, the nodes do not show
+// when the holder finished, so `reportLateRelease` publishes that for the console.
+
 import { reportLateRelease } from "./activity";
 import type { BreakerNode } from "./breaker";
 import type { Cancellation, Engine } from "./engine";
@@ -108,6 +112,14 @@ class Outcome implements ReleaseOutcome {
   }
 }
 
+/**
+ * The outcome of a release; null while it depends on pending votes. A node votes `refused` if the key has another
+ * holder, and `gone` if there is no key.
+ * - `released`: a quorum deleted the keys.
+ * - `lost`: a quorum has another holder.
+ * - `expired`: too few nodes can have had the token for a quorum, and the pending votes cannot make it `lost`.
+ * - `unknown`: no vote is pending, and the votes prove none of these.
+ */
 function decide({ quorum, nodes }: Engine, votes: readonly VoteSoFar<ReleaseVote>[]): ReleaseOutcome["kind"] | null {
   let released = 0;
   let refused = 0;

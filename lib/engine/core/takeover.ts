@@ -1,3 +1,7 @@
+// A takeover continues a held lock under a new handle, with the same token and without freeing it in between. Usually
+// one process calls `lock.detach()`, which ends its handle and leaves the keys, and passes the token to another
+// process. A `cancellation` is the flag that all requests with one token share, and that a release sets.
+
 import { marginMs } from "./arithmetic";
 import type { Engine } from "./engine";
 import { extendError, LockLostError, ShutdownError } from "./errors";

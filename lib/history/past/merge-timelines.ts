@@ -7,6 +7,7 @@ export type Run = Omit<Tables["runs"], "cluster">;
 
 /** A value that one console measured. It applies until that console's next entry. */
 export interface MeasuredValue<Value> {
+  /** The name of the run that measured it; `consoleOfRun` gives the console. */
   readonly console: string;
   readonly at: number;
   readonly value: Value;

@@ -21,6 +21,10 @@ const ROW_OVERHEAD_BYTES = 200;
  * default. Quotes in users' text are escaped and cannot match.
  */
 const PROBLEM_FIELDS = ["conditions", "actions", "loss", "lostBy", "releasedAt", "holderLostAt", "rerunAfterMs"];
+/**
+ * Matches a hold that has one of those fields, was lost, or expired. An expiry counts only if the hold has no
+ * `isExcused` (a declared intent, or an outage), and its purpose is the default, `job` or `leader`.
+ */
 const HAS_PROBLEM = sql<SqlBool>`(${sql.join(
   PROBLEM_FIELDS.map((field) => sql`details LIKE ${`%"${field}":%`}`),
   sql` OR `,

@@ -1,4 +1,9 @@
-// Why one key of a hold has gone. Times are monotonic milliseconds.
+// Decides the *fate* of one node's key of a hold: why and when it disappeared. Times are monotonic milliseconds.
+//
+// `key` is a `Departure`. It was last read at `readAt`, and was due to expire at `endAt` (as read at `datedAt`), or at
+// `shortenedTo` if its TTL was shortened. It was gone at `at`: the time of a tracking message if `isReported`, else of
+// a reading. `stalledAt` is when it last certainly existed, if the console was stalled. A *disruption* is a restart,
+// failover, flush, eviction, clock jump or gap in tracking on its node, between `from` and `to`.
 
 import type { HoldRecord, IncidentCause } from "@/lib/contract";
 import type { ServerDisruption } from "../observe/servers/server-disruption";
@@ -38,6 +43,10 @@ export interface Fate {
   readonly disruption?: ServerDisruption;
 }
 
+/**
+ * The first cause that fits: an operator's action; a restart, failover or flush; an early expiry; the normal expiry; or
+ * else a deletion.
+ */
 export function findFate(key: Departure, hold: HoldRecord, disruptions: readonly ServerDisruption[]): Fate {
   const { node, at, readAt } = key;
   const isForced = hold.actions.some(
@@ -73,7 +82,8 @@ function findWipe(key: Departure, hold: HoldRecord, disruptions: readonly Server
   const wipes = disruptions.filter(
     (disruption) => disruption.kind in WIPES && isBetweenReadings(key, disruption, resource),
   );
-  // A key whose change was reported after a flush of some database had probably survived it.
+  // A disruption that certainly removed all keys comes first, then one with a recorded server event. The rest are
+  // flushes that may have been of another database: a key whose change was reported after one had probably survived it.
   const disruption =
     wipes.find(({ isTotal }) => isTotal) ??
     wipes.find(({ event }) => event !== null) ??
@@ -90,6 +100,7 @@ function findWipe(key: Departure, hold: HoldRecord, disruptions: readonly Server
   }
   const { unread, prefixes, keptUntil, to } = disruption;
   const isPolled = unread === null || prefixes?.every((prefix) => !resource.startsWith(prefix));
+  // The key may have been released just before, if tracking did not cover it or a reported change was still unread.
   const mayBeReleased = isPolled || (unread.get(resource) ?? key.readAt) > key.readAt;
   // A key can be read long after it was written, so the reading does not show that a replica lacked it.
   const mayBeKept =
@@ -100,6 +111,7 @@ function findWipe(key: Departure, hold: HoldRecord, disruptions: readonly Server
 /** The fate of a key that expired early, after a jump of the server's clock or with a shortened TTL. */
 function findEarlyExpiry(key: Departure, hold: HoldRecord, disruptions: readonly ServerDisruption[]): Fate | undefined {
   const { shortenedTo, endAt } = key;
+  // It was no early expiry if the key lasted until its normal expiry, or went well before its shortened one.
   if (shortenedTo === null ? key.at >= endAt - EARLY_MS : key.at < shortenedTo - 4 * EARLY_MS) return undefined;
   const at = Math.min(key.at, shortenedTo ?? key.at);
   const disruption = disruptions.find(

@@ -5,13 +5,14 @@ import type { TracedHold } from "./holders/traced-hold";
 import { type HoldState, isDispossessed, NONE } from "./state";
 
 /**
- * The size limits of the three tiers of past holds. All past holds of a name are in one tier: `#taken` if a hold was
- * lost or an operator removed its keys, else `#unreleased` if one was not released, else `#released`. A full tier drops
- * its least recently changed name.
+ * The size limits of the three tiers of past holds, roughly in holds. All past holds of a name are in one tier:
+ * `#taken` if a hold was lost or an operator removed its keys, else `#unreleased` if one was not released, else
+ * `#released`. A full tier drops its least recently changed names.
  */
 const RELEASED_MAX = 4000;
 const UNRELEASED_TIER_MAX = 10_000;
 const TAKEN_MAX = 40_000;
+/** The most names that `listTakenFromClients` returns. */
 const TAKEN_FROM_CLIENTS_MAX = 1000;
 /**
  * The past holds that are kept per name: the latest ones, and the latest that were not released or had their keys
@@ -38,7 +39,7 @@ export class HoldTable {
   readonly current = new Map<string, HoldEntry>();
   /**
    * The tiers: past holds by name, oldest first. They are separate so that a stream of ordinary locks does not evict
-   * the holds that a series, a loss or an action refers to.
+   * the holds that a series of expiries or crashes, a loss or an action refers to.
    */
   readonly #released = new RecentMap<readonly HoldEntry[]>(RELEASED_MAX, ({ length }) => length);
   readonly #unreleased = new RecentMap<readonly HoldEntry[]>(

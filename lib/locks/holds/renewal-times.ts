@@ -1,3 +1,8 @@
+// Learns how often locks are renewed, to tell when a holder has missed a renewal. Readings show a renewal as a later
+// expiry. `advanceRenewals` collects the intervals of one hold. `UsualIntervals` derives a limit from them, or from the
+// hold's family (also called `pattern` here) while it has too few. For example, a 30s lock that is renewed every 10s
+// has missed a renewal after 15s. A `silent` node is one whose state is unknown at present.
+
 import { findExactTtl, type HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { RecentMap } from "../common/recent-map";
@@ -108,7 +113,10 @@ export function advanceRenewals(
   return { ...expiry, leftMs, shownAt: at, intervalsMs };
 }
 
-/** The renewals of a hold whose expiry is still that of its last recorded renewal. */
+/**
+ * Rebuilds the renewal times from a hold's record, after a time in which it was not observed. Null unless the last
+ * recorded renewal accounts for the recorded expiry.
+ */
 export function resumeRenewals(hold: HoldRecord, expiry: ExpiryRead | null): RenewalTimes | null {
   const last = hold.renewedAt.at(-1);
   if (expiry === null || last?.ttlMs == null || hold.expiresAt === null) return null;
@@ -128,7 +136,8 @@ export interface RenewalTiming {
 export function findRenewalTiming(hold: HoldRecord): RenewalTiming | null {
   const { renewals, renewedAt, expiresAt, ttlMs, firstSeenAt, seenAt } = hold;
   if (renewals === 0 || expiresAt === null || (renewedAt.length === 0 && findExactTtl(hold) === null)) return null;
-  // A renewal while the hold was not observed shows only in its expiry, unless refused clients move that.
+  // The expiry minus the TTL dates a renewal that was not observed. That does not work if refused clients extend the
+  // TTL too.
   const impliedAt = hold.refusals?.extendsTtl ? firstSeenAt : Math.min(seenAt, expiresAt - (ttlMs ?? 0));
   const lastAt = Math.max(renewedAt.at(-1)?.at ?? firstSeenAt, impliedAt);
   const intervalsMs = listIntervals(hold).toSorted((a, b) => a - b);

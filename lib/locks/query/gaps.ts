@@ -1,6 +1,14 @@
 import type { ListGap, Scan } from "@/lib/contract";
 
-/** Why locks may be missing. Lists, issues and the cluster all carry this answer. */
+/**
+ * Lists the *gaps*: the reasons why locks may be missing from an answer. `gapsSchema` in lib/contract explains each.
+ * Lists, issues and the cluster all carry them.
+ *
+ * In the scan's progress, `discovery` is set for a node on which only a slow scan finds new locks, `unjudged` counts
+ * the locks that wait for a verdict, and `failure` is an internal error of the console.
+ *
+ * @param statuses one per node; `unknown` is set if the console may not check whether that node refuses writes
+ */
 export function findGaps(
   { nodes, unjudged, failure }: Omit<Scan, "gaps">,
   statuses: readonly { readonly unknown?: string | null }[],

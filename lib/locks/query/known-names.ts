@@ -31,8 +31,8 @@ export class KnownNames {
   }
 
   /**
-   * Whether the proof `cycles` is what confirms this lock. For a name that is not listed: whether that proof would
-   * confirm it if it were held.
+   * Whether this lock is confirmed by the proof `cycles`: its name was taken and deleted again and again. For a name
+   * that is not listed: whether that proof would confirm it if it were held.
    */
   isConfirmedByCycles(resource: string): boolean {
     const { rows, holds } = this.#store;

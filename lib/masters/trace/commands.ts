@@ -10,10 +10,13 @@ export interface Effect {
    * - update: writes only if there is one
    * - write: writes in any case
    * - join, leave: adds or removes one holder of a hash or set
+   * - expire: sets or removes the TTL
+   * - delete: removes the key
    * - compare: reads what identifies the holder
    * - probe: asks only whether there is a key
    * - count, change: alters the content, and leaves a key
    * - unknown: may have done anything
+   * - other: is treated as having no effect on the lock, such as PTTL
    */
   readonly kind:
     | "create"

@@ -1,4 +1,9 @@
-// Replays the uses of one key on a model of it, to infer the replies that MONITOR does not show. Times are milliseconds since the start of the trace.
+// Replays the uses of one key on a model of it, to infer the replies that MONITOR does not show. For example, a `SET
+// NX` while the model has a holder counts as refused. Times are milliseconds since the start of the trace.
+//
+// A *use* is what one command or script did to the key. It has *effects*, such as `create` (write if absent), `update`
+// (write if present) or `compare` (read the holder). Its `address` names the connection, its `unit` the transaction or
+// single call, and `script.tokens` the arguments that may be tokens. A `tenure` is a `ReplayedHold`.
 
 import type { Effect } from "./commands";
 import { hasEffect, isLikeRefusedScript, type KeyUse, mayBeToken } from "./key-uses";
@@ -58,7 +63,13 @@ const REMEMBERED_MAX = 2000;
 /** A token of this length is not the start of another by chance. */
 const RANDOM_LENGTH_MIN = 22;
 
-/** Whether each `create` succeeded, where a later renewal, release or reading shows whose token the key had. */
+/**
+ * Whether each `create` succeeded, where a later renewal, release or reading shows whose token the key had. It reads
+ * the uses backward, with `tokens` as the candidates for the key's value at that point. A `create` with one of them
+ * succeeded, and a later one with another value was refused.
+ *
+ * @param last the key as read after these uses
+ */
 export function findOutcomes(uses: readonly KeyUse[], last: Snapshot | null): ReadonlyMap<Effect, boolean> {
   const outcomes = new Map<Effect, boolean>();
   let tokens: readonly string[] = last?.values.filter(mayBeToken) ?? [];
@@ -214,6 +225,8 @@ export class KeyModel {
     if (this.#isUnsure && kind === "delete" && only === undefined) this.#isUnsure = false;
     if (this.#isUnsure && kind === "create" && !this.#outcomes.has(effect)) return;
     if (held && !meetsTtlConditions(effect, held.until - use.at)) return;
+    // A command that requires another value than the holder's has no effect. Until the model is anchored, a value that
+    // was never seen is assumed to be the holder's.
     if (
       typeof only === "string" &&
       !(held && (held.values.has(only) || (!this.#isAnchored && !this.#byValue.has(only))))
@@ -245,6 +258,7 @@ export class KeyModel {
     } else if (kind === "write" || kind === "join") this.#applyWrite(effect, use, note);
     else if (
       held &&
+      // Another connection replaced the token without comparing it, which starts a new hold.
       kind === "update" &&
       only === undefined &&
       !hasEffect(use, "compare") &&
@@ -343,6 +357,10 @@ export class KeyModel {
       this.#note({ kind: "refused", use, tenure: this.#assumeHeld(use.at), isChecked: false });
   }
 
+  /**
+   * Whether a `create` found the key absent. The model decides, unless `findOutcomes` contradicts it. An inferred
+   * success counts unless `isStillHeld`; an inferred refusal counts only where the model's own state is uncertain.
+   */
   #isFree(effect: Effect, at: number): boolean {
     const held = this.#findHeld(at);
     if (held?.values.has(effect.value ?? "")) return false;

@@ -1,4 +1,5 @@
-// The application's mistakes that the steps of one key show. Times are milliseconds since the start of the trace.
+// Finds the application's mistakes in the trace of one key, from its *steps*: the inferred acquires, refusals, renewals
+// and deletions. Times are milliseconds since the start of the trace.
 
 import { classifyValue, isDocument } from "@/lib/masters/layouts";
 import type { KeyReading } from "../master";
@@ -8,6 +9,12 @@ import { NUMBER } from "./key-uses";
 import type { StepTotals } from "./step-totals";
 import type { UncheckedDeletes } from "./unchecked-deletes";
 
+/**
+ * - `unchecked_delete`: a client that probably was not the holder deleted the key without comparing the token.
+ * - `separate_expire`: a client set the TTL in a separate command after its attempt to acquire.
+ * - `saturated`: the lock changed hands, but was held nearly all the time and refused many attempts per hold.
+ * - `data_key`: clients are refused because the key holds data.
+ */
 export type Mistake =
   | UncheckedDeletes
   | { readonly kind: "separate_expire"; readonly count: number }
@@ -57,6 +64,7 @@ function findData({ lastRefusal, isLock }: StepTotals, { type, value, remainingM
   const use = lastRefusal?.use;
   if (use === undefined || isLock || type === "none" || type === "unknown") return null;
   const created = use.effects.find(({ kind, field }) => kind === "create" && field === undefined);
+  // The value that the last refused client tried to write. For a script, `offer` infers it from the arguments.
   const offered = created?.value ?? use.script?.offer?.value;
   if (offered === undefined) return null;
   const own = unescapeBytes(offered);
@@ -67,7 +75,9 @@ function findData({ lastRefusal, isLock }: StepTotals, { type, value, remainingM
   if (PLACEHOLDER.test(own)) return null;
   if (isStructured(value) && !isStructured(own)) return { kind: "data_key", content: "a document" };
   const isCount = value !== null && NUMBER.test(value) && classifyValue(value, undefined) === "other";
-  // Other code may lock the same name with a flag or its PID.
+  // Other code may lock the same name with the flag `1` or its PID. So a number is data in only two cases: the client
+  // offered `1`, and the key has another number and outlasts the lock's TTL; or the client offered text, and the key
+  // has a number other than `1` or outlasts that TTL.
   const differs = NUMBER.test(own) ? own === "1" && value !== own && outlastsLock : value !== "1" || outlastsLock;
   return isCount && differs ? { kind: "data_key", content: "a number" } : null;
 }

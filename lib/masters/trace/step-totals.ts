@@ -1,4 +1,6 @@
-// Sums up the steps of one key in bounded memory. Times are milliseconds since the start of the trace.
+// Sums up the steps of one key in bounded memory. A *step* is the inferred outcome of a command or script, such as an
+// acquire or a refusal, and its `tenure` is the hold that it concerns. Times are milliseconds since the start of the
+// trace.
 
 import type { ReplayedHold, Step } from "./key-model";
 import { KeyRoles } from "./key-roles";
@@ -25,7 +27,7 @@ const ROLE_RANKS = { holder: 2, waiter: 1, other: 0 };
 const NEVER: Span = { count: 0, from: Number.POSITIVE_INFINITY, until: Number.NEGATIVE_INFINITY };
 
 export class StepTotals {
-  /** The latest steps, without those of kind `missed`. `count` is the number of all such steps. */
+  /** The latest steps of any kind except `missed`. `count` also includes those that were dropped from this list. */
   latest: Step[] = [];
   count = 0;
   /** The totals of each connection, by address. */

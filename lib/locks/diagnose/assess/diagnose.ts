@@ -80,8 +80,8 @@ const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: str
 };
 
 /**
- * The order of conditions in a diagnosis: lowest first, 0 by default. Two holders do the most harm. A missing TTL is
- * mostly an issue only because of another condition.
+ * The order of conditions in a diagnosis: lowest first, 0 by default. Two holders do the most harm. A missing TTL comes
+ * late, because it is usually another condition that makes it an issue.
  */
 const RANKS: Partial<Record<ConditionKind, number>> = { two_holders: -2, connection_closed: -1, no_expiry: 1 };
 const ABOUT_AGE: readonly ConditionKind[] = ["held_long", "stated_age", "renewed_long"];
@@ -118,6 +118,7 @@ export function diagnose(
 /** The position of a condition in the diagnosis, lowest first. Equal ranks keep the order of the assessment. */
 function rank(condition: Condition): number {
   if (condition.severity === null || condition.explainedBy !== null) return 3;
+  // `followsNodes` marks the conditions that a node failure can cause.
   return findConditionRow(condition).followsNodes ? 2 : (RANKS[condition.kind] ?? 0);
 }
 
@@ -214,6 +215,7 @@ function describeRestarts(facts: LockFacts): string[] {
   const holding = nodes.filter(({ fingerprint }) => fingerprint === verdict.fingerprint);
   const longestUptimeMs = Math.max(0, ...holding.map(({ uptimeMs }) => uptimeMs ?? 0));
   const ageMs = holder?.heldMs ?? Math.max(heldMs ?? 0, hold.isStartExact ? 0 : RECENT_RESTART_MS);
+  // A node is mentioned if it started during the hold, and later than some node that has the key.
   const limitMs = Math.min(ageMs + UPTIME_ERROR_MS, longestUptimeMs - UPTIME_ERROR_MS);
   return nodes.flatMap(({ node, reading, uptimeMs }) =>
     reading === "free" && uptimeMs !== null && uptimeMs <= limitMs

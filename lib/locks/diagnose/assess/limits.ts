@@ -1,4 +1,8 @@
-// The limits beyond which a hold's age or TTL is unusual for its lock.
+// The limits beyond which a hold's age or TTL is unusual for its lock. They come from these fields of `ResourceFacts`:
+// - `expected`: the hold time that an admin's rule sets, which overrides `limits`
+// - `limits`: the ages at which a hold is overdue and stuck, from its purpose and the normal holds (`usual.normal`)
+// - `fullMs`: the longest remaining TTL seen in this hold
+// - `length`: the usual TTL of its name or family
 
 import type { ResourceFacts } from "../../holds/baselines/baselines";
 import type { Normal } from "../../holds/baselines/normal-holds";
@@ -47,7 +51,10 @@ export function isUneven(spreadMs: number, fullMs: number | null): boolean {
   return spreadMs > Math.max(UNEVEN_MS, UNEVEN_SHARE * (fullMs ?? 0));
 }
 
-/** A number that changes when any limit of the hold does, or its family. */
+/**
+ * A cheap checksum of a hold's limits, which a row stores to detect that its assessment is outdated. Of the family, it
+ * includes only the length of the name.
+ */
 export function hashLimits(hold: ResourceFacts): number {
   const limitsMs =
     (findHoldLimitMs(hold) ?? 0) + 3 * (findStuckLimitMs(hold) ?? 0) + 5 * (hold.unrenewed?.limitMs ?? 0);

@@ -33,7 +33,10 @@ interface HarmlessStep {
   readonly command?: string;
 }
 
-/** A step that interrupts or stops a process, or takes a lock away. It reads as "LOOK CHECK, ACTION". */
+/**
+ * A step that interrupts or stops a process, or takes a lock away. Its text joins `look`, `check` and `action`, as in
+ * "Look for the process. Once it has exited, force-expire."
+ */
 interface DestructiveStep {
   /** Sentences on how to make the check. */
   readonly look?: string;
@@ -61,8 +64,8 @@ export function investigate(summary: string, ...steps: readonly (string | Step)[
 }
 
 /**
- * Prefixes the advice's `reason` with a fact that the diagnosis also states. `summary` does not get it, because only
- * `reason` is also read without the diagnosis.
+ * Prefixes the advice's `reason` with a fact from the diagnosis, because `reason` is also shown on its own. `summary`
+ * is shown with the diagnosis, so it does not repeat the fact.
  */
 export function prefixReason(fact: string, advice: SafeAdvice): SafeAdvice {
   return { ...advice, reason: `${fact} ${advice.reason}`, summary: advice.summary ?? advice.reason };
@@ -91,6 +94,7 @@ export function describeRemoval(
   check: DestructiveStep["check"] = "Once it has exited, and no other process continues its work",
 ): Step {
   const { layout, verdict, refusals } = facts;
+  // `refusal` is why the console does not remove this key; `refusals` are the failed attempts of other clients.
   const refusal = findRefusal(facts);
   const { howToClear, tip } = layout?.usage ?? {};
   if (refusal !== undefined && howToClear === undefined)

@@ -1,5 +1,6 @@
 // Advice for a held key that has no issue. The thresholds for issues are high to avoid needless alerts, so a lock
-// without an issue is not necessarily healthy.
+// without an issue is not necessarily healthy. `hold.occupiedSince` is set if the key was written again without being
+// seen free. A purpose's `age` is null if the length of its holds says nothing.
 
 import { PURPOSES } from "@/lib/contract";
 import { isHolderUnreachable, type LockFacts, measureValueAgeMs } from "./facts";

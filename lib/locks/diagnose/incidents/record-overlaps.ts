@@ -15,7 +15,12 @@ interface OverlapSources {
   readonly incidents: IncidentLog | null;
 }
 
-/** Turns the overlaps of holds into incidents. @param overlapping the locks whose holds have changed in a way that may concern an overlap */
+/**
+ * Records overlaps as incidents. An *overlap* is a hold that began while the holder of an earlier one (`first`) could
+ * still rely on the lock. It is found in the holds of one lock, or between clients with different lists of masters.
+ *
+ * @param overlapping the locks whose holds have changed in a way that may concern an overlap
+ */
 export function recordOverlaps(
   { store, patterns, rules, failures, incidents }: OverlapSources,
   overlapping: Iterable<string>,
@@ -27,8 +32,11 @@ export function recordOverlaps(
     failures.attempt("incidents", () => {
       for (const overlap of listOverlaps(store.holds.listStates(resource), incidents?.has)) {
         const { end, observedBy, releasedAt } = overlap.first;
-        // An incident raises an alert, which cycles alone do not justify. Only a lock is released late.
+        // An incident raises an alert, so the key must certainly be a lock. The proof `cycles` (the name was taken and
+        // deleted again and again) also fits some cache keys. It needs the support of a configured pattern, or of a
+        // late release by the first holder (`releasedAt`), which only locks have.
         if (observedBy === "cycles" && releasedAt === null && !patterns.confirms(resource)) continue;
+        // An expiry is no incident if an admin's rule says that this lock is meant to expire.
         if (end !== "expired" || rules?.match(resource)?.intent !== "expire")
           incidents?.note(overlap, now, epochOffsetMs);
       }

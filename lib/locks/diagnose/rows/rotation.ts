@@ -1,7 +1,7 @@
 import type { LockRows } from "./lock-rows";
 import type { LockRow } from "./row";
 
-/** How many locks that do not match one batch may skip. This bounds the processor time. */
+/** The most locks that one call of `take` may skip. This bounds the processor time. */
 const SKIPPED_MAX = 500;
 
 type Round = Iterable<Pick<LockRow, "resource">>;

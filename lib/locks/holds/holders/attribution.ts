@@ -1,5 +1,7 @@
-// Finds the traced hold, and the connection, that belong to a key as the mirror read it. Where the trace and the
-// reading disagree, nothing is attributed.
+// Finds the traced hold, and the connection, that belong to a key as the mirror read it. A *traced hold* is inferred
+// from the commands that MONITOR shows, without their replies, so it is checked against the reading's value and expiry.
+// Where they disagree, nothing is attributed. `completeFrom` is the time since which the trace has missed no command on
+// the key.
 
 import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { unescapeBytes } from "@/lib/masters";
@@ -86,7 +88,8 @@ export function findTracedHold(
 
 /**
  * Whether the command that began a traced hold certainly acquired the lock. A refused attempt looks the same if the
- * trace did not know that the key existed.
+ * trace did not know that the key existed. It is certain if the key was known to be free, if the value is unique, or if
+ * the trace was already complete at the earliest possible start of the recorded hold (`startedAfter`).
  *
  * @param isUnique no other hold has the same value
  */
@@ -100,7 +103,11 @@ export function isCertainAcquire(
 }
 
 /**
- * Finds the renewal or acquire whose connection is taken as the holder's; null if the trace shows none.
+ * Finds the renewal or acquire whose connection is taken as the holder's; null if the trace shows none. In this order:
+ * - a `renewal`, which compares a token, if that token is the key's
+ * - a `plain_renewal`: a TTL change without a token that its connection has repeated
+ * - the acquire, if it is certain and wrote the key's value
+ * - a single `ttl_change`, only if the trace saw no acquire and had been complete for `START_MS`
  *
  * @param isAcquired the result of `isCertainAcquire`
  */

@@ -3,12 +3,15 @@ const RECENT_MS = 5000;
 /** A count that has not changed for this long is at rest, whatever its level. */
 const STILL_MS = 60_000;
 const LOWS_MAX = 32;
-/** The number of unlocks that leave the lock held from which the count is cycling. Fewer may be one nested call. */
+/** The count is cycling after this many unlocks that leave the lock held. Fewer may come from one nested call. */
 const UNLOCKS_MIN = 3;
 
 /**
  * Follows the count of a reentrant lock. Its *level* is the count relative to when the trace began to follow it. Times
  * are monotonic milliseconds.
+ *
+ * A thread that missed one unlock keeps the lock while its count goes 1, 2, 1, 2: the count is *cycling*, and *at rest*
+ * at 1. A force-expire waits for that level, because above it the thread is certainly inside the locked code.
  */
 export class EntryCount {
   changedAt = Number.NEGATIVE_INFINITY;

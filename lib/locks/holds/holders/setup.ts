@@ -30,5 +30,5 @@ export interface HoldersSetup {
   onUnread(hold: InferredHold, purpose?: Purpose): void;
 }
 
-/** The holds of each traced key, by its ID. */
+/** The holds of each traced key, by the key's `id`. */
 export type HoldsByKey = ReadonlyMap<number, KeyHolds>;

@@ -16,7 +16,7 @@ export interface Writer {
   readonly at: number;
   /** One of these is the holder's token. */
   readonly values: readonly string[];
-  /** Its connection was given to the recorded hold. */
+  /** Its connection has already been noted as the holder's in the recorded hold. */
   isRecorded: boolean;
 }
 
@@ -55,7 +55,7 @@ export interface TracedHold {
   count: EntryCount | null;
   /** When a refused client last extended its TTL, if its holder has not renewed it since. */
   keptAliveAt: number | null;
-  /** When its holder set a TTL that `isLastTtl` takes for a release. */
+  /** When its holder seemed to release by setting a final TTL instead of deleting the key, as ShedLock can. */
   lastTtlAt: number | null;
   end: TracedEnd | null;
   /** The same hold in the record, once a reading has shown it. */

@@ -1,3 +1,6 @@
+// Compares the lists of masters that two clients are configured with. `count` is the length of a list, and `ids` has
+// the `run_id` of only those servers that the client is connected to.
+
 import { quorumOf } from "@/lib/engine/core";
 import type { ServerList } from "@/lib/engine/redis";
 
@@ -14,7 +17,10 @@ export function countSharedAtMost(one: Servers, other: Servers): number {
   return Math.min(one.count, other.count, shared + unknown);
 }
 
-/** Whether the two lists may have disjoint quorums. That is so if each shared server can be left out by one of them. */
+/**
+ * Whether two clients with these lists can each have a quorum at once, even if they share as many servers as
+ * `countSharedAtMost` allows. That is so if each shared server can be left out by one of them.
+ */
 export function allowsTwoQuorums(one: Servers, other: Servers): boolean {
   const countSpare = ({ count }: Servers): number => count - quorumOf(count);
   return countSharedAtMost(one, other) <= countSpare(one) + countSpare(other);

@@ -1,9 +1,14 @@
-// Estimates when a key that was read got its value and its TTL. Times are monotonic milliseconds.
+// Estimates when a key that was read got its value and its TTL. A *report* is the server's tracking message that the
+// key has changed. It follows the write at once, so its arrival dates the write, unless the console's event loop was
+// blocked and received it late. Times are monotonic milliseconds.
 
 import { TURN_MS } from "../pace";
 import type { KeyState } from "./key-state";
 
-/** The console remembers its delays for long enough to judge a report of this age. */
+/**
+ * The oldest report that still gives the earliest time of a write. `delayMs` covers only the last few seconds, so it
+ * may not show that an older report was received late.
+ */
 const REPORT_AGE_MS_MAX = 2000;
 
 /** The write that a reading shows happened between `after` and `by`. */
@@ -32,7 +37,8 @@ export function dateWrite(key: KeyState, { knownUntil, reportedAt, isBehind, del
   // A report that arrived during the reading may be of a write that the reading does not show.
   const earlier = reportedAt.filter((at) => at <= sentAt);
   const arrivedAt = earlier.length === 0 ? sentAt : Math.max(...earlier);
-  // A pause may have begun a turn before the timer that shows it was due.
+  // How long the report may have waited. The event loop may have been blocked for up to one turn of the console's loop
+  // (`TURN_MS`) before the late timer was due.
   const waitedMs = delayMs === 0 ? 0 : delayMs + TURN_MS;
   const after = receivedAt - arrivedAt > REPORT_AGE_MS_MAX ? knownUntil : Math.max(knownUntil, arrivedAt - waitedMs);
   return { key, after: Math.min(after, arrivedAt), by };

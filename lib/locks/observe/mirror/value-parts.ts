@@ -27,7 +27,8 @@ const PART = new RegExp([UUID, HEX_ID, UNIX_TIME, ISO_TIME].map(({ source }) => 
 
 /**
  * @param now Unix time in milliseconds
- * @returns undefined for a value without a current time or a random ID. Its other digits may be a PID.
+ * @returns undefined for a value without a current time or a random ID. Other numbers count as neither, since they may
+ * be a PID.
  */
 export function findValueParts(value: Bytes, now: number): ValueParts | undefined {
   let ids = "";
@@ -39,7 +40,8 @@ export function findValueParts(value: Bytes, now: number): ValueParts | undefine
     const at = seconds === undefined ? Date.parse(`${date}T${time}Z`) : 1000 * Number(seconds);
     return Math.abs(at - now) <= CURRENT_WITHIN_MS ? "-" : part;
   });
-  // An ID in another alphabet cannot be told from the text around it.
+  // A token that is neither hexadecimal nor a UUID cannot be told from the text around it, so the whole masked value
+  // counts as the ID.
   if (ids === "" && masked.split(/[^\w+/=-]/).some((word) => classifyValue(word, undefined) === "token")) ids = masked;
   if (ids === "" && masked === value) return undefined;
   return {

@@ -25,7 +25,7 @@ export class ConnectionUse {
     else if (this.#uses.size < CONNECTIONS_MAX) this.#uses.set(copyText(address), { at });
   }
 
-  /** A connection has sent the ID of a process as its own. */
+  /** Records that a connection sent a Redisson token with this client ID, which identifies its process. */
   noteClient(clientId: string, address: string, at: number): void {
     const connections = this.#byClient.get(clientId) ?? new Map<string, number>();
     setBounded(connections, address, at, CONNECTIONS_PER_CLIENT_MAX);

@@ -3,7 +3,10 @@
 import { setBounded } from "@/lib/contract";
 import type { Thread } from "@/lib/masters/layouts";
 
-/** A waiting thread tries twice at once, and then whenever the TTL that it was told has passed, each within this time. */
+/**
+ * A waiting thread tries twice in quick succession, and again whenever the TTL in its last reply has passed. This is
+ * the tolerance for both times.
+ */
 const RETRY_ERROR_MS = 1500;
 const THREADS_MAX = 200;
 

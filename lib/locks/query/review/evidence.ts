@@ -1,4 +1,5 @@
-// Rates how likely the possible locks of one name pattern are to be real locks, and lists the evidence for the review.
+// Rates how likely the possible locks of one name pattern are to be real locks, and lists the evidence. The *review* is
+// the list of these patterns, from which an admin decides which are locks.
 
 import {
   countOf,
@@ -44,6 +45,7 @@ export interface Candidate {
 
 type Rated = Pick<ReviewGroup, "likelihood" | "evidence" | "examples"> & { readonly score: number };
 
+/** What each kind of evidence adds to a pattern's score. The score only sorts; it does not decide the likelihood. */
 const WEIGHTS: Readonly<Record<ReviewGroup["evidence"][number]["kind"], number>> = {
   accessed: 400,
   renewed_long: 200,

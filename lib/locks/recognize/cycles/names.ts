@@ -18,5 +18,6 @@ export function mayConfirmName(resource: string, layoutId: string | undefined): 
   const isRandom = (run: string): boolean =>
     isScrambled(run) || (run.length > WORD_LENGTH_MAX && !/[a-z][A-Z]/.test(run));
   if (/[a-f\d]{8}-[a-f\d]{4}-/i.test(resource) || resource.match(LONG_RUN)?.some(isRandom)) return false;
+  // Serial numbers are allowed. Any other ID, which `maskIds` replaces with `*`, could be a secret.
   return !maskIds(resource.replace(SERIAL, "n")).includes("*");
 }

@@ -1,4 +1,9 @@
-// The conditions of a lock that others wait for.
+// The conditions of a lock that others wait for, as rows of `CONDITIONS`. Terms from other files:
+// - `hasUnexplained`: one of the given conditions was found, and nothing, such as an outage, accounts for it.
+// - `HOLDER_ABSENT`: the holder is disconnected or unresponsive. `ABANDONED` adds that it has stopped renewing.
+// - `hold.expected`: the hold time that an admin's rule sets.
+// - `hold.maybeRetakenAt`: set if the key was rewritten, so that it may have been one long hold or many short ones.
+// - `isRevoked`: an operator replaced the token with a marker, which blocks all clients until it expires.
 
 import { atLeast, formatDuration } from "@/lib/contract";
 import { ANNOUNCED_MS_MAX } from "../../../holds/age-limits";
@@ -60,11 +65,14 @@ export const QUEUE_STALLED: ConditionRow = {
     if (facts.isRevoked) return { status: "blocking", severity: "warning" };
     if (hasUnexplained(found, ...ABANDONED) || (hasUnexplained(found, "held_long") && isOverdueStuck(facts)))
       return rateStuck(facts, found);
+    // A TTL that nobody extends announces the intended length of the hold, up to `ANNOUNCED_MS_MAX`.
     const isAnnounced =
       !facts.verdict.noExpiry &&
       !facts.refusals?.extendsTtl &&
       facts.hold.renewals === 0 &&
       (facts.holder?.heldMs ?? facts.heldMs ?? 0) < ANNOUNCED_MS_MAX;
+    // With a known hold time, `held_long` decides above whether the lock is stuck. The exception is a hold that exceeds
+    // a tentative baseline, which comes from other names: there the length of the wait decides.
     const isExpected = hasExpectedHoldTime(facts)
       ? !(facts.hold.usual.isTentative && hasUnexplained(found, "held_long"))
       : followsLeader(facts);
@@ -158,6 +166,7 @@ function findWaitLimitMs(facts: LockFacts, found: DetectedConditions): number {
 function isKeptByOneThread(facts: LockFacts): boolean {
   const { hold, layout, waiting, isWaitingTraced } = facts;
   if (hold.maybeRetakenAt === undefined || !THREAD_LAYOUTS.includes(layout?.id ?? "")) return false;
+  // Waiters that only a trace shows may be a leader's standbys.
   if (isWaitingTraced || !hasExpectedHoldTime(facts) || (waiting?.longestMs ?? 0) < BLOCKING_STUCK_MS) return false;
   const limitMs = findHoldLimitMs(hold);
   return limitMs !== null && (measureValueAgeMs(facts) ?? 0) >= limitMs;
