@@ -14,7 +14,7 @@ const foreignEntrySchema = z.object({
   id: z.string().catch(""),
   correlationId: z.string().catch(""),
   at: time.refine((at) => at >= 0).transform((at) => Math.round(isInSeconds(at) ? 1000 * at : at)),
-  // An unknown phase may not have been the last one.
+  // An unknown phase counts as an intent, since nothing shows that the action finished.
   phase: auditEntrySchema.shape.phase.catch("intent"),
   actor: z.string().catch("unknown"),
   action: z.string().min(1),

@@ -1,4 +1,6 @@
-// The families and expectations of a cluster, as one row of `store_values`.
+// Stores what the consoles of a cluster have learned, as one row of `store_values`, so that it survives a restart. That
+// includes the *families* (patterns such as `orders:*`), the *expectations* (how long locks are normally held), and
+// `cycled`: the names that were confirmed as locks because they were repeatedly acquired and released.
 
 import { CYCLED_MAX, type Learned, learnedSchema } from "@/lib/contract";
 import { readValue, type Store, writeValue } from "@/lib/database";

@@ -6,7 +6,10 @@ import { readSteps } from "./stats-rows";
 
 const MINUTE_MS = 60_000;
 
-/** Whether a lock was saturated in this and the previous minute, as a console recorded it. A command observes no holds itself. */
+/**
+ * Reads how busy a lock was in this and the previous minute; undefined unless it was saturated. It is for CLI commands,
+ * which observe no holds themselves and so use the statistics that a console stored.
+ */
 export async function readSaturation(
   store: Store,
   resource: string,
@@ -16,11 +19,14 @@ export async function readSaturation(
   const from = (Math.floor(now / MINUTE_MS) - 1) * MINUTE_MS;
   const steps = await readSteps(store, { from, to: now }, MINUTE_MS, { family: familyOf(resource), familyOf });
   const figures = steps.flatMap((step) => [...step.figures.values()]);
+  // `busy` lists a pattern's busiest locks, each under the CRC-32 of its name.
   const id = crc32(resource);
   const own = sumBusyLocks(figures.flatMap(({ busy }) => busy)).find(([each]) => each === id);
   if (own === undefined) return undefined;
   const [, heldMs, holds, longestMs] = own;
   const usage = { heldMs, holds, longestMs };
+  // A hold is reported up to `END_DELAY_MS` after its end. If the family was in use just now, `findReportedMs`
+  // therefore leaves the last seconds out of the observed time.
   const quietMs = now - Math.max(...figures.map(({ busyUntil }) => busyUntil));
   const observedMs = Math.round(
     findReportedMs(

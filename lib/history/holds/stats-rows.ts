@@ -45,7 +45,7 @@ export function createSlice(at: number): Slice {
   return { at, observedMs: 0, polledMs: 0, figures: new Map() };
 }
 
-/** Adds slices to the stored steps. Needs `lockHolds`. */
+/** Adds slices to the stored steps. Call `lockHolds` in the transaction first, so that consoles write in turn. */
 export async function writeSlices(
   transaction: Transaction<Tables>,
   cluster: string,

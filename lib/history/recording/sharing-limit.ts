@@ -17,7 +17,7 @@ const TABLES = [
 
 /**
  * The clusters that share the size limit of a store, its own first. In SQLite, those are all that have rows in the
- * file, including removed connections, which no console trims anymore.
+ * file, including clusters that were removed from the configuration, which no console trims anymore.
  */
 export async function listStoresSharingLimit(store: Store): Promise<Store[]> {
   const clusters = new Set([store.owner.cluster]);

@@ -1,5 +1,8 @@
-// Unique tokens that operators have force-expired or revoked. Their keys can reappear when a node comes back, or when
-// their holder writes them again.
+// Recognizes the tokens that operators have removed. Their keys can reappear when a node comes back, or when their
+// holder writes them again. A *force-expire* deletes a token's keys, and a *revoke* replaces the token with a *marker*
+// value. A `TokenRemoval` is the audit log's entry for either. It has the result on each node, and `tokenExpiresAt`:
+// when the token would have expired, or null without a TTL. That field is missing if the value is a constant such as
+// `1`, or if the key may be data. Such removals are ignored here.
 
 import type { Confirmation, Reading } from "@/lib/contract";
 import { quorumOf, type Verdict } from "@/lib/engine/core";
@@ -12,7 +15,7 @@ import type { PlacementClaim } from "./verdict/claims";
 /** Covers round trips and clock differences between two readings of one expiry. */
 const EXPIRY_READING_ERROR_MS = 1000;
 
-/** The force-expires and revokes that removed a key of a unique token, newest first. */
+/** The force-expires and revokes that removed a token from at least one node, newest first. */
 type Forced = readonly TokenRemoval[];
 
 export function listForced(holds: readonly HoldState[]): Forced {
@@ -28,8 +31,8 @@ export function findForceExpire(forced: Forced, fingerprint: string | null): Tok
 }
 
 /**
- * What had confirmed the lock that the revoke marker with this fingerprint replaced; null if it is no known marker. The
- * audit log only tells whether the holder was identified.
+ * The proof that a revoked lock keeps, given the fingerprint of its marker; null for any other fingerprint. The audit
+ * log lacks the original proof, so this is `client` if the holder was identified, and otherwise `behavior`.
  */
 export function findMarkerProof(forced: Forced, fingerprint: string | null): Confirmation | null {
   const token = forced.find(({ replacement }) => replacement !== null && replacement === fingerprint);
@@ -55,7 +58,11 @@ export function hasReturned(
   });
 }
 
-/** A claim for each present token that was on several masters, counting those from which it was deleted. */
+/**
+ * Finds the force-expired tokens that are still on some master and were on several, counting those from which they were
+ * deleted. The *claim* for each tells the verdict that its client needs a majority, so that a key left on one node is
+ * not taken for the lock of a single-server client.
+ */
 export function findForcedClaims(
   forced: Forced,
   states: readonly NodeKeyState[],

@@ -1,5 +1,6 @@
 // Finds pairs of clients whose lists of masters differ so much that each can get a quorum for the same lock at the same
-// time. Times are monotonic milliseconds.
+// time. With the lists A, B, C and C, D, E, one client can lock A and B while the other locks D and E. Times are
+// monotonic milliseconds.
 
 import { append, type ClientIdentity, createHold, groupedBy, type HoldRecord } from "@/lib/contract";
 import type { Client, Hold } from "../observe/clients/client";
@@ -18,7 +19,7 @@ const HOLDERS_MAX = 10;
 
 /** Two clients of one family whose quorums need not intersect. */
 export interface ListConflict {
-  /** The lock of the family that carries the issue. */
+  /** The one lock of the family on which the conflict is reported. */
   readonly resource: string;
   readonly clients: readonly [ClientIdentity, ClientIdentity];
   /** The lengths of their lists, and how many servers are on both at most. */
@@ -81,14 +82,15 @@ export class ListConflicts {
     // Few short holds are ever reported, so a conflict lasts as long as its clients do.
     for (const conflict of this.#conflicts.values())
       for (const { id } of conflict.clients) noteUse(conflict.resource, id);
-    // A lock of the shortest list carries the issue, which then also explains its missing keys.
+    // The conflict is reported on a lock of the client with the shortest list, so it also explains that lock's missing
+    // keys.
     const countServers = ({ serverLists }: Client): number => serverLists[0]?.count ?? 0;
     for (const { info, holds, waits } of clients.toSorted((a, b) => countServers(a) - countServers(b)))
       for (const { resources } of [...holds.values(), ...waits]) for (const name of resources) noteUse(name, info.id);
     for (const { info, latestLocks } of clients) for (const name of latestLocks.keys()) noteUse(name, info.id);
     for (const { resource, client } of this.#holds.table.listConfirmed()) noteUse(resource, client?.id);
     for (const { resource, users } of families.values()) {
-      // Which of a process's several lists a family uses is not known.
+      // A process can have several lists, and which one a family uses is unknown. So every pair of lists must conflict.
       const [one, other] = listPairs([...users.values()]).find((pair) => compareLists(...pair).every(Boolean)) ?? [];
       const [list, otherList] = [one?.serverLists[0], other?.serverLists[0]];
       if (!(one && other && list && otherList)) continue;

@@ -1,4 +1,7 @@
-// Each observation changes a recorded hold through this one function. A hold ends once: later observations may explain its end, but never reopen it.
+// Applies one *observation* to a recorded hold: a reading of its keys, a report of its client, a traced command, an
+// operator's action, and so on (`observation.ts` describes each kind). `step` returns a changed copy of the hold, and
+// the *events* on which the caller acts, such as `lost`. Every observation goes through this one function. A hold ends
+// once: later observations may explain its end, but never reopen it.
 
 import type { Hold, HoldRecord } from "@/lib/contract";
 import type { ServerDisruption } from "../observe/servers/server-disruption";
@@ -54,7 +57,8 @@ function apply(hold: HoldDraft, observation: Observation, disruptions: readonly 
       explainEnd(hold, disruptions);
       break;
     case "claim":
-      // The same event may have taken the record that names the client.
+      // A *claim* is a client's report that it still holds the lock. The hold may lack its client, because whatever
+      // removed the lock's keys may also have removed the client's record from Redis.
       hold.record.client ??= observation.client;
       proveByReport(hold, observation);
       applyClaim(hold, observation.at);
@@ -79,7 +83,8 @@ function apply(hold: HoldDraft, observation: Observation, disruptions: readonly 
       break;
     case "traced_release":
       hold.isReleasedAfterLastTtl = observation.followsLastTtl;
-      // The shorter TTL may have been a cooldown, so such a release does not prove that the work lasted until then.
+      // A trace saw a release after the keys had gone. With `followsLastTtl`, the holder had shortened the TTL before.
+      // It may have finished then and left the key as a cooldown, so the release does not prove that it still worked.
       if (observation.followsLastTtl) explainEnd(hold, disruptions);
       else if (observation.comparesToken) proveActivity(hold.record, observation.at);
       applyLateRelease(hold, { at: observation.at, latestAt: observation.at });
@@ -115,7 +120,9 @@ const EVENTS = {
   lost: (before, after) => isLost(after) && !isLost(before),
   /** Its client has reported the hold again after it was lost. */
   claimed: (before, after) => isLost(after) && after.claimedAt !== before.claimedAt,
+  /** `provenFrom`, the time by which the hold had certainly begun, has changed. */
   start_proven: (before, after) => after.record.provenFrom !== before.record.provenFrom,
+  /** Its holder is now known to have released it after its keys had gone. */
   released_late: (before, after) => after.record.releasedAt !== before.record.releasedAt,
   /** Its holder has crashed, has not after all, or is now known to have kept others waiting. */
   crash: ({ record: before }, { record }) =>
@@ -125,11 +132,13 @@ const EVENTS = {
     record.connections !== before.connections &&
     record.renewals > before.renewals &&
     findAlarmingClose(before) !== null,
+  /** It has ended, and is now passed on to the statistics and baselines. */
   counted: (before, after) => after.isCounted && !before.isCounted,
   /** It has changed in a way that is stored at once. */
   revised: ({ record: before }, { record, isNotable }) =>
     record.actions !== before.actions ||
-    // A command learns of holders and waiters only from the stored hold.
+    // A CLI command learns of holders and waiters only from the stored hold. A hold gets its `pattern` (its family)
+    // before it is first stored.
     (record.pattern !== "" &&
       (record.connections !== before.connections ||
         record.refusals?.waiting?.count !== before.refusals?.waiting?.count)) ||

@@ -11,7 +11,8 @@ export interface TtlRange {
 }
 
 /**
- * The range of the TTL that a client set.
+ * The range of the TTL that a client set. Each write happened between `after` and `by`, so its TTL is at least the
+ * expiry minus `by`, and at most the expiry minus `after`.
  *
  * @param writes the writes of one token, on each node that has changed
  */
@@ -21,7 +22,7 @@ export function measureTtl(remainingMs: number, writes: readonly KeyWrite[]): Tt
     if (key.remainingMs !== null) minMs = Math.max(minMs, key.remainingMs, earliestEnd(key) - by);
   for (const { key, after } of writes) {
     const ms = latestEnd(key) - after;
-    // Otherwise this node got a shorter TTL than another.
+    // An upper bound below `minMs` is ignored: this node got a shorter TTL than another.
     if (ms >= minMs - TIMING_ERROR_MS) maxMs = Math.min(maxMs, ms);
   }
   if (maxMs - minMs > 2 * findRoundingMs(minMs)) return { minMs: Math.floor(minMs), maxMs };

@@ -54,7 +54,10 @@ export class LockRules {
   }
 }
 
-/** More literal characters win, then fewer stars. In a tie "locks" wins, because hiding a lock is the worse mistake. */
+/**
+ * More literal characters win, then more single-character wildcards, then fewer stars. In a tie "locks" wins, because
+ * hiding a lock is the worse mistake.
+ */
 function compareSpecificity(a: Rule, b: Rule): number {
   const [first, second] = [splitPattern(a.pattern), splitPattern(b.pattern)];
   const compare = (isCounted: (element: string) => boolean): number =>

@@ -47,7 +47,7 @@ export function findValueScope(
   return mayReuseValue(recognition) ? "random" : "unique";
 }
 
-/** Whether the value probably belongs to one hold. That is enough for the record, but not for removing a lock. */
+/** Whether the value probably belongs to one hold. That is enough to record holds, but not to remove a lock. */
 export function isProbablyUnique(scope: ValueScope): boolean {
   return scope === "engine" || scope === "unique" || scope === "random";
 }

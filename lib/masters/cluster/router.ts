@@ -132,6 +132,6 @@ export class Router {
 }
 
 function call(client: Cluster, command: string, args: readonly Argument[]): Promise<Reply> {
-  // In lower case, ioredis would turn the reply of HGETALL into an object.
+  // The command keeps its case: given `hgetall` in lower case, ioredis would turn the reply into an object.
   return client.callBuffer(command, ...args).then((value): Reply => ({ kind: "answer", value }), replyFromError);
 }

@@ -56,7 +56,8 @@ export const jobQueueLocks: readonly Layout[] = [
       howToClear: "call `queue.removeDeduplicationKey(ID)`, where ID is the part of the key after `:de:`",
     },
   }),
-  // With a TTL it throttles or debounces, and the end of its job does not delete it. A worker's token belongs to a job whose ID is `de`.
+  // With a TTL it throttles or debounces, and the end of its job does not delete it. A key with a worker's token is
+  // excluded: `bull:<queue>:de:lock` is the lock of a job whose ID is `de`.
   stringLayout({ ...DEDUPLICATION, isLikely: ({ value }) => !WORKER_TOKEN.test(value), usage: { purpose: "expire" } }),
   // The producer writes the task's ID, and the worker deletes the key. A task without a payload has no MD5 in its name.
   stringLayout({

@@ -13,7 +13,10 @@ interface Content {
   readonly fence: string | null;
 }
 
-/** syncguard: a JSON value, and another key that leads from the lock's id to its key. Its fence counter is never changed. */
+/**
+ * syncguard stores a JSON value, and a second key that leads from the lock's ID to its key. A release by the console
+ * deletes both, and leaves the library's fence counter unchanged.
+ */
 export const syncguard: Layout = {
   id: "syncguard",
   label: "syncguard",

@@ -16,7 +16,7 @@ const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 const BULL_WORDS_MIN = 4;
 /** `bull:<queue>:<job>:lock`. The id of a scheduled job contains colons: `repeat:<scheduler>:<time>`. */
 const BULL_LOCK = {
-  // Word by word: a regular expression would start again at each `bull:`, which takes long for a name with many of them.
+  // Splits the name, because a regular expression would start again at each `bull:`, which is slow if there are many.
   test(key: string): boolean {
     if (!key.endsWith(":lock")) return false;
     const words = key.split(":");
@@ -73,7 +73,8 @@ export const wellKnownKeys: readonly Layout[] = [
     label: "Laravel atomic lock",
     usage: MUTEX_WITHOUT_TTL,
     confidence: "possible",
-    // A cached text of 16 letters looks the same unless it is a word. Written plain, or by phpredis with its serialiser.
+    // The token is 16 random letters and digits, plain or serialized by phpredis. The lookahead excludes lowercase
+    // words and hex numbers, but other cached text of that length still matches.
     value: /^(?:s:16:")?(?=[a-z0-9]*(?:[A-Z]|\d[g-z]|[g-z]\d))[A-Za-z0-9]{16}(?:";)?$/,
     // `<redis prefix><cache prefix><name>`, by version: app_database_app_cache_:report, …_cache_report, app-database-app-cache-report
     isLikely: ({ key }) => /laravel[_-]|[_-]cache[_:-]/i.test(key),

@@ -26,9 +26,13 @@ const SCRIPT_RETRY_MS = 60_000;
 type Word = Bytes | number | null | readonly Word[];
 
 /**
- * Reads keys over one connection, within a time limit: by a script in one round trip, or by ordinary commands where scripts bring no answer.
- * The script declares its keys, so that a sharded server can route or refuse it.
- * A key that may not be read is answered as one of type `unknown`.
+ * Reads keys over one connection, within a time limit: by a script in one round trip, or by ordinary commands
+ * (`PlainReader`) where scripts fail. The script declares its keys, so that a sharded server can route or refuse it. A
+ * key that the user may not read is returned with the type `unknown`.
+ *
+ * Reading a value resets the key's idle time, by which the server chooses keys to evict. `NoTouch` prevents that with
+ * `CLIENT NO-TOUCH` where the server has it. Elsewhere, a scan can read the TTLs first, and then only some of the
+ * values.
  */
 export class KeyReader {
   readonly #connection: Connection;
@@ -111,10 +115,15 @@ export class KeyReader {
     return { kind: "page", cursor, readings: readings.filter(exists), skipped: selection.listSkipped(readings) };
   }
 
+  /**
+   * Chooses the scanned names whose values are read: those that the caller's `needsContent` accepts, given their TTLs.
+   * All are chosen without that callback, or if NO-TOUCH is on.
+   */
   async #select(names: readonly string[], { needsContent, isFirst, filter }: ScanStep): Promise<ScanSelection | Fault> {
     if (needsContent === undefined || this.#noTouch.isOn || names.length === 0) return selectAll(names);
-    // Unless `readsExpiring` is false, the read script skips no key that has a TTL, so a first scan need not read the
-    // TTLs separately.
+    // A first scan has no earlier TTLs to compare with, so it saves the round trip and assumes -1 (no TTL). That is
+    // true of every key that the read script skips, provided that the script reads all keys with a TTL
+    // (`readsExpiring`).
     if (isFirst && filter?.readsExpiring !== false)
       return selectByTtl(names, new Array<number>(names.length).fill(-1), needsContent);
     const plain = this.#plainReaderInUse;
@@ -214,6 +223,10 @@ export class KeyReader {
     }
   }
 
+  /**
+   * Reads keys with the `READ` script. With a `filter`, the script skips strings that are too short for a token, except
+   * the names that `mustRead` accepts and, with `readsExpiring`, the keys with a TTL.
+   */
   async #readByScript(resources: readonly string[], filter?: ScanStep["filter"]): Promise<ReadAnswer> {
     const required = filter === undefined ? "" : resources.map((name) => (filter.mustRead(name) ? "1" : "0")).join("");
     const args = [this.#isMixed ? "1" : "0", required, filter?.readsExpiring ? "1" : "0"];

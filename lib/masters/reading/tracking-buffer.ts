@@ -29,6 +29,8 @@ function readSetting(reply: Reply): string {
 /**
  * Returns a warning with the commands that fix the problem; null if the buffer is bounded. An unknown limit counts as
  * the default of Redis, where subscribers have a limit and normal clients have none.
+ *
+ * @param isSubscribed the tracking connection has subscribed to a channel, so the `pubsub` limit applies to it
  */
 export function describeUnboundedBuffer({ normal, pubsub }: BufferLimits, isSubscribed: boolean): string | null {
   if (isSubscribed ? pubsub !== false : normal === true) return null;

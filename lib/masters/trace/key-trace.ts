@@ -1,4 +1,7 @@
-// What a trace tells about one key, without any value. Times are milliseconds since the start of the trace.
+// Summarizes what a trace tells about one key, without any value. MONITOR shows commands but not their replies, so the
+// key's *uses* (what one command or script did to it) are *replayed* on a model of the key. That gives *steps*: the
+// inferred outcomes, such as `acquired` or `refused`, each with the hold that it concerns (`tenure`). A script is
+// *opaque* if MONITOR printed none of its commands. Times are milliseconds since the start of the trace.
 
 import type { KeyReading } from "../master";
 import { escapeBytes } from "./calls";
@@ -35,6 +38,7 @@ export interface KeyTraceSummary {
   readonly clients: readonly KeyUser[];
   /** More connections used the key than are listed. */
   readonly isTruncated: boolean;
+  /** The key existed at the end, and nothing shows that it was acquired or deleted during the trace. */
   readonly hasSameHolder: boolean;
   /** It was deleted without a comparison, perhaps by its holder. */
   readonly hasPlainDelete: boolean;
@@ -118,7 +122,8 @@ export class KeyTrace {
     });
     const isThere = after === null ? first !== null : last !== null;
     const listTokens = (key: Snapshot | null): string | undefined => key?.values.filter(mayBeToken).sort().join();
-    // An earlier batch had to guess the start without the last reading.
+    // If the key was not read before the trace, an earlier batch guessed its start without the last reading. That guess
+    // is repeated here with the reading.
     const isUnchanged = wasRead
       ? after === null || listTokens(first) === listTokens(last)
       : !wasReplayed || guessStart(firstUses, last, durationMs) !== null;
@@ -192,6 +197,9 @@ function guessStart(uses: readonly KeyUse[], last: Snapshot | null, durationMs: 
   if (use === undefined || created === undefined)
     return last || isDeleted || (isWritten && use?.script?.tokens.length) ? UNKNOWN_KEY : null;
   if (last === null || isDeleted) return null;
+  // The first use tried to create the key. It succeeded, so the key was absent before, if the last reading shows the
+  // expiry that it asked for. The same is assumed if that TTL ended during the trace, and no more than that TTL
+  // remains.
   const expiresAt = use.at + (created.ttlMs ?? Number.POSITIVE_INFINITY);
   const isRecreated = expiresAt < durationMs && last.expiresAt - durationMs <= expiresAt - use.at;
   return isRecreated || Math.abs(expiresAt - last.expiresAt) <= SAME_EXPIRY_MS ? null : UNKNOWN_KEY;

@@ -112,6 +112,9 @@ export function monitor(
         timer = setTimeout(() => setImmediate(() => end("duration")), limits.durationMs);
       listener.started();
     }
+    /**
+     * Handles a refused SUBSCRIBE. The server's buffer is then unlimited, so only a trace of limited duration goes on.
+     */
     function noteUnlimited(): void {
       isSubscribed = false;
       if (!Number.isFinite(limits.durationMs))

@@ -32,7 +32,14 @@ interface FollowedKey {
   readonly trace: KeyTrace;
 }
 
-/** Collects the uses of the key that was asked for, or of each key from the first attempt to take it. */
+/**
+ * Sorts the commands of a trace by key. A *use* is what one command or script did to one key, and an *attempt* is a use
+ * that tries to acquire it, such as `SET NX`.
+ *
+ * Given a `resource`, it follows only that key. Otherwise it follows every key from its first attempt, and `list`
+ * returns those that may be contended locks. A lock that is one field of a hash is then followed apart from the other
+ * fields.
+ */
 export class Traffic {
   readonly #only: string | null;
   /** By key, or by key and field with a line feed between them, which MONITOR never prints. The least recently tried comes first. */
@@ -97,7 +104,7 @@ export class Traffic {
     const decode = (printed: string): string => keyFromBytes(Buffer.from(unescapeBytes(printed), "latin1"));
     const keys = Array.from(this.#keys, ([name, { trace, attempts, releases, hasCounterCommand, offersText }]) => {
       const [resource = "", field = null] = name.split("\n").map(decode);
-      // A rate limiter creates its counter as a client takes a lock.
+      // A rate limiter creates its counter with the same command that acquires a lock, but with a number as the value.
       return { resource, field, trace, attempts, releases, isCounter: hasCounterCommand && !offersText };
     });
     if (this.#only !== null) return keys;

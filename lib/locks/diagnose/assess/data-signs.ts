@@ -1,13 +1,25 @@
+// Decides whether a key may be application data, such as a session or a cache entry, instead of a lock. The facts and
+// advice about a key depend on that, and an operator is warned before removing it.
+
 import { confirmKey, isHelperKey, NO_FORM, suggestsData } from "@/lib/masters/layouts";
 import { HIDDEN_TYPE } from "../../observe/mirror/key-state";
 import type { LockFacts } from "./facts";
 
-/** Why a key is not treated as a lock, the strongest reason first. */
+/**
+ * Why a key is not treated as a lock, the strongest reason first.
+ *
+ * - hidden: its content must not be shown
+ * - rule: an admin's rule marks its name as "not locks"
+ * - trace: a trace of its commands found data under this name
+ * - helper: a lock library keeps it in addition to its locks
+ * - value: it is JSON, a string too long to read, or a collection that matches no layout
+ * - name: its name has a word such as `session` or `cache`
+ */
 export type DataSign = "hidden" | "rule" | "trace" | "helper" | "value" | "name";
 
 /**
  * The strongest sign that a key is not a lock; null if there is no key, or no sign. The value and the name count as
- * signs only for an unconfirmed key.
+ * signs only for an unconfirmed key. A revoked key has a sign only if a rule marks it as "not locks".
  */
 export function findDataSign({
   resource,
@@ -37,6 +49,8 @@ export function warnOfData(facts: LockFacts): string | undefined {
   const { resource, key, rule, isData, certainty, confirmedBy } = facts;
   if (isData) return `A trace found data under this name. ${MAY_BE_DATA}`;
   if (rule?.kind === "not_locks") return `The rule ${rule.pattern} marks matching keys as not locks. ${MAY_BE_DATA}`;
+  // A rule or a configured pattern confirms a key by its name alone, so the value may still be data. `NO_FORM` stands
+  // for a document, such as JSON or a URL, or for a key that is not a short string.
   const isDocument = key?.valueKind === "other" && key.valueForm === NO_FORM && confirmKey(resource, key) !== "layout";
   if (isDocument && (confirmedBy === "rule" || confirmedBy === "configuration"))
     return `The name matches ${rule ? `the rule ${rule.pattern}` : "a configured key pattern"}, but the value looks like a document. ${MAY_BE_DATA}`;

@@ -22,6 +22,7 @@ export interface ActionOutcome {
   readonly acquiredAt: number | null;
   /** It is held with the removed value again. */
   readonly hasReturned: boolean;
+  /** Why clients may still be blocked, such as dead waiters in the lock's queue; empty once one has acquired. */
   readonly stillBlocked: readonly StillBlockedKind[];
 }
 
@@ -71,6 +72,10 @@ export function summarizeActions(
   return actions.sort((a, b) => b.at - a.at).slice(0, ACTIONS_MAX);
 }
 
+/**
+ * When the first hold with another token began; null if none has. The marker that a revoke wrote (`replacement`) counts
+ * as the old token. A hold of the kind `unseen` is known only from an action.
+ */
 function findNextAcquire(holds: readonly HoldRecord[], { at, fingerprint, replacement }: TokenRemoval): number | null {
   const isOld = (hold: HoldRecord): boolean =>
     hold.fingerprint !== null && [fingerprint, replacement].includes(hold.fingerprint);

@@ -46,10 +46,12 @@ interface RowSource extends Pick<LockRow, "states" | "assessment" | "claims" | "
 }
 
 /**
- * One listed lock: what lists filter and sort it by, and what its next reading is compared with. Its `LockState` is made only when it is on a page.
+ * One listed lock: what lists filter and sort it by, and what its next reading is compared with. It combines the key on
+ * each node (`states`), the library's layout (`recognition`), what the nodes' votes add up to (`verdict`), and the
+ * status and issue that follow (`assessment`). The API's `LockState` is made from it only when the lock is on a page.
  *
- * What lists sort by never changes in a row, so a sorted list finds an old one by its sort key. One object for each lock, since there may be a
- * hundred thousand.
+ * What lists sort by never changes in a row, so a sorted list finds an old row by its sort key. Each lock is one flat
+ * object, since there may be a hundred thousand.
  */
 export class LockRow implements Searched<Moment>, Proof {
   readonly resource: string;
@@ -59,7 +61,9 @@ export class LockRow implements Searched<Moment>, Proof {
   readonly recognition: Recognition | null;
   readonly verdict: LockState["verdict"];
   readonly assessment: Assessment;
+  /** What proves that the key is a lock; null for a possible lock. */
   readonly confirmedBy: Confirmation | null;
+  /** As `confirmedBy`, but ignoring rules and configured patterns, which can be withdrawn. */
   readonly observedBy: Confirmation | null;
   readonly fingerprint: string | null;
   readonly client: HolderClient | null;
@@ -67,6 +71,7 @@ export class LockRow implements Searched<Moment>, Proof {
   readonly purpose: LockFacts["purpose"];
   readonly votes: number;
   readonly noExpiry: boolean;
+  /** How long after `at` others can acquire the lock; null if never, or unknown. */
   readonly freeFromMs: number | null;
   /** Monotonic milliseconds, as all times here. */
   readonly firstSeenAt: number | null;
@@ -78,9 +83,11 @@ export class LockRow implements Searched<Moment>, Proof {
    * The result of `hashLimits` when the row was made. A different result means that the lock must be assessed again.
    */
   readonly limitsHash: number;
+  /** What the readings so far prove about where each token's client locks: on a majority, or on one server. */
   readonly claims: readonly PlacementClaim[];
   /** The period during which its token's expiry times were seen to differ between the nodes; null if they do not. */
   readonly uneven: Period | null;
+  /** The nodes from which a held lock's keys have gone, and how many more it can lose; null if none have gone. */
   readonly lostVotes: LostVotes | null;
   /** Grows with every change that is sent to pages. */
   version = 0;
@@ -129,7 +136,8 @@ export class LockRow implements Searched<Moment>, Proof {
     this.noExpiry = verdict.noExpiry;
     this.freeFromMs = verdict.freeFromMs;
     this.firstSeenAt = hold.firstSeenAt;
-    // A rewritten key keeps its `firstSeenAt`, but not the record that shows how it was found.
+    // A rewritten key keeps its `firstSeenAt`, but gets a new hold record, which no longer shows that the first scan
+    // found it. So the previous row's answer is kept.
     const isSameHold = before !== undefined && before.firstSeenAt === hold.firstSeenAt;
     this.#predatesConsole = isSameHold ? before.#predatesConsole : predatesConsole(facts, context);
     this.renewals = hold.renewals;

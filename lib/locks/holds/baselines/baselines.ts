@@ -1,4 +1,7 @@
-// What is normal for a lock's name, and how its current hold compares. Times are monotonic milliseconds.
+// What is normal for a lock's name, and how its current hold compares. Normal values are learned for exact names and
+// for groups of names: a *masked* name has `*` in place of its IDs, as in `orders:*`, and a learned family can join
+// several masked names. A lock's *purpose*, such as mutex or leader, selects the age limits that apply. Times are
+// monotonic milliseconds.
 
 import { type HoldRecord, PURPOSES, type Purpose } from "@/lib/contract";
 import type { Recognition } from "@/lib/masters/layouts";
@@ -41,12 +44,16 @@ export interface ResourceFacts {
   readonly renewals: number;
   /** When the present token was last seen renewed on a quorum; null if it never was. */
   readonly lastRenewedAt: number | null;
+  /** When this hold was last renewed, how often, and when the next renewal is late; null if no renewal was timed. */
   readonly rhythm: RenewalTiming | null;
   /** Set if one of the latest renewals raised the TTL far above the one before. */
   readonly ttlJump?: { readonly fromMs: number; readonly toMs: number } | undefined;
   /** Largest remaining time seen of the present token, milliseconds. */
   readonly fullMs: number | null;
-  /** Null when it is not known how often the lock is renewed. */
+  /**
+   * The time since the last renewal, and the usual interval. Null for a shared lock, before the first renewal, and if
+   * the interval is unknown.
+   */
   readonly unrenewed: Unrenewed | null;
   /** The hold was stuck and critical before this process resumed it from the stored record. */
   readonly wasCritical: boolean;
@@ -92,7 +99,8 @@ export class Baselines {
     const { expectedHoldMs = null, pattern = "" } = this.#rules?.match(resource) ?? {};
     const { age } = PURPOSES[purpose];
     const usual = this.expectations.find(resource, age);
-    // The jobs of a learned family may each have their own TTL.
+    // The jobs of a learned family may each have their own TTL, so a name without a usual TTL falls back only to its
+    // masked name. It does so only if its purpose fully trusts comparisons with other names (`byFamily`).
     const ttlFamily =
       this.#ttls.find(resource) || age?.byFamily !== "critical" ? resource : this.#families.mask(resource);
     const isTtlUsual = fullMs === null && !layout?.usage?.setsNoTtl && this.#ttls.isTtlUsual(ttlFamily);
@@ -114,11 +122,12 @@ export class Baselines {
       family,
       usual,
       limits: findAgeLimits(record, usual, age, layout),
-      // A key that is first read with its last TTL would make the full TTL of the others look unusual.
+      // Some libraries set a shorter, last TTL when the work ends (`lastTtlMs`). A key that is first read with that TTL
+      // would make the full TTL of the others look unusual.
       length: expectedHoldMs || layout?.usage?.lastTtlMs ? null : this.#ttls.find(ttlFamily),
       hadTtl: record?.renewedAt.length ? "hold" : isTtlUsual ? "family" : null,
       isStartExact: record?.isStartExact === true,
-      // With too many holders to read, the age of the key is not that of any of them.
+      // `sharers` is empty if a shared lock has too many holders to read. The key's age is then not that of a holder.
       expected: expectedHoldMs && layout?.sharers?.length !== 0 ? { holdMs: expectedHoldMs, pattern } : undefined,
     };
   }

@@ -32,6 +32,16 @@ export interface HoldLimits {
 
 export const NO_LIMITS: HoldLimits = { unusualMs: NEVER, stuckMs: NEVER };
 
+/**
+ * Computes a hold's limits. `age` has the minimum limits for the lock's purpose. A hold is *unbounded* if no TTL will
+ * end it soon: it has none, or one that is only a last resort, such as a day.
+ *
+ * - With a baseline that is not tentative, the limits are multiples of its longest hold. A bounded hold also needs
+ *   `STUCK_HOLDS_MIN` normal holds for that.
+ * - Any other bounded hold is never stuck by age, and is unusual only if it has a baseline.
+ * - Any other unbounded hold gets the limits in `age.initial`, raised if longer holds were seen. If its start was
+ *   missed (`isStartExact` is false), it may be much older than it seems, and `foundMs` replaces `warningMs`.
+ */
 export function findHoldLimits(
   { normal, isTentative, longestMs }: Expectation,
   age: AgeLimits,

@@ -1,4 +1,7 @@
-// Which keys a trace follows. Commands on any other key are dropped at once.
+// Decides which keys a trace (MONITOR) follows. Commands on any other key are dropped at once. A *use* is what one
+// command or script did to one key, as a list of *effects*: `create` writes only if the key is absent, `write` writes
+// in any case, `join` adds a holder to a hash or set, `probe` tests whether the key exists, and `compare` reads its
+// holder.
 
 import { hasEffect, type KeyUse, mayBeToken, VALUE_BYTES_MAX } from "@/lib/masters";
 import { hasLockWord, isNameTooLong, type Layouts, looksLikeLock, NO_FORM } from "@/lib/masters/layouts";
@@ -18,6 +21,7 @@ interface KnownLocks {
 export function selectTracedKeys(known: KnownLocks, nodeIndex: number): Omit<KeyInterest, "onEvents" | "onDropped"> {
   const { holds, mirror } = known;
   return {
+    /** The expiry of the key that existed before the command at `at`; null if none is known. */
     findExpiry(resource, at) {
       const key = mirror.table.find(resource)?.seen[nodeIndex];
       // The mirror may already have read what this command wrote.
@@ -45,6 +49,8 @@ function mayAcquire({ mirror, layouts, holds }: KnownLocks, resource: string, us
     if ((kind !== "create" && use.script === null) || value.length > VALUE_BYTES_MAX) return false;
     const content = describeValue(resource, value, layouts);
     if (looksLikeLock(resource, content) || findTokenProof(holds.familyRecords, resource, content)) return true;
+    // While there is room, any conditional write of a value other than a document (`NO_FORM`) is followed too, because
+    // refused attempts can still prove that the key is a lock.
     const isOnlyIfAbsent = hasEffect(use, "create", "probe", "compare");
     return hasRoom && isOnlyIfAbsent && content.valueForm !== NO_FORM && mayProveByContention(resource, content);
   };

@@ -1,4 +1,7 @@
-// Samples the clients and threads that a trace saw being refused. Times are monotonic milliseconds.
+// Finds a lock's waiters in a trace (MONITOR), for clients that do not report their own waits. A *refusal* is a failed
+// attempt to acquire, and a client that keeps being refused counts as a waiter. In each turn of the loop, `sample` adds
+// the refusals and waiters to the lock's current hold. Where the commands name a *thread*, as Redisson's do,
+// `findThreads` also tells which threads wait for which. Times are monotonic milliseconds.
 
 import { hostOf } from "@/lib/contract";
 import { parseToken } from "@/lib/engine/redis";
@@ -24,6 +27,7 @@ export class TracedWaiters {
     this.#byKey = byKey;
   }
 
+  /** Whether no lock has refused clients. Refused threads are not considered. */
   get isEmpty(): boolean {
     return this.#refusing.size === 0;
   }
@@ -91,7 +95,8 @@ export class TracedWaiters {
     const { isClient, isTraceContinuous } = this.#setup;
     const keys = this.#listKeys(hold.resource);
     const traced = keys.flatMap(({ id }) => this.#byKey.get(id) ?? []);
-    // The engine's clients report their own waits. A timed trace has its own result.
+    // Clients of this project's engine report their own waits. A trace of limited duration lists its waiters in its own
+    // result, so only the continuous trace counts here.
     const isWaiter = (token: string | null): boolean =>
       isTraceContinuous() && !isClient(parseToken(token ?? "")?.clientId ?? "");
     const [waits = []] = keys
@@ -99,6 +104,7 @@ export class TracedWaiters {
       .sort((a, b) => b.length - a.length);
     const count = Math.max(0, ...traced.map((key) => key.takeRefusals()));
     if (count + waits.length === 0 && !hold.refusals?.waiting) return null;
+    // A wait counts at most from the start of this hold, or from `valueSince` if it may continue an earlier one.
     const since = Math.max(valueSince ?? hold.startedAt, Math.min(now, ...waits.map((each) => each.since)));
     return {
       kind: "refusals",
@@ -106,6 +112,7 @@ export class TracedWaiters {
       lastAt: Math.max(hold.refusals?.lastAt ?? hold.startedAt, ...keys.map(({ refusedAt }) => refusedAt)),
       waiting: waits.length === 0 ? null : { count: waits.length, longestMs: Math.max(0, Math.round(now - since)) },
       hosts: [...new Set(waits.map(({ address }) => hostOf(address)))].sort().slice(0, HOSTS_MAX),
+      // The attempts of refused clients have extended the TTL since the holder last renewed it.
       extendsTtl: traced.some(({ latest }) => latest?.end === null && latest.keptAliveAt !== null) || undefined,
     };
   }

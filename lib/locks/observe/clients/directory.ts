@@ -16,7 +16,10 @@ export interface HolderFacts {
   readonly releaseRequestedMsAgo: number | null;
   /** The end of its validity by its own report, monotonic milliseconds. */
   readonly validUntil?: number | undefined;
-  /** Set if it is disconnected without having closed its connections: since when, and how long its process had run by then. */
+  /**
+   * Set if it disconnected without an orderly shutdown, as in a crash: since when, and how long its process had run by
+   * then.
+   */
   readonly loss: { readonly at: number; readonly processAgeMs: number } | null;
 }
 
@@ -34,13 +37,13 @@ export interface HoldReport {
   /** The latest time at which the hold can have started, according to the client. */
   readonly startedAt: number;
   /**
-   * The client measures holds from the grant to the call of `release`. Earlier versions also count the time that the
-   * nodes took to answer the acquire and the release.
+   * True if the client measures holds from the grant to the call of `release`. False for earlier versions, which also
+   * count the time that the nodes took to answer the acquire and the release.
    */
   readonly isExact: boolean;
 }
 
-/** What is known about clients. Every method answers from memory. */
+/** What is known about clients, the processes that use this project's engine. Every method answers from memory. */
 export interface ClientDirectory {
   /** @param states the lock's keys, whose token names the client */
   findHolder(fingerprint: string | null, states: readonly NodeKeyState[]): HolderFacts | null;

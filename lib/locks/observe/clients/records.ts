@@ -18,7 +18,14 @@ const PREFIX_LENGTH_MAX = 64;
 
 export type ClientNode = Master & { readonly clients: ClientAccess };
 
-/** The known clients, and what they have stored on the nodes. */
+/**
+ * Finds the *clients*, the processes that use this project's engine, from three kinds of keys that they store on the
+ * nodes. Each key begins with the application's *key prefix*, if it has one, followed by `redlock:{guard}:`.
+ *
+ * - record: describes one client
+ * - index: a sorted set of client IDs, whose score is the time at which that client's record expires
+ * - owner key: names the client that took a lock over from the client that its token names
+ */
 export class ClientRecords {
   readonly clients = new Map<string, Client>();
   /** The ID of the client that took over a lock from the one that its token names, by fingerprint. */
@@ -26,8 +33,8 @@ export class ClientRecords {
   /** There may be more clients than are known. */
   isTruncated = false;
   /**
-   * Set when a client or an owner was added, so locks may have another holder than their rows show. The registry resets
-   * both.
+   * Set when a client or an owner was added, so locks may have another holder than their rows show. `ClientRegistry`
+   * resets both.
    */
   hasNewClient = false;
   hasNewOwner = false;
@@ -124,11 +131,13 @@ export class ClientRecords {
     const read = async (node: ClientNode): Promise<void> => {
       const values = await node.clients.readStrings(keys);
       for (const [index, [id, prefix]] of wanted.entries()) {
+        // Null is a failed read, which the next poll of the index repeats. A missing key reads as "".
         if (values[index] === null) this.#triedScores.delete(node.id + id);
         const record = values[index] ? parseRecord(values[index], id) : null;
         const client = record === null ? this.clients.get(id) : this.add(record, prefix);
         if (record !== null) client?.records.set(node.id, record);
-        // What an evicted record said stays true until it would have expired.
+        // The record is missing or unreadable. Redis may have evicted it, so a client with locks keeps its last record
+        // until that would have expired.
         else if (client?.keyPrefix === prefix && (!client.hasLocks || client.expiresAt < this.#wallClock())) {
           client.records.delete(node.id);
           this.#triedScores.delete(node.id + id);

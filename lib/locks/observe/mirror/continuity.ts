@@ -4,8 +4,8 @@ import type { Reports } from "./changes";
 import { earliestEnd, type KeyState } from "./key-state";
 
 /**
- * The bound of each of the three maps of entries. A map keeps at least half as many, which covers the largest bulk
- * action.
+ * The size limit of each of the three maps of entries. A `RecentMap` always keeps the latest half of its limit, which
+ * is enough for the keys of the largest bulk action.
  */
 const KEYS_MAX = 10_000;
 /** For this long after the preview of an action, each change of its key is read at once. */
@@ -50,8 +50,13 @@ interface Entry {
 }
 
 /**
- * Tells a renewal from a release and a new acquire with the same value, on one node. Tracking reports that a key changed, but not how. So a change
- * counts as a renewal only if the key was read between it and the next one. Redis merges the changes of one event loop cycle into one report.
+ * Tells a renewal from a release and a new acquire with the same value, on one node. An action needs that after its
+ * *preview*, the step that shows the operator which hold it will remove.
+ *
+ * A *report* is a tracking message: it says that a key changed, but not how. So a change counts as a renewal only if it
+ * is *verified*: the key was read, with the same value, before its next report. Two reports without a reading between
+ * them may be a release and an acquire. Redis merges the changes of one event loop cycle into one report. A *stored*
+ * key is one that the mirror has.
  */
 export class Continuity {
   readonly #clock: Clock;
@@ -64,7 +69,7 @@ export class Continuity {
   readonly #held = new RecentMap<Entry>(KEYS_MAX, undefined, (entry) => this.#forget(entry));
   readonly #gone = new RecentMap<Entry>(KEYS_MAX);
   #interruptedAt = NEVER;
-  /** A stored key whose entry a bound has dropped was not written after this time. */
+  /** The latest write of any key whose entry was evicted. A restored entry counts as tracked from this time on. */
   #forgottenUntil = NEVER;
 
   /** @param findKey the key as it was last read */

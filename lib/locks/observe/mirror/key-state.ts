@@ -34,7 +34,10 @@ export interface KeyState
       | "holderName"
     >,
     Pick<ReplyTimes, "sentAt" | "receivedAt" | "isFound"> {
-  /** The node's own fingerprint, where `unifyFingerprints` replaced it. */
+  /**
+   * The node's own fingerprint, if `fingerprint` was replaced by one for all nodes. That is done where one holder
+   * writes a different value to each node, as Redisson's RedLock does.
+   */
   readonly ownFingerprint?: string;
   /** Remaining time when the request was sent, milliseconds; null = the key never expires. */
   readonly remainingMs: number | null;
@@ -247,7 +250,7 @@ export interface KeyContent {
   readonly valueParts?: ValueParts | undefined;
   /**
    * The holder's name as `readHolderName` takes it from the value. Null: the value may have one, but the key was not
-   * known to be a lock when it was read.
+   * known to be a lock when it was read. Undefined: the value has none, or is not searched for one.
    */
   readonly holderName?: string | null | undefined;
   /** For a short string, a hash of its value and of whether it expires; null for other keys. */
@@ -287,7 +290,8 @@ export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyConte
   const isBareToken = clientTag || isRandomTokenLayout(recognition?.id ?? "");
   const valueParts = value === null || isBareToken ? undefined : findValueParts(value, at ?? Date.now());
   const content = valueParts === undefined ? plain : { ...plain, valueParts };
-  // A layout knows what its values say, so ordinary tokens cost neither a field nor a test.
+  // Only a value that no layout explains may contain a holder's name. Ordinary tokens get no `holderName` field, and
+  // are never searched for a name.
   const isUnparsed =
     value !== null && owner === value && !clientTag && (recognition === null || mayHideName(recognition));
   return isUnparsed ? { ...content, holderName: null } : content;

@@ -18,9 +18,9 @@ export interface ServerDisruption {
   /** Keys that were written before this time may have survived. */
   readonly keptUntil: number;
   /**
-   * The stored keys whose reported changes were still unread, with the time of each one's last report. Those may have
-   * been released just before. Null without an interruption of tracking, as on a polled node, where any key may have
-   * been.
+   * The mirrored keys that had an unread change when tracking was interrupted, with the time of each one's last report.
+   * Only those may have been released just before the disruption. Null if there was no tracking to interrupt, as on a
+   * polled node: any key may then have been released.
    */
   readonly unread: ReadonlyMap<string, number> | null;
   /** The tracked prefixes, if tracking was narrowed to them. */

@@ -1,3 +1,9 @@
+// Builds the table of Discovery, which samples the nodes' keys and shows which of them look like locks. A *group* is
+// the sampled keys of one family and Redis type. It gets two ratings:
+// - `certainty`: whether its keys count as confirmed locks, possible locks or data (null)
+// - `looksLikeLock`: how well their format matches a lock library's layout. A rule overrides it, and it is at most
+//   `possible` for an unconfirmed group.
+
 import {
   type DiscoveryAnswer,
   escapeGlob,
@@ -28,7 +34,7 @@ export interface NodeKeySample {
   readonly keySample: KeySample;
 }
 
-/** Keys of one kind, and whether they look like locks. */
+/** The keys of one family and Redis type, and whether they look like locks. */
 type Group = DiscoveryAnswer["groups"][number];
 
 /** What decides grouping and certainty besides the keys themselves. */
@@ -43,7 +49,7 @@ interface GroupContext {
 
 type Judgement = Pick<Group, "looksLikeLock" | "label" | "why">;
 
-/** This part of a group must be recognised as one kind for the whole group to count as that kind. */
+/** The share of its keys that must be confirmed, or match a layout, for the same to be said of the group. */
 const SHARE_MIN = 0.8;
 const EXAMPLES_MAX = 3;
 /** The pattern for locks whose names have nothing in common. It would also include every other key. */
@@ -191,6 +197,7 @@ function recognitionOf(samples: readonly NodeKeySample[], layouts: Layouts): Rec
   let shape: Recognition | null = null;
   for (const { keySample } of samples) {
     const recognition = layouts.identify(keySample)?.recognition ?? null;
+    // `counts` is set if the key on one node is too little evidence of a lock.
     if (recognition !== null && recognition.counts === undefined) return recognition;
     shape ??= recognition;
   }

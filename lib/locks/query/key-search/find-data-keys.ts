@@ -9,8 +9,9 @@ const SCAN_COUNT = 500;
 const LIMIT_GAP = "the scan reached its limit";
 
 /**
- * Scans for keys that match a pattern and do not look like locks. In the result, `gap` says why there may be more, and
- * `hasFailed` is true if a node could not be sampled.
+ * Scans for keys that match a pattern and may be data: those that do not look like locks, and unconfirmed ones with a
+ * name like a session's or a credential's. In the result, `gap` says why there may be more, and `hasFailed` is true if
+ * a node could not be sampled.
  */
 export async function findDataKeys(
   { masters, layouts }: { readonly masters: readonly Master[]; readonly layouts: Layouts },

@@ -16,8 +16,8 @@ const RECURRING_MAX = 2000;
 const IGNORED_MAX = 10_000;
 const IGNORE_MS = 10 * 60_000;
 /**
- * A name is probed from this message on, with which it may have been taken a second time. A *probe* reads the key as
- * soon as a message arrives. Most names are used once, and cost no probe.
+ * A name is probed from this message on: after one acquire and one release, the third may be a second acquire. Most
+ * names are used once, and cost no probe.
  */
 const FIRST_PROBED_MESSAGE = 3;
 const PROBES_AT_ONCE = 2;
@@ -43,14 +43,16 @@ interface CycleWatchSetup {
   readonly mirror: Mirror;
   readonly failures: Failures;
   readonly records: FamilyRecords;
-  /** Whether few names differ from this masked one only in an ID. */
+  /** Whether only a few names have this masked form. */
   hasFewNames(masked: string): boolean;
   onConfirmed(resource: string): void;
 }
 
 /**
- * Finds the names that are taken and deleted like locks, even if their holds end before the next regular reading. Times
- * are monotonic milliseconds.
+ * Confirms locks whose name and value alone prove nothing, by counting their *cycles*: a key gets a new token, which is
+ * then deleted before it expires. `CycleCount` decides when the cycles suffice. A *message* is a node's notification
+ * that a key has changed. Holds can end before the next regular reading, so some messages start a *probe*, which reads
+ * the key at once. A *masked* name has `*` in place of its IDs. Times are monotonic milliseconds.
  */
 export class CycleWatch {
   readonly #setup: CycleWatchSetup;
@@ -122,6 +124,7 @@ export class CycleWatch {
     } else if (cycles.count > candidate.mostCycles) {
       candidate.mostCycles = cycles.count;
       candidate.futileProbes = 0;
+      // In a family with many names, a name counts as recurring only from its second cycle.
       if (cycles.count === 1 && !hasFewNames(records.families.mask(resource))) return;
       this.#new.delete(resource);
       this.#recurring.set(resource, candidate);
@@ -140,6 +143,10 @@ export class CycleWatch {
     if (key !== undefined) this.noteReading(resource, candidate.node, { key, sentAt, receivedAt: clock.now() }, true);
   }
 
+  /**
+   * Whether cycles may confirm this name. It excludes names with a word such as `lock`, names that a rule or a
+   * configured pattern decides, and names that suggest data.
+   */
   #isEligible(resource: string, layoutId: string | undefined): boolean {
     const { patterns } = this.#setup.mirror;
     if (hasLockWord(resource) || patterns.confirms(resource) || patterns.isMarkedAs("not_locks", resource))

@@ -1,4 +1,9 @@
-// The conditions of a hold that lasts too long.
+// The conditions of a hold that lasts too long. A hold is *overdue* once it exceeds the hold time that an admin's rule
+// expects (`hold.expected`), or else a limit from its purpose and its *baseline*, the normal holds of its name or
+// family. A holder is *unidentified* (`facts.holder` is null) unless it is a client of this project's engine.
+//
+// In each row, `detect` returns whether the condition applies, or in how many milliseconds it will. A rating with
+// `status: null` leaves the lock's status to its other conditions.
 
 import { type Evidence, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
 import { BLOCKING_STUCK_MS } from "../../../holds/baselines/hold-limits";
@@ -83,9 +88,10 @@ function detectOverdue(facts: LockFacts): boolean | number {
 }
 
 /**
- * Whether the hold has reached an age limit, or in how many milliseconds it will. If the lock may have been released
- * and taken again with the same value, the whole age of that value gives at most a warning. That age is used only with
- * a rule, or if the node is polled, where no renewal can be told from a new hold.
+ * Whether the hold has reached an age limit, or in how many milliseconds it will. A key that was rewritten with the
+ * same value may have been released and taken again, so `heldMs` counts only the time that it was certainly held. The
+ * whole age of the value is used instead with a rule, or on a polled node, where a renewal looks like a new hold. That
+ * age gives at most a warning.
  */
 function detectAge(facts: LockFacts, limitMs: number | null): boolean | number {
   const { expected, isResetUntracked } = facts.hold;

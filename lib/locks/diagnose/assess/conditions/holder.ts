@@ -1,4 +1,10 @@
-// The conditions of a holder that is absent or silent, or has returned.
+// The conditions of a holder that is absent, has stopped renewing, or has written a removed token again. `facts.holder`
+// is a client of this project's engine, which reports its status. For other libraries, a trace may find
+// `facts.connection`.
+//
+// In each row, `detect` returns whether the condition applies, or in how many milliseconds it will (0 or less: now).
+// `explainedBy` lists the circumstances that account for it, and `hasUnexplained` finds a condition without any of
+// them. A rating with `status: null` leaves the lock's status to its other conditions.
 
 import { formatDuration, readableKey } from "@/lib/contract";
 import { ABSENT_MS } from "../../../observe/clients/directory";
@@ -101,6 +107,7 @@ export const CONNECTION_CLOSED: ConditionRow = {
     const { status, cause, closedAt } = facts.connection ?? {};
     if (status !== "closed" || cause !== "unexpected" || !isHeld(facts)) return false;
     const closedMs = facts.now - (closedAt ?? facts.now);
+    // The last `unreadMs` do not count: a change from that time is still unread, and may be a release.
     return closedMs - facts.unreadMs >= CLOSED_MS || Math.max(RECHECK_MS_MIN, CLOSED_MS - closedMs);
   },
   worsensIn: detectOverdueWithoutBaseline,
