@@ -13,7 +13,10 @@ export function compareReports(a: DoubleHolder, b: DoubleHolder): number {
   return activity || (a.updatedAt ?? 0) - (b.updatedAt ?? 0);
 }
 
-/** Adds incidents, and replaces each stored report unless it is better (`compareReports`). Call `lockHolds` first. */
+/**
+ * Adds incidents, and replaces each stored report unless it is better (`compareReports`). Call `lockHolds` in the same
+ * transaction first, so that consoles write in turn.
+ */
 export async function writeIncidents(
   transaction: Transaction<Tables>,
   rows: readonly Tables["double_holders"][],

@@ -207,9 +207,9 @@ export interface Master extends LockNode {
   releaseLock(recipe: ReleaseRecipe): Promise<ChangeAnswer>;
   /** Hands a free key to the first waiter for a fair lock, if there is one. To be called after a release that ignored the queue. */
   grantNextWaiter(resource: string): Promise<void>;
-  /** The released name of `releaseLock`. */
+  /** An alias of `releaseLock`, kept because earlier versions published this name. */
   carryOut(recipe: ReleaseRecipe): Promise<ChangeAnswer>;
-  /** The released name of `grantNextWaiter`. */
+  /** An alias of `grantNextWaiter`, kept because earlier versions published this name. */
   handOn(resource: string): Promise<void>;
   /** Replaces the value if it still is exactly `seen`, in one atomic step. The remaining time stays. */
   compareAndSwap(
@@ -246,7 +246,10 @@ export interface Master extends LockNode {
   listTraceRisks?(): Promise<readonly string[]>;
   /** The servers on which MONITOR can run for this node: its one server, or the primaries of a Redis Cluster. */
   listTracedServers?(): readonly TracedServer[];
-  /** Ends a quarantine at once, after an operator has confirmed that no lock can be held now. Only with a restart guard. */
+  /**
+   * Ends a quarantine at once, after an operator has confirmed that no lock can be held now. Only with a *restart
+   * guard*, which keeps a node that may have lost its keys from voting for a while: its *quarantine*.
+   */
   bootstrap(): Promise<BootstrapAnswer>;
   /** Excludes the node from votes for a planned restart. Only with a restart guard, and only while it votes. */
   drain(): Promise<DrainAnswer>;

@@ -41,7 +41,10 @@ export interface Verdict {
   /** Nodes that hold that token. */
   readonly votes: number;
   readonly quorum: number;
-  /** votes - (N - quorum): how many of the holding nodes can lose the key before others can reach a quorum. Null without a holder. */
+  /**
+   * votes - (N - quorum): how many of the holding nodes must lose the key for others to reach a quorum. Null without a
+   * holder, and where one key is enough to hold the lock.
+   */
   readonly margin: number | null;
   /** For at least this long the holder may rely on the lock, milliseconds; null = no end, 0 = not held. */
   readonly heldForAtLeastMs: number | null;

@@ -7,7 +7,9 @@ export type AuditFilter = z.infer<typeof auditQuerySchema>;
 
 /**
  * When an entry is written to the data folder, from where it reaches the database later.
- * `never` is the default for an intent, and `fallback` (if the database fails or is slow) for an outcome.
+ * - `never`: the default for an intent
+ * - `fallback`: if the database fails or is slow; the default for an outcome
+ * - `always`: without trying the database, as for `force-expire --emergency`
  */
 export type Spooling = "never" | "fallback" | "always";
 

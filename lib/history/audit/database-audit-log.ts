@@ -133,6 +133,7 @@ export class DatabaseAuditLog implements AuditLog {
   #batch(): Batch {
     const entries: AuditEntry[] = [];
     const written = this.#runSerially(async () => {
+      // `lack` is the reason why no new action can be recorded now, or null.
       const lack = await this.#store.lack();
       this.#next = null;
       // Outcomes are always written: their actions have been done.

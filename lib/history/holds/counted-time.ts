@@ -1,7 +1,9 @@
-// Which times the statistics and the ordinary holds cover. No time is counted twice, and one that nobody counted is a gap.
+// Records which times the statistics and the ordinary holds cover, so that no time is counted twice. Here, a *gap* is a
+// period that no console has counted.
 
 import { readValue, type Store } from "@/lib/database";
 
+/** Only the latest gaps are kept. An older one is then taken as counted. */
 const GAPS_MAX = 200;
 
 /** Unix times: after `from`, up to and including `until`. */

@@ -1,3 +1,6 @@
+// Derives outages, gaps and node failures from the timelines of a time range. Each entry of a timeline lasts until the
+// next. `quorum` says how many of the `n` nodes could vote; `voting` is null while no console was running.
+
 import type { History, HistoryEvent } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 

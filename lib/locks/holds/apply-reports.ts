@@ -1,4 +1,10 @@
-// The part of `step` that adds what clients report and what the assessment finds. Times are monotonic milliseconds.
+// The part of `step` that adds to a hold what its client reports and what the assessment of its lock finds. Each
+// function changes a `HoldDraft`: the stored `record`, and state that only this process needs. Times are monotonic
+// milliseconds.
+//
+// A client can report a *claim* (it still holds the lock) or a *late release* (it released the lock, but the nodes did
+// not show that). Its *intent* is the purpose that it declared. A hold is *excused* if an outage or the intent `expire`
+// explains its expiry, and *exempt* if no age limit applies to it.
 
 import { driftMs } from "@/lib/engine/core";
 import type { HolderFacts, HoldReport } from "../observe/clients/directory";
@@ -25,8 +31,8 @@ export function applyAssessment(hold: HoldDraft, assessed: Assessed): void {
   hold.isConfirmed ||= assessed.isConfirmed;
   record.label = assessed.label ?? record.label;
   record.holderName = assessed.holderName ?? record.holderName;
-  // Only the proofs from a timed trace are stored with the hold, since a restart loses them. The others are read again
-  // from the keys or the family's record.
+  // `observedBy` is the proof that confirmed the lock. Only `behavior` and `cycles` are stored with the hold, since a
+  // restart loses them. The others are read again from the keys or the family's record.
   if (assessed.observedBy === "behavior" || assessed.observedBy === "cycles") record.observedBy = assessed.observedBy;
   else if (assessed.observedBy !== null && record.observedBy === "cycles") record.observedBy = null;
   record.isExempt ||= assessed.isExempt;
@@ -76,7 +82,8 @@ export function applyClaim(hold: HoldDraft, at: number): void {
 export function applyLateRelease(hold: HoldDraft, { at, latestAt }: Pick<HoldReport, "at" | "latestAt">): void {
   const { record } = hold;
   const { end, expiresAt, ttlMs } = record;
-  // A request that reached the client late makes its release look earlier.
+  // The release was between `at` and `latestAt`, and each report narrows that range. A request that reached the client
+  // late makes its release look earlier.
   hold.finishedAt = Math.max(hold.finishedAt ?? at, at);
   hold.finishedBy = Math.min(hold.finishedBy ?? latestAt, latestAt);
   if (isLasting(hold) || end === "released") return;
@@ -91,7 +98,10 @@ export function applyLateRelease(hold: HoldDraft, { at, latestAt }: Pick<HoldRep
   record.releasedAt = Math.max(at, record.releasedAt ?? record.seenAt);
 }
 
-/** Finalizes a hold shortly after its end: records what became of its holder, and marks the hold as counted. */
+/**
+ * Finalizes a hold shortly after its end: records what became of its holder, and sets `isCounted`, so that the
+ * statistics and baselines get the hold only once.
+ */
 export function applySettling(hold: HoldDraft, holder: HolderFacts | null, at: number): void {
   const { record } = hold;
   hold.findHolder = null;

@@ -1,4 +1,8 @@
-// Tracks when each node's key of a hold disappears, which is called its departure. Times are monotonic milliseconds.
+// Tracks when each node's key of a hold disappears, which is called its departure. `fates.ts` compares that time with
+// the key's expiry to tell a release from an expiry or a loss. Times are monotonic milliseconds.
+//
+// A *report* is a tracking message: it dates a change of the key, and a later *reading* shows what the change was. In a
+// *stall* the console handles no messages, so reports arrive late. A *gap* is a stall of several seconds (`isGap`).
 
 import { driftMs } from "@/lib/engine/core";
 import { CATCH_UP_MS, isGap } from "../observe/event-loop-delay";
@@ -22,15 +26,16 @@ export interface Departure {
   readonly isReported: boolean;
   /** When a reading found the key gone. The earlier report that set `at` may have been of a renewal. */
   readonly foundAt?: number;
-  /** When it was last read, and until when its deletion would have been noticed. */
+  /** When the key was last read. */
   readonly readAt: number;
+  /** Until when its deletion would have been noticed. */
   readonly watchedUntil: number;
-  /** The last time at which it was known to exist, if the report had to wait for a stalled console. */
+  /** The last time at which the key is known to have existed. Set only if a stall may have delayed `at`. */
   readonly stalledAt?: number | undefined;
   /** The expiry that its holder was given, and when that was read. */
   readonly endAt: number;
   readonly datedAt: number;
-  /** Its earlier expiry, if it got one. */
+  /** The new expiry if its TTL was shortened; otherwise null. */
   readonly shortenedTo: number | null;
 }
 
@@ -117,6 +122,8 @@ function completeDeparture(
     ({ node, fingerprint }) => node === key.node && fingerprint === (old.ownFingerprint ?? old.fingerprint),
   );
   const stall = change?.stall ?? latestStall;
+  // The key may have gone during a gap: its change waited for one, or it was last read and due to expire before the
+  // gap's end.
   const isAfterGap =
     stall !== undefined &&
     isGap(stall) &&
@@ -125,6 +132,8 @@ function completeDeparture(
   const at = isAfterGap && key.endAt <= now ? now : Math.min(now, change?.changedAt ?? now);
   const isReported = at === change?.changedAt;
   const readAt = Math.max(key.readAt, change?.readAt ?? key.readAt);
+  // The key was watched until the report, or else as far as the node's changes are read. That ends earlier if the node
+  // was unreachable, or if the expiry fell into a stall.
   let watchedUntil = isReported ? at : Math.min(now, readUntil?.(key.node) ?? now);
   if (wasSilent) watchedUntil = readAt;
   else if (stall !== undefined && stall.from < key.endAt && key.endAt <= (isAfterGap ? now : stall.until))

@@ -16,7 +16,7 @@ export interface Vacancy {
   readonly last: HoldRecord;
   /** For how long the lock is known to have been free. An outage does not add to it. */
   readonly freeMs: number;
-  /** The last leader was a critical issue when its hold ended. */
+  /** The lock had a critical condition when the last leader's hold ended. */
   readonly wasCritical: boolean;
 }
 
@@ -47,10 +47,11 @@ export class Vacancies {
     if (last === undefined || last.isHidden || !expectsLeader(last, rule) || context.now - last.seenAt > LASTS_MS)
       return null;
     if (rule?.pattern === escapeGlob(resource) && rule.time > toEpoch(last.seenAt, context)) return null;
-    // A command scans nothing, but has just read the lock by name.
+    // A node with a round trip has just been read by name, as by a CLI command, which runs no scan.
     const readUntil = selectDeciding(states, context).map(({ node, silent, roundTripMs }) =>
       silent === null && roundTripMs !== null ? context.now : findFreeUntil(node, resource, context),
     );
+    // The latest time at which a quorum of the nodes is known to have had no key.
     const knownUntil = readUntil.sort((a, b) => b - a)[quorumOf(readUntil.length) - 1] ?? context.now;
     if (!Number.isFinite(knownUntil)) return null;
     const condition = last.conditions.at(-1);

@@ -17,9 +17,14 @@ const NOTICES_MAX = 1000;
 const AFTER_EVENT_MS = 10_000;
 /** Waiters are sampled for this time after a lock was taken again at once. */
 const RETAKEN_FOR_MS = 10_000;
+/** While locks are contended, samples of the waiters are one turn of the loop apart for each this many clients. */
 const CLIENTS_PER_TURN = 10;
 
-/** Asks the engine's clients and the libraries' queues who holds and who waits, and has the affected locks assessed again. */
+/**
+ * Asks the engine's clients and the libraries' queues who holds and who waits, and has the affected locks assessed
+ * again. A client answers with a *report* of its holds and waits. The keys' *idle times* are polled too: a key that is
+ * accessed without being changed suggests a waiter that retries.
+ */
 export class ClientPoller {
   readonly #parts: Parts;
   readonly #queueReader: QueueReader;
@@ -50,6 +55,7 @@ export class ClientPoller {
     for (const resource of await store.accesses.poll(options.masters, now)) assessor.reassess(resource);
   }
 
+  /** Reads the *neighbors* of locks: other keys in which a library describes a lock's job or holder. */
   pollNeighbors(): Promise<void> {
     const { store, options } = this.#parts;
     return store.neighbors.poll(store.rows.all, options.masters, options.clock.now());
@@ -82,7 +88,9 @@ export class ClientPoller {
       await waitAtMost(options.clock, CLIENTS_MS_MAX, failures.settle("clients", clients.catchUp()));
   }
 
-  /** Asks the clients of lost holds to verify them. Their next reports show whether they know. */
+  /**
+   * Asks the clients of lost holds to check them on the nodes. Their next reports show whether they noticed the loss.
+   */
   notifyHolders(holds: readonly HoldRecord[]): void {
     const { options, pace, clients, failures } = this.#parts;
     for (const { client, fingerprint } of holds.slice(0, NOTICES_MAX)) {
@@ -94,8 +102,9 @@ export class ClientPoller {
   }
 
   /**
-   * Adds a client's report to its hold. A hold that began during a failover may have been on the former master only,
-   * where no reading saw it.
+   * Adds a client's report to its hold. In the `gap` of a failover, two masters may have accepted locks. A hold that
+   * began then may have been on the former master only, where no reading saw it. It is recorded as lost if its client
+   * reports a release that the nodes did not show (`late_release`), with an exact start time.
    */
   noteReport(resource: string, fingerprint: string, report: HoldReport): void {
     const { options, store, serverEvents, view } = this.#parts;
@@ -107,7 +116,10 @@ export class ClientPoller {
     store.holds.noteReport(resource, fingerprint, report, options.clock.now());
   }
 
-  /** Whether a client may still report a hold that has lost its keys. A server event can also take the records by which clients are found. */
+  /**
+   * Whether a client may still report a hold that has lost its keys, so that the registry must keep asking. That is
+   * assumed after any restart, flush or failover, which can also delete the records by which clients are found.
+   */
   expectsReports(): boolean {
     const { options, store, serverEvents, clients } = this.#parts;
     const { clock, wallClock, notifiesHolders } = options;
@@ -134,7 +146,8 @@ export class ClientPoller {
     this.#nextSampleAt = Number.POSITIVE_INFINITY;
     const sampled = clients.pollWaiters().then(() => store.sampleWaiters(view.context()));
     await failures.settle("clients", sampled);
-    // Many clients give as many samples with fewer polls.
+    // Each client that is polled yields a sample, so more clients need fewer polls. Samples are at most four turns
+    // apart. Half a turn is subtracted, so that a turn that comes slightly early still takes its sample.
     const turns = clients.isContended ? Math.min(4, Math.ceil(count / CLIENTS_PER_TURN)) : 4;
     this.#nextSampleAt = now + (turns - 0.5) * TURN_MS;
   }

@@ -9,7 +9,7 @@ export interface InventoryOptions extends Omit<Sources, "rules" | "scheduler">, 
   readonly scheduler?: Sources["scheduler"];
   /** Gets the overlaps of holds; null when nobody reads them. */
   readonly incidents: IncidentLog | null;
-  /** Whether the client of a lost lock is asked to verify it. */
+  /** Whether a client whose lock was lost is asked to check that lock on the nodes, so that it learns of the loss. */
   readonly notifiesHolders?: boolean;
   /** Logs an exception that the loop has survived. Without it, the exception is thrown again, so that a test fails. */
   readonly onFailure?: (message: string, error: unknown) => void;
@@ -17,5 +17,6 @@ export interface InventoryOptions extends Omit<Sources, "rules" | "scheduler">, 
   readonly idleCheckMs?: number;
   /** What this console holds under a name. */
   readonly ownedByConsole: (resource: string) => LockDetail["ownedByConsole"];
+  /** Names the client of a token that this process issued itself. */
   readonly ownerOf?: ViewContext["ownerOf"];
 }

@@ -11,7 +11,10 @@ const LAGGING_MS = 2000;
 const HELD_BACK_MS = 1000;
 const LAGGING = "the console is behind, so recent changes are missing";
 
-/** How complete and how current the list is. */
+/**
+ * How complete and how current the list is. It has three measures: `unjudged` counts the locks that wait, `lagMs` is
+ * how long reported changes have waited, and `behindMs` also includes polling and delays of this process.
+ */
 export class Progress {
   readonly #parts: Parts;
 
@@ -29,6 +32,7 @@ export class Progress {
     );
     const complete = nodes.filter(({ state }) => state === "complete").length;
     const failure = failures.describe();
+    // A vital failure is one after which locks may be missing or outdated. It counts as at least one waiting lock.
     const unjudged = Math.max(this.unjudged, Number(failures.isVital));
     const scan = {
       complete,
@@ -77,10 +81,12 @@ export class Progress {
   get behindMs(): number {
     const { options, mirror, delay, scheduler } = this.#parts;
     const now = options.clock.now();
+    // For each node that is polled or has many unread keys (`overdue`), the time until which its changes are read.
+    // Unreachable (silent) nodes are left out.
     const unread = mirror.watches.flatMap(({ column, isTracked, followedUntil, overdue }) =>
       column.isSilent || (isTracked && overdue <= BEHIND_LOCKS) ? [] : (followedUntil ?? []),
     );
-    // Streams wait with the background work.
+    // The event streams to open pages are scheduled as background work, so its wait delays them too.
     return Math.round(
       Math.max(this.lagMs, scheduler.measureWaitMs("background"), delay.overdueMs, now - Math.min(now, ...unread)),
     );

@@ -44,7 +44,8 @@ export class View {
     const read = (): number => wallClock() - clock.now();
     const isStep = (offsetMs: number): boolean => Math.abs(offsetMs - this.#epochOffsetMs) > CLOCK_STEP_MS;
     if (!isStep(read())) return this.#epochOffsetMs;
-    // A pause of the process between the two clocks makes a reading too small, which would move every time in memory.
+    // If the process pauses between reading the two clocks, the offset comes out too small, which would move every time
+    // in memory. So the larger of two readings is used.
     const offsetMs = Math.max(read(), read());
     if (isStep(offsetMs)) this.#epochOffsetMs = offsetMs;
     return this.#epochOffsetMs;

@@ -34,7 +34,10 @@ export function readTopology(masters: readonly Master[]): Topology {
   };
 }
 
-/** Primaries first, and those that respond before those that do not. */
+/**
+ * Sorts the likely originals first: primaries (0, or 1 if down), nodes of unknown role (1.5), and replicas (2, or 3 if
+ * down or cut off from their primary).
+ */
 function rank({ status: { replica, state, role } }: Member): number {
   // A node that has never responded may be the replica of a listed primary, or the primary of a listed replica.
   if (role === null && state === "down") return 1.5;
@@ -46,7 +49,8 @@ function isCopy({ status, database, address }: Member, original: Member): boolea
   if (status.runId !== null && status.runId === original.status.runId) return true;
   if (status.replica?.primary === original.address) return true;
   if (status.role === null && status.state === "down") return hasReplicaAt(original, address);
-  // A former primary that still responds accepts writes of its own.
+  // A shared replication ID makes a copy only of a replica or of a node that is down. A former primary that still
+  // responds accepts writes of its own.
   if (!status.replicationId || (!status.replica && status.state !== "down")) return false;
   const { replicationId, formerReplicationId } = original.status;
   return status.replicationId === replicationId || status.replicationId === formerReplicationId;

@@ -32,7 +32,9 @@ const UNUSED_MS = 60 * 60_000;
 /**
  * Groups names into families by learning which segments vary, as log-template miners do. A *template* is a family with
  * one more segment masked, and a *joint template* has several more masked. A template is learned once enough families
- * match it, and those then *merge* into one.
+ * match it, and those then *merge* into one: `lock:alice`, `lock:bob` and many more become `lock:*`.
+ *
+ * The *statistics* are those of holds. They have a limited number of rows, which `assign` gives to the families.
  */
 export class Families {
   /** The learned templates, which `familyOf` applies. */
@@ -102,7 +104,10 @@ export class Families {
     return undefined;
   }
 
-  /** As `#countSegments`, for names that differ in several segments. Named jobs of different kinds do so too, hence the higher limit. */
+  /**
+   * As `#countSegments`, for names that differ in several segments. The limit is always `KINDS_MAX`, because the names
+   * of unrelated jobs also differ in several segments.
+   */
   #countJointSegments(family: string): string | undefined {
     for (const { template, values } of listJointTemplates(family)) {
       const members = this.#jointCandidates.get(template) ?? [];
@@ -153,7 +158,10 @@ export class Families {
   }
 }
 
-/** Whether a template masks the segment beside an ID. In the learned `lock:repo:OWNER:*`, the kind is `repo`. */
+/**
+ * Whether the segment that a template masks probably names a kind of thing, because it is beside an ID. False if the
+ * family was learned and another word names the kind, as `repo` does in `lock:repo:OWNER:*`.
+ */
 function masksKind(template: string, isLearned: boolean): boolean {
   return maskIds(template) !== template && !(isLearned && hasKind(template));
 }

@@ -13,7 +13,10 @@ interface Cycles {
   readonly isContended?: boolean | undefined;
 }
 
-/** What is known about a family, or about one name where its family may differ. The normal hold times are in `holds/baselines`. */
+/**
+ * What is known about a family. `cycles` is kept in the record of a single name instead, and `layoutPurpose` in that of
+ * a name with its IDs masked. The normal hold times are in `holds/baselines`.
+ */
 export interface FamilyRecord {
   readonly name: string;
   /** One of its keys was a confirmed lock, whatever the rules say. */
@@ -28,6 +31,7 @@ export interface FamilyRecord {
   cycles: Cycles | null;
   /** The form of its confirmed locks' random tokens: length, capitals and punctuation, encoded by `findValueForm`. */
   tokenForm: number | null;
+  /** How its holders behave in traces, such as from which hosts they release; null until a trace has shown any. */
   habits: TraceHabits | null;
 }
 
@@ -36,12 +40,17 @@ type Lock = Pick<HoldRecord, "resource" | "purpose">;
 /** The part of `Learned` that the records provide. */
 type StoredRecords = Required<Pick<Learned, "families" | "cycled" | "traced">>;
 
-/** Keeps one record for each family, follows the merges of families, and converts the records to their stored form. */
+/**
+ * Keeps one record for each family, follows the merges of families, and converts the records to their stored form.
+ * Families *merge* when a segment is found to vary: `lock:alice` and `lock:bob` become `lock:*`. A name's *pattern* is
+ * its family as a glob, or the name itself if that glob would match unrelated names.
+ */
 export class FamilyRecords {
   readonly families = new Families();
   /**
-   * The records, in one map for each reason to keep them. Each map has its own bound, so that a stream of cache keys
-   * displaces nothing that was learned.
+   * The records, in one map for each reason to keep them: a confirmed `lock`, any `other` family, habits (`traced`),
+   * cycles (`cycled`) or a layout's `purpose`. A record can be in several. Each map has its own bound, so that a stream
+   * of cache keys displaces nothing that was learned.
    */
   readonly #kept = {
     lock: new RecentMap<FamilyRecord>(4000),

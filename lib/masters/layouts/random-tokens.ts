@@ -10,13 +10,14 @@ import {
 } from "./layout";
 import { isoTime, uuid1Ms } from "./times";
 
-// Clients whose value is a random token. It can only be recognised by its format, which several clients share. Identifiers and hashes in caches have
-// the same formats, so such a key counts as a lock only if it expires, as nearly all locks do.
+// Clients whose value is a random token. It can only be recognized by its format, which several clients share.
+// Identifiers and hashes in caches have the same formats, so such a key counts as a lock only if it expires, has a
+// lock-like name, or has the same value on several masters (`if_agreed`).
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const YEAR_MS = 365.25 * DAY_MS;
-/** A version 1 UUID contains a time. If that is outside these years, the token is random and only looks like one. */
+/** A version 1 UUID contains a time. If that is outside 2015 to 2045, the token is random and only looks like one. */
 const [UUID1_FROM_MS, UUID1_TO_MS] = [45 * YEAR_MS, 75 * YEAR_MS];
 
 /** Length of a bsm/redislock token. The caller's own metadata may follow it in the value. */

@@ -32,7 +32,8 @@ const multiLock: Layout = {
     if (!locked.some(({ owner, expiryField }) => HOLDER.test(owner) || fields.has(expiryField))) return null;
     const own = bytesOf(key);
     const isWhole = isComplete(sample);
-    // Of a hash with many locks only one is read, and the others may be held.
+    // If the hash is too large to read whole, the sample has only one of its locks. Expiries are then ignored, since
+    // the other locks may be held.
     const untilOf = ({ expiryField }: MultiLockEntry) => livesUntil(fields.get(expiryField));
     const { holders, heldUntil } = isWhole ? findUnexpiredHolders(locked, untilOf, at) : { holders: locked };
     const members = holders.map(({ name, owner }) => `${name} ${owner}`);

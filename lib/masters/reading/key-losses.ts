@@ -35,7 +35,14 @@ interface SuspectedLoss {
   readonly isTracked: boolean;
 }
 
-/** Finds out whether the database in use lost keys by a flush or a restart, by reading keys again that were read before it. */
+/**
+ * Finds out whether the database in use lost keys by a flush or a restart. It remembers some keys that were read, and
+ * reads them again after such an event.
+ *
+ * The base class compares *probes*, the periodic readings of the server's state, and passes a `LossCause` to `verify`:
+ * `emptied` for FLUSHALL, `perhaps` for FLUSHDB or SWAPDB, which may have hit another database, or `restarted`. `lost`
+ * records a loss, and `completeUntil` is the time before which every flush and restart has been accounted for.
+ */
 export class KeyLosses extends Losses {
   /** How often some database was flushed, and no key showed whether it was the one in use. */
   possibleFlushes = 0;
@@ -81,10 +88,12 @@ export class KeyLosses extends Losses {
     }
   }
 
+  /** True until a scan is complete. The base class then judges a FLUSHALL or a restart by the number of keys. */
   protected override get isBlind(): boolean {
     return this.#scansEndedAt[0] === Number.NEGATIVE_INFINITY;
   }
 
+  /** Called after each probe. @param cause null if the probe showed neither a flush nor a restart */
   protected override verify(cause: LossCause | null, sentAt: number, lastProbeAt: number): void {
     if (cause !== null) this.#suspect(cause, lastProbeAt, sentAt);
     else if (this.#suspectedLoss === null) this.completeUntil = sentAt;

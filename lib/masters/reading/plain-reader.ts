@@ -140,6 +140,7 @@ export class PlainReader {
   async #readUnmeasured(key: Argument, type: string, size: number): Promise<readonly Bytes[]> {
     if (type === "list") return [];
     if (type !== "hash") return this.#wordsOf(key, type, size);
+    // Of a large hash only `mode` is read, the field that marks a Redisson read-write lock.
     const fields = size <= ELEMENTS_MAX ? bytesIn(await this.#ask("HKEYS", key)) : ["mode"];
     const pairs = fields.map(async (field) => {
       const name = Buffer.from(field, "latin1");
@@ -158,6 +159,7 @@ export class PlainReader {
     if (type === "list") return bytesIn(await this.#ask("LRANGE", key, 0, last));
     if (type === "set") return size <= ELEMENTS_MAX ? bytesIn(await this.#ask("SMEMBERS", key)) : [];
     if (size <= ELEMENTS_MAX) return bytesIn(await this.#ask("HGETALL", key));
+    // A large hash may be a Redisson read-write lock, which has the field `mode`, or a Redisson multi-lock.
     const [mode = ""] = bytesIn(await this.#ask("HMGET", key, "mode"));
     if (mode !== "") return ["mode", mode];
     return size % 3 === 0 ? this.#oneOfManyLocks(key) : [];
@@ -178,6 +180,7 @@ export class PlainReader {
     const counts = [`${name}:${owner}:lock_count`, `${name}:lock_count`];
     const entered = await valuesOf(...counts);
     const count = counts.find((_, index) => entered[index] !== "");
+    // The count field is returned with a placeholder value: the layout only tests that the field exists.
     return count === undefined ? [] : [name, owner, count, "1"];
   }
 

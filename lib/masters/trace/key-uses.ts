@@ -1,4 +1,5 @@
-// Splits a call into what it did to each key.
+// Splits a call into what it did to each key. Calls with the same `unit` belong to one transaction. Three kinds of
+// effect leave the key unchanged: `probe` asks whether it exists, `compare` reads its holder, and `other` is the rest.
 
 import { hash } from "node:crypto";
 import { isUnlockKey } from "../layouts";
@@ -42,7 +43,7 @@ export const NUMBER = /^-?[\d.]{1,16}$/;
 const TTL_MIN = 10;
 /**
  * Limits on a script's tokens and on its effects per key, which no lock script exceeds. They bound the cost: each key
- * gets a copy of the tokens, and the model compares each effect with the others.
+ * gets a copy of the tokens, and `KeyModel` compares each effect with the others.
  */
 const TOKENS_MAX = 32;
 const EFFECTS_MAX = 100;

@@ -1,3 +1,9 @@
+// Assesses one lock: tests its facts against each row of `CONDITIONS`, and derives its status and its issue.
+//
+// A detected condition is *explained* if an outage, the lock's purpose or a manual acquire makes it expected, and
+// *active* otherwise. An active condition with a severity is *raised*, and the first raised one decides the issue. An
+// *unconfirmed* condition was raised before an outage and cannot be checked now. That is unrelated to a confirmed lock.
+
 import {
   EVIDENCE_KINDS,
   type Evidence,
@@ -39,7 +45,10 @@ export function findConditionRow({ kind }: Pick<Condition, "kind">): ConditionRo
 
 /** The only place that decides a lock's status, severity and issue. */
 export function assess(facts: LockFacts): Assessment {
+  // `fairQueue` is set if a queue of waiters blocks a name that has no key.
   if (facts.fairQueue !== undefined) return { ...assess({ ...facts, fairQueue: undefined }), status: "blocked" };
+  // A free lock has conditions only through these facts: repeated expiries or crashes, a lost hold, two holders,
+  // clients with conflicting lists of masters, or a missing leader.
   if (
     facts.verdict.kind === "free" &&
     (facts.series ?? facts.lost ?? facts.rivals ?? facts.listConflict ?? facts.vacancy) === null
@@ -59,6 +68,7 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
   let dueInMs = NEVER;
   for (const row of CONDITIONS) {
     if (facts.verdict.kind === "free" && row.appliesWhileFree !== true) continue;
+    // A number is the time in milliseconds until the condition applies.
     const result = row.detect(facts, found);
     const isDetected = result === true || (result !== false && result <= 0);
     const known = facts.isInOutage ? recallFromBeforeOutage(row, facts, isDetected) : undefined;
@@ -146,8 +156,9 @@ function isNormalForPurpose(
   if (appliesWhileFree) return true;
   // A rule's hold time overrides the purpose that a layout gave.
   if (kind === "held_long" && hold.expected && !(holder?.holding.intent ?? rule?.intent)) return false;
+  // No purpose explains the conditions of an abandoned lock, except `expire`: such a lock is left to expire on purpose.
   if (purpose !== "expire") return !hasUnexplained(found, ...ABANDONED);
-  // A single extension may just set the final expiry.
+  // A lock that a live holder keeps renewing is not left to expire. A single extension may just set the final expiry.
   return (holder?.client.status ?? "responsive") !== "responsive" || hold.renewals <= 1 || hasMissedRenewal(hold);
 }
 

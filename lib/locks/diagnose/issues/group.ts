@@ -1,3 +1,10 @@
+// Groups the locks with one cause into issues, and describes each. The input is `RowGroup`s: rows with equal traits,
+// whose `first` row and small `sample` stand for all. Those with one `groupKey` become the *parts* of a `Group`, which
+// is returned as an `Issue`. `Cause` is the API's name for an issue with its texts and advice.
+//
+// A group's `trouble` is what is wrong with its nodes, or null if it is about locks. An advice's *check* is what the
+// operator must verify before acting. A *service* is several client processes with one name.
+
 import {
   type Advice,
   BULK_ITEMS_MAX,
@@ -176,7 +183,7 @@ function createGroup({
 function findNodeFailure({ states, assessment }: LockRow, byNode: ReadonlyMap<string, Group>): Group | undefined {
   if (byNode.size === 0) return undefined;
   const silent = states.find(({ node, silent }) => silent !== null && byNode.has(node));
-  // A node that answers but may not vote, such as a quarantined one.
+  // A node whose trouble keeps it from voting, such as a quarantined one. Slow and faulty nodes do not count.
   const barred = states.find(({ node }) => !["slow", "faulty"].includes(byNode.get(node)?.trouble ?? "slow"));
   return byNode.get((silent ?? barred)?.node ?? assessment.issue?.loss?.nodes.find((node) => byNode.has(node)) ?? "");
 }

@@ -10,7 +10,8 @@ const SUSPECTED_MAX = 2000;
 
 /**
  * Finds the rows whose assessment rests on an outdated baseline. A baseline changes without a change of the lock, and
- * mostly for a whole group. So a few locks are tested each time, and a whole group once one of its locks is outdated.
+ * mostly for a whole group of rows with equal traits. So a few locks are tested each time, and a whole group once one
+ * of its locks is outdated. Each `Rotation` returns the next batch of its list, round-robin.
  */
 export class BaselineCheck {
   readonly #rows: LockRows;

@@ -53,7 +53,10 @@ export class LockRows {
   readonly keptOrders = new KeptOrders();
   readonly groups = new RowGroups();
   readonly #rows = new Map<string, LockRow>();
-  /** The free locks that have an issue. They are in the groups and the sorted lists, but not in `all` or the counters. */
+  /**
+   * The *keyless* rows: free locks that are shown only because they have an issue. They are in the groups and the
+   * sorted lists, but not in `all` or the counters.
+   */
   readonly #keyless = new Map<string, LockRow>();
   readonly #due = new DueHeap<LockRow>();
   readonly #lists = new Map<string, SortedRows>();
@@ -88,7 +91,7 @@ export class LockRows {
     (row.isKeyless ? this.#keyless : this.#rows).set(row.resource, row);
     this.#count(row, 1);
     this.groups.put(row, before);
-    // The other free locks are assessed when they are requested.
+    // Of the keyless rows, only lost locks are reassessed when due. `LockStore.assessFreeLocks` covers the rest.
     if (!row.isKeyless || row.assessment.issue?.loss) this.#due.add(row);
   }
 
@@ -143,6 +146,7 @@ export class LockRows {
     return counters;
   }
 
+  /** The possible locks that a reader may not see. Everybody may see the confirmed ones. */
   #listHidden(reader: Reader | undefined): readonly LockRow[] {
     if (reader === undefined || maySeeEveryKey(reader)) return [];
     const order = orderOf("resource");

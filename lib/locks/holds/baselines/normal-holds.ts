@@ -1,3 +1,8 @@
+// Learns the baseline of one name or family: its typical and its longest hold. The caller compares each ended hold with
+// the limits in `hold-limits.ts`, and passes it to `addUnusual` if it was *unusual* (longer than the lower limit) or
+// stuck. Such a hold is kept apart, so that one incident does not raise the limits. It is *learned*, that is, added to
+// the baseline, only if it recurs: unusual holds of 40, 50 and 90 seconds are learned as three of 40 seconds.
+
 import type { Learned, Usual } from "@/lib/contract";
 import { Sample } from "./sample";
 
@@ -6,8 +11,9 @@ export const HOLDS_MIN = 5;
 /** The longest hold is taken from the last week, or from the last `LATEST_HOLDS` holds if those reach further back. */
 const WEEK_MS = 7 * 24 * 3_600_000;
 const LATEST_HOLDS = 20;
-/** This many unusual holds, one after another, show that the work can take that long, and are learned as normal. */
+/** This many recent unusual holds show that the work can take that long, and are learned as normal. */
 const UNUSUAL_MIN = 3;
+/** The most entries in `#longest`. */
 const LONGEST_MAX = 20;
 const SAMPLED_MAX = 300;
 const STORED_QUANTILES = 20;
@@ -64,11 +70,12 @@ export class NormalHolds {
     return this.#summary;
   }
 
-  /** Counts a hold that must not become the longest. */
+  /** Counts a hold for the typical times only. `add` also lets it become the longest. */
   count(heldMs: number, renewals = 0): void {
     this.#summary = null;
     this.#holds += 1;
-    // An orphan that was cleared by hand looks released, so stuck holds are learned only if they are consecutive.
+    // A normal hold discards the stuck ones, so those are learned only if they are consecutive. An abandoned lock whose
+    // key was deleted by hand looks like a long hold that was released.
     if (this.#unusual.length > 0) this.#unusual = this.#unusual.filter(({ isStuck }) => !isStuck);
     this.#heldMs.add(Math.round(heldMs));
     this.#renewals.add(renewals);
@@ -142,6 +149,7 @@ export class NormalHolds {
   }
 }
 
+/** Adds `byMs` to the end time of each hold, and `byHolds` to its sequence number. */
 function shift(entries: readonly LearnedHold[], byMs: number, byHolds: number): LearnedHold[] {
   return entries.map(([at, heldMs, number]) => [Math.round(at + byMs), heldMs, number + byHolds]);
 }

@@ -53,7 +53,8 @@ export class UnreleasedHolds {
 
   /**
    * Takes the latest hold of this host, for a `DEL` that names no owner and does not come from the current holder's
-   * host. Holds with a `lastTtlAt` are skipped: such a `DEL` does not disprove their release.
+   * host. It skips a hold whose holder set a last TTL in place of deleting the key (`lastTtlAt`): that counts as a
+   * release, and such a `DEL` is too little evidence against it.
    */
   takeByHost(address: string, at: number): UnreleasedHold | undefined {
     return this.#take(({ hold }) => hold.lastTtlAt === null && isFromHostOf(hold, address), at);

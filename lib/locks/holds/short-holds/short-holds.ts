@@ -45,10 +45,11 @@ const SLACK_MS = 10;
 /** The state of one name whose messages are being followed. */
 interface Activity {
   family: FamilyRecord;
+  /** What is learned about the family's messages, such as how many make one hold. */
   estimates: Estimates;
   /** A rule or a configured pattern confirms this name. */
   readonly isDeclared: boolean;
-  /** Cycles confirm this name, but not every name of its family. */
+  /** Cycles (repeated acquires and deletes) confirm this name, but not every name of its family. */
   isCycled: boolean;
   /** Indexed by the node's position in the mirror. */
   readonly timelines: (KeyTimeline | undefined)[];
@@ -79,7 +80,14 @@ interface ShortHoldsSetup {
   readNewClients(): Promise<void>;
 }
 
-/** Counts and times the holds that end before they are read, from the arrival of tracking messages. Times are monotonic milliseconds. */
+/**
+ * Counts and times the holds that end before they are read. Times are monotonic milliseconds.
+ *
+ * A tracking *message* says that a key changed, but not how: two messages 5 ms apart are probably a hold of 5 ms. Each
+ * name has a *timeline* of messages on each node, whose `phase` counts the earlier messages of the hold under way.
+ * `decode` turns a timeline into *spans*, the inferred holds on that node, and spans on a quorum of nodes make one
+ * hold. It is dropped if it is already *recorded* from a reading, and deferred while its family is unconfirmed.
+ */
 export class ShortHolds {
   readonly #records: FamilyRecords;
   readonly #estimates: FamilyEstimates;
@@ -112,6 +120,8 @@ export class ShortHolds {
     activity.lastAt = now;
     if (family.isConfirmed || activity.isDeclared || activity.isCycled) return true;
     const isNamedLock = hasLockWord(resource);
+    // Acquires and releases usually alternate, so the key probably exists after an odd number of messages. A *probe*
+    // then reads it, to find out whether it is a lock.
     const mayBeAcquire = (phase + times.length) % 2 === 1 && (estimates.isShortLived || isNamedLock);
     if (mayBeAcquire && this.#extra.admitProbe(estimates, now))
       void this.#setup.failures.settle("estimates", this.#probe(resource));
@@ -338,9 +348,7 @@ export class ShortHolds {
     return holds;
   }
 
-  /**
-   * Removes the spans of the holds that the record already counts, one span for each hold, and the pauses between them.
-   */
+  /** Removes the spans that repeat a recorded hold, one for each hold, and those that are pauses between such holds. */
   #dropRecorded(
     resource: string,
     activity: Activity,
@@ -353,7 +361,7 @@ export class ShortHolds {
     let rest = spans.filter((span) => !isPause(span, recorded));
     for (const hold of recorded) {
       const { record } = hold;
-      // The record also counts a hold whose client was identified after its end.
+      // A recorded hold is also counted if its client was identified after its end.
       const isConfirmed = hold.isConfirmed || Boolean(hold.findHolder?.());
       if (!isConfirmed || record.firstSeenAt <= activity.matchedUntil) continue;
       const heldAt = Math.min(record.firstSeenAt, (record.startedAt + record.seenAt) / 2);

@@ -1,3 +1,8 @@
+// Learns from successive readings whether a token's client locks on a majority of the nodes or on one server. The
+// verdict depends on that: a key on one node of three is a held lock if its client uses only that server, and a
+// leftover if it needs a majority. A token's *placement claim* is what its readings have proved. Without one, its
+// layout decides (`recognition.locksOn`).
+
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../../observe/context";
 import { earliestEnd, isRenewed, type KeyState, type NodeKeyState } from "../../observe/mirror/key-state";
@@ -11,10 +16,10 @@ export interface PlacementClaim {
   /**
    * - majority: the token was on a majority of the nodes. Final: a failed renewal still extends the keys it reaches.
    * - several: it was on more than one node, so its client needs a majority.
-   * - subset: the same, and it was renewed although it cannot be on a majority. Its client may use only some of the nodes.
+   * - subset: as `several`, but it was renewed without a majority. Its client may use only some of the nodes.
    * - undetermined: it was first seen on one node while most nodes could not be read.
    * - alone: it was renewed on its only node, so its client needs no majority.
-   * - unconfirmed: the same, but the node's clock was wrong, and setting a clock back lengthens every key.
+   * - unconfirmed: as `alone`, but the node's clock was wrong, and setting a clock back lengthens every key.
    */
   readonly kind: "majority" | "several" | "subset" | "undetermined" | "alone" | "unconfirmed";
   /**
@@ -72,9 +77,11 @@ export function claimsAfter(
 }
 
 /**
- * Whether a key is enough for its client to hold the lock: it locks on one server, or in doubt may do so.
+ * Whether one key is enough for its client to hold the lock. The token's claim decides, or else its layout.
  *
- * On servers without other programs, a token comes from a client of all of them.
+ * If both leave it open, the key is enough on servers that other programs share. On dedicated servers, a string's token
+ * is assumed to come from a client of all of them, so only a lock of another type is enough. In both cases, a family
+ * that is usually locked on a majority (`ruleOf`) needs one.
  */
 export function isEnough(
   { type, fingerprint, recognition }: KeyState,
@@ -108,6 +115,7 @@ function claimOf(
   const isRenewedWithoutMajority =
     there.length + unread < quorum && there.some((state) => isExtended(before?.states[states.indexOf(state)], state));
   const mayNeedMajority = isOneHolder && recognition !== null && recognition.locksOn !== "one_server";
+  // Fewer owners than keys means that one owner wrote to several nodes.
   if (needsMajority(known) || (mayNeedMajority && new Set(there.map(ownerOn)).size < there.length)) {
     return claim(isRenewedWithoutMajority || known?.kind === "subset" ? "subset" : "several");
   }
@@ -183,6 +191,10 @@ function isExtended(before: NodeKeyState | undefined, after: NodeKeyState | unde
   return ownerOn(before) === ownerOn(after) && isRenewed(old, young);
 }
 
+/**
+ * The fingerprint of the owner on this node. It can differ from the lock's, as in a Redisson RedLock, whose holder
+ * writes another owner to each node.
+ */
 function ownerOn(state: NodeKeyState | undefined): string | null {
   return state?.key?.ownFingerprint ?? state?.key?.fingerprint ?? null;
 }

@@ -39,7 +39,14 @@ export interface Hold extends ReportedHold {
   readonly askedAt: number | null;
 }
 
-/** One process that uses the engine, and the rules for its status. Times are monotonic milliseconds unless noted. */
+/**
+ * One process that uses the engine, and the rules for its status. Times are monotonic milliseconds unless noted.
+ *
+ * A client writes a *record* of itself to each node, and *subscribes* to a channel there. The console sends requests
+ * over that channel, and the client replies with a *report* of its holds and waits. Its status is `responsive` after a
+ * report, `unresponsive` if delivered requests stay unanswered, `disconnected` if its subscriptions are gone, and
+ * `unknown` if the nodes cannot tell.
+ */
 export class Client {
   readonly info: ClientInfo;
   /** The key prefix of this client's record. */
@@ -78,6 +85,7 @@ export class Client {
   isRenewedWhileAbsent = false;
   readonly #wallClock: () => number;
   #unanswered: { readonly since: number; count: number } | null = null;
+  /** As `absentSince`, but reset by every check that leaves a doubt (`#findDoubt`). */
   #disconnectedSince: number | null = null;
 
   constructor(info: ClientInfo, keyPrefix: string, wallClock: () => number) {
@@ -140,7 +148,8 @@ export class Client {
 
   #noteAbsence(nodes: readonly Presence[], from: number, until: number): void {
     const doubt = this.#findDoubt(nodes, until);
-    // A check that cannot tell does not undo an earlier one. Only a sign of life does.
+    // A check that leaves a doubt keeps the earlier status: `disconnected` unless a lock was renewed since, and
+    // `unresponsive` while a node is down.
     const { status } = this.view;
     const isUnread = nodes.some(({ isDown }) => isDown);
     const staysKnown = status === "disconnected" ? !this.isRenewedWhileAbsent : status === "unresponsive" && isUnread;
@@ -170,6 +179,8 @@ export class Client {
       ({ node, isSubscribed }) => isSubscribed === false && this.records.get(node)?.subscription === "subscribed",
     );
     const lastKnownMsAgo = Math.min(now - this.reportedAt, this.#wallClock() - this.info.startedAt);
+    // A restart also ends a subscription. Without run IDs, the server is taken to be the same if it has been up since
+    // before the client's start or last report.
     const isSameServer = ({ node, runId, upForMs = 0 }: Presence): boolean =>
       runId === this.records.get(node)?.runId && (runId !== null || upForMs > lastKnownMsAgo);
     if (subscribed.some(isSameServer)) return null;

@@ -46,13 +46,18 @@ interface Step {
 }
 
 /**
- * Scans the keys of one node in steps, and rests between them to limit the server's load. A "pass" is one full scan.
+ * Scans the keys of one node in steps, and rests between them to limit the server's load. A *pass* is one full scan.
+ * The node's `NodeColumn`, its part of the mirror, sends each step and stores the keys.
+ *
+ * The *scope* says which keys are read. `all`: every key. `sample`: stored keys, names like those of locks, and a
+ * sample of the rest. `known`: only new keys with names like those of locks, so it finds no deletion.
  */
 export class Scanner {
   readonly #column: NodeColumn;
   readonly #clock: Clock;
   readonly #scope: ScanScope;
   readonly #stepSize = new StepSize();
+  /** The sum of the steps' `COUNT` in this pass, which estimates the keys scanned. */
   #looked = 0;
   #startedAt = 0;
   #isRunning = false;
@@ -60,6 +65,7 @@ export class Scanner {
   /** The position at which an interrupted pass continues. The cursor is valid only on the server with this run ID. */
   #resumeFrom: { readonly cursor: string; readonly startedAt: MonotonicMs; readonly runId: string | null } | null =
     null;
+  /** `#looked` of the previous pass. */
   #lookedBefore = 0;
   /** The time until which the steps so far have used up the scan's share. The scan rests until then. */
   #spentUntil = Number.NEGATIVE_INFINITY;
@@ -77,7 +83,7 @@ export class Scanner {
     return this.#column.master.status().keys ?? Math.max(this.#looked, this.#lookedBefore);
   }
 
-  /** How far the reading under way has come, 0 to 1, as far as the number of keys is known; null when none is. */
+  /** How far the running pass has come, 0 to 1; 0 if the number of keys is unknown, and null if no pass is running. */
   get progress(): number | null {
     const { keys } = this.#column.master.status();
     if (!this.#isRunning) return null;
@@ -115,8 +121,9 @@ export class Scanner {
   async #walk(plan: Plan): Promise<PassEnd> {
     const { cursor: from, startedAt } = this.#resumeFrom ?? { cursor: "0", startedAt: this.#clock.now() };
     const { runId, shards } = this.#column.master.status();
-    // After a failure other than a timeout, the cursor may belong to another server. Only the long pass after a sample
-    // keeps it then, and relies on the run ID to tell.
+    // After a failure other than a timeout, another server may answer, on which the cursor is invalid. So the pass
+    // starts again. The exception is the long pass over all keys that follows a sampled one: it keeps its cursor, and
+    // detects another server by the run ID.
     const outlastsOutage = this.#scope === "all" && this.#column.isSampled && runId !== null && shards === undefined;
     for (let step: Step | null = this.#requestStep(from, startedAt); step !== null; ) {
       this.#resumeFrom = step.cursor === "0" ? null : { cursor: step.cursor, startedAt, runId };
@@ -144,6 +151,8 @@ export class Scanner {
       step = this.#requestStep(cursor, startedAt);
     }
     this.#resumeFrom = null;
+    // A scan of a Redis Cluster misses migrating keys, so the stored keys that it missed are read by name. `finish`
+    // then removes those that are gone.
     if (this.#scope !== "known" && !(await this.#column.readUnseen(startedAt))) return "failed";
     if (plan.isVoid()) return "void";
     const gone = await this.#column.finish(startedAt, this.#scope);
@@ -161,10 +170,13 @@ export class Scanner {
     // One round trip for the names, one for the keys.
     const networkMs = 2 * (roundTripMs ?? 0);
     const restMs = this.#stepSize.answered(now - sentAt, networkMs);
-    // A step whose names were read ahead seems so quick that every other one would count as slow.
+    // A sampled scan requests names ahead, which makes some steps so quick that normal ones would count as slow. So it
+    // rests only after a step that took at least `SLOW_MS` beyond the network's time.
     if (share === undefined) return this.#scope === "sample" && now - sentAt < SLOW_MS + networkMs ? 0 : restMs;
     const looked = Math.min(count, keys ?? count);
     const { min, max } = this.#scope === "all" ? KEY_COST_MS : NAME_COST_MS;
+    // The server's time for the step: the measured time without the network's, kept within the bounds for each key.
+    // With a share of 0.1, a cost of 5 ms uses up 50 ms.
     const costMs = Math.min(now - sentAt, looked * max, Math.max(now - sentAt - networkMs, looked * min));
     this.#spentUntil = Math.max(this.#spentUntil, sentAt - CATCH_UP_MS) + costMs / share();
     return this.#spentUntil - now;

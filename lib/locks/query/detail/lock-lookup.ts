@@ -60,7 +60,13 @@ interface LookupSetup {
   readonly freshness: Freshness;
 }
 
-/** Reads single locks by name, whether they are listed or not. */
+/**
+ * Reads single locks by name, mainly for a lock's detail page and for CLI commands. The name need not be *listed*, that
+ * is, have a row in the list of locks: it may be free, or a key that is not a lock.
+ *
+ * A `Reader` is the role and the name patterns of the user who asks. `states` are the lock's keys, one for each node.
+ * `freshness.isOpen` says whether the loop is running; a CLI command for one lock has none, so this class polls for it.
+ */
 export class LockLookup {
   readonly #setup: LookupSetup;
   /**
@@ -76,6 +82,7 @@ export class LockLookup {
   /**
    * Reads one lock from every node and returns its detail, even if it is free.
    *
+   * @param reader whose permissions decide whether the key is concealed (`#conceal`); omitted, it is always shown
    * @param stored the lock's holds from the database, for the timeline
    * @param shownTo whose permissions decide whether holder names and addresses are shown. A CLI command passes this
    * without `reader`, so that no key is concealed: its user has the nodes' passwords.
@@ -107,6 +114,7 @@ export class LockLookup {
     if (mustPoll) await freshness.catchUpOnWaiters();
     else if (store.holds.findCurrent(resource)?.connections.length)
       await waitAtMost(options.clock, CLIENTS_MS_MAX, tracing.checkConnections());
+    // A neighbor is another key in which the lock's library describes the job or the holder.
     if (findNeighbor(layout?.id)) await this.#readNeighbor(resource, states);
     const context = freshness.context();
     const assessed = store.inspect(resource, context, states);
@@ -136,6 +144,7 @@ export class LockLookup {
     const mayHaveClient = holder !== null || states.some(({ key }) => key?.clientTag);
     const notes = mayHaveClient ? [statusReason ?? [], clients.listNotes()].flat() : [];
     const outcomes = listActionOutcomes(assessed.facts.holds, context.now);
+    // Sleepers are waiters that a force-expire failed to wake.
     const hasSleepers = outcomes.some(({ stillBlocked }) => stillBlocked.includes("waiters_not_woken"));
     const showsAddresses = shownTo !== undefined && maySeeKey(shownTo, resource);
     const hasTracedMistake = store.conclusions
@@ -217,7 +226,7 @@ export class LockLookup {
     return locks;
   }
 
-  /** The holds of a confirmed lock that are in memory, oldest first, and the pattern that counts them. */
+  /** The holds of a confirmed lock that are in memory, oldest first, and the family under which they are counted. */
   async listHolds(resource: string): Promise<{ readonly holds: readonly HoldRecord[]; readonly pattern: string }> {
     const { store, freshness } = this.#setup;
     if (freshness.isOpen) await freshness.freshen();
@@ -278,6 +287,7 @@ export class LockLookup {
   async #findMirroredKeys(resource: string): Promise<readonly NodeKeyState[] | null> {
     const { options, mirror, store } = this.#setup;
     if (!store.accesses.isSampled(resource)) return null;
+    // A silent node is unreachable or not read yet, and is not waited for.
     const proofs = mirror.watches.map(
       async (watch) => watch.column.isSilent || (watch.isCurrent(resource) && watch.catchUpOnKey(resource)),
     );
@@ -301,6 +311,8 @@ export class LockLookup {
   #mayOpen(reader: Reader, { resource, certainty }: LockState, states: readonly NodeKeyState[]): boolean {
     const { names } = this.#setup;
     if (certainty === "confirmed") return names.maySee(reader, resource, certainty);
+    // An unlisted name needs the permission for a possible lock if it has no key, and that for application data if it
+    // has one.
     return names.createKeyFilter(reader, states.every(({ key }) => key === null) ? "possible" : "data")(resource);
   }
 

@@ -10,8 +10,9 @@ const count = z.number().int().nonnegative();
 
 const positionSchema = z.object({
   serverId: z.string(),
-  /** Databases still to search. `cursor` belongs to the first. */
+  /** Databases still to search. */
   pending: z.array(count),
+  /** The SCAN cursor in the first database of `pending`. */
   cursor: z.string().regex(/^\d{1,40}$/),
   /** Without INFO: the next database number to try. */
   nextDatabase: count.nullable(),
@@ -23,9 +24,11 @@ const positionSchema = z.object({
 export type ScanPosition = z.infer<typeof positionSchema>;
 
 const stateSchema = z.object({
+  /** A hash of the search text and the node IDs, so that a cursor continues only its own search. */
   searchId: z.string(),
   /** By node and shard; null when that server is finished. */
   servers: z.record(z.string(), positionSchema.nullable()),
+  /** The reasons why the results so far may be incomplete. */
   gaps: z.array(keySearchGapSchema),
 });
 type SearchState = z.infer<typeof stateSchema>;

@@ -1,3 +1,8 @@
+// Builds the *review*: the possible locks, grouped by a glob pattern such as `orders:*` and sorted by how likely they
+// are to be real locks, so that an admin can decide on each pattern with a rule. A *sign* (`ReviewSign`) suggests a
+// lock in trouble: its key is accessed by others, is renewed for long, or keeps expiring. A *data name* suggests
+// application data, such as a cache entry or a rate limit.
+
 import {
   escapeGlob,
   maySeeLock,
@@ -31,8 +36,10 @@ const RECENT_MS = 15 * 60_000;
 const RECENT_PATTERNS_MAX = 1000;
 const RECENT_NAMES_MAX = 20;
 
+/** What the name and the value's format say about a key. It is kept after the key has gone. */
 type Shape = Pick<Candidate, "resource" | "isToken" | "library" | "hasLibraryToken" | "isData">;
 
+/** The possible locks of one pattern. A `RowGroup`, in contrast, is a set of listed rows with equal traits. */
 interface Group {
   /** The number of listed keys. */
   keys: number;
@@ -83,7 +90,7 @@ export class PossibleLocks {
     return keepsExpiring({ isToken: shape.isToken, holds: this.#holds.list(resource) });
   }
 
-  /** Whether cycles or a trace have confirmed its family. */
+  /** Whether the name counts as a lock by now: by cycles (repeated acquires and deletes), or by traced releases. */
   #isLearned(resource: string): boolean {
     const records = this.#holds.familyRecords;
     return isCoveredByCycles(records, resource) || records.isConfirmedByReleases(resource);
