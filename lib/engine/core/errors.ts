@@ -61,7 +61,7 @@ export class ResourceLockedError extends ExecutionError {
   override readonly name = "ResourceLockedError";
 }
 
-/** The lock is no longer held: its validity has ended, a majority of nodes no longer has it, or it was released. */
+/** The lock is no longer held: its validity has ended, too few nodes have it for a quorum, or it was released. */
 export class LockLostError extends ExecutionError {
   override readonly name = "LockLostError";
 }

@@ -19,7 +19,7 @@ export interface ExtendCall {
 }
 
 /**
- * Extends once, by the majority and validity rules of an acquire.
+ * Extends once, by the quorum and validity rules of an acquire.
  *
  * A lock whose validity has ended is never extended; that is checked before the requests and when the replies are in. A failed extension releases
  * nothing: redlock 4 deleted a lock that was still valid because one extension timed out.

@@ -70,7 +70,7 @@ export class Lock implements LockKey, AsyncDisposable {
 
   /**
    * A signal that aborts when the holder should stop working. A release does not abort it. Its `reason` is one of:
-   * - `LockLostError`: the validity has ended, or a majority of the nodes no longer has the lock.
+   * - `LockLostError`: the validity has ended, or too few nodes still have the lock for a quorum.
    * - `ShutdownError`: `shutdown()` was called. The lock is still held.
    * - `ReleaseRequestedError`: an operator asked for the release. The lock is still held. Such requests are accepted
    *   only once this property has been read.

@@ -34,11 +34,11 @@ export interface Counted<Vote> {
  * - `aborted`: the caller's signal aborted, or `shutdown()` was called.
  */
 export type Refusal =
-  /** Other holders, or keys that are not locks, leave too few nodes for a majority. */
+  /** Other holders, or keys that are not locks, leave too few nodes for a quorum. */
   | "held_by_other"
-  /** Too few nodes answered, or could vote, for a majority. */
+  /** Too few nodes answered, or could vote, for a quorum. */
   | "quorum_unreachable"
-  /** A majority granted, but too little of the validity was left. */
+  /** A quorum granted, but too little of the validity was left. */
   | "too_late"
   /** The caller's deadline passed before another attempt. */
   | "deadline"
@@ -82,7 +82,7 @@ export type ExtendOutcome = Counted<ExtendVote> &
         /** Nodes on which the key was missing and is being restored. */
         readonly healing: readonly NodeId[];
       }
-    /** A majority can no longer confirm: the keys expired or have another holder. Nothing was deleted. */
+    /** A quorum can no longer confirm: the keys expired or have another holder. Nothing was deleted. */
     | { readonly kind: "lost" }
     /** Too few nodes answered. The lock keeps the validity it had. */
     | { readonly kind: "unknown" }

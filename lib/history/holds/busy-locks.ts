@@ -23,7 +23,10 @@ export type BusyLock = z.infer<typeof busyLockSchema>;
 /** How much one lock was used in some period. */
 export interface Usage {
   heldMs: number;
-  /** The holds that ended, except those without an age limit and those that probably went on under a new write. */
+  /**
+   * The holds that ended. Left out are those whose purpose has no age limit, those of an operator in the console, and
+   * those that probably went on under a new write.
+   */
   holds: number;
   longestMs: number;
 }

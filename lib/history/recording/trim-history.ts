@@ -3,9 +3,8 @@ import type { Store } from "@/lib/database";
 import { deleteOldRows } from "./delete-rows";
 
 /**
- * Deletes the runs that ended before `before`, and the old quorum and node states of consoles that have no run left. A
- * state is stored when it changes, so a console that still has a run needs its last old row. `trim.ts` deletes the
- * earlier ones.
+ * Deletes the runs that ended before `before`, with their quorum and node states. The column `console` names the run. A
+ * state is stored when it changes, so a remaining run needs its last old row. `trim.ts` deletes the earlier ones.
  *
  * @param before epoch milliseconds
  * @throws WriteFailure

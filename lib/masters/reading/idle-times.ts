@@ -15,7 +15,7 @@ interface IdleSource {
   readonly limitMs: number;
   /** On a cluster each key gets its own script call, because one call cannot take keys of several hash slots. */
   readonly isCluster: boolean;
-  /** Whether a console's reads reset the idle time, as they do without `CLIENT NO-TOUCH`. */
+  /** Whether a console's reads may reset the idle time: without `CLIENT NO-TOUCH`, and always assumed on a cluster. */
   readonly doReadsTouch: boolean;
 }
 

@@ -1,5 +1,6 @@
 // Splits a call into what it did to each key. Calls with the same `unit` belong to one transaction. Three kinds of
-// effect leave the key unchanged: `probe` asks whether it exists, `compare` reads its holder, and `other` is the rest.
+// effect do not count as writes: `probe` asks whether the key exists, `compare` reads its holder, and `other` is
+// treated as having no effect on the lock.
 
 import { hash } from "node:crypto";
 import { isUnlockKey } from "../layouts";
