@@ -17,7 +17,7 @@ const NOTICES_MAX = 1000;
 const AFTER_EVENT_MS = 10_000;
 /** Waiters are sampled for this time after a lock was taken again at once. */
 const RETAKEN_FOR_MS = 10_000;
-/** While locks are contended, samples of the waiters are one turn of the loop apart for each this many clients. */
+/** While locks are contended, each group of this many clients adds a turn of the loop between samples of waiters. */
 const CLIENTS_PER_TURN = 10;
 
 /**
@@ -103,8 +103,8 @@ export class ClientPoller {
 
   /**
    * Adds a client's report to its hold. In the `gap` of a failover, two masters may have accepted locks. A hold that
-   * began then may have been on the former master only, where no reading saw it. It is recorded as lost if its client
-   * reports a release that the nodes did not show (`late_release`), with an exact start time.
+   * began then may have been on the former master only, where no reading saw it. It can be recorded as lost if its
+   * client reports a release that the nodes did not show (`late_release`), with an exact start time.
    */
   noteReport(resource: string, fingerprint: string, report: HoldReport): void {
     const { options, store, serverEvents, view } = this.#parts;
@@ -117,8 +117,9 @@ export class ClientPoller {
   }
 
   /**
-   * Whether a client may still report a hold that has lost its keys, so that the registry must keep asking. That is
-   * assumed after any restart, flush or failover, which can also delete the records by which clients are found.
+   * Whether a client may still report a hold that has lost its keys, so that the registry must keep asking. With
+   * `notifiesHolders`, that is assumed for `AFTER_EVENT_MS` after any server event, such as a restart or a flush, which
+   * can also delete the records by which clients are found.
    */
   expectsReports(): boolean {
     const { options, store, serverEvents, clients } = this.#parts;

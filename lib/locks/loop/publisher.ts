@@ -34,9 +34,9 @@ interface PublisherSetup {
 /**
  * Passes the mirrored keys to the store, and tells the listeners what has changed.
  *
- * Nodes may disagree only because an acquire or a release is under way. The store then returns a *finding*, a text of
- * the verdict and each node's fingerprint, and the lock is read again. It is published when two readings in a row have
- * the same finding, when the nodes agree, or after `READINGS_MAX` readings.
+ * When nodes newly disagree, an acquire or a release may just be under way. The store then returns a *finding*, a text
+ * of the verdict and each node's fingerprint, and the lock is read again. It is published when two readings in a row
+ * have the same finding, when the nodes agree, or after `READINGS_MAX` readings.
  */
 export class Publisher {
   readonly #setup: PublisherSetup;

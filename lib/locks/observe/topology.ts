@@ -49,7 +49,7 @@ function isCopy({ status, database, address }: Member, original: Member): boolea
   if (status.runId !== null && status.runId === original.status.runId) return true;
   if (status.replica?.primary === original.address) return true;
   if (status.role === null && status.state === "down") return hasReplicaAt(original, address);
-  // A shared replication ID makes a copy only of a replica or of a node that is down. A former primary that still
+  // Only a replica or a node that is down counts as a copy because of its replication ID. A former primary that still
   // responds accepts writes of its own.
   if (!status.replicationId || (!status.replica && status.state !== "down")) return false;
   const { replicationId, formerReplicationId } = original.status;

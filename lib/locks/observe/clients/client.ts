@@ -85,7 +85,7 @@ export class Client {
   isRenewedWhileAbsent = false;
   readonly #wallClock: () => number;
   #unanswered: { readonly since: number; count: number } | null = null;
-  /** As `absentSince`, but reset by every check that leaves a doubt (`#findDoubt`). */
+  /** As `absentSince`, but also reset when a doubt (`#findDoubt`) makes the status `unknown`. */
   #disconnectedSince: number | null = null;
 
   constructor(info: ClientInfo, keyPrefix: string, wallClock: () => number) {

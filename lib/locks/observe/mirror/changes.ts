@@ -132,7 +132,8 @@ export class ChangeQueue {
   }
 
   /**
-   * Like `readLasting`, but includes the keys with paired reports. One command checks that a batch of those is gone.
+   * Reads every key that last changed more than `SHORT_LOCK_MS` ago. Unlike `readLasting`, it includes new keys with
+   * paired reports. One command checks that a batch of those is gone.
    */
   readSettled(): Promise<boolean> {
     this.#wantsPaired = true;

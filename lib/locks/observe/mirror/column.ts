@@ -557,7 +557,7 @@ export class NodeColumn {
     if (row === undefined) return undefined;
     if (key === null) table.remove(row, nodeIndex);
     else table.put(row, nodeIndex, keepFoundFlag(before, key));
-    // Other nodes may have skipped this name before it had a row, so the listener is always told of a new row.
+    // With a filter, other nodes may have skipped this name, so the listener is always told of a new row.
     const needsReview = known === undefined && admission.filter !== undefined;
     if (!needsReview && !isChanged(before, key)) return row;
     this.#setup.onStored?.(resource);

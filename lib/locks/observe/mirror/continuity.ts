@@ -69,7 +69,7 @@ export class Continuity {
   readonly #held = new RecentMap<Entry>(KEYS_MAX, undefined, (entry) => this.#forget(entry));
   readonly #gone = new RecentMap<Entry>(KEYS_MAX);
   #interruptedAt = NEVER;
-  /** The latest write of any key whose entry was evicted. A restored entry counts as tracked from this time on. */
+  /** No stored key whose entry was evicted was written after this time. A restored entry counts as tracked from it. */
   #forgottenUntil = NEVER;
 
   /** @param findKey the key as it was last read */

@@ -290,8 +290,8 @@ export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyConte
   const isBareToken = clientTag || isRandomTokenLayout(recognition?.id ?? "");
   const valueParts = value === null || isBareToken ? undefined : findValueParts(value, at ?? Date.now());
   const content = valueParts === undefined ? plain : { ...plain, valueParts };
-  // Only a value that no layout explains may contain a holder's name. Ordinary tokens get no `holderName` field, and
-  // are never searched for a name.
+  // A value is searched for a holder's name only if no layout names its holder or knows it to be random. So ordinary
+  // tokens cost neither a `holderName` field nor a search.
   const isUnparsed =
     value !== null && owner === value && !clientTag && (recognition === null || mayHideName(recognition));
   return isUnparsed ? { ...content, holderName: null } : content;

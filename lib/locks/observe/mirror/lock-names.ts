@@ -45,7 +45,7 @@ export class LockNames {
     return this.#prefixes;
   }
 
-  /** Whether any family, rule or configured pattern has a prefix. `CLIENTS_PREFIX` is always in the list. */
+  /** Whether any family is known, or a rule or pattern has a prefix. `CLIENTS_PREFIX` is always in the list. */
   get areAnyKnown(): boolean {
     return this.prefixes.length > 1;
   }

@@ -38,7 +38,7 @@ interface MirrorSetup extends Sources, Interest {
  *
  * `table` has one row per resource. Each node has a *column*, which reads its keys into the table, and a *watch*, which
  * finds its changes by tracking or polling. A node is *silent* while it is unreachable or has not been read yet. A
- * *proof* is here a round trip which shows that tracking has reported every earlier change.
+ * *proof* is here a round trip on the tracking connection, followed by a reading of the keys reported until then.
  */
 export class Mirror {
   readonly table: KeyTable;
@@ -122,7 +122,7 @@ export class Mirror {
       return [];
     const tracked = this.watches.filter(({ isTracked, column }) => isTracked && !column.isSilent);
     const readUntil = Math.min(now, ...tracked.map(({ changesReadUntil }) => changesReadUntil));
-    // A key expires only when the changes up to its expiry have been read, since one of them may be its renewal. If
+    // A key expires only when tracked changes up to its expiry have been read, since one of them may be its renewal. If
     // `readUntil` stands still for `PROOFS_AWAITED` intervals while a key is due, keys expire by the clock.
     const isWaiting = readUntil === this.#readUntil && this.table.nextExpiryAt <= now;
     this.#readUntil = readUntil;

@@ -44,8 +44,8 @@ export class OutOfScopeKeys {
   }
 
   /**
-   * The scan state to report once the node's own scan is complete. It stays `running` while locks may be among the
-   * unread keys, so that the list does not look complete. With `complete`, a reason is only a note.
+   * The scan state to report once the node's own scan is complete. It stays `running` while the patterns or the
+   * database seem wrong, so that the list does not look complete. With `complete`, a reason is only a note.
    */
   get scan(): ColumnScan {
     if (this.#databases === undefined) return { state: "running", reason: "not read yet" };

@@ -75,7 +75,7 @@ type WatchState =
  *
  * - The `column` stores this node's keys. They are current as of `column.asOf`, which is null before the first complete
  *   scan.
- * - A *pass* is one full scan. It is *void* if it was abandoned and must start again.
+ * - A *pass* is one full scan. It is *void* if it was abandoned.
  * - A *proof* is a round trip on the tracking connection, followed by a reading of the keys reported until then.
  * - Tracking is *narrowed* when it covers only the prefixes of locks. A *gap* is an interruption of tracking.
  */
@@ -84,7 +84,7 @@ export class NodeWatch {
   readonly #setup: WatchSetup;
   /** Reads every key. */
   readonly #scanner: Scanner;
-  /** Recovers a large server: it reads only stored keys, the names of known locks, and a sample of the rest. */
+  /** Recovers a large server: it reads only stored keys, names like those of locks, and a sample of the rest. */
   readonly #sampleScanner: Scanner;
   /** Reads only new keys with the names of known families and rules. */
   readonly #knownScanner: Scanner;

@@ -54,8 +54,8 @@ export class WriteSampler {
   /**
    * Starts a sample.
    *
-   * @param onEnd gets the rate of the writes that `isTracked` rejects. It is not called if the sample failed or was
-   * stopped.
+   * @param onEnd gets the rate of the writes that `isTracked` rejects. It is not called if tracking never began, or if
+   * the sample was stopped.
    */
   start(isTracked: (name: string) => boolean, onEnd: (traffic: Traffic) => void): void {
     const { clock, master, patterns, column, listener, lockNames, nodeIndex, familyOf } = this.#setup;

@@ -1,6 +1,6 @@
 // Estimates until when a promoted replica received its primary's writes. A replication offset counts the bytes of
-// writes, so samples of the primary's offset convert an offset to a time. For example, the primary had offset 100 at 1
-// s and 200 at 2 s, and the replica was promoted at 150: it has every write before 1 s, and lacks some later ones.
+// writes, so samples of the primary's offset convert an offset to a time. For example, the primary had offset 100 at
+// 1 s and 200 at 2 s, and the replica was promoted at 150: it has every write before 1 s, and lacks some later ones.
 // Times are monotonic milliseconds.
 
 import { setBounded } from "@/lib/contract";

@@ -42,7 +42,10 @@ export interface KeyInterest {
 }
 
 export class ServerKeys {
-  /** Since when every command on a possible lock has been followed. A key's own `completeFrom` can be earlier. */
+  /**
+   * Since when every command on a possible lock has been followed. A key that was never dropped can have an earlier
+   * `completeFrom` of its own.
+   */
   completeFrom: number;
   /** The time of the latest call. */
   readUntil = Number.NEGATIVE_INFINITY;
