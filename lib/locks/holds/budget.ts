@@ -1,7 +1,7 @@
 /**
  * The budget that a hold counts against. A `notable` hold has a condition of its own, a loss, a missing holder, a late
  * release, a rerun or an operator's action. An `estimated` hold was too short to be read, and is inferred from tracking
- * messages.
+ * messages or a trace.
  */
 export type HoldClass = "notable" | "expired" | "ordinary" | "estimated";
 

@@ -32,7 +32,7 @@ type Condition = Hold["conditions"][number];
  * have no budget.
  *
  * A *pattern* is a hold's family. A *notable* hold had a problem or an operator's action (see `HoldClass`). An
- * *inferred* hold was too short to be read, and is known only from tracking messages.
+ * *inferred* hold was too short to be read, and is known only from tracking messages or a trace.
  */
 export class HoldLedger {
   readonly #budget = new HoldBudget();

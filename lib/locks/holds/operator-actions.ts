@@ -9,7 +9,8 @@ const detailsSchema = z
     replacement: z.string().nullable().catch(null),
     nodes: z.array(z.object({ node: z.string(), result: z.string() })).catch([]),
     /**
-     * When the token would have expired; null without a TTL. Recorded only for a confirmed lock with a unique token.
+     * When the token would have expired; null without a TTL. Missing if the value is a constant such as `1`, or if the
+     * key may be data.
      */
     tokenExpiresAt: z.number().nullable().optional().catch(undefined),
     client: z.unknown().optional(),

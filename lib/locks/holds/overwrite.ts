@@ -1,7 +1,7 @@
 // Decides whether a write ended a hold, when no reading found the key free in between. The holder may only have updated
 // its value, as from `host-1 12:00:00` to `host-1 12:00:30`. Or one client released and another acquired. `seen.fate`
-// is what a trace or tracking showed between the readings: `ended`, `kept` if a trace proves that the hold went on, or
-// `rewritten` if the key may have been gone between writes.
+// is what a trace or tracking showed between the readings, such as `ended`, `kept` if a trace proves that the hold went
+// on, or `rewritten` if the key may have been gone between writes.
 
 import type { HoldRecord } from "@/lib/contract";
 import { isRandomTokenLayout } from "@/lib/masters/layouts";

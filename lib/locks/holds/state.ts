@@ -44,8 +44,8 @@ export interface HoldDraft {
   /** Its holder shortened the TTL, and sent a release after the key had expired. */
   isReleasedAfterLastTtl: boolean;
   /**
-   * A holder that rewrites its value, such as a timestamp, produces one record per value. If this record probably
-   * continues earlier ones in that way, this is when the first was seen; else null.
+   * A holder that rewrites its value, such as a timestamp, produces one record per value. If this record is probably
+   * one of several for the same hold, this is when the first was seen; else null.
    */
   valueSince: number | null;
   /**

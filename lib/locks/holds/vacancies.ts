@@ -47,7 +47,8 @@ export class Vacancies {
     if (last === undefined || last.isHidden || !expectsLeader(last, rule) || context.now - last.seenAt > LASTS_MS)
       return null;
     if (rule?.pattern === escapeGlob(resource) && rule.time > toEpoch(last.seenAt, context)) return null;
-    // A node with a round trip has just been read by name, as by a CLI command, which runs no scan.
+    // An answering node with a round-trip time counts as read now. That covers a CLI command, which runs no scan but
+    // has just read the lock by name.
     const readUntil = selectDeciding(states, context).map(({ node, silent, roundTripMs }) =>
       silent === null && roundTripMs !== null ? context.now : findFreeUntil(node, resource, context),
     );

@@ -69,7 +69,7 @@ interface HolderView {
   readonly verdict: Verdict;
   readonly isRevoked: boolean;
   readonly holder: HolderFacts | null;
-  /** A hold was dropped from memory while its holder may still rely on it. */
+  /** A hold may have been dropped from memory while its holder can still rely on it. */
   readonly mayLackHolder?: boolean;
   readonly now: number;
 }

@@ -39,8 +39,9 @@ export const NO_LIMITS: HoldLimits = { unusualMs: NEVER, stuckMs: NEVER };
  * - With a baseline that is not tentative, the limits are multiples of its longest hold. A bounded hold also needs
  *   `STUCK_HOLDS_MIN` normal holds for that.
  * - Any other bounded hold is never stuck by age, and is unusual only if it has a baseline.
- * - Any other unbounded hold gets the limits in `age.initial`, raised if longer holds were seen. If its start was
- *   missed (`isStartExact` is false), it may be much older than it seems, and `foundMs` replaces `warningMs`.
+ * - Any other unbounded hold gets the limits in `age.initial`, raised if longer holds were seen. A tentative baseline
+ *   can make it unusual sooner. If its start was missed (`isStartExact` is false), it may be much older than it seems,
+ *   and `foundMs` replaces `warningMs`.
  */
 export function findHoldLimits(
   { normal, isTentative, longestMs }: Expectation,

@@ -88,10 +88,10 @@ export function findTracedHold(
 
 /**
  * Whether the command that began a traced hold certainly acquired the lock. A refused attempt looks the same if the
- * trace did not know that the key existed. It is certain if the key was known to be free, if the value is unique, or if
- * the trace was already complete at the earliest possible start of the recorded hold (`startedAfter`).
+ * trace did not know that the key existed. It counts as certain if the key was known to be free, if the value is
+ * unique, or if the trace was already complete at the earliest possible start of the recorded hold (`startedAfter`).
  *
- * @param isUnique no other hold has the same value
+ * @param isUnique the value probably belongs to this hold alone
  */
 export function isCertainAcquire(
   { wasFree, acquirer }: TracedHold,

@@ -124,8 +124,8 @@ export class HoldConnections {
       return known;
     }
     if (!isAgreed && !isTraceAhead) onContradiction(node, hold.record.resource, key);
-    // The known connection can stay only if the value belongs to one hold, or if both sources agree on the expiry and
-    // the last traced write came before that connection's last use.
+    // The known connection can stay only if the value probably belongs to one hold, or if both sources agree on the
+    // expiry and the last traced write came before that connection's last use.
     return isUnique || (isAgreed && traced.writtenAt < (known?.usedAt ?? 0))
       ? this.#owners.keepUntracedConnection(owned)
       : undefined;

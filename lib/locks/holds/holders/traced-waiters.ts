@@ -1,7 +1,7 @@
 // Finds a lock's waiters in a trace (MONITOR), for clients that do not report their own waits. A *refusal* is a failed
-// attempt to acquire, and a client that keeps being refused counts as a waiter. In each turn of the loop, `sample` adds
-// the refusals and waiters to the lock's current hold. Where the commands name a *thread*, as Redisson's do,
-// `findThreads` also tells which threads wait for which. Times are monotonic milliseconds.
+// attempt to acquire, and a client that keeps being refused counts as a waiter. About once a second, `sample` adds the
+// refusals and waiters to the lock's current hold. Where the commands name a *thread*, as Redisson's do, `findThreads`
+// also tells which threads wait for which. Times are monotonic milliseconds.
 
 import { hostOf } from "@/lib/contract";
 import { parseToken } from "@/lib/engine/redis";
