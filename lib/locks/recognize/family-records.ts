@@ -14,8 +14,8 @@ interface Cycles {
 }
 
 /**
- * What is known about a family. `cycles` is kept in the record of a single name instead, and `layoutPurpose` in that of
- * a name with its IDs masked. The normal hold times are in `holds/baselines`.
+ * What is known about a family. `cycles` and a scheduled task's `habits` are kept in the record of a single name
+ * instead, and `layoutPurpose` in that of a name with its IDs masked. The normal hold times are in `holds/baselines`.
  */
 export interface FamilyRecord {
   readonly name: string;

@@ -38,9 +38,9 @@ export const CONTENDED_HOLDS_MIN = 5;
 export interface RecordedFacts {
   /** The audit log shows its token on several masters. */
   readonly wasOnMasters: boolean;
-  /** Clients wait for it, or report it as theirs. */
+  /** Clients wait for it, or use it with conflicting lists of masters. */
   readonly isContended: boolean;
-  /** The proof of an earlier hold that still has an issue although the lock is free. */
+  /** Set if an earlier hold still has an issue although the lock is free. Any proof but `cycles` becomes `behavior`. */
   readonly pastProof: "behavior" | "cycles" | null;
   /** A timed trace saw the `retries` behavior while it had this value. */
   readonly hasRetries: boolean;
@@ -93,8 +93,9 @@ export const PROOFS = {
   key: { find: findKeyProof },
   removedFromMasters: { find: ({ wasOnMasters }) => (wasOnMasters ? "masters" : null) },
   /**
-   * Clients wait for the lock or report it as theirs, or an earlier hold with a `behavior` proof still has an issue.
-   * Contention that only a trace shows (`CONTENDED_HOLDS_MIN`) belongs to `cycles` instead.
+   * Clients wait for the lock or use it with conflicting lists of masters, or an earlier confirmed hold still has an
+   * issue. Refusals in traced holds (`CONTENDED_HOLDS_MIN`) belong to `cycles` instead, as does an earlier hold with
+   * that proof.
    */
   contention: { find: ({ isContended, pastProof }) => (isContended || pastProof === "behavior" ? "behavior" : null) },
   /** One connection retried throughout a timed trace. Deduplication keys refuse retries too, and outlast any work. Observed in lib/api/actions/traces/trace-findings.ts. */

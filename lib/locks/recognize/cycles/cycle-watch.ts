@@ -145,7 +145,7 @@ export class CycleWatch {
 
   /**
    * Whether cycles may confirm this name. It excludes names with a word such as `lock`, names that a rule or a
-   * configured pattern decides, and names that suggest data.
+   * configured pattern decides, and names that suggest data or may contain a secret.
    */
   #isEligible(resource: string, layoutId: string | undefined): boolean {
     const { patterns } = this.#setup.mirror;

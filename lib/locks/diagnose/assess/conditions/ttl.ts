@@ -120,7 +120,7 @@ export const ABOVE_MAX_TTL: ConditionRow = {
  * Whether a TTL is missing where one is expected; a number is the milliseconds after which to check again.
  *
  * It is expected at once if the token is on several masters, if its client reports itself (`holder`), or if this hold
- * had a TTL before. It is expected after `SECOND_COMMAND_MS` if all holds of the family had one, or if the lock's
+ * had a TTL before. It is expected after `SECOND_COMMAND_MS` if the family's holds normally have one, or if the lock's
  * purpose needs one, unless its library sets none by default.
  */
 function detectMissingTtl(facts: LockFacts): boolean | number {
