@@ -23,7 +23,7 @@ export interface ResourceFacts {
   readonly limits: HoldLimits;
   /** The usual TTL of the name or family; null if it is unknown or does not apply. */
   readonly length: UsualTtl | null;
-  /** Why a TTL is expected: this hold had one, or all of its family had. */
+  /** Why a TTL is expected: this hold had one, or the holds of its family normally have one. */
   readonly hadTtl: "hold" | "family" | null;
   readonly isStartExact: boolean;
   /** The hold time that a rule expects. It replaces what is usual as the test of a long hold. */
