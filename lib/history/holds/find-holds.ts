@@ -1,3 +1,7 @@
+// Searches the stored holds by holder or by a part of the lock's name. An SQL condition narrows the rows, and `rate`
+// then decides on each. A result also says which holds it may lack, because they were deleted or not searched. A row's
+// `until` is the time at which its hold was last seen.
+
 import { setImmediate as yieldTurn } from "node:timers/promises";
 import { type Expression, type SqlBool, sql } from "kysely";
 import type { HolderMarks, HoldList, HoldRecord, KeyFilter } from "@/lib/contract";
@@ -67,7 +71,8 @@ export function findHoldsNamed(
   // The two databases fold the case of other letters differently, and LIKE has wildcards of its own.
   const pattern = `%${folded.replace(/[^a-z\d:.-]+/g, "%")}%`;
   const asWord = new RegExp(`(?<![a-z\\d])${folded.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")}(?![a-z\\d])`, "i");
-  // A part of a glob, such as `order:`, may end in a separator.
+  // Only a part that begins and ends with a letter or digit can be a whole word. For any other, such as `order:` from a
+  // glob, all matches rank as best.
   const isWhole = /^[a-z\d](.*[a-z\d])?$/.test(folded);
   return search(store, {
     ...range,
@@ -76,10 +81,18 @@ export function findHoldsNamed(
   });
 }
 
+/**
+ * Reads the holds in chunks, latest first. It stops at the first of these:
+ *
+ * - It has reached `from`, and so has searched the whole range.
+ * - It has more than `FOUND_MAX` best matches (`isCut`). `searchedAfter` is then the time of the first one left out.
+ * - It has searched `searchedMax` rows. `searchedAfter` is then the time that it has reached.
+ */
 async function search(store: Store, asked: Search): Promise<HoldSearchResult> {
   const { from = 0, to = Number.MAX_SAFE_INTEGER, searchedMax = SEARCHED_MAX, condition, rate } = asked;
   const found = { best: [] as HoldRecord[], other: [] as HoldRecord[] };
   const chunkRows = Math.min(CHUNK_ROWS, searchedMax);
+  // The rows with `until` in (`from`, `upper`] remain to be searched.
   let upper = to;
   let deleted: Deletion[];
   try {
@@ -89,6 +102,8 @@ async function search(store: Store, asked: Search): Promise<HoldSearchResult> {
         .where(store.ownRows("started_at"))
         .where("until", "<=", upper)
         .orderBy("until", "desc");
+      // The first row after this chunk gives the next `upper`, while `latest` keeps the previous one as its bound.
+      // `upper - 1` ensures progress when more than a chunk of rows have the same time.
       const beyond = await latest.select("until").limit(1).offset(chunkRows).executeTakeFirst();
       upper = Math.max(from, Math.min(upper - 1, beyond?.until ?? from));
       for (const row of await latest.selectAll().where("until", ">", upper).where(condition).execute()) {
@@ -114,8 +129,8 @@ async function search(store: Store, asked: Search): Promise<HoldSearchResult> {
   const holds = [...found.best, ...found.other];
   const isCut = found.best.length > FOUND_MAX;
   const searchedAfter = isCut ? holds[FOUND_MAX]?.seenAt : upper > from ? upper : undefined;
-  // Holds past the retention period are a note, not a gap. Otherwise no search would be complete once a console has run
-  // for longer than that period.
+  // In a search without `from`, holds past the retention period are a note, not a gap. Otherwise no search would be
+  // complete once a console has run for longer than that period. A deletion that reaches `to` is still a gap.
   const expiredUntil = deleted.find(({ cause }) => cause === "age")?.until ?? -1;
   const isExpected = ({ until }: Deletion): boolean => asked.from === undefined && until <= expiredUntil && until < to;
   const notes = deleted.filter(isExpected).map((each) => describeDeletion(each));

@@ -48,7 +48,18 @@ export function hasToken({ key }: NodeKeyState, fingerprint: string | null, at: 
   return key !== null && key.fingerprint === fingerprint && earliestEnd(key) > at;
 }
 
-/** The departures after one more reading. @param isTakenAgain a key that was written since belongs to another hold, even with the same value */
+/**
+ * Updates a hold's departures with one more reading. For each node that answered, `old` is the hold's key in the
+ * previous reading (null once it has departed), and `key` is its key now:
+ *
+ * - Only `old` exists: the key has gone, and its departure is completed.
+ * - Only `key` exists: the key is new or has come back, so the node has no departure.
+ * - Both exist: the node has a pending departure if the TTL was shortened.
+ * - Neither exists: nothing changes.
+ *
+ * @param fingerprint identifies the hold's token
+ * @param isTakenAgain a key whose expiry was extended belongs to another hold with the same value, so `old` has gone
+ */
 export function trackDepartures(
   { keys, departures }: Keys,
   fingerprint: string | null,
@@ -78,7 +89,7 @@ export function trackDepartures(
   return all;
 }
 
-/** The departure of a key that is still there. */
+/** A *pending* departure: that of a key that is still there, so its `at` is infinite. */
 function createPendingDeparture(node: string, key: KeyState): Departure {
   const { sentAt } = key;
   const [at, endAt] = [Number.POSITIVE_INFINITY, earliestEnd(key)];
@@ -108,8 +119,11 @@ function findShortening(node: string, old: KeyState, key: KeyState, known?: Depa
 }
 
 /**
- * Completes the departure of a key that a reading has found gone.
+ * Completes the departure of a key that a reading has found gone. It decides when the key went (`at`), until when a
+ * deletion would have been noticed (`watchedUntil`), and whether a stall makes `at` uncertain (`stalledAt`).
  *
+ * @param key the pending departure
+ * @param old the key as it was last read
  * @param wasSilent its node was unreachable in the previous reading
  */
 function completeDeparture(
@@ -118,26 +132,31 @@ function completeDeparture(
   { at: now, changes, stall: latestStall, readUntil }: NodeKeys,
   wasSilent: boolean,
 ): Departure {
+  // A change names the node's own value. That is `ownFingerprint` where a holder writes another value to each node.
   const change = changes.find(
     ({ node, fingerprint }) => node === key.node && fingerprint === (old.ownFingerprint ?? old.fingerprint),
   );
+  // The stall in which the change may have happened, or else the console's latest one, which may be unrelated.
   const stall = change?.stall ?? latestStall;
-  // The key may have gone during a gap: its change waited for one, or it was last read and due to expire before the
-  // gap's end.
+  // The key may have gone during that stall, and the stall is a gap: either the change names it, or the key was last
+  // read and due to expire before it ended.
   const isAfterGap =
     stall !== undefined &&
     isGap(stall) &&
     (stall === change?.stall || (key.readAt < stall.until && key.endAt <= stall.until));
-  // A report that stayed unread until after the key's expiry may have been that of a renewal.
+  // The report dates the departure, or else this reading does. After a gap, the report is ignored if the key's expiry
+  // has passed: it may have been that of a renewal.
   const at = isAfterGap && key.endAt <= now ? now : Math.min(now, change?.changedAt ?? now);
   const isReported = at === change?.changedAt;
   const readAt = Math.max(key.readAt, change?.readAt ?? key.readAt);
-  // The key was watched until the report, or else as far as the node's changes are read. That ends earlier if the node
-  // was unreachable, or if the expiry fell into a stall.
+  // The key was watched until the report, or else as far as the node's changes have been read. Two exceptions: on a
+  // node that was unreachable, until its last reading; and if its expiry fell into the stall (or, after a gap, has
+  // passed since), until the stall began.
   let watchedUntil = isReported ? at : Math.min(now, readUntil?.(key.node) ?? now);
   if (wasSilent) watchedUntil = readAt;
   else if (stall !== undefined && stall.from < key.endAt && key.endAt <= (isAfterGap ? now : stall.until))
     watchedUntil = stall.from;
+  // `at` may be too late after a gap, and also after a shorter stall if it is among the messages handled at its end.
   const isLate = stall !== undefined && (isAfterGap || Math.abs(at - stall.until) <= CATCH_UP_MS);
   const stalledAt = isLate ? Math.min(at, Math.max(readAt, stall.from)) : undefined;
   // Written out, since a spread that adds properties is slow, and a flush does this for every key.

@@ -24,6 +24,7 @@ export function decideEnd(hold: HoldState, ending: Ending, disruptions: readonly
   // If the holder sent a release after its shorter TTL ran out, that TTL was no release, and the hold expired.
   const end = found.end === "released" && isReleasedAfterLastTtl ? "expired" : found.end;
   // A hold that was released by a last TTL ended when that TTL was set, provided that the key lasted until its expiry.
+  // `releasedAt` is that time here, not the record's field of the same name.
   const hasRunOut = tracedEnd !== null && tracedEnd.at >= (expiresAt ?? tracedEnd.at) - TIMING_ERROR_MS;
   const releasedAt = end === "released" && hasRunOut ? tracedEnd.lastTtlAt : null;
   const endedAt = releasedAt === null ? seenAt : Math.max(record.startedAt, Math.min(seenAt, Math.round(releasedAt)));
@@ -31,8 +32,13 @@ export function decideEnd(hold: HoldState, ending: Ending, disruptions: readonly
 }
 
 /**
- * Corrects the end that the readings show with the traced one. On one server the traced commands decide, unless the
- * readings show that something else took the key first.
+ * Corrects the end that the readings show with the traced one, for a lock on one server. The readings' end stays if:
+ *
+ * - they show that something took the key (`loss`), or that it may have (`mayBeLostBy`)
+ * - the trace does not show how the hold ended
+ * - the traced end is later than the reading that found the hold ended (`noticedAt`), beyond the timing error
+ *
+ * In a trace, `lost` means that an earlier holder deleted the key.
  */
 function preferTrace(read: ReadEnd, { tracedEnd, record, quorum }: HoldState, { noticedAt }: Ending): ReadEnd {
   if (tracedEnd === null || quorum > 1 || read.loss !== null || read.mayBeLostBy !== null) return read;
@@ -95,14 +101,23 @@ export function isLastTtl(
   releasesByTtl: boolean | undefined,
 ): boolean {
   if (releasesByTtl === false) return false;
-  // ShedLock's `lockAtLeastFor` can equal `lockAtMostFor`.
+  // Such a library's write counts even if the expiry stays the same, as when ShedLock's `lockAtLeastFor` equals its
+  // `lockAtMostFor`. In other cases the expiry must have become earlier.
   if (releasesByTtl && rewritesValue) return movedMs <= errorMs;
   return hadTtl && movedMs < -errorMs;
 }
 
 /**
- * Whether a traced release that came after the keys had gone says anything about the hold. A client whose connection
- * had closed may have kept its release in a queue.
+ * Whether a traced release that came after the keys had gone is recorded as the hold's late release. That requires:
+ *
+ * - The hold expired, was force-expired, was lost by a deletion or has an unknown end; or it only seemed released
+ *   because its TTL was shortened. In a library that is known to release by a last TTL (`releasesByTtl`), the
+ *   shortening was the release, and a later one is ignored.
+ * - It has no late release yet.
+ * - `canWorkOverlap` applies.
+ * - None of its connections was seen to close. After a close, the client may have kept its release in a queue.
+ *
+ * @param followsLastTtl the holder had set what looked like a last TTL before the key expired
  */
 export function mayBeReleasedLate({ record, releasesByTtl }: HoldState, followsLastTtl: boolean): boolean {
   const { end, lostBy, releasedAt, connections } = record;
@@ -117,8 +132,9 @@ export function mayBeReleasedLate({ record, releasesByTtl }: HoldState, followsL
 }
 
 /**
- * Whether a trace may conclude that this holder's work after the end overlaps the next holder's. That needs an
- * exclusive lock, a hold that is not excused, and a holder that does not report itself.
+ * Whether a trace may conclude that this holder's work after the end overlaps the next holder's. That needs a mutex or
+ * schedule lock, and a holder that does not report itself (`client` is null). An *excused* hold is left out: its holder
+ * meant it to expire, or an outage kept it from renewing or releasing.
  */
 function canWorkOverlap({ purpose, client, isExcused }: HoldRecord): boolean {
   return (purpose === "mutex" || purpose === "schedule") && client === null && !isExcused;

@@ -40,6 +40,10 @@ export class UnreadHolds {
     this.#setup = setup;
   }
 
+  /**
+   * Queues a traced hold that has ended on one node, for `settle`. It must be exclusive, and the trace must show both
+   * its acquire and how it ended. Without a release, it must also have lasted at most `EXPIRED_MS_MAX`.
+   */
   add(ended: Ended): void {
     const { hold, end } = ended;
     const decided = decideTracedEnd(end);
@@ -48,7 +52,11 @@ export class UnreadHolds {
       pushBounded(this.#waiting, ended, WAITING_MAX, "short_holds");
   }
 
-  /** Reports the unread holds that ended at least `SETTLE_MS` ago. @param now infinite to settle all of them */
+  /**
+   * Passes to `onUnread` the queued holds that ended at least `SETTLE_MS` ago and that the record does not count.
+   *
+   * @param now infinite to settle all of them
+   */
   settle(now: number): void {
     const { traces, holds, onUnread } = this.#setup;
     const waiting = this.#waiting.findIndex(({ end }) => now - end.at < SETTLE_MS);
@@ -60,8 +68,11 @@ export class UnreadHolds {
       if (!traces.isUnbroken(resource, end.at)) continue;
       const isRecorded = this.#isRecorded(ended);
       const isOnOneServer = quorum === 1 || holds.familyRecords.find(resource)?.isOnOneServer;
+      // A hold on one server is queued once, and is reported unless the record counts it. A hold on a quorum is queued
+      // once for each node, and is reported with the entry that completes its quorum.
       if (isOnOneServer ? isRecorded : !this.#completesQuorum(ended, isRecorded, quorum)) continue;
-      // The name of a read-write lock has the purpose of whichever half was read last.
+      // A hold with a `thread` is Redisson's, and `add` keeps only exclusive ones. Its purpose is stated, because the
+      // name of a read-write lock has the purpose of whichever half was read last.
       onUnread({ resource, endedAt: end.at, heldMs: end.at - hold.seenFrom }, hold.thread ? "mutex" : undefined);
     }
   }
@@ -86,9 +97,11 @@ export class UnreadHolds {
    * needed because a failed attempt also writes to some nodes.
    */
   #completesQuorum({ resource, node, hold }: Ended, isRecorded: boolean, quorum: number): boolean {
-    // Redisson has another client ID for each master.
+    // Votes are grouped by token. Redisson's token, `<client>:<thread>`, has another client ID on each master, so only
+    // its thread is used.
     const key = `${hold.thread?.id.split(":")[1] ?? hold.acquirer?.values[0]} ${resource}`;
     const known = this.#votes.get(key);
+    // A second vote from the same node belongs to a later hold with the same token, so the count starts again.
     const votes = known === undefined || known.nodes.has(node) ? { nodes: new Set<string>(), isRecorded } : known;
     votes.nodes.add(node);
     votes.isRecorded ||= isRecorded;

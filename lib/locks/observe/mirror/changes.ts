@@ -1,3 +1,10 @@
+// Queues the keys that tracking has reported as changed on one node, and decides when each is read.
+//
+// A key is *stored* if the mirror has its name, and *new* otherwise. A *short lock* is released within `SHORT_LOCK_MS`,
+// so reading it usually finds nothing. Tracking does not say how a key changed, so a new key looks like a short lock if
+// its reports are *paired* (even in number), or if the last one is more recent than that time. Reading such a key can
+// be *deferred*: it stays in the queue.
+
 import { countDrops } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import type { ReadAnswer } from "@/lib/masters";
@@ -52,7 +59,9 @@ export class ChangeQueue {
   #waiting = new Map<string, Reports>();
   /** The keys of the reading under way. A key that changed again meanwhile is in `#waiting` as well. */
   #underWay = new Map<string, Reports>();
+  /** Set by `readAll`, and reset by the run of `#read` that serves the call. */
   #wantsAll = false;
+  /** The same for `readSettled`. */
   #wantsPaired = false;
   #batchMax = BATCH_MAX;
   readonly #pairRate: AverageRate;
@@ -132,8 +141,8 @@ export class ChangeQueue {
   }
 
   /**
-   * Reads every key that last changed more than `SHORT_LOCK_MS` ago. Unlike `readLasting`, it includes new keys with
-   * paired reports. One command checks that a batch of those is gone.
+   * Like `readLasting`, but includes the new keys with paired reports. Every key that last changed more than
+   * `SHORT_LOCK_MS` ago is then read or found gone.
    */
   readSettled(): Promise<boolean> {
     this.#wantsPaired = true;
@@ -151,6 +160,10 @@ export class ChangeQueue {
     this.#underWay = new Map();
   }
 
+  /**
+   * Reads the keys that are due, in batches. It returns false if `clear` was called meanwhile, which shows as another
+   * map in `#underWay`, or if a batch failed. After a failure, the unread keys wait again.
+   */
   readonly #read = shareRuns(async (): Promise<boolean> => {
     const pairedMin = this.#wantsAll ? PAIRED_MIN : 2;
     const wanted = this.#takeWanted();
@@ -174,6 +187,11 @@ export class ChangeQueue {
     return true;
   });
 
+  /**
+   * Removes from `wanted` the new, unhurried keys with paired reports that no longer exist, which takes one command for
+   * each batch. It stops when fewer than `pairedMin` are left, or at the first batch that may have an existing key. The
+   * keys that stay in `wanted` are read as usual.
+   */
   async #dropGone(wanted: Map<string, Reports>, pairedMin: number): Promise<void> {
     const paired: string[] = [];
     for (const [name, { isPaired, isHurried }] of wanted)
@@ -185,6 +203,13 @@ export class ChangeQueue {
     }
   }
 
+  /**
+   * Takes the keys for the next reading out of `#waiting`. For `readAll`, that is all of them. Otherwise it is:
+   *
+   * - stored and hurried keys
+   * - new keys with paired reports, for `readSettled` or if more than `DEFERRED_MAX` keys wait
+   * - new keys with unpaired reports, once the last report is `SHORT_LOCK_MS` old: such a key probably still exists
+   */
   #takeWanted(): Map<string, Reports> {
     const waiting = this.#waiting;
     const wantsPaired = this.#wantsPaired || waiting.size > DEFERRED_MAX;

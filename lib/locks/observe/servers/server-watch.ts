@@ -79,6 +79,10 @@ export class ServerWatch {
     return revisedFrom;
   }
 
+  /**
+   * Handles a new interruption of tracking. It joins a disruption of the same kind that a status has just shown, or
+   * else becomes the unexplained one.
+   */
   #noteInterruption(now: number): void {
     const { interruption, column } = this.#watch;
     if (this.#unexplained !== null && (column.isSilent || column.scan.problem === "unreachable"))
@@ -99,11 +103,17 @@ export class ServerWatch {
     }
   }
 
+  /**
+   * Finds what happened since the previous status: a restart or failover (a *replacement* of the server), or else
+   * flushes and evictions. A status shows the restarts and flushes before its `checkedAt`, so a new one happened
+   * between the previous `checkedAt` and `now`.
+   */
   #compare(status: MasterStatus, now: number): void {
     const { completeUntil = NEVER, counters } = status;
     const before = this.#before;
     const checkedAt = completeUntil === NEVER ? now - PROBE_MS - (status.lastAnswerMsAgo ?? 0) : completeUntil;
-    // Sentinels name the new primary before it is probed.
+    // The previous address is kept until the run ID changes, because Sentinels name the new primary before it is
+    // probed.
     const { address } = before?.status.runId === status.runId ? before : this.#watch.column.master;
     this.#before = { status, checkedAt, address };
     if (before === null) return;
@@ -111,6 +121,8 @@ export class ServerWatch {
     if (replacement !== null) this.#noteReplacement(replacement, before, status, now);
     else {
       const old = before.status;
+      // `flushes` counts the times that this database was found emptied, and `counters.flushes` the commands that empty
+      // all databases. `possibleFlushes` may have been of another database, so they get no event.
       if (hasGrown(old.flushes, status.flushes) || hasGrown(old.counters?.flushes, counters?.flushes))
         this.#noteFlush(before.checkedAt, now);
       // While tracking is on, it reports a possible flush itself.
@@ -123,8 +135,8 @@ export class ServerWatch {
   }
 
   /**
-   * Adds to recent failovers which writes a shard's new primary had received. A Redis Cluster names the new primary
-   * before a probe shows that.
+   * Adds to recent failovers which writes a shard's new primary had received, and which keys are on that shard
+   * (`covers`). That is done afterward, because a Redis Cluster names the new primary before a probe shows its offset.
    */
   #followShards({ shards = [] }: MasterStatus, checkedAt: number, now: number): void {
     for (const { replication, covers } of shards) {
@@ -140,9 +152,21 @@ export class ServerWatch {
     }
   }
 
+  /**
+   * Records a restart or failover, as the cause of the unexplained disruption. If there is none, tracking has not
+   * noticed the new server, so it is interrupted first, which has the node read again. `keptUntil` depends on the case:
+   *
+   * - A failover to a replica that got no further than the former primary's sampled offsets (`wasBehind`): the time
+   *   until which it may have received writes.
+   * - Any other failover: `ALWAYS`, since the replica may have every write.
+   * - A restart that is known to have started without keys: `NEVER`.
+   * - Any other restart: `ALWAYS`.
+   *
+   * Except in the third case, `#checkRestart` may still lower it to `NEVER`.
+   */
   #noteReplacement(kind: "restart" | "failover", before: DatedStatus, status: MasterStatus, now: number): void {
     const { checkedAt } = before;
-    // The counters of this server say nothing about the one before it.
+    // Cancels a pending `#checkRestart`: the counters of this server say nothing about the one before it.
     this.#unchecked = null;
     if (this.#findUnexplained(checkedAt) === null) {
       this.#watch.interrupt();
@@ -154,6 +178,8 @@ export class ServerWatch {
       const confirmed = this.#confirm(kind, disruption, wasBehind ? mayHaveUntil : ALWAYS);
       const { event } = confirmed;
       this.#unchecked = confirmed;
+      // `formerMaster` is set after a Sentinel failover. There may have been two masters since the replica last had
+      // every write, or, if that time is unknown, since `ANNOUNCE_MS` before the previous status.
       const replacedAt = status.formerMaster?.replacedAt;
       const from = replicatedUntil === NEVER ? checkedAt - ANNOUNCE_MS : replicatedUntil;
       if (event !== null && replacedAt !== undefined && replacedAt !== this.#failover?.replacedAt)
@@ -162,6 +188,7 @@ export class ServerWatch {
     else this.#unchecked = this.#confirm(kind, disruption, ALWAYS);
   }
 
+  /** Extends the failover's period of two masters for as long as the former master is seen to accept writes. */
   #noteTwoMasters({ formerMaster }: MasterStatus): void {
     const failover = this.#failover;
     if (failover === null || formerMaster?.replacedAt !== failover.replacedAt) return;
@@ -185,9 +212,13 @@ export class ServerWatch {
     if (counters?.deletes === 0) this.#revise({ ...restart, keptUntil: NEVER }, restart);
   }
 
+  /**
+   * Records a flush that the status proves. It confirms the unexplained flush that tracking has reported, if there is
+   * one. Otherwise it adds a disruption, unless this flush has one already (`isCounted`).
+   */
   #noteFlush(checkedAt: number, now: number): void {
     const disruption = this.#findUnexplained(checkedAt);
-    // The missing keys show a flush, and so does the next probe.
+    // One flush can show twice: first by its missing keys, and then in the next probe.
     const isCounted = this.disruptions.some(
       ({ kind, event, to }) => kind === "flush" && event !== null && to >= checkedAt,
     );
@@ -203,6 +234,7 @@ export class ServerWatch {
     else this.#put({ ...last, to: now + PROBE_MS }, last);
   }
 
+  /** The unexplained disruption, if it is recent enough for a change since the status at `checkedAt` to explain it. */
   #findUnexplained(checkedAt: number): ServerDisruption | null {
     return this.#unexplained !== null && this.#unexplained.until >= checkedAt - PROBE_MS
       ? this.#unexplained.disruption
