@@ -87,6 +87,7 @@ export class Turns {
   #turnEndsAt = NEVER;
   /** Whether the current turn began after waiting for another process. */
   #isContended = false;
+  /** Recent hold time that free time has not yet made up for, at the ratio `GAP_SHARE_OF_HOLD`. */
   #busyMs = 0;
   /** Whether a call has begun since the last release. A burst of calls ends by itself, so it needs no gaps. */
   #hasNewCall = false;
@@ -102,6 +103,7 @@ export class Turns {
    */
   #holders: readonly (string | null)[] | null = null;
   #refusedAt = -NEVER;
+  /** The interval between the extra attempts of rule 1; `NEVER` until the lock is seen to change hands. */
   #pollMs = NEVER;
   #backoff = BACKOFF_MIN;
 
@@ -135,7 +137,16 @@ export class Turns {
     if (this.#state === "gap" || this.#state === "pause") this.#state = "free";
   }
 
-  /** @param jitter in [0, 1) */
+  /**
+   * Schedules an extra attempt after a failed one (rule 1). The failure is ignored if no node refused, or if this
+   * process holds the lock or has released it since the attempt began.
+   *
+   * The interval starts at `POLL` when the lock changes hands, and grows while the holder stays the same. Once it
+   * reaches the retry delay, the caller's own retries are enough. A long wait halves the delay, and split votes
+   * lengthen it.
+   *
+   * @param jitter in [0, 1)
+   */
   noteRefusal({ ballots }: Counted<AcquireVote>, now: number, jitter: number): void {
     const holders = ballots.flatMap(({ vote }) => (vote.kind === "refused" ? [vote.holder] : []));
     if (holders.length === 0 || this.#state === "held" || this.#releasedAt > this.#attemptedAt) return;
@@ -156,6 +167,13 @@ export class Turns {
     this.#refusedAt = now;
   }
 
+  /**
+   * Decides which turn a new hold belongs to:
+   * - After a refusal, a short, contended turn begins (rule 2).
+   * - Otherwise a turn of twice the length, up to `TURN_MAX`, begins if no turn is running, if the lock was free for as
+   *   long as a pause, or if the running turn is uncontended and free time has made up for all hold time.
+   * - In any other case, the running turn continues.
+   */
   noteGrant(now: number): void {
     const unitMs = this.#unitMs;
     const freeMs = now - this.#releasedAt;

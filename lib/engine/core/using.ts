@@ -40,11 +40,14 @@ export async function runUnderLock<Result>(engine: Engine, lock: Lock, routine: 
     try {
       result = await routine(lock.signal, context);
     } finally {
+      // Whether `outcome` will be that of the lock's first release. It is if nothing has released the lock yet (a
+      // release cancels the token), or if `lock.release()` will return the stored result in `releasing`. Otherwise it
+      // sends a second release, as after one whose outcome was `unknown`.
       isFirstRelease = !holding.cancellation.isCancelled || holding.releasing !== null;
       outcome = await lock.release();
     }
     if (!holding.settings.rejectOnLost) return result;
-    // A repeated release finds the keys gone because the first one deleted them.
+    // Only a first release can reveal a loss. A second one may find the keys gone because the first deleted them.
     const loss = holding.loss ?? (isFirstRelease ? releaseLossError(lock.resources, outcome) : null);
     if (loss !== null) throw loss;
     return result;

@@ -65,6 +65,7 @@ export class BusyMeter {
    * @returns the usage that was not counted before
    */
   add({ ended, inferred, stored }: HoldChanges, now: number, observedMs: number): Portion[] {
+    // After a break in observation, counting starts again, so that the unobserved time is not counted as held.
     if (Math.abs(now - observedMs - this.#until) > BREAK_MS) {
       this.#from = now - observedMs;
       this.#recent.clear();
@@ -72,6 +73,7 @@ export class BusyMeter {
     }
     this.#until = now;
     const portions: Portion[] = [];
+    // Adds the time from `start` to `until` as one portion per minute. `holds` (0 or 1) goes to the last of them.
     const count = (lock: Lock, start: number, until: number, holds: number): void => {
       const { resource, pattern, startedAt = start } = lock;
       const [holder, longestMs] = [lock.client?.name ?? lock.label ?? null, until - startedAt];
@@ -99,12 +101,15 @@ export class BusyMeter {
     }
     for (const hold of selectBusiest(inferred.filter(({ isRewrite }) => !isRewrite)))
       count(hold, hold.endedAt - (hold.heldMs ?? this.#guessMs(hold)), hold.endedAt, 1);
+    // Starts to follow each ongoing hold. One that is already followed is closed and added again, which replaces its
+    // record and keeps `countedUntil`. It stays even if that record has an end, since `ended` has yet to report it.
     for (const { hold } of stored) {
       if (hold.purpose === "shared") continue;
       const countedUntil = this.#close(hold);
       if (countedUntil !== undefined || (hold.end === null && hold.kind === "hold"))
         append(this.#lasting, hold.resource, { hold, countedUntil: countedUntil ?? hold.startedAt });
     }
+    // Counts the new time of each followed hold, and drops those that are no longer reported.
     for (const lasting of [...this.#lasting.values()].flat()) {
       const { hold, countedUntil } = lasting;
       const until = hold.end === null ? now - END_DELAY_MS : hold.seenAt;

@@ -1,3 +1,7 @@
+// Lists the holds of one lock, from the database and from memory. The list comes with what may make it incomplete:
+// *gaps* (times that no console recorded, deleted holds, and failovers) and the *coverage* of the lock's family, which
+// says whether its holds were only sampled.
+
 import {
   type FamilyOf,
   type HoldList,
@@ -62,9 +66,12 @@ export async function readHolds(
   try {
     const list = select(await readHoldsOf(store, resource, { from, to, limit: limit + 1 }));
     const oldestAt = list.holds.at(-1)?.startedAt ?? to;
+    // Server events, gaps and coverage are read for the time that the list spans. It begins at the oldest listed hold
+    // if the list was cut off, or if the caller gave no start.
     const range = { from: list.hasMore ? oldestAt : (asked.from ?? oldestAt), to: Math.min(to, now) };
     // The filter hides all lock names: only the events themselves are needed.
     const events = await readServerEvents(store, { ...range, to: range.to + NOTICED_MS }, () => false);
+    // Unless the list was cut off, deletions are read from `from`: they can be older than every listed hold.
     const deleted = await readDeleted(
       store,
       { from: list.hasMore ? oldestAt : from, to },
@@ -88,7 +95,14 @@ export async function readHolds(
   }
 }
 
-/** The parts of a range in which no console recorded holds. */
+/**
+ * The parts of a range in which no console recorded holds:
+ * - the time before the oldest statistics (`start`), when a console may have run without recording holds;
+ * - the time outside all runs;
+ * - the periods that the statistics list as uncounted.
+ *
+ * A gap that overlaps deleted measurements gets the reason `NO_RECORD`, since a console may have been running then.
+ */
 export async function findGaps(store: Store, range: Range, now: number): Promise<HoldList["gaps"]> {
   const gaps: HoldList["gaps"] = [];
   let { from } = range;
@@ -96,6 +110,7 @@ export async function findGaps(store: Store, range: Range, now: number): Promise
   const runs = (await runsIn(store, range, now))
     .flatMap(({ since, until }) => (until < start ? [] : { since: Math.max(since, start), until }))
     .sort((a, b) => a.since - b.since);
+  // The empty run at the end adds the gap after the last real run.
   for (const { since, until } of [...runs, { since: range.to, until: range.to }]) {
     if (since > from) gaps.push({ from, until: since });
     from = Math.max(from, until);

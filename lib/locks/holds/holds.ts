@@ -206,7 +206,10 @@ export class Holds {
     return news;
   }
 
-  /** Adds a reading of a listed lock. */
+  /**
+   * Adds a reading of a listed lock. If it does not continue the current hold, that hold is closed, and the reading
+   * resumes an earlier hold or begins a new one. Past holds get the reading as an `absence`.
+   */
   observe(resource: string, seen: Reading): void {
     const absence = { kind: "absence", nodeKeys: seen.nodeKeys, next: seen } as const;
     this.#stepPast(resource, absence, seen.at);
@@ -220,7 +223,8 @@ export class Holds {
     }
     const { renewalTimes, record } = entry.hold;
     this.#step(entry, seen, seen.at);
-    // Commands learn of a jump of the TTL only from the stored hold.
+    // A renewal with `fromMs` raised the TTL greatly. It is offered for storage at once, because CLI commands learn of
+    // it only from the stored hold.
     const { renewedAt } = entry.hold.record;
     if (renewedAt !== record.renewedAt && renewedAt.at(-1)?.fromMs !== undefined) this.#offer(entry, seen.at);
     this.baselines.intervals.noteRenewals(this.families.find(resource), renewalTimes, entry.hold.renewalTimes);
@@ -260,13 +264,14 @@ export class Holds {
     );
     const { age } = PURPOSES[purpose];
     if (!isCountable(purpose, inferred.heldMs)) return;
-    // Writes to the current hold's key can look like short holds.
+    // A short hold that seems to begin after the current hold did is taken for a write to that hold's key.
     const { valueSince = null, record } = this.findCurrentState(inferred.resource) ?? {};
     const isRewrite = (valueSince ?? record?.firstSeenAt ?? now) < inferred.endedAt - (inferred.heldMs ?? 0);
     const hold = isRewrite ? { ...inferred, isRewrite } : inferred;
     const pattern = this.families.assign(hold.resource, now);
     this.ledger.countInferred(hold, pattern);
     const first = purpose === "job" ? this.#findFirstRun(hold.resource, hold.endedAt - (hold.heldMs ?? 0)) : undefined;
+    // A rerun of a job becomes a hold in the table, so that it can be recorded with its first run.
     if (first === undefined) this.ledger.offerInferred(hold, pattern, purpose, now);
     else {
       const entry = { hold: createEstimatedState(hold, pattern, purpose) };
@@ -336,8 +341,9 @@ export class Holds {
       .findLast(({ hold: { record } }) => record.kind === "hold" && record.fingerprint === fingerprint);
     if (entry === undefined) return;
     const { record, finishedAt } = entry.hold;
-    // A `claim` says that the client still holds the lock. It adds nothing to a lasting hold that is already proven and
-    // has no predecessor. Once a release is known, only the report of a clearly later release adds something.
+    // A `claim` says that the client still holds the lock. A report is skipped in two cases:
+    // - No release is known: it is a claim of a lasting hold whose start is proven, and the lock has no past holds.
+    // - A release is known: it is a claim, or its time is not clearly later than that release.
     const isRepeated =
       record.releasedAt === null
         ? report.kind === "claim" &&
@@ -402,9 +408,12 @@ export class Holds {
     // Holds without an end are loaded last, since they must stay in memory until their locks are read.
     for (const stored of holds.toSorted((a, b) => Number(a.end === null) - Number(b.end === null))) {
       const { resource } = stored;
+      // An estimated hold is one that no reading saw. Only those that reran a job are loaded.
       if (stored.isEstimated && stored.rerunAfterMs === null) continue;
       const current = this.table.current.get(resource);
-      // The current hold was found before the database was available. The next reading resumes the stored one instead.
+      // If the lock was read before the database was available, its current hold can duplicate this stored one: it has
+      // the same holder and an unknown start. The duplicate is dropped uncounted, and the next reading resumes the
+      // stored hold. Any other stored hold that is already in memory is skipped.
       if (
         stored.end === null &&
         current !== undefined &&
@@ -424,6 +433,8 @@ export class Holds {
       if (stored.isEstimated) continue;
       this.baselines.intervals.learn(this.families.note(resource), stored);
       this.vacancies.noteEnd(entry, this.#rules?.match(resource) ?? null);
+      // The rest learns from ended, exclusive holds. Those that ended within `SETTLE_MS` before `learnedAt` had not
+      // been counted by then. The two `true` arguments say that the hold is confirmed, and that it is a stored one.
       if (stored.end === null || stored.purpose === "shared") continue;
       this.baselines.noteStart(resource, recallTtl(stored));
       this.baselines.noteTtlAtEnd(stored);
@@ -449,11 +460,13 @@ export class Holds {
     const max = isLast ? Number.POSITIVE_INFINITY : SETTLED_AT_ONCE;
     this.#explain(now, max);
     if (this.#unexplained.size > 0) return;
+    // The index of the first entry that stays queued, because it is not due or exceeds `max`; -1 if none stays.
     const waiting = this.#settling.findIndex(({ at }, index) => index === max || (at > now && !isLast));
     this.#isBehind = waiting === max;
     for (const { entry } of this.#settling.splice(0, waiting === -1 ? this.#settling.length : waiting)) {
       const { hold } = entry;
       if (!isLasting(hold)) {
+        // This entry was queued while the hold lasted. The hold's end has queued a later one, which settles it.
         if (!isLast && now - hold.record.seenAt < SETTLE_MS) continue;
         this.#step(entry, { kind: "settled", at: now, holder: hold.findHolder?.() ?? null }, now);
       }

@@ -62,8 +62,11 @@ export interface Unrenewed {
 }
 
 /**
- * What the nodes prove about the expiry of a token; null without one.
- * @param readUntil up to when a node's changes have been read, monotonic milliseconds; by default only the replies themselves count
+ * What the nodes prove about the expiry of a token, taken from the key that expires last. Null if no node has the
+ * token, or if that key has no TTL.
+ *
+ * @param readUntil up to when a node's changes have been read, monotonic milliseconds; by default only the replies
+ * themselves count
  */
 export function expiryOf(
   states: readonly NodeKeyState[],
@@ -72,7 +75,8 @@ export function expiryOf(
 ): ExpiryRead | null {
   let last: NodeKeyState["key"] = null;
   let allReadUntil = Number.POSITIVE_INFINITY;
-  // A renewal needs a quorum, so it shows on one node of any other quorum.
+  // `allReadUntil` is the earliest time up to which a node has been read. Silent nodes are left out of it if the others
+  // form a quorum: a renewal needs a quorum too, so at least one of those others would show it.
   const hasQuorum = states.filter(({ silent }) => silent === null).length >= quorumOf(states.length);
   for (const { node, key, silent } of states) {
     if (silent === null || !hasQuorum)
@@ -90,7 +94,15 @@ export function expiryOf(
   };
 }
 
-/** The renewals after one more reading. @param before the result for the reading before; null for a new token */
+/**
+ * Updates a token's renewal times with one more reading. In order:
+ * 1. The expiry is unknown, or there is none: null.
+ * 2. The token is new, or its TTL was shortened or made clearly longer: start again without intervals.
+ * 3. There was no renewal, or the last one has reached another node: only `readUntil` advances.
+ * 4. There was a new renewal: add its interval.
+ *
+ * @param before the result for the previous reading; null for a new token
+ */
 export function advanceRenewals(
   before: RenewalTimes | null,
   { at, isRenewed, expiry }: { readonly at: number; readonly isRenewed: boolean; readonly expiry: ExpiryRead | null },
@@ -124,7 +136,10 @@ export function resumeRenewals(hold: HoldRecord, expiry: ExpiryRead | null): Ren
   return { ...expiry, leftMs: last.ttlMs, receivedAt: last.at, shownAt: last.at, intervalsMs: listIntervals(hold) };
 }
 
-/** When one hold was last renewed, how often until then, and when its next renewal counts as late. */
+/**
+ * When one hold was last renewed, how often until then, and when its next renewal counts as late. It is derived from
+ * the hold's record, whereas `RenewalTimes` is kept up to date from readings.
+ */
 export interface RenewalTiming {
   readonly lastAt: number;
   /** Null until two renewals were timed. */
@@ -132,7 +147,10 @@ export interface RenewalTiming {
   readonly lateAt: number;
 }
 
-/** The timing of a recorded hold's renewals; null unless the time of one is known. */
+/**
+ * The timing of a recorded hold's renewals. Null if it has no renewal or no expiry, or if no renewal can be dated,
+ * either by its recorded time or by an exact TTL.
+ */
 export function findRenewalTiming(hold: HoldRecord): RenewalTiming | null {
   const { renewals, renewedAt, expiresAt, ttlMs, firstSeenAt, seenAt } = hold;
   if (renewals === 0 || expiresAt === null || (renewedAt.length === 0 && findExactTtl(hold) === null)) return null;
@@ -141,7 +159,7 @@ export function findRenewalTiming(hold: HoldRecord): RenewalTiming | null {
   const impliedAt = hold.refusals?.extendsTtl ? firstSeenAt : Math.min(seenAt, expiresAt - (ttlMs ?? 0));
   const lastAt = Math.max(renewedAt.at(-1)?.at ?? firstSeenAt, impliedAt);
   const intervalsMs = listIntervals(hold).toSorted((a, b) => a - b);
-  // Renewals in quick succession leave no intervals.
+  // Without a measured interval, as after renewals in quick succession, the average over the hold is used.
   const longestMs = intervalsMs.at(-1) ?? (lastAt - firstSeenAt) / renewals;
   const lateAt = lastAt + longestMs + Math.max(LATE_MS_MIN, LATE_SHARE * longestMs);
   return { lastAt, everyMs: intervalsMs[intervalsMs.length >> 1] ?? null, lateAt };

@@ -1,3 +1,12 @@
+// Layouts of libraries that keep a lock in a plain string and are recognized mostly by its name. An entry applies if
+// `key`, `value` and `isLikely` all match, where given. `StringLayout` in layout.ts has all fields; the less obvious
+// are:
+// - `locksOn`: whether its clients lock on one server or on a majority. By default, they may do either.
+// - `refusal`: why the console must not release the lock.
+// - `releasesByTtl`: its clients may release by setting a last TTL. `ignoresToken`: they do not compare the token.
+// - `mayReturn`: a deleted lock can reappear, because some clients extend it with SET.
+// - `counts: "if_agreed"`: without a TTL or a lock-like name, the key is a lock only if several masters have its value.
+
 import {
   type Confidence,
   countOf,
@@ -29,7 +38,7 @@ export const WORKER_TOKEN = /^([0-9a-f]{8})-[0-9a-f-]{27}:\d+$/;
 const STALLED_REASON =
   "Without its lock the job looks stalled and the queue runs it a second time. Use the queue's own tooling.";
 
-/** Clients recognised by the prefix of their keys, the more specific ones first. */
+/** The more specific layouts come first. */
 export const wellKnownKeys: readonly Layout[] = [
   stringLayout({ ...jobLock("certain"), key: BULL_LOCK, value: WORKER_TOKEN, holder: workerOf }),
   // With another prefix than the usual one, which may contain colons.

@@ -1,4 +1,12 @@
-// Says what a holder is doing, from observations alone. Times are monotonic milliseconds.
+// Says what a holder is doing, from observations alone: whether it is connected, and whether it renews. Times are
+// monotonic milliseconds. Fields from other files:
+// - `hold.fullMs`: the longest remaining TTL that was read. `hold.ttlJump`: a recent renewal raised the TTL greatly.
+// - `hold.maybeRetakenAt`: the key was rewritten, so it may have been released and taken again.
+// - `refusals.extendsTtl`: the failed attempts of other clients reset the TTL.
+//
+// Three functions test the time since the last renewal. `hasMissedRenewal` uses the limit that the usual interval
+// gives. `detectStoppedRenewal` also allows the pauses that are normal for the library or purpose, and
+// `detectLongPause` those of a holder that has slowed down.
 
 import type { HolderState } from "@/lib/contract";
 import { findDataSign } from "./data-signs";
@@ -47,8 +55,11 @@ function findRenewalState(facts: LockFacts): HolderState["renewal"] {
 }
 
 /**
- * Whether a new TTL is the holder's renewal. A new hold with the same value resets the TTL too, and so does hand-written
- * code that sends EXPIRE after a refusal.
+ * Whether a new TTL is the holder's renewal. A new hold with the same value resets the TTL too, and so does
+ * hand-written code that sends EXPIRE after a refusal. In order:
+ * 1. False if either may have happened, or the key may be data.
+ * 2. True if the holder's client or connection is known.
+ * 3. Otherwise true, except for a string whose value is not a token, such as `1`. That counts only for a leader.
  */
 export function isRenewedByHolder(facts: LockFacts): boolean {
   const { holder, connection, hold, key, purpose, refusals } = facts;
@@ -88,7 +99,11 @@ function findSlowRenewalMs({ hold }: LockFacts): number {
   return Math.min(SLOW_RENEWAL_MS_MAX, SLOW_RENEWAL_SHARE * (hold.fullMs ?? 0));
 }
 
-/** Whether a regular renewal is late, and at least this time has passed since the last one. */
+/**
+ * True if the time without a renewal has reached both its usual limit and `leastMs`. Otherwise the milliseconds after
+ * which to test again, counted from the reading that showed the last renewal (`shownAt`). False if nobody holds the
+ * lock, or its usual interval is unknown.
+ */
 function detectUnrenewedFor({ now, heldMs, hold: { unrenewed } }: LockFacts, leastMs: number): boolean | number {
   if (heldMs === null || unrenewed === null) return false;
   const limitMs = Math.max(unrenewed.limitMs, leastMs);

@@ -88,7 +88,13 @@ function toText(step: string | Step): string {
   return "text" in step ? step.text : `${step.look ?? ""} ${step.check}, ${step.action}`.trim();
 }
 
-/** How to remove a lock whose work has ended. It never names an action that the console refuses. */
+/**
+ * The step that removes a lock whose work has ended. It never names an action that the console refuses. In order:
+ * 1. The console refuses, and the lock's library has no way of its own (`howToClear`): the step only says why.
+ * 2. The value has been changing, or the lock is shared: pause new attempts, and then force-expire.
+ * 3. Otherwise: force-expire if that is allowed, or use the library's way. Without `howToClear`, the alternative is to
+ *    wait for the TTL, provided that there is one and refused clients do not keep extending it.
+ */
 export function describeRemoval(
   facts: LockFacts,
   check: DestructiveStep["check"] = "Once it has exited, and no other process continues its work",
@@ -99,7 +105,8 @@ export function describeRemoval(
   const { howToClear, tip } = layout?.usage ?? {};
   if (refusal !== undefined && howToClear === undefined)
     return { text: `The console does not remove this key. ${refusal}`, buttons: [] };
-  // A force-expire compares the value, and an equal count may be that of another reader.
+  // A force-expire compares the value with that of the preview. New attempts can change the value in between, or give a
+  // shared lock the same reader count with other readers.
   if (refusal === undefined && (facts.hold.hasChangedValue || facts.purpose === "shared"))
     return {
       check,
@@ -156,7 +163,13 @@ export function hasLastingKey({ nodes }: LockFacts): boolean {
   );
 }
 
-/** Advice for a condition that the nodes cause, not the holder. */
+/**
+ * Advice for a condition that the nodes cause, not the holder. It names the first cause that applies: unreadable nodes,
+ * a single server that is a cut-off replica, agreeing nodes whose votes do not all count, a force-expired token that is
+ * left on some nodes, or any other disagreement.
+ *
+ * @param areTtlsUneven makes the nodes count as disagreeing even if they have the same key
+ */
 export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvice {
   const nodes = facts.nodes();
   const read = nodes.filter(({ reading }) => reading !== "unknown");

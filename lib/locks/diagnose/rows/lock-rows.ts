@@ -45,8 +45,9 @@ type Counters = Pick<
 >;
 
 /**
- * Every listed lock as a row, and the lists that were requested lately, sorted. A change replaces one row, and a list is updated when it is next
- * requested: a page of a hundred thousand locks is not filtered and sorted again while little changes.
+ * Every listed lock as a row, with counters and the sorted lists that were requested lately. A change replaces one row,
+ * and a cached list merges its changes when it is next read. So a list of a hundred thousand locks is not filtered and
+ * sorted again while little changes.
  */
 export class LockRows {
   /** The row orders of the lists that are being read page by page. */
@@ -81,7 +82,12 @@ export class LockRows {
     return this.#keyless.size;
   }
 
-  /** Adds a row, or replaces the row of its resource. @param isChanged whether pages must be sent the change */
+  /**
+   * Adds a row, or replaces the row of its resource.
+   *
+   * @param isChanged whether pages must be sent the change. If false, the row keeps the `version` of the one it
+   * replaces.
+   */
   put(row: LockRow, isChanged: boolean): void {
     const before = this.find(row.resource);
     if (isChanged) this.#changes += 1;
@@ -128,6 +134,7 @@ export class LockRows {
     return this.#due.take(now);
   }
 
+  /** The counters of all locks, minus the possible locks that are hidden from the reader. */
   counters(reader?: Reader): Counters {
     const counters = {
       counts: { ...this.#counts },
@@ -162,7 +169,8 @@ export class LockRows {
     const listAll = (): readonly LockRow[] => this.#getUnfilteredList(order, includesFree(listing)).rows;
     if (isUnfiltered(listing) && this.#listHidden(listing.reader).length === 0) return listAll();
     const fits = filterOf(listing, this.#families);
-    // Such a list is valid at one moment only, or would keep a token in memory.
+    // Two kinds of list are not cached: one whose filter depends on the time, and one whose search text may contain a
+    // token, which the cache would keep in memory.
     if (dependsOnTime(listing) || mayContainToken(listing.q) || mayContainToken(listing.exclude ?? ""))
       return listAll().filter((row) => fits(row, context));
     const { family, reader } = listing;
@@ -200,7 +208,10 @@ export class LockRows {
     return list;
   }
 
-  /** Adds a row to the lists and counters, or takes it out. */
+  /**
+   * Adds a row to the cached lists and the counters (1), or takes it out (-1). It also sets `row.isCurrent`, by which
+   * the lists tell an insertion from a removal.
+   */
   #count(row: LockRow, change: 1 | -1): void {
     const { verdict, certainty, noExpiry, severity } = row;
     row.isCurrent = change === 1;
@@ -314,9 +325,13 @@ class SortedRows {
     return this.#rows;
   }
 
+  /**
+   * Merges the queued changes into a new array. It finds the position of each changed row by binary search and copies
+   * the unchanged rows in between. A current row is inserted at its position, and a row that is gone is skipped.
+   */
   #update(): void {
     const { compare } = this.#order;
-    // From some number of removals on, one pass is cheaper than a search for each.
+    // If over 1% of the rows are gone, one pass removes them all, which is cheaper than a search for each.
     const isSwept = this.#gone.length > this.#rows.length / 100;
     const rows = isSwept ? this.#rows.filter(({ isCurrent }) => isCurrent) : this.#rows;
     const changed = [...this.#added.filter(({ isCurrent }) => isCurrent), ...(isSwept ? [] : this.#gone)];
@@ -327,6 +342,7 @@ class SortedRows {
       const at = findFirstIndex(rows, (other) => compare(other, row) >= 0);
       if (at > from) pieces.push({ rows: rows.slice(from, at) });
       if (row.isCurrent) pieces.push({ rows: [row] });
+      // `from` is the next old row to copy. A changed row that is found among the old rows is skipped.
       from = Math.max(from, rows[at] === row ? at + 1 : at);
     }
     this.#rows = joinRows([...pieces, { rows: rows.slice(from) }]);

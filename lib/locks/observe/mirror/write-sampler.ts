@@ -63,12 +63,19 @@ export class WriteSampler {
     // characters of a name, and has the total under the empty string.
     const [writes, reads, found] = [new Map<string, string[]>(), new Map<string, number>(), new Set<string>()];
     let [count, bytes, armedAt] = [0, 0, Number.NaN];
+    // Counts one write, and decides whether its family resembles locks:
+    // - A name that the patterns and rules exclude from the mirror is only reported as skipped.
+    // - A name that is probably a lock's (`lockNames`) qualifies its family. Its key is read into the mirror.
+    // - For any other name, the value decides. `#resemblesLock` reads the key without storing it.
+    // Both kinds of read are limited by `READS_MAX`.
     const note = (name: string): void => {
       const family = familyOf(name);
       count += 1;
       bytes += Buffer.byteLength(name);
       append(writes, family, name);
+      // Whether this is one of the family's first writes in this sample. Only those are read.
       const isNew = (writes.get(family)?.length ?? 0) <= READS_MAX.family;
+      // `false`: a reported write does not show that the key exists.
       if (!patterns.keeps(name, false)) column.noteSkipped(name);
       else if (lockNames.includes(name)) {
         listener.keyReported?.(name, nodeIndex, clock.now());

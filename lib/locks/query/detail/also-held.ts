@@ -1,3 +1,7 @@
+// Warns when clients may be locking one resource under different keys, and so do not exclude each other. A *namesake*
+// is a key with the lock's name in another database, or under another prefix, such as `mutex:export` for
+// `lock:export`. Its `database` is null if it is in the database that the console reads.
+
 import { type LockState, maySeeKey, maySeeLock, type Person, readableKey } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { confirmKey, hasLockWord, isNamedLikeData, looksLikeLock } from "@/lib/masters/layouts";
@@ -23,7 +27,8 @@ export async function describeAlsoHeld(
     // One client may take several keys with one token.
     const isSameHolder = content.valueKind === "token" && content.fingerprint === lock.holder?.fingerprint;
     if (certainty === "data" || isSameHolder) return false;
-    // As in a key search: another database may belong to a cluster that this user may not use.
+    // The user must be allowed to see the namesake. Another database may belong to another cluster, so its keys are
+    // shown only to a user who may use all clusters (`clusters` is null), as in a key search.
     return database === null
       ? maySeeLock(person, { resource, certainty })
       : person.clusters === null && maySeeKey(person, resource);
@@ -31,6 +36,11 @@ export async function describeAlsoHeld(
   return found.length === 0 ? undefined : describePlaces(found, lock);
 }
 
+/**
+ * Whether the key is held, and enough like a lock to look for namesakes. An unconfirmed key qualifies by its
+ * `resemblance`: a lock word in its name is enough, while a token as its value also needs a TTL and a name that does
+ * not suggest data.
+ */
 function mayBeHeldLock({ resource, holder, certainty, resemblance, noExpiry, layout }: LockState): boolean {
   if (holder === null) return false;
   if (certainty === "confirmed" || resemblance === "lock_word") return true;

@@ -1,3 +1,7 @@
+// Explains what keeps a client from acquiring a lock now. A node can have two *obstacles*: its own state, such as a
+// quarantine, and the lock's key or fair queue (the waiters of a fair lock, who go first). In an obstacle, `canAcquire`
+// is null if that is unknown, and `freeInMs` is null if the obstacle has no known end.
+
 import type { LockDetail, LockState, Reading } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { MasterStatus } from "@/lib/engine/redis";
@@ -22,7 +26,11 @@ export type NodeState = Pick<
 
 const FREE: Obstacle = { canAcquire: true, reason: "No key.", freeInMs: 0 };
 
-/** Per node: could an acquire be granted there now, and if not, why, and from when on. */
+/**
+ * Per node: whether an acquire could be granted there now, and if not, why and for how long.
+ *
+ * @param isData the key looks like application data, so the text does not name a holder
+ */
 export function obstaclesOf(
   lock: LockState,
   stateOf: (node: string) => NodeState | undefined,
@@ -69,6 +77,7 @@ function findNodeObstacle({ quarantined }: Reading, node: NodeState | undefined)
     const why = node?.quarantineReason ?? "it restarted and may have lost locks";
     return barred(`Quarantined by the restart guard: ${why}.`, forMs > 0 ? Math.round(forMs) : null);
   }
+  // A node that is down has no reading, which `toKeyObstacle` already reports.
   if (node === undefined || node.state === "down") return null;
   if (node.state === "loading") return barred("Loading its dataset: cannot grant locks yet.");
   if (node.condition === "unsafe" || node.condition === "config_mismatch" || node.condition === "clock") {
@@ -77,8 +86,9 @@ function findNodeObstacle({ quarantined }: Reading, node: NodeState | undefined)
       `${isReplica ? "Read-only replica. " : ""}The console cannot acquire on this node: ${node.faults.join(" ")}`,
     );
   }
-  // With `needsGuard`, it is the console that declines to acquire there. That is an obstacle only if the server also
-  // refuses writes.
+  // `refusesGrants` says why a node that replies would grant no lock. With `needsGuard` (a master behind Sentinels,
+  // without the restart guard), the reason may be only that the console declines to acquire there. Such a node is an
+  // obstacle only if the server itself refuses writes.
   if (node.refusesGrants !== null && (!node.needsGuard || node.refusesWrites))
     return barred(`Would refuse: ${node.refusesGrants}.`);
   return null;

@@ -61,6 +61,11 @@ export const QUEUE_STALLED: ConditionRow = {
   summary: `Clients have waited behind one holder for ${formatDuration(BLOCKING_MS)} and longer than 99% of the normal holds. Without a baseline, or if one Redisson thread is the only owner seen, it can become critical after ${formatDuration(BLOCKING_STUCK_MS)}. Behind a revoked lock with over ${formatDuration(CLEARS_SOON_MS)} left, any wait is a warning.`,
   detect: (facts, found) => facts.waiting !== null && facts.waiting.longestMs >= findWaitLimitMs(facts, found),
   explainedBy: ["outage"],
+  // How serious the wait is. In order:
+  // 1. Behind a revoked lock: a warning.
+  // 2. Behind a holder that has abandoned the lock, or is overdue enough to be stuck: `rateStuck` decides.
+  // 3. A wait of `BLOCKING_STUCK_MS` is stuck, unless the TTL announced so long a hold or the hold is expected to last.
+  // 4. Any other wait is `blocking`, and critical only if one Redisson thread keeps the lock.
   rating(facts, found) {
     if (facts.isRevoked) return { status: "blocking", severity: "warning" };
     if (hasUnexplained(found, ...ABANDONED) || (hasUnexplained(found, "held_long") && isOverdueStuck(facts)))
@@ -71,8 +76,9 @@ export const QUEUE_STALLED: ConditionRow = {
       !facts.refusals?.extendsTtl &&
       facts.hold.renewals === 0 &&
       (facts.holder?.heldMs ?? facts.heldMs ?? 0) < ANNOUNCED_MS_MAX;
-    // With a known hold time, `held_long` decides above whether the lock is stuck. The exception is a hold that exceeds
-    // a tentative baseline, which comes from other names: there the length of the wait decides.
+    // With a known hold time, the hold is expected to last until case 2 applies. The exception is a hold that exceeds a
+    // tentative baseline, which comes from other names. Without a known hold time, it is expected to last if the
+    // previous hold behaved like a leader's.
     const isExpected = hasExpectedHoldTime(facts)
       ? !(facts.hold.usual.isTentative && hasUnexplained(found, "held_long"))
       : followsLeader(facts);
@@ -141,7 +147,14 @@ export const ACCESSED: ConditionRow = {
 };
 
 /**
- * How long a wait must last to be a condition. It is infinite within the hold time of a rule, where any wait is normal.
+ * How long a wait must last to be a condition. In order:
+ * 1. A revoked lock: any wait counts if the lock has over `CLEARS_SOON_MS` left, or if this condition was already
+ *    raised for it. Otherwise none does.
+ * 2. The holder is absent, or overdue enough to be stuck: `BLOCKING_WHEN_OVERDUE_MS`.
+ * 3. No hold time is known, the holder has stopped renewing, or the hold is too long: `BLOCKING_MS`.
+ * 4. The hold is within the hold time of a rule: infinite, since any wait is normal.
+ * 5. Otherwise the 99th percentile of the normal holds, or the longest one if the lock may have been taken again; at
+ *    least `BLOCKING_MS`.
  */
 function findWaitLimitMs(facts: LockFacts, found: DetectedConditions): number {
   const { hold } = facts;
