@@ -73,8 +73,12 @@ function findErrorMs({ releasedAt, client, connections }: HoldRecord): number {
 }
 
 /**
+ * Pairs each hold with the later holds that began while its holder may still have relied on the lock. Two shared holds
+ * are no overlap, and a revoke's marker is no second holder.
+ *
  * @param all the holds of one lock, oldest first
- * @param isPublished such a pair stays listed, so that it is corrected when the first holder turns out to have released in time
+ * @param isPublished such a pair stays listed, so that it is corrected when the first holder turns out to have released
+ * in time
  */
 export function listOverlaps(
   all: readonly HoldState[],
@@ -86,9 +90,11 @@ export function listOverlaps(
     const first = hold.record;
     // If the same holder gets its keys back in a later hold, only the holds before that one are compared.
     const returned = findReturn(hold, holds);
+    // An *unseen loss* is a hold that only the former master of a failover had. It is the second hold of an overlap
+    // with the hold that the new master had then.
     const withEarlier = isUnseenLoss(first) ? findOverlapWithEarlier(first, records) : null;
     const withLater = holds.slice(index + 1, returned && holds.indexOf(returned)).flatMap((later) => {
-      // The current hold is listed last, even if it began first.
+      // The current hold is listed last, even if it began first. `withEarlier` already covers that order.
       if (withEarlier !== null && later.record.startedAt <= first.startedAt) return [];
       if (first.purpose === "shared" && later.record.purpose === "shared") return [];
       const startedAt = findStart(later.record);
@@ -174,6 +180,8 @@ export function recallRenewedOverlap(
  * can bring such keys back, and they are no second holder.
  */
 function isStaleCopy({ record, namesHolder }: HoldState, { record: earlier }: HoldState): boolean {
+  // The key has the same token, one that identifies its holder (`namesHolder`), and no acquire was observed. A later
+  // expiry than the original's would mean that it was written again.
   const isSameKey = namesHolder && !record.isStartExact && record.fingerprint === earlier.fingerprint;
   return (
     isSameKey &&
@@ -183,20 +191,27 @@ function isStaleCopy({ record, namesHolder }: HoldState, { record: earlier }: Ho
 }
 
 /**
- * When the holder released late; null if it did not. `finishedAt` is preferred, since `releasedAt` is never before the
- * recorded end of the keys, which an outage can delay for long.
+ * When the holder released late; null if it did not. `finishedAt` is the earliest time at which its client may have
+ * released. It is preferred, since `releasedAt` is never before the recorded end of the keys, which an outage can delay
+ * for long.
  */
 function findRelease({ record: { releasedAt }, finishedAt }: HoldState): number | null {
   return releasedAt === null ? null : (finishedAt ?? releasedAt);
 }
 
+/** Until when the holder is taken to rely on the lock: its late release, or else the end of its validity. */
 function findReliedUntil(hold: HoldState): number {
   return findRelease(hold) ?? findValidUntil(toRecord(hold));
 }
 
 /**
- * The latest time at which the holder may have stopped relying on the lock. The record dates a release as early as
- * possible, and what looked like a release may have been a loss.
+ * The latest time at which the holder may have stopped relying on the lock. The cases, in order:
+ *
+ * 1. `finishedBy`, the latest time at which its client may have released, is known and decides.
+ * 2. The hold did not end as `released`, or this process did not see its end (`ending`): `findReliedUntil` decides.
+ * 3. The release may have been a loss, so the holder may have relied on the lock until its expiry.
+ * 4. The record dates a release by a tracking message, which may have been of a renewal. So the result is when a
+ *    reading first found a key gone (`foundAt`).
  */
 function findLatestEnd(hold: HoldState): number {
   const { finishedBy, record, ending } = hold;

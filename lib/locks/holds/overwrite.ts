@@ -10,25 +10,35 @@ import { isHeld, type Reading } from "./observation";
 import { type HoldState, isLasting } from "./state";
 
 /**
- * What a reading that does not continue a hold shows about it. The first rule that applies decides.
+ * Whether the write behind a new reading (`seen`) ended the recorded hold. The caller has already found that the
+ * reading does not simply continue that hold. The first rule that applies decides.
  *
- * @returns null if the hold has ended; `rewritten` if the same hold probably goes on; `replaced` if nothing tells
+ * @returns null if the hold counts as ended; `rewritten` if the same hold probably goes on; `replaced` if the value has
+ * changed and the evidence fits both
  */
 export function judgeOverwrite(hold: HoldState, seen: Reading): HoldRecord["overwrite"] {
   const { record } = hold;
   const hasExpired = seen.writtenAt >= (record.expiresAt ?? Number.POSITIVE_INFINITY);
+  // The hold had already ended or was no longer observed, its key was due to expire before the write, or a trace saw it
+  // end.
   if (!isLasting(hold) || hasExpired || seen.fate === "ended") return null;
+  // The value is the same. If the only sign of a new hold is that the key was written more than once, the holder may
+  // have made those writes.
   if (seen.fingerprint === record.fingerprint) return seen.fate === "rewritten" ? "rewritten" : null;
 
   const [before, after] = [findKey(hold.keys, record.fingerprint), findKey(seen.nodeKeys.states, seen.fingerprint)];
   const isHeldByClients = record.kind === "hold" && isHeld(seen.verdict) && !seen.isRevoked;
-  // `releasesByTtl`: the library may release by setting a last TTL, so its next hold needs no deletion.
+  // The value has changed. That counts as a new hold if either key is unknown, either side is something other than a
+  // client's hold (such as a revoke's marker), or the new value names another holder. It also does if the library may
+  // release by setting a last TTL (`releasesByTtl`), since its next hold needs no deletion.
   if (!before || !after || !isHeldByClients || hold.releasesByTtl || hasOtherRandomId(before, after)) return null;
 
+  // The value counts the holders of a shared lock, so it changes while the lock stays held.
   if (isSharedCount(before) && isSharedCount(after)) return "rewritten";
   // A trace shows that only `INCR` or `DECR` has changed the value.
   if (seen.isCounted) return "rewritten";
-  // These are hashes: of the value with its timestamps masked, and of the random IDs in it.
+  // Last, the holder may have updated a timestamp in its value. `valueParts` has two hashes: of the value with its
+  // timestamps masked, and of the random IDs in it (null without any).
   const { withoutTimes = null, randomIds = null } = after.valueParts ?? {};
   const hasOnlyNewTime = withoutTimes !== null && withoutTimes === before.valueParts?.withoutTimes;
   // A trace, unchanged random IDs or a single write suggests that the holder is the same.
@@ -36,9 +46,13 @@ export function judgeOverwrite(hold: HoldState, seen: Reading): HoldRecord["over
   return hasOnlyNewTime && hasStayed ? "rewritten" : "replaced";
 }
 
-/** Whether the second key names another hold or holder, which only an acquire explains. */
+/**
+ * Whether the second key names another hold or holder, which only an acquire explains. A key whose fingerprint is that
+ * of a token always gives true, without a comparison. Other strings are compared by the random IDs in them.
+ */
 export function hasOtherRandomId(before: KeyState, after: KeyState): boolean {
-  // A collection has a fingerprint only where its layout has found the owner's token in it.
+  // The fingerprint is that of a token in three cases: a collection, in which the layout has found the owner's token; a
+  // value of this project's engine (`clientTag`); and a layout whose values are random tokens.
   if (after.type !== "string" || after.clientTag || isRandomTokenLayout(after.recognition?.id ?? "")) return true;
   const randomIds = after.valueParts?.randomIds ?? null;
   return randomIds !== null && randomIds !== before.valueParts?.randomIds;

@@ -28,6 +28,16 @@ export type ReadEnd = Pick<HoldRecord, "end" | "lostBy" | "mayBeLostBy" | "loss"
   readonly endedAt: number;
 };
 
+/**
+ * How and when a hold ended. The first case that applies decides:
+ *
+ * 1. `revoked`: a reading found the marker of a revoke.
+ * 2. `lost` or `force_expired`: proven causes took its quorum before its holder released it.
+ * 3. `released`: one of the last keys to go was deleted, or had its TTL shortened.
+ * 4. `expired`: one of the last keys expired, and neither a release nor an eviction is a likely alternative.
+ * 5. `unknown`, or `released` if the alternative is an eviction. `mayBeLostBy` names the cause that may have taken the
+ *    quorum.
+ */
 export function findReadEnd(
   { record, quorum, claims, releasesByTtl }: HoldState,
   ending: Ending,
@@ -39,6 +49,7 @@ export function findReadEnd(
     .sort((a, b) => a.at - b.at);
   // How many keys the hold could lose and still keep its quorum.
   const spare = Math.max(0, fates.length + kept.length + silent.length - quorum);
+  // `causes` are the fates that can mean a loss, doubtful ones included. `proven` are those of them that count.
   const causes = fates.filter(({ kind }) => kind in LOST_BY);
   // A release goes to every node, so a remaining key proves a doubtful cause. That excludes an eviction, which a cache
   // can make while a release is on its way. It also excludes a key that may have expired during a stall of the console
@@ -48,7 +59,8 @@ export function findReadEnd(
       !isDoubtful || (kept.length > 0 && kind !== "evicted" && (key.stalledAt === undefined || key.at < key.endAt)),
   );
   const latest = fates.at(-1);
-  // Its holder deleted its last key before a loss showed, as when the other nodes were still down.
+  // The holder released before a loss showed, as when the other nodes were still down: tracking reported the deletion
+  // of its last key, and each proven cause is a server disruption.
   const isFinished =
     kept.length === 0 &&
     latest?.kind === "released" &&
@@ -65,9 +77,10 @@ export function findReadEnd(
   if (isRevoked) return { ...toEnd("revoked", fates.at(-1)?.at), loss: toLoss("forced", fates, ending) };
   if (proven.length > spare && isUnreleased) {
     const cause = findLeadingCause(proven);
+    // The fates are sorted by time, so `proven[spare]` is the departure that broke the quorum.
     const { end, endedAt } = toEnd(cause === "forced" ? "force_expired" : "lost", proven[spare]?.at);
     const promisedUntil = Math.round(Math.min(...proven.map(({ key }) => key.endAt)));
-    // Its holder does not know that a TTL was shortened.
+    // A holder does not know that its TTL was shortened, so it relies on the expiry that it was given.
     const expiresAt =
       record.expiresAt !== null && Number.isFinite(promisedUntil)
         ? Math.max(record.expiresAt, promisedUntil)
@@ -75,18 +88,22 @@ export function findReadEnd(
     return { end, endedAt, lostBy: LOST_BY[cause], mayBeLostBy: null, loss: toLoss(cause, fates, ending), expiresAt };
   }
 
+  // No loss is proven, so the keys that went last (`last`) decide.
   const lastAt = latest?.at ?? noticedAt;
   const last = fates.filter(({ at }) => lastAt - at <= RELEASE_MS);
   const release = last.find(({ kind }) => kind === "released" || kind === "shortened");
-  // After a stall, the last key may have been released long after the others were lost.
+  // A release that was noticed after a stall has no exact time. If the `causes` are enough to take the quorum, it may
+  // have come long after a loss, and so does not decide.
   const isOrderKnown = release?.kind !== "released" || release.key.stalledAt === undefined || causes.length <= spare;
   if (release !== undefined && isOrderKnown) return toEnd("released", release.key.stalledAt ?? release.at);
   const expiry = last.findLast(({ kind }) => kind === "expired");
-  // A release may have missed the nodes on which the keys then expired.
+  // An expiry may hide a release: the library may release by setting a last TTL (`releasesByTtl`), or a release took
+  // the quorum and missed the nodes on which the keys then expired.
   const mayBeReleased = releasesByTtl || fates.filter(({ kind }) => kind === "released").length > spare;
   if (expiry !== undefined && !mayBeReleased && last.every(({ kind }) => kind !== "evicted"))
     return toEnd("expired", Math.min(expiry.at, record.expiresAt ?? expiry.at));
   const mayBeLostBy = causes.length > spare ? LOST_BY[findLeadingCause(causes)] : null;
+  // An unproven eviction is a deletion that happened while the server was evicting keys, so it counts as a release.
   return { ...toEnd(mayBeLostBy === "eviction" ? "released" : "unknown", last[0]?.at ?? record.seenAt), mayBeLostBy };
 }
 

@@ -37,6 +37,8 @@ export class Reader {
         cycles.noteMessage(resource, node, at, isKnown);
         return isKnown;
       });
+      // The follower counts names that are not of locks as other traffic, which can narrow tracking. After a failure,
+      // the name counts as a lock's.
       return isLock ?? true;
     },
     keyRead: (resource, node, key, { sentAt, receivedAt }) => {
@@ -47,6 +49,7 @@ export class Reader {
         cycles.noteReading(resource, node, reading);
       });
     },
+    // The records and owner keys of the engine's clients are not mirrored, so they are discovered here.
     keySkipped: (key) => this.#parts.failures.attempt("clients", () => this.#parts.clients.records.noteKey(key)),
     failed: (error) => this.noteFailure(error),
     reachabilityChanged: () => this.#parts.backlog.addAll(),
@@ -88,6 +91,7 @@ export class Reader {
     this.#servers ??= mirror.watches.map((watch) => new ServerWatch(watch, serverEvents, failures));
     const now = options.clock.now();
     const { epochOffsetMs } = view;
+    // The earliest time for which a new cause is known. Holds that have ended since then are explained again.
     const revisedFrom = Math.min(...this.#servers.map((server) => server.observe(now, epochOffsetMs)));
     const disruptions = this.#servers.flatMap((server) => server.disruptions);
     store.holds.noteDisruptions(disruptions, revisedFrom, now);
@@ -98,9 +102,14 @@ export class Reader {
   }
 
   /**
-   * Adds what the unread reports and the console's stalls say about the time of a change. In `change`, `readAt` is when
-   * the earlier key was last read, and `knownUntil` is a time before the change. `changedAt` and `writtenAt` are when
-   * the node reported that the earlier key had changed and that the present one was written; infinite without a report.
+   * Refines the time of a change that a reading has found. It corrects `changedAt`, and adds `stall`, `write` (the
+   * period in which the present key was written) and `isSingleWrite`. The times in `change`:
+   *
+   * - `readAt`: when the earlier key was last read.
+   * - `knownUntil`: until when the mirror was known to be current for this key, which tracking or a scan can show
+   *   without reading it.
+   * - `changedAt`, `writtenAt`: the first and the last report that led to this reading. They date the end of the
+   *   earlier key and the write of the present one, and are infinite without that key or a report.
    *
    * @param written the present key, if a write explains the change
    */
@@ -108,12 +117,17 @@ export class Reader {
     const { mirror, delay, options } = this.#parts;
     const { node, fingerprint, readAt, knownUntil, writtenAt } = change;
     const watch = mirror.watches.find(({ column }) => column.master.id === node);
+    // The reports of this key that are still in the follower's queue, in up to two groups: those being read, and those
+    // that wait. A group keeps only its first and last time, and whether its count is even (`isPaired`).
     const reports = watch?.listReports(resource) ?? null;
-    // While the queue is slow, another reading can find a change long after its report.
+    // A reading from outside that queue, such as a scan's, can find the change first. A report that came after the
+    // earlier key was read, and has waited for more than a turn of the loop, then dates the change.
     const overdue = reports?.find(({ firstAt }) => readAt < firstAt && firstAt < options.clock.now() - TURN_MS);
     const changedAt =
       overdue && Number.isFinite(readAt) ? Math.min(change.changedAt, overdue.firstAt) : change.changedAt;
-    // A scan can end before the reports that waited during a stall are read.
+    // The change may have happened during a stall that ended after the time up to which all changes have been read. For
+    // a reported change, that time is tracking's own (`changesReadUntil`). `knownUntil` could hide the stall, since a
+    // scan can advance it while the reports from the stall still wait.
     const isReported = Number.isFinite(Math.min(writtenAt, changedAt));
     const stall = delay.findUnreadStall(isReported && watch ? watch.changesReadUntil : knownUntil, changedAt);
     const write = written
@@ -124,8 +138,9 @@ export class Reader {
           delayMs: delay.recentMs,
         })
       : undefined;
+    // A single write is one group with one report, outside a stall. `isPaired` rules out two reports that arrived at
+    // the same time.
     const [only] = reports?.length === 1 && stall === undefined ? reports : [];
-    // `isPaired` means an even number of reports. It reveals two that arrived at the same time.
     const isSingleWrite = only !== undefined && only.firstAt === only.lastAt && !only.isPaired;
     return { node, fingerprint, readAt, knownUntil, writtenAt, changedAt, stall, isSingleWrite, write };
   }

@@ -90,12 +90,18 @@ function dropIdleRefusals(steps: readonly Step[]): Step[] {
   });
 }
 
+/**
+ * Finds the unchecked deletions after `from` and up to `until` that probably removed another client's lock; null
+ * without a suspect. The other steps serve as evidence. `after` is the suspicion of the first suspect.
+ */
 function findUncheckedDeletes(steps: readonly Step[], from: number, until: number): UncheckedDeletes | null {
   const turns = linkByConnection(steps);
   const deletions = turns.filter(({ kind, isChecked }) => kind === "deleted" && !isChecked);
+  // The holds whose holder later found its key gone.
   const missed = new Set(steps.flatMap(({ kind, tenure }) => (kind === "missed" ? tenure : [])));
   const usuallyChecks = steps.some(({ kind, isChecked }) => kind === "deleted" && isChecked);
-  // A connection of a single client releases what it has acquired, or cleans up after a refusal, before its next attempt.
+  // The holds whose connection went on to its next attempt without a release. A connection that belongs to a single
+  // client would release first.
   const unreleased = new Set(turns.flatMap((turn) => (isHolding(turn) && isAttempt(turn.next) ? turn.tenure : [])));
   // The clients seem to use pools if a deletion that no holder missed fits no single connection: either the holder's
   // connection went on to its next attempt without a release, or the deleting connection had neither held the lock nor
@@ -110,17 +116,23 @@ function findUncheckedDeletes(steps: readonly Step[], from: number, until: numbe
     const { tenure, use, before } = turn;
     // The holder's own release or renewal found the key gone.
     const isMissed = missed.has(tenure);
-    // The deletion counts as another client's if the holder missed its key, or its connection is not the hold's.
+    // The deletion came from another client if the holder missed its key. It may have if its connection is not one of
+    // the hold's, which a pool also explains.
     const isSure = isMissed || !tenure.addresses.has(use.address);
+    // `expired`: a late holder deleted its successor's lock. Either this connection's previous hold had lapsed, or the
+    // hold before this one had, and the holder missed its key or the connection has no earlier step.
     const hasLapsed = before !== undefined && before.kind !== "refused" && before.tenure.isLapsed;
     if (isSure && (hasLapsed || (tenure.followsLapse && (isMissed || before === undefined)))) return "expired";
+    // `refused`: a refused client deleted the lock. Unless the holder missed its key, the timing must be that of a
+    // cleanup, and the clients must not seem to use pools.
     if (before?.kind === "refused" && (isMissed || (isSure && isCleanUp(turn) && !isPooled))) return "refused";
     return !tenure.addresses.has(use.address) && (isMissed || usuallyChecks) ? "other" : null;
   };
   const due = deletions.filter(({ use }) => use.at > from && use.at <= until);
   const after = due.map(suspect).find((suspicion) => suspicion !== null);
   if (after === undefined) return null;
-  // A holder whose lock was deleted goes on to delete that of its successor.
+  // Once there is a suspect, and unless the clients use pools, deletions by other non-holders count too: a holder whose
+  // lock was deleted goes on to delete that of its successor.
   const found = due.filter((turn) => suspect(turn) !== null || (!isPooled && isFromNonHolder(turn)));
   return { kind: "unchecked_delete", count: found.length, moments: found.map(({ use }) => use.at), after };
 }
@@ -143,9 +155,12 @@ function linkByConnection(steps: readonly Step[]): LinkedStep[] {
 function isCleanUp({ use, before: refusal, next }: LinkedStep): boolean {
   if (refusal?.kind !== "refused") return false;
   const { tenure, before: earlier } = refusal;
+  // The trace has just begun and has not seen the holder, so what looks like a refusal may have been an acquire.
   if (tenure.addresses.size === 0 && refusal.use.at < UNSURE_START_MS) return false;
   const delayMs = use.at - refusal.use.at;
   if (delayMs > Math.min(CLEAN_UP_MS_MAX, Math.max(AT_ONCE_MS, 2 * (refusal.use.at - tenure.from)))) return false;
+  // After a single refusal, the short delay is enough. A client that was retrying must also have stopped retrying, and
+  // have deleted much sooner than its next attempt was due.
   if (earlier?.kind !== "refused") return true;
   const pauseMs = refusal.use.at - earlier.use.at;
   const hasGivenUp = next === undefined || next.use.at - use.at > 2 * pauseMs;

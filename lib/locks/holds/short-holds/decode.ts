@@ -52,6 +52,8 @@ export function decode(run: MessageRun, model: MessageModel, seed: number): Deco
   for (const [index, at] of times.entries()) {
     const nextAt = times[index + 1];
     const byPhase: (Path | undefined)[] = [];
+    // Extends the path `from` by this message, which leads to `phase`. `last` is its latest ended hold after the
+    // message. One path is kept per phase.
     const offer = (from: Path, phase: number, last: Path["last"], isException: boolean, extraCost = 0): void => {
       // A reading after this message rules out the phase: it found the key in phase 0, or found none in another.
       if (found[index] === (phase === 0)) return;
@@ -64,13 +66,20 @@ export function decode(run: MessageRun, model: MessageModel, seed: number): Deco
     for (const path of paths) {
       const { phase, startedAt, last } = path;
       if (phase === 0) {
+        // The key was free, so the message is an acquire or, as an exception, belongs to no hold.
         offer(path, 1, last, false);
         offer(path, 0, last, true, STRAY_COST);
         continue;
       }
+      // The key was held. `isComplete` means that this message is the last of a usual hold.
       const ended = { startedAt, endedAt: at, before: last };
       const isComplete = phase + 1 >= messagesPerHold;
+      // First explanation: a release, which is an exception if it comes early.
       offer(path, 0, ended, !isComplete);
+      // Second explanation: the key stays held. The three cases, in order:
+      // - The hold is incomplete, and this is its next regular write.
+      // - The hold has only just begun, and this is an extra write (an exception).
+      // - This is a merged handover, which ends the hold and begins the next (an exception).
       if (!isComplete) offer(path, phase + 1, last, false);
       else if (at - startedAt < INSTANT_MS || (wasUnused && index === 1)) offer(path, phase, last, true);
       else offer(path, 1, ended, true);

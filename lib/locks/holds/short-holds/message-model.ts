@@ -47,16 +47,21 @@ export class MessageModel {
    */
   readonly #samples: { held: number; free: number }[] = [];
 
+  /**
+   * Learns from each reading in a run: it scores the possible counts with `compare`, and updates the shares and
+   * samples. `count` is the number of messages since the key was last found free, or the phase at the last reading that
+   * found it plus the messages since. `wasFree` and `lastIndex` describe the previous reading.
+   */
   learn({ phase, times, found }: MessageRun): void {
     let [count, wasFree, lastIndex] = [phase, phase === 0, -1];
     for (const [index, at] of times.entries()) {
       count += 1;
       const isHeld = found[index];
       if (isHeld === undefined) continue;
-      // A single message about a missing key is that of an expiry.
+      // The key was free `count` messages ago. A single message is skipped, since it may be that of an expiry.
       if (wasFree && count > 1) this.compare(count, isHeld);
-      // Readings fall into the long part of a hold, so the messages between two that find the key add up to whole
-      // holds. That is scored like a free key that is free again.
+      // Both readings found the key. Readings fall into the long part of a hold, so the messages between them add up to
+      // whole holds. That is scored like a free key that is free again.
       if (!wasFree && isHeld) this.compare(index - lastIndex, false);
       lastIndex = index;
       const isMispredicted = count > 1 && (count % this.messagesPerHold !== 0) !== isHeld;
@@ -65,19 +70,23 @@ export class MessageModel {
       this.#heldShare += (Number(isHeld) - this.#heldShare) / LATEST_HOLDS;
       const next = times[index + 1];
       if (next !== undefined) this.#sample(next - at, isHeld);
+      // The reading corrects the phase: a held key has had at least one message, and a free one has none.
       count = isHeld ? count % this.messagesPerHold || 1 : 0;
       wasFree = !isHeld;
     }
   }
 
   /**
-   * Learns from a burst: all messages between two quiet periods. Even if no reading falls among them, a quick second
-   * write suggests that they belong to one hold.
+   * Learns from a burst: all messages between two quiet periods. It uses only a burst that begins with a free key, has
+   * an even number of messages, and in which no reading found the key.
    */
   learnBurst({ phase, times, found }: MessageRun): void {
     if (phase !== 0 || times.length % 2 === 1 || times.length === 0 || found.includes(true)) return;
     const [first = 0, second = 0] = times;
+    // No reading followed the last message, so `learn` has not scored it. The key is assumed to be free by then.
     if (found.length < times.length) this.compare(times.length, false);
+    // The burst may be one hold of more than two messages. A quick second message is then taken for a second write of
+    // the acquire, after which the key was still held.
     if (COUNTS.includes(times.length, 1) && second - first < ROUND_TRIP_MS) this.compare(2, true);
   }
 
@@ -88,6 +97,7 @@ export class MessageModel {
   compare(messages: number, isHeld: boolean): void {
     const errors = this.#errors;
     this.#compared = this.#compared * DECAY + 1;
+    // A count needs fewer errors than `limit`, which starts at a fifth of the comparisons. The default is 2.
     let [best, limit] = [2, this.#compared / 5];
     for (const [index, count] of COUNTS.entries()) {
       const wrong = (errors[index] ?? 0) * DECAY + Number((messages % count !== 0) !== isHeld);
@@ -124,12 +134,15 @@ export class MessageModel {
    * @param phase how many messages the hold has had before the interval
    */
   findHeldCost(lengthMs: number, phase: number): number {
+    // With more than two messages per hold, the first two are expected to be the writes of one acquire.
     if (phase === 1 && this.messagesPerHold > 2) return lengthMs < ROUND_TRIP_MS ? 0 : INSTANT_COST;
-    // The holds of a lock that is hardly ever found held are instants themselves.
+    // With two messages per hold, an instant is usually a free pause between holds. The cost falls with `#heldShare`,
+    // since the holds of a lock that is hardly ever found held are instants themselves.
     if (lengthMs < INSTANT_MS)
       return this.messagesPerHold === 2 ? INSTANT_COST * Math.min(1, 10 * this.#heldShare - 0.5) : 0;
     const { held = 0, free = 0 } = this.#samples[toBucket(lengthMs)] ?? {};
-    // Until readings tell more, there is one free interval for each hold that was not handed over.
+    // Otherwise the readings in intervals of this length give the odds. The prior assumes one free interval for each
+    // hold that was not handed over directly to a waiter.
     return Math.log((free + PRIOR_SAMPLES * (1 - this.#exceptionShare)) / (held + PRIOR_SAMPLES));
   }
 

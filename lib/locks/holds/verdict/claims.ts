@@ -94,6 +94,20 @@ export function isEnough(
   return (isShared || (type !== "string" && fingerprint !== null)) && ruleOf(recognition?.id ?? "") !== "majority";
 }
 
+/**
+ * The claim of one token after this reading; null if nothing is proved. `known` is its previous claim, and `there`
+ * lists the counted nodes that have it now. The first case that applies decides:
+ *
+ * 1. It had a majority before: that is final.
+ * 2. It is on a majority now: `majority`, unless there is only one node or its value may belong to several holders.
+ * 3. One owner has written it to several nodes, now or earlier: `several`, or `subset` once it was renewed without a
+ *    majority.
+ * 4. It was just renewed without a majority: `alone`. A first renewal on a node with a wrong clock gives `unconfirmed`.
+ * 5. It was renewed alone earlier: the claim stays, unless the node's clock is found wrong just after that renewal.
+ * 6. A majority of the nodes can be read: no claim, so its layout decides.
+ * 7. Too few nodes can be read: a new token whose client may need a majority is `undetermined`. Any other token keeps
+ *    its claim.
+ */
 function claimOf(
   fingerprint: string,
   before: Judged | undefined,
@@ -112,6 +126,7 @@ function claimOf(
   if (there.length >= quorum) return states.length > 1 && isOneHolder ? claim("majority") : known;
 
   const unread = states.filter(({ silent }) => silent !== null).length;
+  // The token was renewed, and would lack a majority even if all silent nodes had it.
   const isRenewedWithoutMajority =
     there.length + unread < quorum && there.some((state) => isExtended(before?.states[states.indexOf(state)], state));
   const mayNeedMajority = isOneHolder && recognition !== null && recognition.locksOn !== "one_server";
@@ -136,7 +151,10 @@ function claimOf(
   return isNew && isOneHolder && recognition?.locksOn !== "one_server" ? claim("undetermined") : known;
 }
 
-/** Counts the renewals of a token that never had a majority, while another has one. */
+/**
+ * Updates `renewedBeside`: counts the renewals of a token that never had a majority, while another token (`holder`) has
+ * one. The count starts again when that holder changes.
+ */
 function countRenewal(
   claim: PlacementClaim,
   before: Judged | undefined,
@@ -153,7 +171,7 @@ function countRenewal(
   // A renewal reaches one node after another, so only one node counts.
   const [state] = listNodes(claim.fingerprint);
   const old = state && before?.states[states.indexOf(state)];
-  // A waiter that retries with one token writes it again when its key has expired.
+  // The old key must still be valid, since a waiter that retries with one token writes it again after its expiry.
   const isRenewal = old?.key != null && earliestEnd(old.key) > now && isExtended(old, state);
   if (!isRenewal) return claim.renewedBeside === known ? claim : { ...claim, renewedBeside: known };
   return { ...claim, renewedBeside: { holder, count: (known?.count ?? 0) + 1, from: known?.from ?? now, until: now } };

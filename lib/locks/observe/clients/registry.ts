@@ -319,7 +319,8 @@ export class ClientRegistry implements ClientDirectory {
       this.#busyAt = now;
     if (now - this.#busyAt < BUSY_FOR_MS || now - this.#rollCalledAt >= QUIET_ROLL_CALL_MS - POLL_EVERY_MS / 2)
       return true;
-    // The nodes show who has left or returned, without a message to any client.
+    // Otherwise a roll call is due only if a client has left or returned. The nodes' subscriptions show that without a
+    // message to any client.
     const ids = clients.map(({ info }) => info.id);
     const subscribed = await Promise.all(this.#nodes.map((node) => node.clients.findSubscribed(ids)));
     if (subscribed.every((found) => found === null)) return false;
@@ -358,7 +359,15 @@ export class ClientRegistry implements ClientDirectory {
     if (!this.#find(row.fingerprint, row.states)) this.#nextPrefixPoll = this.#polls + SLOW_POLLS;
   }
 
-  /** Finds locks that have another holder than their token names: taken over, or renewed although the client is absent. */
+  /**
+   * Finds the locks whose holder may differ from the client that their token names. It collects two lists, and then
+   * reads up to `LOCK_READS_MAX` entries of each:
+   *
+   * - `doubtful`: locks that may have been taken over, so their owner keys are read. Either a client reports a lock
+   *   that is attributed to someone else, or the attributed client does not confirm it.
+   * - `unread`: locks of absent clients that still lack a baseline, so their keys are read. A renewal after the
+   *   baseline shows that someone still holds the lock, and sets `isRenewedWhileAbsent`.
+   */
   async #checkLocks(): Promise<void> {
     const { locks } = this.#setup;
     const doubtful: [fingerprint: string, keyPrefix: string][] = [];
@@ -403,7 +412,12 @@ export class ClientRegistry implements ClientDirectory {
       setBounded(client.baselines, resource, { fingerprint, states: read.get(resource) ?? [] }, locks.all.size);
   }
 
-  /** Decides the status of the clients that have not replied since `since`. */
+  /**
+   * Decides the status of the clients that have not replied since `since`, the start of this poll. Each node is asked
+   * which of them are subscribed, those get another request, and `Client.noteSilence` judges the results.
+   *
+   * @param isThorough also checks long-absent clients, which are otherwise checked only if they have locks
+   */
   async #checkSilent(since: number, isThorough: boolean): Promise<void> {
     const { clock } = this.#setup;
     const isDue = ({ absentSince }: Client): boolean =>
@@ -411,7 +425,8 @@ export class ClientRegistry implements ClientDirectory {
     const unreported = [...this.records.clients.values()].filter(
       (client) => client.reportedAt < since && (client.hasLocks || isDue(client)),
     );
-    // So many missing replies are probably still on their way. Asking each client again on every node would delay them further.
+    // `silent` are the clients to check now. If very many replies are missing, they are probably on their way, and
+    // asking again would delay them further. Clients that replied during the previous poll are then left out.
     const silent =
       unreported.length > LATE_REPLIES_MAX
         ? unreported.filter(({ reportedAt }) => reportedAt < since - POLL_EVERY_MS)
@@ -428,11 +443,13 @@ export class ClientRegistry implements ClientDirectory {
     );
     const until = clock.now();
     const isAbsent = ({ info }: Client): boolean => !checks.some(({ subscribed }) => subscribed?.has(info.id));
+    // The record of an absent client shows whether it closed its connections on purpose, or has expired.
     await this.records.reread(silent.filter((client) => isDue(client) && isAbsent(client)));
     for (const client of silent) {
       if (client.reportedAt >= since) continue;
       const { id } = client.info;
       const presence = checks.map(({ node, status, subscribed, asked }): Presence => {
+        // Whether the node's answer covers all its subscribers. Otherwise a missing subscription is null (unknown).
         const isCounted =
           subscribed !== null && status.isCluster !== true && !status.shards?.some(({ problem }) => problem !== null);
         const isSubscribed = subscribed?.has(id) || (isCounted ? false : null);
@@ -442,12 +459,21 @@ export class ClientRegistry implements ClientDirectory {
         return { node, runId, isSubscribed, isDown: status.state === "down", upForMs, wasAsked: asked.has(id) };
       });
       client.noteSilence(presence, from, until);
+      // An absent client without locks loses its reported holds, and is forgotten once its records are gone too.
       if (client.absentSince === null || client.hasLocks) continue;
       client.holds.clear();
       if (client.records.size === 0) this.records.clients.delete(id);
     }
   }
 
+  /**
+   * Stores the holds and waits that a client reports, and passes its holds and late releases to `onReport`.
+   *
+   * @param isPartial the report answers a request about one lock, so it updates the known holds and waits instead of
+   * replacing them
+   * @param askedAt when the request was sent; undefined for a very late reply. Such a report cannot be dated, so it is
+   * not passed on.
+   */
   #noteReport(report: ClientReport, { database }: ClientNode, isPartial: boolean, askedAt?: number): void {
     // Channels are shared by all databases of a server.
     const keyspace = report.keyspaces.find((one) => one.database === database);
@@ -466,6 +492,7 @@ export class ClientRegistry implements ClientDirectory {
     for (const { latest } of client.serverLists)
       if (latest !== undefined) setBounded(client.latestLocks, latest, true, LATEST_LOCKS_MAX);
     const known = client.holds;
+    // Only a complete list replaces the known holds. A higher `holdCount` means that the list was truncated.
     if (!isPartial && report.holdCount <= report.holds.length) client.holds = new Map();
     for (const hold of report.holds) {
       if (hold.database !== database) continue;

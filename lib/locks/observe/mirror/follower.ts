@@ -190,7 +190,10 @@ export class Follower {
     this.#follow(null);
   }
 
-  /** Updates the prefixes of narrowed tracking to cover the known families, and samples writes to find new ones. */
+  /**
+   * Updates the prefixes of narrowed tracking to cover the known families, and samples writes to find new ones. The
+   * empty prefix, of a family whose names begin with an ID, makes the server report every key.
+   */
   updatePrefixes(): void {
     const [narrowed, confirmed, now] = [this.#narrowed, this.#confirmed, this.#setup.clock.now()];
     if (narrowed === null || confirmed === null || now - narrowed.prefixesCheckedAt < PREFIXES_EVERY_MS) return;
@@ -203,6 +206,8 @@ export class Follower {
     this.#sampler.start(
       (name) => this.isReported(name),
       ({ writesPerSecond, bytesPerSecond }) => {
+        // The sample measures the writes that are not tracked. Tracking is widened again if they are few enough, and it
+        // has been narrowed for `TRY_AGAIN_MS`.
         const fillsBuffer = !this.#isBufferBounded && bytesPerSecond > OTHER_BYTES_PER_SECOND_MAX;
         if (now - narrowed.since >= TRY_AGAIN_MS && writesPerSecond <= OTHERS_PER_SECOND_MAX && !fillsBuffer)
           this.open();
@@ -369,7 +374,14 @@ export class Follower {
     return answer;
   }
 
-  /** Handles the server's confirmation that a feed is tracking. */
+  /**
+   * Handles the server's confirmation that a feed is tracking, and makes it the current feed. `predecessor` is the feed
+   * that it replaces, and `successor` a newer one that is still unconfirmed; either may be null. There are two cases:
+   *
+   * 1. It replaces a confirmed feed, because the prefixes changed. The old feed is closed after a fence, and a scan is
+   *    requested only if that fence fails.
+   * 2. It is the first feed, or follows a lost connection. Changes may have been missed, so the scan starts again.
+   */
   #handleFeedConfirmed(feed: ChangeFeed, prefixes: readonly string[] | null): void {
     const { clock, onStale, onChange } = this.#setup;
     const feeds = this.#feeds;
@@ -383,7 +395,8 @@ export class Follower {
     if (prefixes !== null && this.#setup.isOverloaded?.()) this.queue.keepOnly((name) => this.#isWanted(name));
     if (predecessor !== null && confirmed !== null) {
       this.#state = { kind: confirmed.kind, feed, successor };
-      // After a reconnection the rates go on, since too many messages may have caused it.
+      // The rates are reset only in this case. After a reconnection they go on, since too many messages may have caused
+      // it.
       this.#load.resetRates(clock.now());
       this.continuity.interrupt();
       void isProvenWithin(clock, PROOF_WITHIN_MS, predecessor.fence()).then((hasDelivered) => {
@@ -428,6 +441,12 @@ export class Follower {
     return kept;
   }
 
+  /**
+   * Handles the reports of the current feed: queues the keys, and measures the load. `locks` are the names that the
+   * listener takes for those of locks; the rest count as other traffic, which can narrow tracking.
+   *
+   * @param resources null for a flush
+   */
   #changed(resources: readonly string[] | null): void {
     const { clock, listener, nodeIndex } = this.#setup;
     this.#lastReportAt = clock.now();
@@ -497,7 +516,13 @@ export class Follower {
     this.updatePrefixes();
   }
 
-  /** Stops tracking the families without a prefix, or else all. Narrowing that has only just begun gets time to take effect. */
+  /**
+   * Reduces the load by one step. The cases, in order:
+   *
+   * 1. Narrowing has just begun and its feed is not confirmed yet: it gets time to take effect.
+   * 2. The empty prefix still makes the server report every key: the next `updatePrefixes` drops it.
+   * 3. Otherwise tracking ends, and is tried again later.
+   */
   #reduce(why: string): void {
     const narrowed = this.#narrowed;
     if (narrowed && this.#feeds?.successor && this.#lastReportAt - narrowed.since < OTHER_BYTES_WINDOW_MS) return;

@@ -82,6 +82,13 @@ export class NamePoller {
     }
   }
 
+  /**
+   * Reads one round, and returns whether the node answered. The pending names fall into two groups:
+   *
+   * - `locks` are read in full: names that count as locks (rank `lock`), and names that narrowed tracking reports.
+   *   Recent lock names that are not reported are added, even if they are no longer stored.
+   * - `others` may be data. A few of them are checked for existence, and read only if they are gone.
+   */
   async #readRound(startedAt: number): Promise<boolean> {
     const { table } = this.#setup;
     const follower = this.#follower;
@@ -100,14 +107,16 @@ export class NamePoller {
     const tracked = names.filter((name) => follower.isReported(name));
     for (let from = 0; from < names.length; from += BATCH)
       if ((await this.#column.read(names.slice(from, from + BATCH))).kind !== "readings") return false;
+    // A reported name stops being pending once it is read, provided that tracking covered the whole round.
     if (follower.trackedSince <= startedAt) for (const name of tracked) pending?.delete(name);
-    // Without a request, nothing shows that the node has returned.
+    // An empty round sends no request, so a silent node is probed to find out whether it has returned.
     if (names.length === 0 && this.#column.isSilent && (await this.#setup.master.probe()).state !== "up") return false;
     this.#read = locks;
     this.readAt = startedAt;
     return true;
   }
 
+  /** Checks the next `CHECKED_MAX` of these names, in rotation, and returns those whose keys are gone. */
   async #findGone(names: readonly string[]): Promise<string[]> {
     const from = this.#checkedUpTo < names.length ? this.#checkedUpTo : 0;
     this.#checkedUpTo = from + CHECKED_MAX;
