@@ -211,7 +211,7 @@ function findReliedUntil(hold: HoldState): number {
  * 2. The hold did not end as `released`, or this process did not see its end (`ending`): `findReliedUntil` decides.
  * 3. The release may have been a loss, so the holder may have relied on the lock until its expiry.
  * 4. The record dates a release by a tracking message, which may have been of a renewal. So the result is when a
- *    reading first found a key gone (`foundAt`).
+ *    reading first found one of its last keys gone (`foundAt`).
  */
 function findLatestEnd(hold: HoldState): number {
   const { finishedBy, record, ending } = hold;

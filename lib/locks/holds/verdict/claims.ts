@@ -100,8 +100,8 @@ export function isEnough(
  *
  * 1. It had a majority before: that is final.
  * 2. It is on a majority now: `majority`, unless there is only one node or its value may belong to several holders.
- * 3. One owner has written it to several nodes, now or earlier: `several`, or `subset` once it was renewed without a
- *    majority.
+ * 3. One owner has written it to several nodes, now or earlier, and its layout allows a majority: `several`, or
+ *    `subset` once it was renewed without a majority.
  * 4. It was just renewed without a majority: `alone`. A first renewal on a node with a wrong clock gives `unconfirmed`.
  * 5. It was renewed alone earlier: the claim stays, unless the node's clock is found wrong just after that renewal.
  * 6. A majority of the nodes can be read: no claim, so its layout decides.
