@@ -56,6 +56,15 @@ export class DatabaseAuditLog implements AuditLog {
     return new DatabaseAuditLog(store, oldRecord !== null, fallback);
   }
 
+  /**
+   * Writes an entry. Without a spool, it goes to the database. With one, `spooling` decides:
+   *
+   * - `always`: it goes only to the spool.
+   * - `fallback`: it also goes to the spool if the database fails or is slow. If the spool fails too, the database's
+   *   result counts. This is the default for an outcome, whose action has been done.
+   * - `never`: the database must accept it, or the call throws. This is the default for an intent, whose action is then
+   *   refused.
+   */
   async append(entry: AuditEntry, spooling: Spooling = entry.phase === "intent" ? "never" : "fallback"): Promise<void> {
     if (this.#fallback === undefined) return this.#insert(entry);
     const { clock, spool, cluster } = this.#fallback;
@@ -70,7 +79,8 @@ export class DatabaseAuditLog implements AuditLog {
       await inserting;
     } catch (error) {
       if (this.#sent.has(entry) && !isCausedByRow(error)) {
-        // An intent without an outcome would read as an action that may have been done.
+        // PostgreSQL may have committed the intent despite the error. Without an outcome, it would read as an action
+        // that may have been done. So the spool gets the intent, with an outcome that says it was refused.
         const refusal = {
           id: `${entry.id}-refused`,
           phase: "outcome",

@@ -4,7 +4,8 @@
 //
 // A client can report a *claim* (it still holds the lock) or a *late release* (it released the lock, but the nodes did
 // not show that). Its *intent* is the purpose that it declared. A hold is *excused* if an outage or the intent `expire`
-// explains its expiry, and *exempt* if no age limit applies to it.
+// explains its expiry, and *exempt* if no age limit applies to it. A holder's `loss` is a disconnect of its client
+// without an orderly shutdown, as in a crash; it is unrelated to a hold that lost its keys.
 
 import { driftMs } from "@/lib/engine/core";
 import type { HolderFacts, HoldReport } from "../observe/clients/directory";
@@ -79,6 +80,15 @@ export function applyClaim(hold: HoldDraft, at: number): void {
   hold.claimedAt = at;
 }
 
+/**
+ * Applies a release that a client reported or a trace saw, but that did not end the hold on the nodes. Its time is
+ * always noted in `finishedAt` and `finishedBy`. The record's `releasedAt` says that the holder worked on after the
+ * lock had ended, so it is not set in these cases:
+ *
+ * - The hold is still seen to last, or it ended with a release.
+ * - The holder finished within its validity, and the keys then expired or have no recorded end. Only its release failed
+ *   to reach the nodes.
+ */
 export function applyLateRelease(hold: HoldDraft, { at, latestAt }: Pick<HoldReport, "at" | "latestAt">): void {
   const { record } = hold;
   const { end, expiresAt, ttlMs } = record;
@@ -87,9 +97,10 @@ export function applyLateRelease(hold: HoldDraft, { at, latestAt }: Pick<HoldRep
   hold.finishedAt = Math.max(hold.finishedAt ?? at, at);
   hold.finishedBy = Math.min(hold.finishedBy ?? latestAt, latestAt);
   if (isLasting(hold) || end === "released") return;
+  // The release came when the holder's validity may have been over.
   const isOverdue = expiresAt !== null && at >= expiresAt - driftMs(ttlMs ?? 0) - ACQUIRE_MS;
-  // The holder finished in time, but its release did not reach the nodes.
   if (!isOverdue && (end === null || end === "expired")) return;
+  // A hold whose end is unknown has expired if its release came after its expiry. Its end then counts as observed.
   const decided = decideEndByRelease(record, at);
   if (decided !== null) {
     Object.assign(record, decided);
@@ -106,6 +117,7 @@ export function applySettling(hold: HoldDraft, holder: HolderFacts | null, at: n
   const { record } = hold;
   hold.findHolder = null;
   hold.isConfirmed ||= holder !== null && !record.isHidden;
+  // The holder's client disconnected before the hold was last seen, or within `LOSS_NOTICED_MS` after that.
   const wasLost = (holder?.loss?.at ?? at) <= record.seenAt + LOSS_NOTICED_MS;
   if (holder !== null) applyHolder(hold, holder, wasLost && record.releasedAt === null, at);
   // Another process was given the token, and has released it.
@@ -113,6 +125,11 @@ export function applySettling(hold: HoldDraft, holder: HolderFacts | null, at: n
   hold.isCounted ||= record.kind === "hold";
 }
 
+/**
+ * Copies what is known of the holder's client into the hold.
+ *
+ * @param isAbsent the client went away during the hold, so its `loss` is recorded, unless the hold is excused
+ */
 function applyHolder(hold: HoldDraft, holder: HolderFacts, isAbsent: boolean, at: number): void {
   const { record } = hold;
   const { id, name, host, pid, status } = holder.client;

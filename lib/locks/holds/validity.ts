@@ -29,7 +29,7 @@ export interface LostHold {
   readonly claimedUntil: number | null;
 }
 
-/** The later hold in which the same holder has its keys back. */
+/** The later hold in which the same holder has its keys back: it has the same token, and that identifies one holder. */
 export function findReturn(hold: HoldState, holds: readonly HoldState[]): HoldState | undefined {
   return holds
     .slice(holds.indexOf(hold) + 1)
@@ -46,6 +46,10 @@ export function listFormerHolders(holds: readonly HoldState[], now: number): rea
     .sort((a, b) => findValidUntil(b.record) - findValidUntil(a.record) || 0);
 }
 
+/**
+ * The lost hold of a confirmed lock that is still an issue; of several, the one that is valid longest. The issue ends
+ * with the hold's validity, or earlier after `LOST_MS_MAX`, unless its client still *claims* the lock in its reports.
+ */
 export function findLostHold(holds: readonly HoldState[], now: number): LostHold | null {
   for (const { record, isConfirmed, claimedAt, ending } of listFormerHolders(holds, now)) {
     const { end, loss, seenAt } = record;
@@ -68,6 +72,7 @@ interface HolderView {
   readonly holds: readonly HoldState[];
   readonly verdict: Verdict;
   readonly isRevoked: boolean;
+  /** What the holder's client reports about itself; null if it does not report. */
   readonly holder: HolderFacts | null;
   /** A hold may have been dropped from memory while its holder can still rely on it. */
   readonly mayLackHolder?: boolean;
@@ -76,7 +81,11 @@ interface HolderView {
 
 /**
  * The longest time for which any current or former holder may still rely on the lock; null if it is unlimited or
- * unknown.
+ * unknown. The current holder's time comes from the first source that applies:
+ *
+ * 1. The keys, if a quorum has them.
+ * 2. The holder's own report, if too few nodes could be read to tell whether the lock is held (`isUnseen`).
+ * 3. The last hold's record, if it has no end, and either is still seen to last or `isUnseen` applies.
  */
 export function measureHolderValidityMs({
   holds,
@@ -97,15 +106,18 @@ export function measureHolderValidityMs({
   if (times.includes(null)) return null;
   const longestMs = Math.round(Math.max(0, ...times.map(Number)));
   if (longestMs > 0 || isHeld(verdict.kind)) return longestMs;
-  // No known holder remains. The result is 0 unless a holder may have been missed.
+  // No known holder has time left. The result is 0, or null if a holder may have been missed: `isUnseen`,
+  // `mayLackHolder`, or one of the next two cases.
+  // Nobody saw how the last hold ended, and its validity is not over.
   const mayBeLost = last !== undefined && toRecord(last).end === "unknown" && findValidUntil(last.record) > now;
-  // Keys that were found on a minority may have had a quorum before.
+  // No hold is recorded, but a minority has keys whose start was not seen. They may have had a quorum before.
   const mayHaveHeld = verdict.votes > 0 && last === undefined && holds.at(-1)?.record.isStartExact !== true;
   return isUnseen || mayBeLost || mayHaveHeld || mayLackHolder ? null : 0;
 }
 
 /**
- * How long the holder of a token may believe that it holds, even if what looked like its release was a deletion.
+ * How long the holder of one token may believe that it holds. Unlike `measureHolderValidityMs`, it counts until the
+ * hold's expiry even after a recorded release, since that may have been a deletion by someone else.
  *
  * @returns 0 if it never held or its time is over; infinite without an end; null when its past is not known
  */
@@ -117,6 +129,8 @@ export function measureBelievedValidityMs(
   const own = holds.filter(({ record }) => record.fingerprint === fingerprint);
   const held = own.findLast(({ record }) => record.kind === "hold" || record.kind === "marker")?.record;
   if (held !== undefined) return Math.max(0, (held.expiresAt ?? Number.POSITIVE_INFINITY) - now);
+  // The token has no recorded hold. That proves that it never held only if the latest keys were seen from their start,
+  // and were known to lack a quorum then.
   const { kind, isStartExact, firstVerdict } = holds.at(-1)?.record ?? {};
   // A force-expired key that returns with its node looks like one that never had a quorum.
   const wasForced = own.some(({ tokenRemovals }) => tokenRemovals.length > 0);

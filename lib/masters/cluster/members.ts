@@ -19,7 +19,15 @@ interface Seed {
   readonly guard: Guard | undefined;
 }
 
-/** The current members of a cluster, and which of its shards can be read. */
+/**
+ * The current members of a cluster, and which of its shards can be read. It rereads the topology every `REFRESH_MS`.
+ * These fields of a `Member` say what is wrong with it:
+ *
+ * - `info.hasFailed`: the cluster's own failure detection has flagged it.
+ * - `outage`: why it gets no commands, because its connection is down or it `hasFailed`; otherwise null.
+ * - `failure`: a read that failed, which each refresh retries while there is no outage; otherwise null.
+ * - `problem`: the reason of its outage, or else of its failure; null if its keys can be read.
+ */
 export class Members {
   /** Resolves after the first attempt to read the topology and connect. */
   readonly ready: Promise<void>;
@@ -75,6 +83,7 @@ export class Members {
     return this.all.find(({ info }) => `${info.host}:${info.port}` === target);
   }
 
+  /** The hash slots that cannot be read: those of a primary with a problem, the `unreadSlots`, and unassigned ones. */
   listGaps(primaries: readonly Member[] = this.primaries): readonly ShardGap[] {
     const { topology } = this;
     const gaps = primaries.flatMap(({ info, problem, isClusterDown }): ShardGap[] => {

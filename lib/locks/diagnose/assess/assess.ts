@@ -62,6 +62,10 @@ export function assess(facts: LockFacts): Assessment {
   return { status, conditions: conditions.length === 0 ? NO_CONDITIONS : conditions, issue, reassessAt };
 }
 
+/**
+ * Detects the conditions in the order of the table, and then rates them, since a rating can depend on the other
+ * conditions. `reassessAt` is the first time at which one is due to apply or worsen, or a lost hold's issue changes.
+ */
 function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reassessAt"> {
   const found: Pick<Condition, "kind" | "explainedBy">[] = [];
   const unconfirmed = new Map<Condition["kind"], Condition>();
@@ -103,9 +107,15 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
 }
 
 /**
- * Returns a condition that was raised before the current outage, marked as unconfirmed; undefined if it is not kept. An
- * outage explains only what began during it, so an earlier condition neither ends nor gets worse, unless the console
- * can see that it is over.
+ * Returns a condition that was raised before the current outage, marked as unconfirmed; undefined if it is to be judged
+ * as usual. An outage explains only what began during it, so an earlier condition about a holder or a deadlock keeps
+ * its rating in two cases:
+ *
+ * - It is still detected, and the outage would otherwise explain it.
+ * - It is no longer detected, but too few nodes can be read to see that it is over (`possibly_held`). The exception is
+ *   an absent holder whose client responds again (`isBack`).
+ *
+ * In both cases, it is not kept if the lock's purpose makes it normal.
  */
 function recallFromBeforeOutage(row: ConditionRow, facts: LockFacts, isDetected: boolean): Condition | undefined {
   const before = findRaised(facts, row.kind);
@@ -136,6 +146,7 @@ function rank({ kind, severity }: Condition): number {
 
 const EXPLAINS: Readonly<Record<Exclude<Explanation, "purpose">, (facts: LockFacts) => boolean>> = {
   outage: ({ isInOutage }) => isInOutage,
+  // An operator's hold may last any time, unless a rule sets an expected hold time.
   manual: ({ isManual, hold }) => isManual && hold.expected === undefined,
 };
 
@@ -154,11 +165,13 @@ function isNormalForPurpose(
 ): boolean {
   if (!PURPOSES[purpose].ignores.some((each) => each === kind)) return false;
   if (appliesWhileFree) return true;
-  // A rule's hold time overrides the purpose that a layout gave.
+  // A rule's hold time (`expected`) overrides a purpose that only the layout implies. It does not override an `intent`,
+  // which is a purpose that the holder or the rule declares.
   if (kind === "held_long" && hold.expected && !(holder?.holding.intent ?? rule?.intent)) return false;
-  // No purpose explains the conditions of an abandoned lock, except `expire`: such a lock is left to expire on purpose.
+  // An abandoned lock, whose holder is absent or has stopped renewing, is normal only for the purpose `expire`.
   if (purpose !== "expire") return !hasUnexplained(found, ...ABANDONED);
-  // A lock that a live holder keeps renewing is not left to expire. A single extension may just set the final expiry.
+  // A lock behaves as `expire` implies if nobody keeps renewing it: its client is not responsive, it was extended at
+  // most once, which may just set the final expiry, or a renewal is missing.
   return (holder?.client.status ?? "responsive") !== "responsive" || hold.renewals <= 1 || hasMissedRenewal(hold);
 }
 
@@ -169,13 +182,15 @@ function chooseStatus({ certainty, verdict, isRevoked }: LockFacts, active: read
   return worst ?? (isRevoked ? "revoked" : "held");
 }
 
+/** The issue that the raised conditions form; null if there are none. @param active worst first */
 function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssue | null {
   const raised = active.filter(({ severity }) => severity !== null);
   const [worst] = raised;
   if (worst === undefined) return null;
   const isForceExpireUnfinished = worst.kind === "force_expire_unfinished";
   const severity = raised.some((condition) => condition.severity === "critical") ? "critical" : "warning";
-  // An unfinished force-expire keeps the kind under which its lock alerts.
+  // An unfinished force-expire sorts first. If the lock is also critical or stuck, the issue takes its kind from that
+  // condition, so that it still alerts.
   const alerting = isForceExpireUnfinished
     ? raised.find((each) => each.severity === "critical" || each.status === "stuck")
     : undefined;
@@ -198,6 +213,8 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
       Math.min(...raised.map(({ since }) => since)),
     followsNodes: raised.every((condition) => findConditionRow(condition).followsNodes === true),
     isForceExpireUnfinished,
+    // Some condition is unconfirmed, and each one with the issue's severity is unconfirmed or can follow from a node
+    // failure.
     isUnconfirmed:
       raised.every((each) => each.isUnconfirmed || each.severity !== severity || findConditionRow(each).followsNodes) &&
       raised.some((each) => each.isUnconfirmed),
@@ -216,6 +233,7 @@ function findOccurrence(kind: LockIssue["kind"], { lost, series }: LockFacts): L
   return kind === "expiring" ? (series?.lastExpiry ?? null) : null;
 }
 
+/** The key that locks with one cause share, and under which they are listed as one issue. */
 function findGroupKey(
   {
     kind,

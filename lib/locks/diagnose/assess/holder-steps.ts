@@ -32,7 +32,15 @@ export const THREAD_DUMP = "`jcmd PID Thread.dump_to_file FILE` (before Java 21,
 
 /**
  * The operator's steps, in order, from finding the holder to freeing the lock. `facts.holder` is set only for a known
- * client of the engine, and `facts.connection` only if a trace found the holder's connection.
+ * client of the engine, and `facts.connection` only if a trace found the holder's connection. The first case that
+ * applies decides:
+ *
+ * 1. The purpose has its own `firstStep`, and the lock is shared, unique, or has an unknown holder: that step, and
+ *    usually a removal.
+ * 2. The holder is disconnected: check that it has exited, and remove the lock.
+ * 3. An operator holds it in a console: ask that operator.
+ * 4. Otherwise: find the process, request a release if that is allowed and was not done yet, stop the process, and
+ *    remove the lock. The removal is left out if the holder renews a short TTL, since the lock then expires soon.
  */
 export function listHolderSteps(facts: LockFacts): (string | Step)[] {
   const { holder, connection, purpose, hold } = facts;
@@ -72,6 +80,7 @@ export function listHolderSteps(facts: LockFacts): (string | Step)[] {
         };
   if ((state !== "renewing" && state !== "late") || hold.fullMs === null)
     return [...steps, stop, describeRemoval(facts)];
+  // `fullMs` is the lock's full TTL. It is shown in whole seconds, rounded up unless it is less than 50 ms above one.
   const ttl = formatDuration(1000 * Math.max(1, Math.ceil(Math.round(hold.fullMs / 100) / 10)));
   const rerun = purpose === "job" ? ", and the queue gives the job to another worker" : "";
   steps.push({ ...stop, action: `${stop.action} The lock then frees itself within ${ttl}${rerun}.` });
@@ -84,7 +93,11 @@ export function describeExitCheck(facts: LockFacts): string {
   return `${processExited(holder)} To identify it, look in your logs for the job that began and never finished.`;
 }
 
-/** How to find the holder's process. Commands take only numbers, so no text that a client chose reaches a shell. */
+/**
+ * How to find the holder's process, from the first source that is available: its client's PID, a comparison of several
+ * traced holders, its connection, one traced address, and last the key's value, a new trace or the logs. Commands take
+ * only numbers, so no text that a client chose reaches a shell.
+ */
 export function describeSearch(facts: LockFacts): string | Step {
   const { holder, trace, connection } = facts;
   if (holder !== null) {
@@ -104,7 +117,7 @@ export function describeSearch(facts: LockFacts): string | Step {
     return describeSearchByPort(facts, facts.showsAddresses ? hostOf(traced) : nameHost(facts), traced);
   const inLogs = "search your application's logs for the lock or its job.";
   const find = mayNameHolder(facts) ? `Find the process: ${LOOK_AT_VALUE} Otherwise` : "Find the process:";
-  // Only the process that ran a trace knows its addresses.
+  // `clients` is null if a trace has run, but is known only from the audit log, which stores no addresses.
   if (trace?.clients === null)
     return `Find the process by its address, if the last trace showed a holder. Otherwise ${inLogs}`;
   if (wasTraced(facts) || !mayRenewSoon(facts)) return `${find} ${inLogs}`;
@@ -129,7 +142,12 @@ function describeSearchByPort({ showsAddresses }: LockFacts, host: string, addre
   return { text, buttons: [], command };
 }
 
-/** Whether a trace has a chance to see a renewal. It has none if the key was already observed for as long without one. */
+/**
+ * Whether a trace has a chance to see a renewal. It has none if no client holds the lock, the key has no TTL, or its
+ * renewals have stopped. It has one if a renewal is expected and is not late. Otherwise it has one until the console
+ * has waited in vain for as long as the longest trace: since the renewal became late, or else since the key was
+ * possibly retaken or first seen.
+ */
 export function mayRenewSoon(facts: LockFacts): boolean {
   const { hold, now, verdict } = facts;
   const state = findHolderState(facts);

@@ -94,7 +94,11 @@ const OPEN_EACH_LOCK_ADVICE = investigate(
   "Open each lock to see its advice.",
 );
 
-/** Groups the assessed locks by their cause, most urgent first. A lock whose only conditions follow from a node's failure belongs to that node's issue. */
+/**
+ * Groups the assessed locks by their cause, most urgent first. Each issue of the nodes starts a group. A lock joins one
+ * if that issue affects it, and a node failure can cause all its conditions (`followsNodes`). Otherwise it joins the
+ * group of its own `groupKey`.
+ */
 export function listIssues(
   alike: readonly Pick<RowGroup, "first" | "rows" | "sample">[],
   cluster: Cluster,
@@ -114,8 +118,11 @@ export function listIssues(
     groups.set(group.key, group);
     group.parts.push({ first, rows });
     for (const lock of sample) group.sample.push(lock);
+    // A group with lost holds names the nodes that lost their keys.
     if (issue.loss?.nodes.some((node) => !group.nodes.includes(node)))
       group.nodes = [...new Set([...group.nodes, ...issue.loss.nodes])].sort();
+    // A node's issue keeps its own severity and age. The rest applies to locks that are listed under their own cause:
+    // the issues of the nodes that affect them only count them.
     if (group === failure) continue;
     for (const each of troubled)
       if (each === failure || issue.loss?.nodes.some((node) => byNode.get(node) === each))
@@ -180,10 +187,14 @@ function createGroup({
   };
 }
 
+/**
+ * The issue of the nodes that affects a lock, if any. It is that of the first of these nodes that has an issue: one
+ * whose keys are unknown (`silent`), one that may not vote (`barred`), or one on which the lock was lost.
+ */
 function findNodeFailure({ states, assessment }: LockRow, byNode: ReadonlyMap<string, Group>): Group | undefined {
   if (byNode.size === 0) return undefined;
   const silent = states.find(({ node, silent }) => silent !== null && byNode.has(node));
-  // A node whose trouble keeps it from voting, such as a quarantined one. Slow and faulty nodes do not count.
+  // Any trouble but `slow` and `faulty` bars a node, such as a quarantine. The default `slow` skips healthy nodes.
   const barred = states.find(({ node }) => !["slow", "faulty"].includes(byNode.get(node)?.trouble ?? "slow"));
   return byNode.get((silent ?? barred)?.node ?? assessment.issue?.loss?.nodes.find((node) => byNode.has(node)) ?? "");
 }
@@ -192,22 +203,29 @@ function idOf({ kind, key }: Group): string {
   return `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`;
 }
 
+/**
+ * Builds the API's description of a group. `all` has every lock of the group, and `locks` only its sample, from which
+ * most fields are derived.
+ */
 function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, issueContext: IssueContext): Cause {
   const { kind, pattern, trouble } = group;
   const locks = group.sample.sort(BY_ATTENTION);
   const freeAt = locks.reduce((latest, lock) => Math.max(latest, lock.freeAt), 0);
   const { now, adviseLock } = issueContext;
+  // `client` is set if all locks have the same known client, and `service` if a `client` issue covers several.
   const clients = new Map<string | undefined, LockRow["client"]>();
   for (const each of trouble === null ? locks.map(findClient) : []) clients.set(each?.id, each);
   const [firstClient] = clients.values();
   const client = (clients.size === 1 && firstClient) || undefined;
   const service =
     kind === "client" && firstClient && !client ? { name: firstClient.name, processes: clients.size } : undefined;
-  // A check names one process, so it cannot cover a service.
+  // `leading` is the lock whose advice stands for the issue, for the kinds in `LEADING_ACTIONS`. A service has none,
+  // because a check names one process. `example` is the lock to list first: the leading one, or else the worst.
   const order = service ? undefined : LEADING_ACTIONS[kind];
   const worstFirst = HOLDER_ISSUES.includes(kind) ? locks.toSorted((a, b) => compareHarm(a, b, now)) : locks;
   const leading = order && pickByAdvice(worstFirst, order, adviseLock);
   const example = leading ?? worstFirst[0];
+  // `first` has the locks to list by name. The sample suffices for up to `NAMED_MAX` of them.
   const named = itemsMax > NAMED_MAX ? selectFirst(all, itemsMax, BY_ATTENTION) : locks;
   const first = (example ? [example, ...named.filter((lock) => lock !== example)] : named).slice(0, itemsMax);
   const counts = Object.fromEntries(VERDICTS.map((verdict) => [verdict, 0])) as Cause["counts"];
@@ -220,6 +238,7 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
   const isClosed =
     connection !== undefined &&
     locks.every(({ assessment }) => hasUnexplained(assessment.conditions, "connection_closed"));
+  // One check covers all locks if they were held on one connection that has closed, or if `sharesEvidence` says so.
   const isShared = isClosed || sharesEvidence(group, holder !== null);
   return {
     id: idOf(group),
@@ -251,6 +270,7 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
       kind === "client"
         ? `is:stuck process:${client?.id ?? quote(service?.name ?? "")}`
         : describeSearch(group, counts),
+    // An issue of the nodes gets no advice here. The processes of a service share no evidence, hence `false`.
     advice: service
       ? adviseOnService(adviseGroup(worstFirst, all, adviseLock, false))
       : trouble === null
@@ -333,8 +353,13 @@ function sharesEvidence({ kind, sample, forceExpireUnfinished }: Group, hasOneHo
 }
 
 /**
- * The advice for a group: that of its worst lock, or a request to open each lock. Any action but `investigate` must be
- * right for every lock, since operators act on the whole group.
+ * The advice for a group: that of its worst lock, or a request to open each lock. Operators act on the whole group, so
+ * any action but `investigate` is advised only if its check, if any, covers all locks, one bulk action can take them,
+ * and each has the same reason and check.
+ *
+ * @param sample the group's sample, worst first
+ * @param locks all its locks
+ * @param isShared the same evidence covers all locks, so one check is enough
  */
 function adviseGroup(
   sample: readonly LockRow[],
@@ -345,7 +370,8 @@ function adviseGroup(
   const [worst] = sample;
   if (worst === undefined) return null;
   const advice = adviseLock(worst);
-  // Such advice says whether the holder is connected, which must not be taken for the state of the others.
+  // The advice for a lock with a known connection says whether its holder is connected. That would mislead about locks
+  // with other connections.
   const mayMislead = worst.connection != null && findCommonConnection(sample) === undefined;
   if (advice.action === "investigate") return mayMislead ? OPEN_EACH_LOCK_ADVICE : advice;
   if (advice.check !== null && locks.length > 1 && !isShared) return MAY_BE_IN_USE_ADVICE;

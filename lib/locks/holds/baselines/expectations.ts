@@ -37,7 +37,7 @@ export class Expectations {
   readonly #single = new RecentMap<NormalHolds>(SINGLE_MAX);
   /** The locks that are held unusually long now, by family. */
   readonly #overdue = new Map<string, Set<string>>();
-  /** The `NormalHolds` whose holds are also counted under a wider family. */
+  /** The `NormalHolds` whose holds a wider family already counts, so that `#followMerges` must not add them again. */
   readonly #joined = new WeakSet<NormalHolds>();
   /** The names seen for each masked name, or "many" from `MANY_NAMES` on. */
   readonly #names = new RecentMap<Set<string> | "many">(RECURRING_MAX);
@@ -66,8 +66,12 @@ export class Expectations {
   }
 
   /**
-   * Returns the baseline of the narrowest level that has enough holds, starting at the level that stands for this
-   * lock's job. Its longest hold is raised to the longest of the narrower levels.
+   * Returns the baseline of the narrowest level that has enough holds. The search starts at `own`, the level that
+   * stands for this lock's job: its name if that may be a job of its own, and otherwise its masked name. A baseline
+   * from a wider level than `own` is tentative, unless a common cause is assumed (`isCommon`).
+   *
+   * The result has two longest holds. `normal.longestMs` is that of the chosen level or of a narrower one, whichever is
+   * longer. `longestMs` is that of this exact name, and is also set without a baseline.
    */
   find(resource: string, age: AgeLimits | null): Expectation {
     if (age === null) return NO_EXPECTATION;
@@ -103,7 +107,8 @@ export class Expectations {
 
   /**
    * Adds an ended hold to the baselines, if it was seen from its start to its release. No other hold shows how long the
-   * work takes.
+   * work takes. Each level takes it as normal, or keeps it apart as unusual if it exceeds that level's limits or was
+   * critically stuck.
    */
   learn(hold: HoldRecord, isConfirmed: boolean): void {
     const { resource, startedAt, seenAt, renewals } = hold;
@@ -117,11 +122,13 @@ export class Expectations {
     // A hold that kept a client waiting for minutes may have hung, so it must not raise the longest normal hold.
     if (hasBlocked(hold) && heldMs > (expected.normal?.longestMs ?? 0)) return;
     const shape = { isUnbounded: age.isUnbounded || hold.expiresAt === null, isStartExact: true };
+    // The limits for this lock. Unlike `find`, they disregard the name's unusual holds that are not learned yet.
     const limits = findHoldLimits({ ...expected, longestMs: this.#get(resource)?.longestMs ?? 0 }, age, shape);
     const wasCritical = hold.conditions.some(({ status, severity }) => status === "stuck" && severity === "critical");
     const learners = this.#openLevels(resource, age, isConfirmed, wasCritical || heldMs > limits.unusualMs);
     for (const [name, holds] of learners) {
-      // A hold that is normal for its name can be unusual for its family.
+      // A hold that is normal for its name can be unusual for its family. So a wider level that has a baseline uses its
+      // own limits, and the other levels use `limits`.
       const normal = name === resource ? null : holds.summarize();
       const { unusualMs, stuckMs } =
         normal === null
@@ -184,6 +191,7 @@ export class Expectations {
     this.#followMerges();
     this.#isChanged ||= isConfirmed;
     const masked = this.#families.mask(resource);
+    // A name with an ID gets its own level if this hold is unusual, it may be a job of its own, or it has one already.
     const isFollowed = isUnusual || this.#isOwnJob(resource, age) || this.#get(resource) !== undefined;
     return this.#listLevels(resource, age)
       .slice(isFollowed || masked === resource ? 0 : 1)
@@ -198,6 +206,12 @@ export class Expectations {
     return this.#recurring.get(name) ?? this.#single.get(name);
   }
 
+  /**
+   * Returns the holds of a name, and creates them if they are missing. New ones go to `#single`, and move to
+   * `#recurring` at their second use.
+   *
+   * @param isRecurring puts new ones in `#recurring` at once
+   */
   #open(name: string, isRecurring = false): NormalHolds {
     const known = this.#get(name);
     const holds = known ?? new NormalHolds(name);

@@ -82,14 +82,21 @@ export function followConnection(
 }
 
 /**
- * Marks a connection as closed, and decides the cause. Only `unexpected` raises an issue; the others are possible
- * explanations other than a crash of the holder.
+ * Marks a connection as closed, and decides the cause. The question is whether anything but a crash of the holder
+ * explains the close. The first cause that applies is taken, and only `unexpected` raises an issue.
  *
- * - `console`: the console's own connection closed too, so the network or the server may be at fault.
- * - `unobserved`: it was last seen open too long ago to tell whether it was in use.
- * - `timeout`, `idle`: it was idle long enough for the server, or for a pool, to close it.
- * - `usual`: locks of this family can outlast their connections. `unlearned`: too few holds were traced to tell.
- * - `replaced`: a new connection has the same host and name, so the holder may have reconnected.
+ * 1. `console`: the console's own connection was replaced too (`reconnectedAt`), so the network or the server may be at
+ *    fault.
+ * 2. `unobserved`: it was last known to be open at least `IN_USE_MS` ago, so a pool may have closed it as idle since.
+ * 3. `timeout`: it may have been idle long enough for the server to close it.
+ * 4. `idle`: it was not in use, so a pool may have closed it.
+ * 5. `usual`: locks of this family can outlast their connections.
+ * 6. `unlearned`: too few holds were traced to know whether they can. It is skipped if several connections of the owner
+ *    or the host closed together while one was in use.
+ * 7. `unexpected`: none of these.
+ *
+ * `replaced` overrides each cause but `unobserved`: a new connection has the same host and name. The holder may have
+ * reconnected, so the status is `unknown` instead of `closed`.
  *
  * @param others the owner's other connections, of which none is open
  */
@@ -101,11 +108,14 @@ function close(
 ): RecordedConnection {
   const { usedAt, address } = connection;
   const { clients, sentAt, receivedAt, previous, reconnectedAt, timeoutMs } = snapshot;
+  // A connection's entry in the previous list, if that list was requested after the holder used the connection.
   const findBefore = (use: UsedConnection): ListedClient | undefined =>
     previous && previous.sentAt > use.usedAt ? findClient(use, previous) : undefined;
-  // The owner's connections that closed since the previous list, and the last time at which one was known to be open.
+  // This connection, and the owner's others that closed since the previous list: they were in it, or were used later.
   const together = [connection, ...others.filter((use) => findBefore(use) || use.usedAt >= (previous?.sentAt ?? 0))];
+  // The last time at which one of them was known to be open: that of the previous list if it is there, else of its use.
   const openAt = Math.max(...together.map((use) => (findBefore(use) && previous?.sentAt) ?? use.usedAt));
+  // The idle time in the previous list plus the time since `openAt`, rounded up to whole seconds.
   const idleMs = SECOND_MS * Math.ceil(((findBefore(connection)?.idleMs ?? 0) + receivedAt - openAt) / SECOND_MS);
   const closed = (cause: CloseCause, details: Partial<RecordedConnection> = {}): RecordedConnection => {
     if (cause !== "unobserved" && isReplaced(connection, snapshot))
@@ -117,20 +127,26 @@ function close(
   if (receivedAt - openAt >= IN_USE_MS) return closed("unobserved");
   if (timeoutMs > 0 && idleMs >= timeoutMs) return closed("timeout");
 
-  // The trace may have been paused, and the list shows only the last command.
+  // When an address last sent a command other than `PING`. It takes the later of two sources, since each can miss one:
+  // the trace may have been paused, and the previous list shows only the last command, which may be a `PING`.
   const findUsedAt = (used: string): number => {
     const listed = previous?.clients.find(used);
     const listedAt = previous && listed && !listed.wasPinged ? previous.sentAt - listed.idleMs : 0;
     return Math.max(owner.findUsedAt(used), listedAt || Number.NEGATIVE_INFINITY);
   };
   const isInUse = (at: number): boolean => receivedAt - at <= IN_USE_MS + SECOND_MS;
+  // The last command on any of the closed connections. `usedAt` is only the use that is recorded with this hold.
   const ownerUsedAt = Math.max(usedAt, ...together.map((use) => findUsedAt(use.address)));
   const host = hostOf(address);
+  // The number of the host's connections that survived: they are open now, and old enough to have been open at
+  // `openAt`.
   const othersFromHost = listByOrigin(clients, host).filter(({ ageMs }) => ageMs >= sentAt - openAt).length;
+  // If none survived, the host's connections that closed. They are known only if `openAt` is the previous list's time.
   const ofHost = othersFromHost === 0 && previous?.sentAt === openAt ? listByOrigin(previous.clients, host) : [];
   // Several connections closed together while one was in use: all those of the owner, or all those of its host.
   const isWholeOwner = together.length > 1 && isInUse(ownerUsedAt);
   const isWholeHost = ofHost.length > 1 && ofHost.some((each) => isInUse(findUsedAt(each.address)));
+  // The owner sent a command recently. If no connection of its host survived, the longer limit applies.
   const wasInUse = isInUse(ownerUsedAt) || (othersFromHost === 0 && openAt - ownerUsedAt <= LAST_IN_USE_MS);
   if (!wasInUse && !isWholeHost) return closed("idle", { idleMs: Math.max(idleMs, receivedAt - ownerUsedAt) });
   if (owner.keepsConnections === "no") return closed("usual");

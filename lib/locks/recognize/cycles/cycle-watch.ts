@@ -34,6 +34,7 @@ interface Candidate {
   messages: number;
   mostCycles: number;
   probesUnderWay: number;
+  /** Probes since `mostCycles`, the highest count of cycles so far, last rose. */
   futileProbes: number;
   pausedUntil: number;
 }
@@ -69,7 +70,11 @@ export class CycleWatch {
     this.#setup = setup;
   }
 
-  /** @param isKnown the name probably belongs to a confirmed family, and so is not worth a probe */
+  /**
+   * Counts a message, and starts a probe if the name is eligible and the budget allows one.
+   *
+   * @param isKnown the name probably belongs to a confirmed family, so it neither becomes a candidate nor is probed
+   */
   noteMessage(resource: string, node: number, now: number, isKnown: boolean): void {
     const candidate = isKnown ? this.#find(resource) : this.#open(resource, node, now);
     if (candidate?.node !== node) return;
@@ -78,15 +83,22 @@ export class CycleWatch {
     if (isKnown || candidate.messages < FIRST_PROBED_MESSAGE) return;
     if (now < candidate.pausedUntil || candidate.probesUnderWay >= PROBES_AT_ONCE) return;
     const { records, failures } = this.#setup;
-    // The key is not read yet, and Laravel keeps its locks under the prefix of its cache.
+    // The name is checked once, before its first probe. The key's layout may be unknown, so the check assumes the most
+    // lenient one: Laravel's locks may have `cache` in their names.
     if (candidate.messages === FIRST_PROBED_MESSAGE && !this.#isEligible(resource, "laravel"))
       this.#ignore(resource, now);
     else if (this.#budget.admit(resource, records.families.mask(resource), candidate.cycles.count, now))
       void failures.settle("estimates", this.#probe(resource, candidate, now));
   }
 
+  /**
+   * Passes a reading to the name's `CycleCount`. A reading without a key can end a cycle, and one with a token can
+   * start one. Any other key, or a key with an ineligible name, makes the name ignored for `IGNORE_MS` if it was a
+   * candidate.
+   */
   noteReading(resource: string, node: number, reading: TimedKeyReading, isProbe: boolean = false): void {
     const { key, receivedAt } = reading;
+    // A token that its layout or name already confirms (`confirmKey`) needs no cycles, and does not count here.
     const isToken = key?.valueKind === "token" && confirmKey(resource, key) === null;
     const candidate = isToken ? this.#open(resource, node, receivedAt) : this.#find(resource);
     if (candidate?.node !== node) return;
@@ -98,7 +110,10 @@ export class CycleWatch {
     this.#noteProgress(resource, candidate);
   }
 
-  /** Treats a change in the mirror as a reading if the name is not tracked on that node, where only scans read it. */
+  /**
+   * Treats a change in the mirror as a reading, for a name whose changes tracking does not report on that node. A key
+   * with `isFound` is skipped: it was discovered, as by a scan, and not seen being written.
+   */
   noteChange(resource: string, nodeId: string): void {
     const { mirror, clock } = this.#setup;
     const node = mirror.watches.findIndex(({ column }) => column.master.id === nodeId);
@@ -144,8 +159,8 @@ export class CycleWatch {
   }
 
   /**
-   * Whether cycles may confirm this name. It excludes names with a word such as `lock`, names that a rule or a
-   * configured pattern decides, and names that suggest data or may contain a secret.
+   * Whether cycles may confirm this name. It excludes names with a word such as `lock`, which a token alone confirms,
+   * names that a rule or a configured pattern decides, and names that suggest data or may contain a secret.
    */
   #isEligible(resource: string, layoutId: string | undefined): boolean {
     const { patterns } = this.#setup.mirror;
@@ -158,9 +173,10 @@ export class CycleWatch {
     return this.#recurring.get(resource) ?? this.#new.get(resource);
   }
 
+  /** As `#find`, but creates a missing candidate, unless the name is too long or ignored. */
   #open(resource: string, node: number, now: number): Candidate | undefined {
     const known = this.#find(resource);
-    // The node that was followed may have failed.
+    // If the followed node has become silent, the count starts again on this node.
     if (known !== undefined && (known.node === node || !this.#setup.mirror.columns[known.node]?.isSilent)) return known;
     if (resource.length > CYCLED_NAME_LENGTH_MAX || now < (this.#ignoredUntil.get(resource) ?? now)) return undefined;
     const candidate: Candidate = {
