@@ -83,7 +83,7 @@ export class CycleWatch {
     if (isKnown || candidate.messages < FIRST_PROBED_MESSAGE) return;
     if (now < candidate.pausedUntil || candidate.probesUnderWay >= PROBES_AT_ONCE) return;
     const { records, failures } = this.#setup;
-    // The name is checked once, before its first probe. The key's layout may be unknown, so the check assumes the most
+    // Checks the name before its first probe. The key's layout may be unknown, so the check assumes the most
     // lenient one: Laravel's locks may have `cache` in their names.
     if (candidate.messages === FIRST_PROBED_MESSAGE && !this.#isEligible(resource, "laravel"))
       this.#ignore(resource, now);
