@@ -39,15 +39,16 @@ interface PollSetup {
   readonly nodes: readonly BreakerNode[];
   readonly clock: Clock;
   readonly timeLimit: PollTimeouts;
+  /** Whether a late or unavailable node may be awaited, as described for `Poll`. */
   readonly waitsForQuorum?: boolean;
 }
 
 /**
  * Sends one request to all nodes at once and counts their votes. It is decided as soon as the votes allow, and settled
- * once every node has answered or timed out.
+ * once every node has answered or timed out. Each node has its own time limit, `voteMs`, which `PollTimeouts` enforces.
  *
  * With `waitsForQuorum`, a late or unavailable node is "awaited": it stays pending for up to `waitMs` while its vote is
- * needed.
+ * needed. A late node has the request already. An unavailable one is offered it again at each recheck.
  *
  * A vote after the decision is kept for `settled`. A vote after its node has timed out never counts. A subclass is
  * itself the request and the receiver of the votes: separate closures and promises for each node took most of the
@@ -65,6 +66,7 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
    */
   readonly #tookUs: number[];
   #startedAt: MonotonicMs = monotonicMs(0);
+  /** The number of nodes whose vote is pending, including the awaited ones. */
   #unanswered: number;
   #isDecided = false;
   #isSettled = false;
@@ -81,8 +83,8 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
   #hasLostReply = false;
 
   /**
-   * @param maxMs no node has longer than this, whatever its own limit is
-   * @param waitMs see `quorumWaitMs`
+   * @param maxMs the upper bound of each node's time limit, and of `waitMs`
+   * @param waitMs how long to await needed votes (see `quorumWaitMs`), if that is longer than the slowest node's limit
    */
   constructor({ nodes, clock, timeLimit, waitsForQuorum }: PollSetup, maxMs = Number.POSITIVE_INFINITY, waitMs = 0) {
     this.#nodes = nodes;
@@ -216,8 +218,9 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
   }
 
   /**
-   * Awaits a node that has been down for less than `waitMs`, or is already awaited. Any other gets the fault as its
-   * vote.
+   * Decides whether to await an unreachable node. A fault has `downForMs` only if the engine may wait for its node.
+   * Such a node is awaited if it has been down for less than `waitMs`, or is awaited already. In the other cases, the
+   * fault becomes the node's vote.
    */
   #recordUnreachable(nodeIndex: number, { kind, reason, downForMs, isReplyLost }: Unreachable): void {
     if (isReplyLost) this.#hasLostReply = true;
@@ -238,6 +241,7 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     this.#awaited.set(nodeIndex, fault);
   }
 
+  /** Sets the timer for the next `#recheck`. The argument `true` makes a timer keep the process alive. */
   #scheduleRecheck(): void {
     const leftMs = this.timeLeftMs() ?? 0;
     const pauseMs = Math.max(RECHECK_MS_MIN, (this.waitMs - leftMs) / 20);
@@ -251,14 +255,21 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     );
   }
 
+  /**
+   * Ends the wait if its time is over, or its votes are no longer needed. Otherwise it offers the request again to the
+   * awaited nodes that were unreachable.
+   *
+   * @param isLast the timer was set for the end of the wait
+   */
   #recheck(isLast: boolean): void {
     if (isLast || (this.timeLeftMs() ?? 0) <= 0) this.#stopWaiting();
     else this.#scheduleRecheck();
     this.#update();
     for (const [nodeIndex, { kind }] of this.#awaited ?? []) {
       const node = this.#nodes[nodeIndex];
-      // A timeout means that the request is in flight.
+      // A node that is awaited with `timeout` has the request in flight, and is not asked twice.
       if (kind === "timeout" || node === undefined || this.#wasServerAsked(node)) continue;
+      // Marks the request as in flight. If the node is still unreachable, `record` replaces the mark.
       this.#await(nodeIndex, TIMEOUT);
       this.#tookUs[nodeIndex] = NOT_ANSWERED;
       const fault = this.sendDeferred(node, nodeIndex);
@@ -282,6 +293,7 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     this.#cancelRecheck();
   }
 
+  /** Advances the poll after a change: it ends a needless wait, then decides and settles if it can. */
   #update(): void {
     if (this.#awaited !== null && (this.#isDecided || !this.needsMoreVotes(this.#votes))) this.#stopWaiting();
     const decision = this.#isDecided ? null : this.decide(this.#votes);

@@ -21,8 +21,12 @@ interface Line {
 /**
  * The callers in this process that wait for the same resources, first come, first served.
  *
- * Only the first one sends attempts, and a release in this process wakes only the first one. If all of them polled, they would multiply the load on the
- * nodes and take votes from each other. Callers that wait for a fair lock have lines of their own, since their order is kept on the nodes.
+ * The first one sends the attempts, and a release in this process wakes only the first one. If all of them polled, they
+ * would multiply the load on the nodes and take votes from each other. Callers that wait for a fair lock have lines of
+ * their own, since their order is kept on the nodes.
+ *
+ * It also stores each lock's `Turns`, which make this process pause between its holds so that other processes get the
+ * lock too.
  */
 export class WaitingLines {
   #lines = new Map<string, Line>();
@@ -34,8 +38,9 @@ export class WaitingLines {
   readonly #turns = new Map<string, Turns>();
   readonly #clock: Clock;
   /**
-   * The last long hold of a lock without `Turns`. A call for that lock before `until` counts as a loop, which needs
-   * turns: it never has to wait, and so would never pause.
+   * The last long hold of a lock without `Turns`. A caller that retakes a lock in a loop never has to wait, so it would
+   * get no turns and never pause. A call for that lock counts as such a loop if it comes before `until`: after a hold
+   * of 50 ms, within 50 ms of the release.
    */
   #lastHold: { readonly name: string; readonly until: number } | null = null;
   #isClosed = false;
@@ -58,6 +63,11 @@ export class WaitingLines {
     return this.#clock.now() < last.until ? this.addTurns(resources, false) : undefined;
   }
 
+  /**
+   * Creates the turns of a lock. On a manual test clock they are not stored, since a pause would never end there.
+   *
+   * @param isHeldHere this process holds the lock now
+   */
   addTurns(resources: readonly string[], isHeldHere: boolean): Turns {
     const turns = new Turns(isHeldHere);
     if (this.#clock.isManual) return turns;
@@ -100,7 +110,13 @@ export class WaitingLines {
     return waiter;
   }
 
-  /** Wakes the first waiters for these resources, unless it is the turn of other processes. @param heldSince monotonic; undefined if not known */
+  /**
+   * Tells the first waiter of each line, ordinary and fair, of a release in this process. The ordinary one is woken to
+   * try at once, unless `Turns` leaves the lock to other processes for a while. It then gets `moved`, and works out the
+   * time of its next attempt again.
+   *
+   * @param heldSince when the hold began, monotonic; undefined if not known
+   */
   noteRelease(resources: readonly string[], heldSince: number | undefined): void {
     const turns = this.findTurns(resources);
     const now = this.#clock.now();

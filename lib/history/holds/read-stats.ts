@@ -27,7 +27,14 @@ const UNOBSERVED_MS_MIN = 20_000;
 
 type Entry = { readonly at: number; readonly figures: Figures };
 
-/** The figures of each family in a range. @param only a family, or a pattern that has merged into one */
+/**
+ * The statistics of each family in a range, which is widened to whole steps. Stored patterns are grouped by their
+ * present family. Families are ranked by waiting time and then by holds, and those beyond `PATTERNS_MAX` are added up
+ * as `OTHER_PATTERNS`. The notes say what is missing from the figures.
+ *
+ * @param only a family, or a pattern that has merged into one. The result is limited to it, and also has examples and
+ * the hold times of each step.
+ */
 export async function readStats(
   store: Store,
   range: Range & {
@@ -39,6 +46,7 @@ export async function readStats(
   maySee: KeyFilter = EVERY_KEY,
   familyOf: FamilyOf = maskIds,
 ): Promise<Stats> {
+  // The first step length, one minute, is used only while those rows are still kept for the start of the range.
   const fits = (step: number, index: number): boolean =>
     (range.to - range.from) / step <= STEPS_MAX && (index > 0 || now - range.from < MINUTES_KEPT_MS);
   const stepMs = STEPS_MS.find(fits) ?? Math.max(...STEPS_MS);
@@ -75,6 +83,7 @@ export async function readStats(
     ({ what, pattern }) =>
       what === "holds" && (pattern === undefined || patterns.some((each) => each.pattern === familyOf(pattern))),
   );
+  // Time whose measurements were deleted has a note of its own, so it is not also counted as unobserved.
   const keptFrom = Math.max(start, ...deleted.map(({ until }) => until));
   const { sampled, notes } = describeCoverage(steps, Math.min(to, now) - keptFrom);
   const stillCounted = deleted.length === 0 ? " The statistics still count them." : "";
@@ -131,8 +140,9 @@ function summarize(
 }
 
 /**
- * The share of time for which a family's busiest lock was held, and whether it was saturated. Steps with figures but no
- * busy locks, as earlier versions wrote them, are left out.
+ * The share of the observed time for which a family's busiest lock was held, and whether it was saturated. A step's
+ * *busy locks* are the locks whose held time it stores. A step in which the family has no figures counts as idle time.
+ * A step with figures but no busy locks, as earlier versions wrote them, is left out.
  *
  * @param quietMs the time since the family's last counted use
  */
@@ -181,7 +191,8 @@ export async function findRecordStart({ database, ownRows }: Store): Promise<num
     starts.push((await rows.orderBy("at").limit(1).executeTakeFirst())?.at ?? Number.POSITIVE_INFINITY);
   }
   const [minute = 0, longer = 0] = starts;
-  // The oldest minutes are deleted first.
+  // The oldest minute is the more exact start, if it lies within the oldest ten-minute step. If it is later, the
+  // minutes before it have been deleted, and the start of that step is used.
   return Number.isFinite(longer) ? (minute < longer + STEPS_MS[1] ? minute : longer) : null;
 }
 

@@ -1,4 +1,5 @@
-// Makes room by deleting the oldest holds of whichever family has the most.
+// Makes room in the database by deleting the oldest holds of whichever family has the most. A family is the holds with
+// one stored `pattern`, such as `orders:*`. A row's `until` is the time at which its hold ended.
 
 import { setImmediate as yieldTurn } from "node:timers/promises";
 import { type SqlBool, sql } from "kysely";
@@ -31,7 +32,10 @@ const HAS_PROBLEM = sql<SqlBool>`(${sql.join(
 )} OR details LIKE '%"end":"lost"%' OR (details LIKE '%"end":"expired"%' AND details NOT LIKE '%"isExcused":%'
   AND (details NOT LIKE '%"purpose":%' OR details LIKE '%"purpose":"job"%' OR details LIKE '%"purpose":"leader"%')))`;
 
-/** `ordinary` spares quiet families, quiet names and holds with a problem. */
+/**
+ * Which holds may be deleted. `ordinary` spares quiet families, quiet names and holds with a problem. `any` spares only
+ * the latest few holds of each family.
+ */
 type Scope = "ordinary" | "any";
 type Name = Pick<Tables["holds"], "resource" | "resource_hash">;
 
@@ -50,7 +54,8 @@ interface Family {
 }
 
 /**
- * Deletes holds until the store fits its size limit, or no family has enough holds left.
+ * Deletes holds until the store fits its size limit, or no family has enough holds left. Each round takes the family
+ * with the most remaining holds, and deletes up to a quarter of them.
  *
  * @param stores the clusters that share the limit
  * @param measureExcess returns the bytes above the limit
@@ -77,7 +82,9 @@ export async function trimFamilies(
     }
     const count = Math.min(DELETED_AT_ONCE, Math.ceil(busiest.remaining / 4), busiest.remaining - kept);
     freed += await deleteOldest(busiest, count, scope);
-    // Measuring is slow in PostgreSQL, but other consoles may be making room too.
+    // `freed` estimates the bytes deleted since the last measurement. Measuring is slow in PostgreSQL, so it is not
+    // repeated in each round. It is repeated well before `freed` reaches the excess, since other consoles may be making
+    // room too.
     if (freed >= excess / 4) [excess, freed] = [await measureExcess(), 0];
   }
 }
@@ -112,6 +119,10 @@ async function recount({ store, pattern, after, remaining }: Family): Promise<nu
 
 type Count = { readonly pattern: string; readonly total: number; readonly latest: number };
 
+/**
+ * Counts, by family, the next `COUNTED_AT_ONCE` holds in the order of pattern and end time. It starts with the holds of
+ * `pattern` that ended later than `after`, and continues into the following families.
+ */
 async function countPart({ database, owner }: Store, pattern: string, after: number): Promise<Count[]> {
   const { rows } = await sql<Count>`
     SELECT pattern, count(*) AS total, max(until) AS latest FROM (
@@ -130,7 +141,8 @@ async function countPart({ database, owner }: Store, pattern: string, after: num
 async function deleteOldest(family: Family, count: number, scope: Scope): Promise<number> {
   const { store, pattern, after } = family;
   const isRemaining = sql<SqlBool>`cluster = ${store.owner.cluster} AND pattern = ${pattern} AND until > ${after}`;
-  // Reading ahead shows whether the family still has enough later holds.
+  // The query reads `ahead` more holds than are to be deleted, and the last `ahead` of its result stay. So if another
+  // console has trimmed the family since it was counted, fewer holds are deleted here, or none.
   const ahead = Math.min(QUIET_HOLDS_MAX, family.remaining - count);
   const next = await store.database
     .selectFrom("holds")
@@ -156,6 +168,7 @@ async function deleteOldest(family: Family, count: number, scope: Scope): Promis
       from,
       until,
       pattern,
+      // True if the pattern is just the name with its IDs masked, and not a wider, learned family.
       isMasked: maskIds(resource) === pattern,
     }));
   });

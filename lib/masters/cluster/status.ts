@@ -9,8 +9,15 @@ const FAILOVER_WARNING: NodeWarning = {
 };
 
 /**
- * The status of a whole cluster as one node.
- * @param unsafe why its vote must not count
+ * The status of a whole Redis Cluster as one node. It is down if no shard can be read, and degraded if some hash slots
+ * cannot be read or a shard refuses to grant locks.
+ *
+ * Of its members, `primaries` are the shards, `readable` are the primaries whose keys can be read, and `reachable` are
+ * all servers that commands are sent to, including replicas.
+ *
+ * @param seed the status of the configured server, which supplies the remaining fields if no shard can be read
+ * @param runId the ID that stands for the whole cluster
+ * @param unsafe why its vote must not count; null if it may
  */
 export function describeCluster(
   members: Members,
@@ -19,6 +26,7 @@ export function describeCluster(
   unsafe: string | null,
 ): MasterStatus {
   const statuses = new Map(members.reachable.map((member) => [member, member.status()]));
+  // The statuses of the readable shards that own hash slots.
   const read = members.readable.flatMap((member) => (member.info.slots > 0 && statuses.get(member)) || []);
   const shards = members.primaries.map((member) => ({
     address: member.address,
@@ -57,6 +65,7 @@ export function describeCluster(
     replica: null,
     replicationId: null,
     formerReplicationId: null,
+    // `isCluster` marks a single member of a cluster. The status of a whole cluster has `shards` instead.
     isCluster: false,
     runId,
     memberRunIds: [...statuses.values()].flatMap((status) => status.runId ?? []),
@@ -64,7 +73,8 @@ export function describeCluster(
     quarantinedForMs: 0,
     quarantineReason: null,
     keys: shards.every(({ keys }) => keys === null) ? null : shards.reduce((sum, { keys }) => sum + (keys ?? 0), 0),
-    // A shard also becomes empty when its slots move away.
+    // `flushes` counts how often a node was found to have lost its keys, but a shard also becomes empty when its slots
+    // move away. `counters.flushes` counts flush commands, so it can be added up.
     flushes: null,
     counters: { evictedKeys: sum("evictedKeys"), flushes: sum("flushes") },
     faults: [...problems, ...(unsafe === null ? [] : [unsafe])].map(

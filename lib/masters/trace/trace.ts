@@ -48,7 +48,13 @@ export type TraceAnswer =
  */
 const ORDER_ERROR_MS = 20;
 
-/** Finds the connections that use a key, or that try to take any. @param servers one, or the shards of a Redis Cluster */
+/**
+ * Finds the connections that use a key, or that try to take any. It runs MONITOR on each server until one of the
+ * request's limits is reached, and sorts the commands by key (`Traffic`). It then reads those keys, and adds the
+ * connections' names from CLIENT LIST. It fails only if no server could be traced; a missing shard gets a note.
+ *
+ * @param servers one, or the shards of a Redis Cluster
+ */
 export async function trace(
   master: Master,
   servers: readonly ServerAccess[],
@@ -58,7 +64,10 @@ export async function trace(
     const answer = request.reading && (await master.read([request.reading.resource]).catch(() => undefined));
     return answer?.kind === "readings" ? answer.readings[0] : undefined;
   };
-  // The key is read just before and just after MONITOR starts. The second reading is exact unless a command came first.
+  // MONITOR shows no replies, so the commands on a requested key are interpreted from its state before the first one.
+  // The key is read twice for that: `early` just before MONITOR starts, and `atStart` just after. `early` can miss a
+  // write before the start, so `atStart` is used if it was clearly read before the first command. `at` and `readAt` are
+  // milliseconds since the start of the trace.
   let early = request.reading;
   let atStart: { readonly reading: KeyReading; readonly readAt: number } | undefined;
   const readers: CallReader[] = [];
@@ -81,6 +90,7 @@ export async function trace(
         void reread().then((reading) => {
           const remainingMs = reading?.remainingMs ?? null;
           atStart = reading && {
+            // The remaining TTL is converted to what it was at the start of the trace.
             reading: { ...reading, remainingMs: remainingMs && remainingMs + sentAt },
             readAt: performance.now() - startedAt,
           };
@@ -102,6 +112,7 @@ export async function trace(
   );
   const ended = results.filter((result) => result.kind === "ended");
   const [refusal] = results.filter((result) => result.kind !== "ended");
+  // With several shards, the answer gives the duration and the end of the shortest trace.
   const [shortest] = ended.sort((a, b) => a.durationMs - b.durationMs);
   if (shortest === undefined) return refusal ?? { kind: "unanswered", reason: "no shard is reachable" };
 
@@ -132,6 +143,8 @@ export async function trace(
   });
   if (keys.some(({ clients }) => clients.some(({ address }) => address.startsWith("unix:"))))
     notes.push("Connections over a Unix socket share one address, so they cannot be told apart.");
+  // A server limits MONITOR's output buffer only for a subscriber. So a trace that could not subscribe is a risk, even
+  // if `checkMonitorBuffer` found none.
   const risks = ended.flatMap(({ risk, isSubscribed }) => risk ?? (isSubscribed ? [] : NOT_SUBSCRIBED));
   return {
     kind: "traced",

@@ -37,10 +37,14 @@ export function describeOverlap(overlap: Overlap, epochOffsetMs: number): Omit<D
   });
   const date = (events: readonly Event[], { fingerprint }: HoldRecord): DoubleHolder["timeline"] =>
     events.flatMap(({ at, text }) => (at === null ? [] : { at: toEpoch(at), text, fingerprint }));
+  // `knownMs` is the length by the recorded times: from the second acquire to `until`, when either hold was over.
+  // `longestMs` is the length if each uncertain time is taken at its worst. The reported `overlapMs` is one of:
+  // - measured: `knownMs`, marked as a lower bound if `mayBeLonger`. This needs the first holder's release, and an
+  //   overlap that is either proven (`activeAt`) or ruled out.
+  // - an upper bound: the larger of the two lengths; null if that is infinite
+  // `isReportedOverlap` tells the two apart in the result.
   const knownMs = Math.max(0, Math.round(until - second.startedAt));
   const mayBeLonger = (overlap.longestMs ?? 0) > knownMs + MEASURED_WITHIN_MS;
-  // The length is measured if the first holder's release is known, and the overlap is either proven or ruled out.
-  // Otherwise it is an upper bound. `isReportedOverlap` tells the two apart in the result.
   const isMeasured = first.releasedAt !== null && (activeAt !== null || (knownMs === 0 && !mayBeLonger));
   // Zero means that there was no overlap, so a measured length that may be longer is at least 1 ms.
   const overlapMs = Math.max(knownMs, isMeasured ? Number(mayBeLonger) : Math.ceil(overlap.longestMs ?? 0));
@@ -61,6 +65,15 @@ export function describeOverlap(overlap: Overlap, epochOffsetMs: number): Omit<D
   };
 }
 
+/**
+ * Why the second holder could acquire, and what to do about it. The first case that applies decides:
+ * 1. The two clients use different lists of masters.
+ * 2. The first holder had shortened its TTL.
+ * 3. The first hold expired.
+ * 4. The first hold's keys were lost, or removed by an operator (`forced`, also assumed without a recorded loss). If
+ *    its holder had released before the second acquire, there is nothing to check, and the next step is only the
+ *    prevention.
+ */
 function describeCause(overlap: Overlap): DoubleHolder["cause"] {
   const { first, activeAt, actions } = overlap;
   if (overlap.hasOtherMasters)

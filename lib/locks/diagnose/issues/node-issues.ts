@@ -22,14 +22,19 @@ export interface NodeIssue
 const FAILURE_STAGES: readonly Trouble[] = ["down", "loading", "quarantined"];
 
 /**
- * Groups the nodes that have a problem into issues. Failed nodes form one issue, which keeps its ID while they recover.
- * Without a quorum it includes every unavailable or drained node. Other nodes share an issue if their problem is the
- * same.
+ * Groups the nodes that have a problem (a *trouble*) into issues, one for each trouble. The exception is the issue
+ * `nodes down`, which has:
+ * - the nodes in any of the `FAILURE_STAGES`, so that the issue keeps its ID while they recover
+ * - if no client can reach a quorum, the troubled nodes that no client can use. The issue is then `no_quorum`.
+ * - if this project's engine cannot reach a quorum, the drained nodes
+ *
+ * An issue is critical if it is `no_quorum`, or if the quorum has no node to spare and one of the issue's nodes does
+ * not vote.
  */
 export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
-  // `canLose` is the number of available nodes beyond the quorum, for any lock client. It includes nodes that only this
-  // engine refuses (`openToOthers`), such as drained ones. `cluster.canLose` is the same number for this engine alone.
-  // `isCopy` marks a node of a single server with replicas, where another node stands for that server.
+  // Both `canLose` and `cluster.canLose` are the number of usable nodes beyond the quorum, and negative without a
+  // quorum. `cluster.canLose` counts the nodes that this engine can use (`voting`). `canLose` also counts those that
+  // only other lock libraries can use (`openToOthers`), such as drained ones.
   const { canLose } = assessAvailability(cluster);
   const hasQuorum = canLose >= 0;
   const blocksQuorum = (node: ClusterNode): boolean => !hasQuorum && !node.voting && !node.openToOthers && !node.isCopy;
@@ -62,6 +67,11 @@ export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
   });
 }
 
+/**
+ * The first trouble that applies to a node; null without one. Two kinds of nodes are expected not to vote, so that
+ * alone is no trouble: one that is `openToOthers`, and a copy. `isCopy` is set where the nodes are one server and its
+ * replicas, and another node stands for that server.
+ */
 function troubleOf({ state, condition, voting, process, faults, openToOthers, isCopy }: ClusterNode): Trouble | null {
   if (state === "down" || (process !== null && process.state !== "running")) return "down";
   if (state === "loading") return "loading";

@@ -97,7 +97,17 @@ export class HoldConnections {
     return true;
   }
 
-  /** Finds the holder's connection on one node; undefined if it is unknown. */
+  /**
+   * Finds the holder's connection on one node; undefined if it is unknown. `key` is the mirror's reading, `traced` is
+   * the key as the trace shows it, and `known` is the connection that the hold has so far. The cases, in order:
+   * 1. No trace follows the key. `keepUntracedConnection` keeps `known` if this is probably still the same hold.
+   * 2. The trace shows who acquired or renewed the key that was read. `findConnection` gives the result; it returns
+   *    null if the trace shows no such command.
+   * 3. The trace shows that the key has gone since the reading. `known` stays.
+   * 4. The two sources differ, but one may just be ahead. `known` stays, and the lock is compared again later.
+   * 5. The trace names no holder, and waiting would not help. `known` is dropped if the key may belong to a new hold
+   *    with the same value, and is otherwise treated as in case 1.
+   */
   #attributeKey(entry: HoldEntry, node: string, owned: OwnedKey): RecordedConnection | undefined {
     const { clock, holds, traces, onContradiction } = this.#setup;
     const { hold, key, known } = owned;
@@ -112,8 +122,8 @@ export class HoldConnections {
       const connection = this.#owners.findConnection(owned, followed, found, isAcquired);
       if (connection !== null) return connection;
     }
-    // The trace names no holder for this reading. While one source may just be ahead of the other, the hold keeps its
-    // known connection. `isSettled` means that both have had time to catch up.
+    // Settled: both sources have had time to catch up. Agreed: they show the same expiry. The trace is ahead if it
+    // shows a write after the reading was sent.
     const isSettled =
       clock.now() - Math.max(traced.writtenAt, key.receivedAt) > TRACE_LAG_MS && keys.readUntil > key.receivedAt;
     const isAgreed = hasSameExpiry(traced, key);
@@ -123,6 +133,7 @@ export class HoldConnections {
       this.#written.add(hold.record.resource);
       return known;
     }
+    // No traced write explains the other expiry, so the trace is told to continue from the reading.
     if (!isAgreed && !isTraceAhead) onContradiction(node, hold.record.resource, key);
     // The known connection can stay only if the value probably belongs to one hold, or if both sources agree on the
     // expiry and the last traced write came before that connection's last use.

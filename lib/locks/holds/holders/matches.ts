@@ -1,5 +1,7 @@
 // Pairs each recorded hold with its traced hold on each node, and uses the pairs to tell whether a new reading shows
-// the same hold. Times are monotonic milliseconds.
+// the same hold. A *recorded* hold (`HoldEntry`) comes from the mirror's readings, and a *traced* hold from the
+// commands that MONITOR shows. Readings alone may not tell a renewal from a release and a new acquire with the same
+// value. Times are monotonic milliseconds.
 
 import type { TracedChange } from "../../observe/context";
 import type { KeyState, NodeKeyState } from "../../observe/mirror/key-state";
@@ -61,7 +63,7 @@ export class HoldMatcher {
     const holds = this.#byKey.get(traced.id);
     const compared = { resource: entry.hold.record.resource, traced, key, layouts: this.#setup.layouts };
     const found = holds && findTracedHold(holds, compared, known);
-    // A reading can be older than the match.
+    // An old reading can fit an earlier traced hold than the one that is already paired. The later one stays.
     return known && found && found.seenFrom < known.seenFrom ? known : found;
   }
 
@@ -74,7 +76,12 @@ export class HoldMatcher {
   /**
    * Whether unbroken traces show that a lock's current hold was kept or has ended, up to the reading in `states`.
    *
-   * @returns null if the traces do not tell; "behind" if they have not reached the reading yet
+   * If no node has the hold's value any more, `#compareNewValue` decides. Otherwise the nodes that have it are counted,
+   * and the first result that applies is returned:
+   * 1. `kept`: on a quorum of nodes, or on all counted ones, the reading belongs to the paired traced hold.
+   * 2. "behind": a trace has not reached the reading yet, and `#mayWait` allows waiting for it.
+   * 3. `ended`: on all counted nodes, the reading belongs to a later traced hold.
+   * 4. null: the traces do not tell.
    */
   compare(resource: string, states: readonly NodeKeyState[]): TracedChange | "behind" | null {
     const { holds, traces } = this.#setup;
@@ -84,12 +91,14 @@ export class HoldMatcher {
     if (!hasValue) return this.#compareNewValue(entry, states);
     if (entry.traced === undefined) return null;
     const { record, quorum, keys } = entry.hold;
+    // The engine's clients report their holds themselves, and a shared lock has no single holder.
     if (!isLasting(entry.hold) || record.client !== null || record.purpose === "shared") return null;
     const counts = { keys: 0, kept: 0, ended: 0, behind: 0, keptAlive: 0 };
     for (const { node, key, silent } of states) {
       if (silent !== null || key === null || key.fingerprint !== record.fingerprint) continue;
       counts.keys += 1;
       const followed = traces.findKey(node, record.resource);
+      // A trace that may hide the commands of scripts could miss a release, so it is no evidence.
       if (!followed?.keys.showsScripts) continue;
       const found = this.findHoldOfKey(entry, followed, key);
       if (found === undefined) counts.behind += Number(followed.keys.readUntil < key.sentAt);
@@ -109,8 +118,12 @@ export class HoldMatcher {
   }
 
   /**
-   * As `compare`, for a key with a new value: the hold has ended if the key was deleted in between. A value with
-   * another random ID is skipped, since it shows a new hold without a trace.
+   * As `compare`, for a key with a new value. The hold has ended if a trace shows that the key was deleted in between,
+   * and was kept if each node's trace shows that the existing key was changed.
+   *
+   * A node gives no finding if it is silent, if either reading lacks the key, or if the value has another random ID,
+   * which shows a new hold without a trace. The other findings are "behind", `deleted`, `counted` (changed by INCR or
+   * DECR alone), `written`, and null if the node's trace does not tell.
    */
   #compareNewValue(entry: HoldEntry, states: readonly NodeKeyState[]): TracedChange | "behind" | null {
     const { record, keys } = entry.hold;

@@ -124,7 +124,15 @@ export class Client {
     this.#setStatus(now, "responsive");
   }
 
-  /** Updates the status of a client that did not reply. @param from, until the nodes were asked between these times */
+  /**
+   * Updates the status of a client that did not reply. The cases:
+   * - No node shows its subscription, and no request was delivered: it is *absent*, and `#noteAbsence` decides.
+   * - It is subscribed, but no request was delivered: its status is `unknown`.
+   * - A request was delivered: it becomes `unresponsive` after enough requests and time. Until then it keeps its
+   *   status, except that `disconnected` becomes `unknown`.
+   *
+   * @param from, until the nodes were asked between these times
+   */
   noteSilence(nodes: readonly Presence[], from: number, until: number): void {
     const wasAsked = nodes.some((node) => node.wasAsked);
     if (!wasAsked) this.#unanswered = null;
@@ -146,10 +154,15 @@ export class Client {
     else if (this.view.status === "disconnected") this.#setStatus(until, "unknown", CHECKING);
   }
 
+  /**
+   * An absent client becomes `disconnected` once it has been absent without a doubt for `DISCONNECTED_AFTER_MS`, or at
+   * once if it closed its connections on purpose. A *doubt* is a reason why it may still be running, and normally makes
+   * the status `unknown`.
+   */
   #noteAbsence(nodes: readonly Presence[], from: number, until: number): void {
     const doubt = this.#findDoubt(nodes, until);
-    // A check that leaves a doubt keeps the earlier status: `disconnected` unless a lock was renewed since, and
-    // `unresponsive` while a node is down.
+    // Two statuses outlast a doubt: `disconnected`, unless one of the client's locks was renewed since, and
+    // `unresponsive`, while a node is down.
     const { status } = this.view;
     const isUnread = nodes.some(({ isDown }) => isDown);
     const staysKnown = status === "disconnected" ? !this.isRenewedWhileAbsent : status === "unresponsive" && isUnread;
@@ -168,10 +181,15 @@ export class Client {
       this.#setStatus(until, "disconnected");
   }
 
-  /** Why a missing subscription does not show that the client is disconnected. */
+  /**
+   * Why a missing subscription does not show that the client is disconnected; null if it does. It does if enough nodes
+   * can tell, none of the client's locks was renewed since, and a server on which its record says that it had
+   * subscribed is still the same server. The remaining cases only choose the explanation.
+   */
   #findDoubt(nodes: readonly Presence[], now: number): string | null {
     const unread = nodes.filter(({ isSubscribed }) => isSubscribed === null);
-    // A client that has left a quorum of the nodes cannot renew, whatever the others show.
+    // `unread` are the nodes that cannot tell whether the client is subscribed. They are ignored if they are all down
+    // and the others form a quorum: a client that has left a quorum of the nodes cannot renew.
     if (unread.some(({ isDown }) => !isDown) || nodes.length - unread.length < quorumOf(nodes.length))
       return `Status unknown: the client may still be connected to ${unread.map(({ node }) => node).join(", ")}.`;
     if (this.isRenewedWhileAbsent) return "The client has no subscription, but one of its locks was renewed since.";

@@ -37,15 +37,18 @@ export interface KeyQuery {
 interface Entry {
   /** The key as read after its last reported change; null while it is gone. */
   key: KeyState | null;
-  /** Every change of its present value since then was reported. */
+  /** From this time on, every change of the key with its present value was reported. */
   since: number;
+  /** When the key last disappeared or got another value. */
   endedAt: number;
   /** The time of the last report whose change may have been a release and a new acquire. */
   rewrittenAt: number;
+  /** The time of the last report. */
   reportedAt: number;
   reports: number;
   /** How many of the reports are known to have been followed by a reading. */
   verified: number;
+  /** Until this time, a report makes the key be read at once. */
   urgentUntil: number;
 }
 
@@ -93,14 +96,22 @@ export class Continuity {
     return true;
   }
 
-  /** Call it when any reading has changed the stored key. */
+  /**
+   * Compares the entry with the stored key. Call it when any reading has changed the stored key.
+   * - A key without an entry gets one.
+   * - If the key has appeared, disappeared or got another value, the entry starts over, and notes the end of the former
+   *   value.
+   * - If the value is the same, the entry keeps its reading until `verify` replaces it. A reading from before an
+   *   interruption is replaced here, since a change may have gone unreported.
+   */
   noteReading(resource: string): void {
     const [entry, key] = [this.#find(resource), this.#findKey(resource)];
     if (entry === undefined) {
       if (key !== null) this.#store(resource, createEntry(key, key.receivedAt));
     } else if (entry.key?.fingerprint !== key?.fingerprint) {
       const now = this.#clock.now();
-      // Another value was there by the time of its report, which can be well before this reading.
+      // A replaced value had ended by the last report, which can be well before this reading. It cannot have ended
+      // before it was last read.
       if (entry.key !== null) entry.endedAt = key === null ? now : Math.max(entry.key.sentAt, entry.reportedAt);
       entry.since = key?.receivedAt ?? now;
       entry.urgentUntil = NEVER;
@@ -126,7 +137,9 @@ export class Continuity {
    * Marks the reports of these keys as followed by a reading. Call it after the reading, with the keys that were not
    * reported again meanwhile.
    *
-   * @param fence waits for the reports under way, since the reading may have seen a later change
+   * @param reports by key, the reports that led to this reading
+   * @param fence waits for the reports under way, since the reading may have seen a later change. A key that gets
+   * another report by then stays unverified.
    */
   async verify(
     resources: readonly string[],
@@ -160,7 +173,14 @@ export class Continuity {
     return entry !== undefined && this.#isUnverified(entry);
   }
 
-  /** @param isCurrent every change until now was reported and read */
+  /**
+   * What became of a key between the time `since` and now. Unless it has ended, two questions decide: whether it was
+   * tracked throughout (`isUnbroken`), and whether a write was reported. Without a write it is `unchanged` if it was
+   * tracked, and otherwise `gap`. With writes it is `renewed` if it was tracked and each of them was a verified
+   * renewal, and otherwise `rewritten`.
+   *
+   * @param isCurrent every change until now was reported and read
+   */
   findFate(resource: string, since: number, isCurrent: boolean): KeyFate {
     const entry = this.#find(resource) ?? this.#restore(resource);
     if (entry === undefined) return "gap";
@@ -192,6 +212,7 @@ export class Continuity {
     return entry;
   }
 
+  /** Whether the last report still lacks its reading. A report from before an interruption does not count. */
   #isUnverified({ verified, reports, reportedAt }: Entry): boolean {
     return verified < reports && reportedAt >= this.#interruptedAt;
   }

@@ -14,7 +14,10 @@ const KEYS_MAX = 20_000;
 /** At the bound, this many keys are dropped. The newest stay in any case, since the mirror may not have listed them yet. */
 const DROPPED_AT_ONCE = 5000;
 const NEWEST_KEPT = 2000;
-/** A key that is gone is followed for this time, since the mirror may not know that yet. */
+/**
+ * `review` keeps a key for at least this time after its last command, since the mirror may not know yet that it is
+ * gone.
+ */
 const FREE_MS = 5000;
 /** A polled server may take this long to list a new key. */
 const UNLISTED_MS = 60_000;
@@ -26,7 +29,9 @@ const SUBSCRIPTION = /^s?(un)?subscribe$/;
 export interface KeyInterest {
   /** The expiry time of the key that the mirror had before `at`; null if it had none. */
   findExpiry(resource: string, at: number): number | null;
+  /** Whether the console has a current hold of this name, as a possible or a confirmed lock. */
   isListed(resource: string): boolean;
+  /** Whether that hold is of a confirmed lock. */
   isConfirmed(resource: string): boolean;
   /**
    * Whether a command acquires a key that may be a lock.
@@ -34,13 +39,18 @@ export interface KeyInterest {
    * @param hasRoom if true, keys whose names and values do not suggest a lock count too
    */
   mayAcquire(resource: string, use: KeyUse, hasRoom: boolean): boolean;
-  /** Whether a hold of this name was recorded. */
+  /** Whether a hold of this name was recorded as a confirmed lock. */
   hasHolds(resource: string): boolean;
   onEvents(events: KeyEvents): void;
   /** No further events of this key will come. */
   onDropped(keyId: number): void;
 }
 
+/**
+ * Passes each traced command of one server to the `TracedKey` of each key that it uses, which infers events such as an
+ * acquire or a release. A key is *followed* while it has a `TracedKey`. That begins with a command that may acquire it,
+ * or with any command if the key is listed (`KeyInterest.isListed`).
+ */
 export class ServerKeys {
   /**
    * Since when every command on a possible lock has been followed. A key that was never dropped can have an earlier
@@ -152,13 +162,18 @@ export class ServerKeys {
     this.completeFrom = now;
   }
 
-  /** Reports the keys that have expired, and forgets those that are no longer used. */
+  /**
+   * Reports the keys that have expired, and stops following those that are no longer needed. A key stays if:
+   * - a command used it within `FREE_MS`
+   * - it is listed and has not expired, and the trace has seen who acquired or renewed it
+   * - it has recorded holds, and its expiry (`lapsedAt`) is in the future or less than `LATE_RELEASE_MS` ago
+   * - the trace has not seen it deleted (`expiresAt` is set), and a command used it within `UNLISTED_MS`
+   */
   review(now: number): void {
     for (const [resource, key] of this.#keys) {
       this.#report(resource, key, now, key.expire(this.readUntil));
       key.forgetOld(now);
       if (now - key.usedAt < FREE_MS) continue;
-      // A listed lock is kept until it expires if the trace has seen who acquired or renewed it.
       if (key.hasKnownWriter && now < (key.expiresAt ?? now) && this.#interest.isListed(resource)) continue;
       const mayBeReleasedLate = now < key.lapsedAt + LATE_RELEASE_MS && this.#interest.hasHolds(resource);
       if (!mayBeReleasedLate && !(now - key.usedAt < UNLISTED_MS && key.expiresAt !== null)) this.#drop(resource);

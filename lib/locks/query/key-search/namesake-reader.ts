@@ -32,15 +32,18 @@ export interface Namesake {
 
 interface Lookup {
   readonly at: number;
+  /** The results by node ID. Replies that arrive after `ready` are still added. */
   readonly byNode: Map<string, readonly Namesake[]>;
+  /** Resolves when all nodes have replied, or the wait is over. */
   readonly ready: Promise<unknown>;
 }
 
 type Options = Pick<Sources, "masters" | "layouts" | "clock" | "isCliCommand">;
 
 /**
- * Looks up a lock's name with other common prefixes and in other databases, without a scan. Keys that cannot be read in
- * time are left out.
+ * Finds the *namesakes* of a lock: keys that have its name with another common prefix, such as `lock:report` for
+ * `report`, or that are in another database. It reads guessed names, without a scan. Keys that cannot be read in time
+ * are left out.
  */
 export class NamesakeReader {
   readonly #options: Options;
@@ -58,7 +61,8 @@ export class NamesakeReader {
     let lookup = this.#lookups.get(resource);
     const ageMs = clock.now() - (lookup?.at ?? 0);
     if (lookup === undefined || ageMs >= CACHE_MS) {
-      // An open page keeps its hint until a slow node has replied.
+      // A new lookup starts with the results of a recently expired one. An open page then keeps showing them until a
+      // slow node has replied.
       const byNode: Lookup["byNode"] = new Map(ageMs < 2 * CACHE_MS ? lookup?.byNode : []);
       const reads = masters.map(async (master) =>
         byNode.set(master.id, nodes.includes(master.id) ? await this.#readNode(master, resource) : []),
@@ -88,6 +92,11 @@ export class NamesakeReader {
     }
   }
 
+  /**
+   * Reads the names in the node's other databases that have keys, and stops at the first database that cannot be read.
+   * It skips a Redis Cluster, which is the only kind of node whose `listGaps` returns a list, and a node that has
+   * recently refused.
+   */
   async #readOtherDatabases(master: Master, names: readonly string[]): Promise<Namesake[]> {
     const now = this.#options.clock.now();
     if (master.listGaps?.() || now < (this.#refusedUntil.get(master.id) ?? now)) return [];
@@ -99,6 +108,7 @@ export class NamesakeReader {
       const found: Namesake[] = [];
       for (const database of databases.slice(0, DATABASES_MAX)) {
         const answer = await scanner.read(database, names);
+        // A node that has returned a namesake is asked again despite a refusal, so that the next lookup finds it too.
         if (answer.kind === "refused" && found.length === 0) this.#refusedUntil.set(master.id, now + REFUSED_MS);
         if (answer.kind !== "readings") break;
         found.push(...this.#toNamesakes(master, database, answer.readings));

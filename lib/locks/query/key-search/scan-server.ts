@@ -19,7 +19,17 @@ interface ServerScan {
   onGap(kind: KeySearchGap["kind"], message: string): void;
 }
 
-/** Scans the databases of one server, for at least one step. @returns where to continue; null when nothing is left */
+/**
+ * Scans the databases of one server for key names, until `scan.isOver()` but for at least one step. What cannot be
+ * searched is reported as a *gap*.
+ *
+ * The databases to scan normally come from INFO. If the server refuses INFO, the scan starts with the console's
+ * database and then guesses the numbers 0, 1, 2 and so on. `position.nextDatabase` is the next guess, and is null if
+ * the databases are known.
+ *
+ * @param from where an earlier call stopped. It is ignored if another server answers now.
+ * @returns where to continue; null when nothing is left
+ */
 export async function scanServer(
   scanner: KeyScanner,
   scan: ServerScan,
@@ -49,6 +59,8 @@ export async function scanServer(
       scan.onNames(database, page.names);
       position.scannedKeys += SCAN_COUNT;
     } else if (position.nextDatabase !== null && isOther) {
+      // A guessed database cannot be scanned, which ends the guessing. Only a failure is a gap: `no_database` means
+      // that the server has no more databases.
       if (page.kind === "failed")
         scan.onGap("database", `other databases from ${database} on were not searched (${page.reason})`);
       return null;
@@ -80,6 +92,7 @@ function planScan({ serverId, databases }: ServerKeyspace, own: number): ScanPos
   };
 }
 
+/** Moves on to the next database. While guessing, it adds the next number, skipping the console's own database. */
 function advanceDatabase(position: ScanPosition, scan: ServerScan): void {
   position.pending.shift();
   if (position.nextDatabase === null) return;

@@ -64,12 +64,19 @@ const LIKELY_SCORE = 50;
 const DATA_SCORE = -1000;
 
 /**
- * The evidence for the possible locks of one pattern, and a score to sort patterns by.
+ * The evidence for the possible locks of one pattern, a score to sort patterns by, and the first likelihood that
+ * applies:
+ * - `data`: at least half of the names suggest data (unless each candidate has a library's token), or at least half of
+ *   the candidates are counters. A *sign* of trouble, one of `REVIEW_SIGNS`, rules this out.
+ * - `likely`: the keys act as locks (`actsAsLock`), and none is a counter or is named like data. If a key has no TTL,
+ *   the evidence must also include `released`.
+ * - `unclear`: any other pattern
  *
  * @param dataShare the share of the pattern's names that suggest data, among all its names and not only the candidates
  */
 export function ratePattern(candidates: readonly Candidate[], dataShare: number): Rated {
-  // Ignore the behavior of data and counters: sessions are renewed too, and cache entries expire and return.
+  // `named` leaves out data and counters, whose behavior is no evidence: sessions are renewed too, and cache entries
+  // expire and return. `signed` is the same list, with the sign `expiring` added where it applies.
   const named = candidates.filter((each) => !each.isData && !isCounter(each));
   const counters = candidates.filter(isCounter);
   const signed = named.map((each) => ({
@@ -83,6 +90,7 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
   const endless = candidates.filter(({ noExpiry }) => noExpiry);
   const retaken = named.filter(isReleasedAndRetaken);
   const evidence: ReviewGroup["evidence"] = [];
+  // Adds evidence that applies to the keys in `some`, if there are any. The text counts them unless they are all.
   const add = (kind: keyof typeof WEIGHTS, text: string, some: readonly unknown[] = candidates): void => {
     const suffix = some.length < candidates.length ? ` (${countOf(some.length, "key")})` : "";
     if (some.length > 0) evidence.push({ kind, text: text + suffix });
@@ -117,6 +125,7 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
   const base = likelihood === "data" ? DATA_SCORE : isLikely ? LIKELY_SCORE : 0;
   const score = evidence.reduce((sum, { kind }) => sum + WEIGHTS[kind], base);
 
+  // Keys with a sign come first, the most urgent sign first.
   const examples = new Map<string, ReviewSign | null>();
   for (const sign of [...REVIEW_SIGNS, null])
     for (const { resource } of sign === null ? candidates : withSign(sign))
