@@ -39,7 +39,12 @@ export function findMarkerProof(forced: Forced, fingerprint: string | null): Con
   return token === undefined ? null : token.client ? "client" : "behavior";
 }
 
-/** Whether the token was written again on a node from which it had been removed. A restored snapshot has the old expiry instead. */
+/**
+ * Whether a holder has written its token again after an operator removed it. Both must be true:
+ * - The value identifies one holder (`namesHolder`). Otherwise it may just belong to the next hold.
+ * - A node from which the token was removed has it in a later reading, with a different expiry. A key with the old
+ *   expiry may come from a restored snapshot.
+ */
 export function hasReturned(
   holds: readonly HoldState[],
   fingerprint: string | null,
@@ -48,7 +53,7 @@ export function hasReturned(
   const token = listForced(holds).find((each) => each.fingerprint === fingerprint);
   if (token === undefined) return false;
   const own = holds.filter(({ record }) => record.fingerprint === fingerprint);
-  // A value that belongs to a process or a thread comes back with its next ordinary hold.
+  // A hold with this value was released normally, so a process or thread may use the value for each of its holds.
   const isReused = own.some(({ record, tokenRemovals }) => record.end === "released" && tokenRemovals.length === 0);
   if (isReused || !own.some(({ namesHolder }) => namesHolder)) return false;
   return states.some(({ node, key, silent }) => {
@@ -59,9 +64,10 @@ export function hasReturned(
 }
 
 /**
- * Finds the force-expired tokens that are still on some master and were on several, counting those from which they were
- * deleted. The *claim* for each tells the verdict that its client needs a majority, so that a key left on one node is
- * not taken for the lock of a single-server client.
+ * Returns a *claim* for each force-expired token that is still on some master and was on at least two, counting those
+ * from which it was deleted. The claim tells the verdict that the token's client needs a majority, so that a key left
+ * on one node is not taken for the lock of a single-server client. Its kind is `majority` if the token was on a quorum,
+ * and otherwise `several`. Its `at` would date a renewal that proved it, so it is negative infinity here.
  */
 export function findForcedClaims(
   forced: Forced,
@@ -74,6 +80,7 @@ export function findForcedClaims(
   return [...new Set(tokens.flatMap(({ fingerprint }) => fingerprint ?? []))].flatMap(
     (fingerprint): PlacementClaim[] => {
       const present = masters.filter(({ key }) => key?.fingerprint === fingerprint);
+      // No claim is made if the token is on no master, or if its library is known to lock on one server.
       if (present.every(({ key }) => key?.recognition?.locksOn === "one_server")) return [];
       const results = tokens.flatMap((token) => (token.fingerprint === fingerprint ? token.nodes : []));
       const deleted = results.filter(isRemoved).map(({ node }) => node);
@@ -92,7 +99,13 @@ interface CurrentLock {
   readonly hold: { readonly lastRenewedAt: number | null };
 }
 
-/** Whether every key of the lock is one that a force-expire was meant to delete, and was not renewed or written again since. */
+/**
+ * Whether the lock consists only of keys that a force-expire should have removed. The lock must be unrenewed since
+ * then, and each of its keys must have the removed token, expire no later than that would have, and be on one of these:
+ * - a node that the force-expire could not reach
+ * - a node that seems to have restarted from an older snapshot: its key was deleted, and is back with the old expiry.
+ *   This case counts only while the keys are too few to hold the lock.
+ */
 export function isForceExpireUnfinished(forced: Forced, { verdict, nodes, now, hold }: CurrentLock): boolean {
   const token = findForceExpire(forced, verdict.fingerprint);
   if (token === undefined || (hold.lastRenewedAt ?? token.at) > token.at) return false;
@@ -103,7 +116,6 @@ export function isForceExpireUnfinished(forced: Forced, { verdict, nodes, now, h
     const endsAt = now + (remainingMs ?? Number.POSITIVE_INFINITY);
     if (fingerprint !== token.fingerprint || endsAt > expiresAt + EXPIRY_READING_ERROR_MS) return false;
     const result = token.nodes.find((each) => each.node === node)?.result;
-    // A node that restarts from an older snapshot restores a deleted key with its expiry.
     const isRestored = result === "deleted" && !isHeld && Math.abs(endsAt - expiresAt) <= EXPIRY_READING_ERROR_MS;
     return result === "unreachable" || isRestored;
   });

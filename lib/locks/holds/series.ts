@@ -100,11 +100,14 @@ export class Series {
   }
 
   /**
-   * Learns from a hold that has ended, or more about it.
+   * Learns from a hold that has ended, or more about it. It updates two series separately:
+   * - That of its name starts or continues if this hold expired, and `SERIES_MIN` of the name's latest holds expired
+   *   unintentionally. It ends early when those include no unexplained expiry.
+   * - That of its pattern is decided in `#addToPattern`.
    *
    * @param ofName the lock's holds, oldest first
-   * @param isStored stored holds are a sample that favors expired ones, so their shares say nothing about a pattern
-   * @returns whether its pattern keeps expiring
+   * @param isStored the hold was loaded from the database
+   * @returns whether this hold has started or continued its pattern's series
    */
   noteEnd(hold: HoldRecord, ofName: readonly HoldRecord[], now: number, isStored = false): boolean {
     const { resource, pattern } = hold;
@@ -190,12 +193,22 @@ export class Series {
     return known;
   }
 
+  /**
+   * Adds a hold to its pattern's latest holds, and updates the pattern's series:
+   * - An unexplained expiry starts or continues the series if enough of those holds expired. Stored holds are a sample
+   *   that favors expired ones, so for them the result saved at the time decides (`isInExpiringPattern`).
+   * - The series ends early when the latest holds include no unexplained expiry.
+   * - Otherwise the series stays as it is.
+   *
+   * @returns true in the first case
+   */
   #addToPattern(hold: HoldRecord, now: number, isStored: boolean): boolean {
     const { pattern } = hold;
     const known = this.#openPattern(pattern);
     const { latest, examples: before } = known;
     const isSame = ({ resource, firstSeenAt }: HoldRecord): boolean =>
       resource === hold.resource && firstSeenAt === hold.firstSeenAt;
+    // A hold that is released late comes here a second time, and replaces its earlier version.
     const index = hold.releasedAt === null ? -1 : latest.findIndex(isSame);
     latest[index === -1 ? latest.length : index] = hold;
     if (latest.length > PATTERN_HOLDS) latest.shift();
@@ -212,6 +225,10 @@ export class Series {
     return known.expiries !== null;
   }
 
+  /**
+   * Recomputes one lock's entry in `#flagged`. Its `expiries` are the first of these that is not over: its overlap, the
+   * series of its name, and the series of its pattern if the lock is one of the examples.
+   */
   #update(resource: string, pattern: string, now: number): void {
     if ((this.#byName.get(resource)?.until ?? now) < now) this.#byName.delete(resource);
     const shared = this.#patterns.get(pattern);
@@ -225,7 +242,8 @@ export class Series {
     const crashLoop = findCrashLoop(crashes, now);
     const wasFlagged = this.#flagged.delete(resource);
     const isFlagged = (expiries ?? crashLoop) !== null && this.#flagged.size < 2 * FLAGGED_MAX;
-    // In a loop over the map, a new entry would be visited again: it is then current, and left alone.
+    // `takeChanged` calls this while it iterates `#flagged`, and so visits the new entry too. That loop still ends,
+    // because nothing in the new entry is over.
     if (isFlagged)
       this.#flagged.set(resource, {
         pattern,

@@ -26,11 +26,11 @@ interface KnownKey {
 interface SuspectedLoss {
   readonly cause: LossCause;
   readonly keys: ReadonlyMap<string, KnownKey>;
-  /** The new `completeUntil` after the keys were checked, monotonic. */
+  /** The value that `KeyLosses.completeUntil` gets once the keys are checked, monotonic. */
   readonly completeUntil: number;
   /**
-   * Change tracking reported the flush, and no change of these keys before it. So a key that now expires later was
-   * written again after the flush.
+   * The suspicion comes straight from change tracking's report of a flush, and not from a later probe. These keys had
+   * no reported change before the flush, so one that now expires later was written again after it.
    */
   readonly isTracked: boolean;
 }
@@ -74,7 +74,10 @@ export class KeyLosses extends Losses {
     return answer;
   }
 
-  /** The server has reported that a database was emptied. */
+  /**
+   * Change tracking has reported a flush, which may be of any database. Only probes advance `completeUntil`, so its
+   * current value is passed on.
+   */
   noteFlush(): void {
     this.#flushReportedAt = performance.now();
     this.#suspect("perhaps", this.#flushReportedAt, this.completeUntil, true);
@@ -88,7 +91,10 @@ export class KeyLosses extends Losses {
     }
   }
 
-  /** True until a scan is complete. The base class then judges a FLUSHALL or a restart by the number of keys. */
+  /**
+   * Whether too little was read to check a loss, which is so until a scan is complete. The base class then assumes that
+   * a FLUSHALL or a restart lost keys, unless the database was empty.
+   */
   protected override get isBlind(): boolean {
     return this.#scansEndedAt[0] === Number.NEGATIVE_INFINITY;
   }
@@ -123,10 +129,20 @@ export class KeyLosses extends Losses {
     this.#scansEndedAt = [now, last];
   }
 
-  /** @param before keys first read after this time prove nothing, monotonic */
+  /**
+   * Chooses the remembered keys that can show whether an event lost keys, and starts their check. It leaves out:
+   * - Keys first read at or after `before`. They may have been written after the event, and would pass for survivors.
+   *   For `emptied` they stay in, since survivors do not affect that result (`hasLost`).
+   * - Keys with a reported change, if tracking has reported a flush too. It reports both in order, so such a key may
+   *   have been released before the flush. Without that report, as for SWAPDB before Redis 8, the order is unknown
+   *   and they stay in.
+   *
+   * @param before the earliest time of the event: that of tracking's report, or of the previous probe; monotonic
+   * @param completeUntil the value that `this.completeUntil` gets after the check
+   * @param isTracked true if tracking's report makes this call, false if a probe does
+   */
   #suspect(cause: LossCause, before: number, completeUntil: number, isTracked = false): void {
-    // Tracking reports a flush in order with key changes, so a key that had already changed proves nothing. It does not
-    // report SWAPDB.
+    // Unlike `isTracked`, this is also true when a probe finds a flush that tracking has already reported.
     const isReported = this.#flushReportedAt >= before;
     const keys = [...this.#keys].filter(
       ([, { since, isChanged }]) => (cause === "emptied" || since < before) && !(isReported && isChanged),
@@ -137,7 +153,12 @@ export class KeyLosses extends Losses {
     void this.#check();
   }
 
-  /** Reads the remembered keys again. Without a reply the next probe repeats it. */
+  /**
+   * Reads the chosen keys again, and records a loss if they show one. Without a reply the next probe repeats it.
+   *
+   * A key is *kept* if it has the same content and was not written again. Otherwise it is *gone*, unless it may simply
+   * have expired, in which case it is ignored.
+   */
   async #check(): Promise<void> {
     const suspectedLoss = this.#suspectedLoss;
     if (suspectedLoss === null || this.#read === null) return;
@@ -157,20 +178,27 @@ export class KeyLosses extends Losses {
       else if (known.endAt > now + NEAR_END_MS) gone.push(known);
       if (type === "none") this.#keys.delete(resource);
     }
-    // A durable server that kept one key kept all of them, as the restart guard also assumes. So its missing keys were
-    // released.
+    // A *durable* server synced every write and restarted from its append-only file. If it kept one key, it is assumed
+    // to have kept all, so its missing keys were released.
     const isWhole = suspectedLoss.cause === "restarted" && this.isRestartDurable && kept.length > 0;
     if (!isWhole && hasLost(suspectedLoss.cause, kept, gone)) this.lost(suspectedLoss.cause);
-    // A poll may have found the keys gone before the probe showed the flush. Only a key that has survived rules it out.
+    // No key tells which database was flushed. It may still have been this one: an ordinary read may have found its
+    // keys missing, and so removed them from `#keys`, before the probe showed the flush.
     else if (suspectedLoss.cause === "perhaps" && kept.length === 0) this.possibleFlushes += 1;
     this.completeUntil = suspectedLoss.completeUntil;
   }
 }
 
+/**
+ * Whether the keys show that the event lost data of the database in use.
+ * - `emptied`: FLUSHALL hits every database, so one gone key is enough.
+ * - `perhaps`: a kept key shows that the command hit another database, so one key must be gone and none kept.
+ * - `restarted`: a server restores its data up to one moment. A gone key that is older than a kept one was therefore
+ *   deleted before the restart, and only the other gone keys count.
+ */
 function hasLost(cause: LossCause, kept: readonly KnownKey[], gone: readonly KnownKey[]): boolean {
   if (cause === "emptied") return gone.length > 0;
   if (cause === "perhaps") return gone.length > 0 && kept.length === 0;
-  // A server restores its data up to one moment. So if a later key is there, an earlier one that is missing was deleted before the restart.
   const latestKept = Math.max(...kept.map(({ since }) => since));
   return gone.some(({ since }) => since >= latestKept);
 }

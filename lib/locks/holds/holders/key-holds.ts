@@ -40,6 +40,10 @@ export class KeyHolds {
   readonly recent: TracedHold[] = [];
   readonly #resource: string;
   readonly #layouts: Layouts;
+  /**
+   * The holds whose key expired, or was deleted by a console or an earlier holder, so that their holders may still send
+   * a late release; null until there is one.
+   */
   #unreleased: UnreleasedHolds | null = null;
   #newRefusals = 0;
 
@@ -76,6 +80,7 @@ export class KeyHolds {
         this.#acquire(event, at);
         break;
       case "claimed":
+        // The waiter's claim counts as the start of the hold, provided that the key has a single value.
         if (hold) hold.isAcquired ||= hold.values.length === 1;
         break;
       case "values_changed":
@@ -147,6 +152,9 @@ export class KeyHolds {
     this.#unreleased?.noteAcquire(hold, address);
   }
 
+  /**
+   * Tells the unreleased holds of an attempt to acquire. The callback says whether a value is a constant, such as `1`.
+   */
   #noteAttempt(values: readonly string[], address: string): void {
     this.#unreleased?.noteAttempt(values, address, (value) => {
       const { valueKind, recognition, clientTag, fingerprint } = describeValue(this.#resource, value, this.#layouts);
@@ -156,6 +164,7 @@ export class KeyHolds {
     });
   }
 
+  /** Marks the hold if this change looks like a last TTL. A later extension removes the mark. */
   #noteTtl(hold: TracedHold, { movedMs, hadTtl, rewritten }: EventOf<"ttl_set">, at: number): void {
     const change = { movedMs, hadTtl, errorMs: SAME_DEADLINE_MS, rewritesValue: rewritten !== undefined };
     // Only Redisson's tokens name a thread, and it releases by deleting.
@@ -164,6 +173,9 @@ export class KeyHolds {
     else if (movedMs > 0) hold.lastTtlAt = null;
   }
 
+  /**
+   * Whether the library that wrote this value releases by a last TTL; undefined if the value or layout does not say.
+   */
   #releasesByTtl(value: string | undefined): boolean | undefined {
     return value === undefined
       ? undefined
@@ -180,6 +192,12 @@ export class KeyHolds {
     return { kind: "ended", hold, end: hold.end, deletion };
   }
 
+  /**
+   * Decides whether a release belongs to an earlier, unreleased hold, and if so adds a `released_late` outcome.
+   * - A release that compares a token belongs to the unreleased hold with that token.
+   * - A plain `DEL` is ignored if it may be the current holder's (`mayBeOwn`). Otherwise it is paired with the latest
+   *   unreleased hold of the sender's host.
+   */
   #pairLateRelease({ address, compared }: EventOf<"release_sent">, at: number, outcomes: Outcome[]): void {
     const { latest } = this;
     if (this.#unreleased === null) return;
@@ -191,7 +209,8 @@ export class KeyHolds {
     }
     const mayBeOwn = latest?.end === null && (latest.acquirer === null || isFromHostOf(latest, address));
     const found = mayBeOwn ? undefined : this.#unreleased.takeByHost(address, at);
-    // If the next holder is on the same host, a late `DEL` cannot be told from a second `DEL` by that holder.
+    // The `DEL` counts as late if another host has acquired since, or if an earlier holder deleted this hold's key.
+    // Otherwise it may be a second `DEL` by a later holder on the same host.
     if (found?.isFollowedElsewhere || found?.hold.end?.cause === "deleted_by_earlier_holder")
       outcomes.push({ kind: "released_late", token: null, ...found });
   }

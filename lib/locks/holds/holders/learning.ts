@@ -45,7 +45,15 @@ export class ReleaseLearner {
     this.#setup = setup;
   }
 
-  /** @returns the proof by which the release has just confirmed its name or family */
+  /**
+   * Learns the family's habits from a release, and then counts the release toward a proof. It counts only if the key
+   * was set only if absent, was deleted, and has a known value (`content`). The proofs are tried in this order:
+   * 1. `releases`: the deletion compared the token, and the family has now had enough different tokens released that
+   *    way.
+   * 2. `contention`: another client was refused during the hold, and the whole key was deleted.
+   *
+   * @returns the proof by which the release has just confirmed its name or family; otherwise null
+   */
   noteRelease(release: Release): "releases" | "contention" | null {
     const { holds, layouts, rules } = this.#setup;
     const { resource, hold, deletion, recorded } = release;
@@ -53,7 +61,9 @@ export class ReleaseLearner {
     // Habits are kept by family, except for the purpose `schedule`. So "mutex" selects those of the whole family.
     const wholeFamily = { resource, purpose: "mutex" } as const;
     const habits = records.findHabits(wholeFamily);
-    // Recognizing a value is the costliest step of a trace, and would show nothing new.
+    // Recognizing a value is the costliest step of a trace. It is skipped, and the proofs with it, if it would show
+    // nothing new: the token names a thread, as Redisson's do, or the family is confirmed and `keepsConnections` is
+    // known.
     const isSettled = hold.thread !== null || (habits?.isConfirmed && habits.keepsConnections !== "unknown");
     const [value] = hold.acquirer?.values ?? [];
     const content = isSettled || value === undefined ? null : describeValue(resource, value, layouts);
@@ -73,6 +83,15 @@ export class ReleaseLearner {
     return hold.wasContended && deletion.isWholeKey && this.#learnContention(release, content) ? "contention" : null;
   }
 
+  /**
+   * Updates the three habits from one release:
+   * - Comparing the token is learned only from a deletion over the acquiring connection, which is taken as the
+   *   holder's.
+   * - Keeping the connection is contradicted by a holder's release after its connection has closed (`noteOutlasted`).
+   *   Someone else's deletion after that close is ignored.
+   * - Releasing from the own host is learned if the acquirer is known. `noteRelease` also counts the release toward the
+   *   number from which habits are known.
+   */
   #learnHabits(
     { resource, node, hold, deletion, at, recorded }: Release,
     purpose: Purpose,
@@ -100,6 +119,11 @@ export class ReleaseLearner {
     });
   }
 
+  /**
+   * Counts a contended hold, and returns whether that confirms its name or family. `CONTENDED_HOLDS_MIN` such holds on
+   * one node confirm the name, which is stored as contended cycles. As many different contended names confirm the
+   * family. Keys that are already confirmed by themselves or by contention are skipped.
+   */
   #learnContention({ resource, node }: Release, content: KeyContent): boolean {
     const records = this.#setup.holds.familyRecords;
     const isKnown = confirmKey(resource, content) !== null || records.isContended(resource);

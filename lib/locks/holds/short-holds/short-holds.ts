@@ -144,8 +144,10 @@ export class ShortHolds {
     const activity = this.#active.get(resource);
     if (activity === undefined) return;
     const { key, receivedAt } = reading;
+    // The key exists after two messages, so they may be an acquire with two writes.
     if (key !== null && isFirstPair(activity.timelines[node]))
       activity.estimates.pairsToVerify = PAIRS_AFTER_TWO_WRITES;
+    // A key whose value looks like data takes the `else` branch: its family is ignored for a while, unless confirmed.
     if (key === null || activity.isDeclared || key.valueKind !== "other" || looksLikeLock(resource, key))
       activity.timelines[node]?.readings.push(reading);
     else {
@@ -222,19 +224,33 @@ export class ShortHolds {
     }
   }
 
+  /**
+   * Turns the waiting messages of one name into counted holds:
+   * 1. While messages still arrive, asks for an early reading (`hurry`) where their number is ambiguous.
+   * 2. Decodes them once the name is quiet. Before that, it does so every `QUIET_MS` if they are more than a single
+   *    unread hold.
+   * 3. Drops the holds that a trace or a reading has counted. The rest are counted if the name is a confirmed lock, and
+   *    deferred otherwise.
+   * 4. Stops following a quiet name once no hold is under way, or `WAIT_MS` after its last message.
+   *
+   * @param isLast this is the final call, from `finish`, so the name counts as quiet
+   */
   #settleLock(resource: string, activity: Activity, now: number, stall: ViewContext["stall"], isLast: boolean): void {
     const { holds, mirror } = this.#setup;
     const { family, estimates, timelines, lastAt } = activity;
     const isQuiet = isLast || now - lastAt >= QUIET_MS;
     const isLock = family.isConfirmed || activity.isDeclared || activity.isCycled;
+    // For a busy lock, a reading tells its acquires from its releases.
     if (isLock && !isQuiet && timelines.some(isBusy) && this.#extra.admitEarlyReading(estimates, now))
       for (const watch of mirror.watches) watch.hurry(resource);
+    // For a first pair, a reading tells a whole hold (no key) from an acquire with two writes (the key exists).
     if (!isQuiet && estimates.pairsToVerify > 0 && (isLock || hasLockWord(resource)) && timelines.some(isFirstPair)) {
       estimates.pairsToVerify -= 1;
       for (const watch of mirror.watches) watch.hurry(resource);
     }
     if (!isQuiet && (now - activity.decodedAt < QUIET_MS || timelines.every(isSingleUnreadHold))) return;
-    // A delayed console receives an acquire and its release together, which says nothing about the time between them.
+    // A delayed console receives an acquire and its release together. So a hold shorter than a tenth of the recent
+    // delay is counted without a duration.
     const shortestMs = this.#setup.delay.recentMs / 10;
     const spans = this.#decode(activity, now, isQuiet).filter(
       ({ endedAt }) => !this.#setup.isTraced(resource, endedAt),
@@ -262,6 +278,10 @@ export class ShortHolds {
     return quorumOf(this.#setup.mirror.watches.length);
   }
 
+  /**
+   * Starts to follow a name. Returns undefined if the name is too long, if it is unconfirmed and its family is ignored,
+   * or if a limit on names is reached. `NAMES_MAX` also sets `#overflowAt`, since locks may then go uncounted.
+   */
   #begin(resource: string, now: number): Activity | undefined {
     if (isNameTooLong(resource)) return undefined;
     const { mirror } = this.#setup;
@@ -314,6 +334,11 @@ export class ShortHolds {
     }
   }
 
+  /**
+   * Decodes each node's messages into spans, and returns the holds that enough nodes show: a quorum, or one node if the
+   * family is locked on one server or only cycles confirm the name. The other spans wait in `activity.spans`. The
+   * family's `model` learns from the same messages how many of them make one hold.
+   */
   #decode(activity: Activity, now: number, isQuiet: boolean): readonly Span[] {
     const { family, estimates, timelines, spans } = activity;
     const { model } = estimates;
@@ -323,7 +348,8 @@ export class ShortHolds {
     for (const [node, timeline] of timelines.entries()) {
       const [startedAt, endedAt] = [timeline?.times[0], timeline?.times[1]];
       if (timeline === undefined) continue;
-      // Nearly every name has just an acquire and a release.
+      // A shortcut for the usual case of just an acquire and a release. The model learns, once for all nodes, that the
+      // key was free after 2 messages.
       if (isQuiet && isSingleUnreadHold(timeline) && startedAt !== undefined && endedAt !== undefined) {
         if (!isCompared) model.compare(2, false);
         isCompared = true;
@@ -348,7 +374,10 @@ export class ShortHolds {
     return holds;
   }
 
-  /** Removes the spans that repeat a recorded hold, one for each hold, and those that are pauses between such holds. */
+  /**
+   * Returns the spans that are new holds. It removes the pauses between recorded holds, and for each confirmed recorded
+   * hold the one span that repeats it. That span may also give the recorded hold more exact times (`noteTiming`).
+   */
   #dropRecorded(
     resource: string,
     activity: Activity,
@@ -364,6 +393,8 @@ export class ShortHolds {
       // A recorded hold is also counted if its client was identified after its end.
       const isConfirmed = hold.isConfirmed || Boolean(hold.findHolder?.());
       if (!isConfirmed || record.firstSeenAt <= activity.matchedUntil) continue;
+      // `heldAt` is a time within the recorded hold. Its span is the first that lasts until then, provided that it
+      // began by the time the hold was first seen.
       const heldAt = Math.min(record.firstSeenAt, (record.startedAt + record.seenAt) / 2);
       const index = rest.findIndex(({ endedAt }) => endedAt >= heldAt - 1);
       const span = rest[index];

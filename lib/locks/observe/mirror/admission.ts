@@ -4,6 +4,12 @@
 // - pending: the same value on another master may confirm it, so it waits until those are read
 // - possible: it only looks like a lock
 // - unreadable: the console's Redis user may not read it
+//
+// A key without a rank is dropped as `data`. These tests come from `masters/layouts`:
+// - `confirmKey`: this key alone proves a lock
+// - `looksLikeLock`: this key alone is at least a possible lock
+// - `mayBeListed`: it looks like a lock, or could be listed if another master had the same value
+// - `hasLockWord`: the name has a whole word such as `lock`. `LOCK_LIKE_NAME` is looser, and matches inside words.
 
 import type { KeyReading, Master, ScanStep } from "@/lib/masters";
 import {
@@ -27,7 +33,12 @@ import { SeenValues } from "./seen-values";
  * `RECOGNISED_ROOM` is for `lock` and `tagged` keys that a layout recognizes; other keys of these ranks get 1.
  */
 const RECOGNISED_ROOM = 1.4;
+/**
+ * A key that only looks like a lock becomes `pending` while that rank is below this limit. One whose value was also
+ * seen on another node may fill the rank up to 1.
+ */
 const PENDING_ROOM = 0.5;
+/** The limit for `possible` keys, and separately for `unreadable` ones. */
 export const POSSIBLE_ROOM = 0.1;
 /** Possible locks whose name suggests a lock still fit when sessions have used up `POSSIBLE_ROOM`. */
 const NAMED_ROOM = 0.4;
@@ -69,12 +80,17 @@ export class Admission {
       layouts.needsAnyValue(resource) ||
       patterns.isMarkedAs("locks", resource) ||
       table.findScanned(resource) !== undefined;
+    // With several masters, a short value with a TTL is read too, since the same value on another master can list it.
     this.filter = listsEverything ? undefined : { mustRead, readsExpiring: masters.length > 1 };
   }
 
   /**
-   * Whether a scan must read a key's value, although that resets its idle time and so affects eviction. A lock is
-   * always read, and any other key only if it is new or has changed.
+   * Whether a scan must read a key's value, although that resets its idle time and so affects eviction. It must if:
+   * - the name has a lock word, or is marked as a lock
+   * - the name has a row without this node's key (`stored` is null)
+   * - the row has this node's key, and that was unreadable, has another expiry now, or is a confirmed lock
+   * - the name has no row (`stored` is undefined), and the key is new or has another expiry (`reason` is null), or was
+   *   dropped for lack of room and would fit now
    */
   needsContent(resource: string, key: KeyExpiry, node: number): boolean {
     const { table, patterns, findCertainty } = this.#setup;
@@ -87,7 +103,10 @@ export class Admission {
     return reason === null || (reason !== "data" && this.#hasRoom(reason, resource, null));
   }
 
-  /** A scan found a key that has no row, and skipped it: it is too short for a token, or was dropped before. */
+  /**
+   * Keeps a key on the list of dropped keys, which forgets those that a scan does not note again. Call it for a key
+   * without a row that a scan skipped. The key keeps its earlier reason; one that is too short for a token gets `data`.
+   */
   keepDropped(resource: string, key: KeyExpiry, node: number): void {
     this.#drop(resource, key, node, this.#setup.table.dropped[node]?.find(resource, key) ?? "data");
   }
@@ -100,7 +119,7 @@ export class Admission {
     return undefined;
   }
 
-  /** Whether a key, by itself, is a lock or a possible one. */
+  /** As `looksLikeLock`, but also true for a key that a rule, a known client or a known token makes a lock. */
   resemblesLock(resource: string, key: StoredKey): boolean {
     return this.#isLock(resource, key) || looksLikeLock(resource, key.content);
   }
@@ -113,6 +132,13 @@ export class Admission {
     return masters.length > 1 && isConfirmedByAgreement(resource, content, remainingMs !== null);
   };
 
+  /**
+   * The first rank of a name, from its key on one node; null for data. Unlike `#rankRow`, it lacks the other nodes'
+   * keys, so with several masters it ranks two kinds of key as `pending`:
+   * - one whose value may have been seen on another node
+   * - one that looks like a lock by itself, within `PENDING_ROOM`, and if it would also fit as `possible`, the rank
+   *   that it gets should no other node confirm it
+   */
   #rankKey(resource: string, key: StoredKey, node: number): Rank | null {
     const { table, masters } = this.#setup;
     if (this.#isLock(resource, key)) return "lock";
@@ -127,13 +153,21 @@ export class Admission {
     return mayWait ? "pending" : "possible";
   }
 
+  /**
+   * Notes that a key is not stored. `dropped` lets the next scan skip it. `leftOut` records that the list is
+   * incomplete, so it gets only the keys that had a rank but no room.
+   */
   #drop(resource: string, key: KeyExpiry, node: number, reason: DropReason): void {
     const { leftOut, dropped } = this.#setup.table;
     if (reason !== "data") leftOut[node]?.note(reason, key.sentAt);
     dropped[node]?.note(resource, key, reason);
   }
 
-  /** Ranks a row again, or removes it, after its name was read on every node that answers. */
+  /**
+   * Ranks a row again, or removes it, after its name was read on every node that answers. The row of a listed lock,
+   * which has a `certainty`, stays and is ranked by that. Any other row gets the rank from `#rankRow`, and is removed
+   * if it has none or its new rank has no room.
+   */
   review(resource: string): void {
     const { table, patterns, findCertainty } = this.#setup;
     const row = table.find(resource);
@@ -160,6 +194,10 @@ export class Admission {
     table.delete(row);
   }
 
+  /**
+   * The rank of a row from its keys on all nodes, so never `pending`; null if it is data or marked as not a lock. A
+   * value that several nodes share makes it at least `possible`, and can confirm it if two of them are not replicas.
+   */
   #rankRow({ resource, seen }: Row, keys: readonly StoredKey[]): Rank | null {
     if (this.#setup.patterns.isMarkedAs("not_locks", resource)) return null;
     if (keys.some((key) => this.#isLock(resource, key))) return "lock";

@@ -1,13 +1,16 @@
 // Chooses the keys of a large server whose values a fast scan reads. Names are grouped into "shapes" by their leading
 // segments, with IDs ignored: `user:17:cart` and `user:42:cart` have the shape `user:*:cart`. The first names of each
 // shape are read, and more of them where those were locks.
+//
+// The shapes form a tree with one level per segment: the root, `user`, `user:*`, `user:*:cart`. A name uses a read of
+// the first shape on its path that has any left, and is skipped if none has.
 
 /** The number of names of one shape that are read. The count starts again after each lock among them. */
 const SAMPLE_SIZE = 200;
 /**
- * The smallest share for which a segment gets its own shape. The root shape has a share of 1, and a longer shape gets
- * its parent's share divided by the number of alternatives so far. So names with slugs, which have no common shape,
- * cannot use up the reads that rare names beside them need.
+ * The smallest share for which a segment gets its own shape. The root shape has a share of 1. Its nth child after one
+ * separator gets 1/n of that, and so on down the tree, except that an `ANY` child gets half its parent's share. So
+ * names with slugs, which have no common shape, cannot use up the reads that rare names beside them need.
  */
 const SHARE_MIN = 1 / 1000;
 /** A shape with a smaller share gets a smaller sample. */
@@ -62,6 +65,10 @@ export class NameSampler {
     return shape !== undefined && !hasReads(shape);
   }
 
+  /**
+   * Refills the sample of the name's longest shape, so that more names like this lock's are read. Unconfirmed locks do
+   * so only up to `POSSIBLE_READS_MAX`.
+   */
   noteLock(name: string, isConfirmed: boolean): void {
     const shape = this.#find(name, true, () => false);
     if (shape === undefined || (!isConfirmed && this.#possibleReads >= POSSIBLE_READS_MAX)) return;
@@ -69,7 +76,12 @@ export class NameSampler {
     shape.reads = SAMPLE_SIZE;
   }
 
-  /** The first shape of a name that ends the search, or else its longest. This runs for every name, so it uses no regular expression. */
+  /**
+   * Follows a name's segments down the tree, and returns the first shape for which `endsSearch` is true, or else the
+   * longest. This runs for every name, so it uses no regular expression.
+   *
+   * @param creates whether to add missing shapes. If false, a missing shape makes the result undefined.
+   */
   #find(name: string, creates: boolean, endsSearch: (shape: Shape) => boolean): Shape | undefined {
     let shape = this.#root;
     for (let from = 0, depth = 0; from <= name.length && depth < SEGMENTS_MAX && !endsSearch(shape); depth += 1) {
@@ -89,6 +101,14 @@ export class NameSampler {
     return shape;
   }
 
+  /**
+   * The child of a shape for the next segment. The first case that applies decides:
+   * 1. The segment already has a child: that child.
+   * 2. There is no room for another child (`SHARE_MIN`, `SHAPES_MAX`), and an `ANY` child exists: that child.
+   * 3. The tree is full: the shape itself.
+   * 4. `creates` is false: undefined.
+   * 5. Otherwise a new child: for this segment if there is room, or else for `ANY`.
+   */
   #step(shape: Shape, separator: number, segment: string, creates: boolean): Shape | undefined {
     const known = shape.next?.get(separator);
     const found = known?.get(segment);

@@ -6,6 +6,8 @@
 //   step's `tenure` is the hold that it concerns, and `KeyRoles` decides which steps count.
 // - An *own action* is a revoke or a force-expire by a console.
 // - A *thread* is a holder or waiter whose token names a client and one of its threads, as Redisson's tokens do.
+// - The *latest value* is the model's latest hold, `#model.latest`. Its `until` is its expiry or deletion time.
+// - An effect with `only` is conditional: it acts only if the key has a given value.
 
 import { setBounded } from "@/lib/contract";
 import {
@@ -88,6 +90,7 @@ export class TracedKey {
   /** The last expiry that an acquire may have followed, and the refusals just before it. */
   #expiredAt = Number.NEGATIVE_INFINITY;
   #refusedNearExpiry: readonly KeyUse[] = [];
+  /** An unconditional delete left the key absent, so the next acquire is reported with `wasFree`. */
   #isKnownAbsent = false;
   /** When a command last deleted the key while the model had it. */
   #deletedAt = Number.NEGATIVE_INFINITY;
@@ -189,7 +192,15 @@ export class TracedKey {
   }
 
   /**
-   * Applies one command's use of the key, and returns its events.
+   * Applies one command's use of the key, and returns its events. It replays the use on the model, and compares the
+   * latest value `before` the use with the one after it (`latest`). The events come in this order:
+   * 1. an expiry that preceded the command, and changes to the values of `before`
+   * 2. what the client tried to do (`reportIntent`)
+   * 3. the end of `before`: deleted, overwritten or expired
+   * 4. a new value (`isNew`), or else a new expiry of the same value
+   * 5. refusals, renewals and claims (`#reportStep`), and what a thread did
+   *
+   * An own action gets no events of 2 and 5, since the console is neither a holder nor a waiter.
    *
    * @param use dated by the server's clock
    * @param at the same moment on the console's clock
@@ -199,6 +210,7 @@ export class TracedKey {
     this.usedAt = at;
     const events = this.expire(at);
     const before = this.#model.latest;
+    // A copy of the state before the use, since `replay` modifies `before`.
     const { until = Number.NEGATIVE_INFINITY, isDeleted = true } = before ?? {};
     const steps = this.#model.replay([use], NO_OUTCOMES);
     const { latest } = this.#model;
@@ -222,6 +234,7 @@ export class TracedKey {
       else events.push({ kind: "expired", at: Math.min(at, until - this.#offsetMs) });
     }
     if (isNew) {
+      // The previous value either lapsed, or was deleted and so needs no tracking of late releases in the model.
       if (!isDeleted) this.#expiredAt = Math.min(until, use.at);
       else if (before !== undefined) this.#model.forget(before);
       this.#reportNewValue(use, steps, isDeleted || until <= use.at, events);
@@ -254,7 +267,12 @@ export class TracedKey {
     events.push({ kind: "values_changed", values: this.#values });
   }
 
-  /** @param wasAbsent according to the model, which may have missed the key */
+  /**
+   * Reports a new value as `acquired` if the model inferred an acquire, or if a plain command wrote it to an absent
+   * key. Any other new value, including a console's, is reported as `found`.
+   *
+   * @param wasAbsent according to the model, which may have missed the key
+   */
   #reportNewValue(use: KeyUse, steps: readonly KeyStep[], wasAbsent: boolean, events: KeyEvent[]): void {
     const tenure = this.#model.latest;
     const [rivals, followsDelete] = [this.#refusedNearExpiry, this.#isKnownAbsent];
@@ -291,7 +309,18 @@ export class TracedKey {
     events.push({ kind: "ttl_set", movedMs: after - before, hadTtl: Number.isFinite(before), rewritten });
   }
 
-  /** @param hasAcquired its command was reported as an acquire */
+  /**
+   * Passes one step to `KeyRoles`, and reports it by its kind:
+   * - deleted, or a missed release: no event here. The token's first release is noted for `findFirstRelease`.
+   * - refused: `refused`, and possibly `raced`
+   * - renewed: `renewed`, or `extended_by_refused` if `KeyRoles` suspects a refused client
+   * - acquired, although no new acquire was reported: `claimed`. From a script it is a *reentry*, which also counts as
+   *   a renewal if `KeyRoles` allows that.
+   *
+   * The last two are reported only for the latest value.
+   *
+   * @param hasAcquired its command was already reported as the acquire of a new value
+   */
   #reportStep(step: KeyStep, hasAcquired: boolean, events: KeyEvent[]): void {
     const { kind, use, tenure } = step;
     const isOfLatest = tenure === this.#model.latest;
@@ -310,6 +339,11 @@ export class TracedKey {
     if (isOfLatest && kind === "acquired" && !hasAcquired) events.push({ kind: "claimed" });
   }
 
+  /**
+   * Handles a refusal near an expiry, where the model may have picked the wrong winner. A refusal just before the
+   * expiry is kept, and reported as `raced` with the next acquire. One soon after an acquire that closely followed an
+   * expiry is reported at once.
+   */
   #reportRace(refused: KeyUse, tenure: ReplayedHold, events: KeyEvent[]): void {
     if (tenure.until - refused.at <= EXPIRY_ERROR_MS)
       this.#refusedNearExpiry = [...this.#refusedNearExpiry.slice(-REMEMBERED_MAX), refused];
@@ -326,11 +360,15 @@ export class TracedKey {
     events.push({ kind: "renewed", address, compared, isRepeated });
   }
 
-  /** Follows the holders and waiters whose tokens name a thread. Those are fields of a hash. */
+  /**
+   * Follows the holders and waiters whose tokens name a thread. Those are fields of a hash. A script that sets the TTL
+   * of the existing key is a holder's, and one that reads the TTL instead was refused, unless it is an unlock.
+   */
   #reportThread(use: KeyUse, isNew: boolean, events: KeyEvent[]): void {
     const { address, effects, script } = use;
     const { usedAt } = this;
     const field = effects.find(({ kind, value }) => (kind === "join" || kind === "compare") && value?.includes(":"));
+    // The scripts of Redisson's read-write lock begin with the hash field `mode`.
     const isReadWrite = effects[0]?.value === "mode";
     const token = field?.value ?? (isReadWrite ? script?.tokens[0] : undefined);
     const thread = token === undefined ? null : parseThread(token);
