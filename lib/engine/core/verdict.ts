@@ -55,7 +55,15 @@ export interface Verdict {
 }
 
 /**
- * The state of a lock, from one reading per node.
+ * The state of a lock, from one reading per node. The first case that applies decides:
+ *
+ * 1. A key with `isEnough` exists, and no token is on a quorum of at least two nodes: `held` by that key.
+ * 2. A quorum has one token: `held` or `at_risk`.
+ * 3. An unknown node last had a key with `isEnough`: `possibly_held`.
+ * 4. No voter has a token: `possibly_held` if fewer than a quorum were read, else `leftover` with a foreign key, else
+ *    `free`.
+ * 5. A token could reach a quorum with the unknown nodes, or there are too few voters to tell: `possibly_held`.
+ * 6. No token can have a quorum: `split` with several tokens, `leftover` with one.
  *
  * The readings are not taken at the same instant: report a problem only when two passes agree.
  *
@@ -73,6 +81,7 @@ export function verdictOf(
   }: { readonly ageMs?: number; readonly votingNodes?: number; readonly holder?: string | null } = {},
 ): Verdict {
   const quorum = quorumOf(readings.length);
+  // `now` holds the readings as they are at present, and `best` is the token with the most votes.
   const now = ageMs === 0 ? readings : readings.map((reading) => aged(reading, ageMs));
   const voters = now.every(isVoter) ? now : now.filter(isVoter);
   const holders = holdersOf(voters);
@@ -84,7 +93,8 @@ export function verdictOf(
     freeFromMs: freeFrom(voters, quorum),
     noExpiry: now.some((reading) => "remainingMs" in reading && reading.remainingMs === null),
   };
-  // With a single node, `quorum` is 1: a client that locks on one server is still reported as held, not at risk.
+  // The minimum of 2 is for a single configured node. Its key is a quorum with a margin of 1, so case 2 would call a
+  // lock `at_risk` although its client needs only that key.
   const heldAlone = (best?.remaining.length ?? 0) < Math.max(quorum, 2) ? heldByOneKey(now, holder) : null;
   if (heldAlone !== null) return heldAlone;
   if (best !== undefined && best.remaining.length >= quorum) {
@@ -128,9 +138,11 @@ export function verdictOnOneServer(
   );
 }
 
-/** The part of a verdict that depends only on the readings. */
+/** What `withHolder` and `withoutHolder` need to build a verdict. */
 interface SharedVerdictFields extends Pick<Verdict, "quorum" | "freeFromMs" | "noExpiry"> {
+  /** The token with the most votes; undefined if no voter has a token. */
   readonly best: Holder | undefined;
+  /** The number of configured nodes. */
   readonly membership: number;
 }
 
@@ -172,7 +184,10 @@ function isVoter({ mayVote }: NodeReading): boolean {
   return mayVote !== false;
 }
 
-/** The verdict on a lock that one key can hold; null without such a key. @param holder see `verdictOf` */
+/**
+ * The verdict from the keys with `isEnough`; null if there are none. It describes the one that expires last: among the
+ * keys with the token `holder` if there are any, otherwise among all.
+ */
 function heldByOneKey(readings: readonly NodeReading[], holder: string | null): Verdict | null {
   const keys = readings.filter((reading) => reading.isEnough === true && "remainingMs" in reading);
   const own = keys.filter((reading) => reading.kind === "token" && reading.fingerprint === holder);
@@ -193,6 +208,7 @@ function heldByOneKey(readings: readonly NodeReading[], holder: string | null): 
   };
 }
 
+/** The remaining time of a reading's key in milliseconds: infinite without an expiry, and 0 without a key. */
 function endOf(reading: NodeReading): number {
   return ("remainingMs" in reading ? reading.remainingMs : 0) ?? Number.POSITIVE_INFINITY;
 }

@@ -23,8 +23,12 @@ const BEST_STATES = ["admitted", "degraded"];
 const WORST_STATE = "unreachable";
 
 /**
- * The runs that overlap a range. `lastAt` is a run's last measurement, at most `to`, and `until` is the time up to
- * which its measurements apply.
+ * The runs that overlap a range. A *run* is a period in which one console measured without a pause, and stored a
+ * measurement about every `BUCKET_MS`. Its `console` field is the run's name, from which `consoleOfRun` gets the
+ * console.
+ *
+ * In the database, `until` is the run's last measurement. In the result, that time is `lastAt`, at most `to`, and
+ * `until` is the time up to which the run's measurements apply.
  */
 export async function runsIn(
   { database, ownRows }: Store,
@@ -39,14 +43,17 @@ export async function runsIn(
     .where("since", "<=", to)
     .execute();
   const findEnd = ({ console, since, until }: Run): number => {
-    // A run that still lies ahead was recorded before the clock stepped back.
+    // A run is over if a later run of the same console follows it. A run that begins after `now` was recorded before
+    // the clock stepped back, so it follows only a run that also ends after `now`.
     const follows = (other: Run): boolean =>
       other.since > since && other.since >= until && (other.since <= now || until > now);
     const wasRestarted = runs.some((other) => follows(other) && consoleOfRun(other.console) === consoleOfRun(console));
-    // A running console's last measurement holds until its next one, which is not stored yet.
+    // The range ends before the last measurement or soon after it. That measurement applies until the next one, which
+    // may not be stored yet, so the run covers the rest of the range.
     if (!wasRestarted && to - until <= AGE_MS_MAX) return to;
+    // The console is still running, but the range reaches into the future. The run ends at most `BUCKET_MS` from now.
     if (!wasRestarted && Math.abs(now - until) <= AGE_MS_MAX) return Math.min(to, now + BUCKET_MS);
-    // The last measurement before a crash counts for a moment, or it would never be shown.
+    // The run is over. Its last measurement counts for one millisecond, or it would never be shown.
     return until + 1;
   };
   return runs

@@ -158,9 +158,18 @@ export class LockStore {
   }
 
   /**
-   * Stores a reading of a resource: counts the votes, updates the hold, assesses the lock and replaces its row.
+   * Stores a reading of a resource: counts the votes, updates the hold, assesses the lock and replaces its row. It
+   * stops early in these cases, in order:
    *
-   * @param confirmed the `finding` of the previous, unconfirmed reading; true to store without a second reading
+   * 1. Nothing has changed since the last assessment: `same`.
+   * 2. No unexpired key is left, or the key is not to be listed, even as a possible lock: its row is removed.
+   * 3. The reading cannot tell yet whether an interrupted hold has lasted: `same`.
+   * 4. A new verdict has the token on only some reachable nodes, and needs a second reading: `unconfirmed`.
+   * 5. The trace has not reached the reading: `postponed`.
+   *
+   * @param asRead the key on each node, as the mirror has it
+   * @param confirmed the `finding` of the previous, unconfirmed reading; false without one; true to store without a
+   * second reading
    */
   judge(
     resource: string,
@@ -170,6 +179,8 @@ export class LockStore {
     changes: readonly KeyChange[] = [],
   ): Judgement {
     const before = this.rows.all.get(resource);
+    // `states` is the reading after three corrections: keys of one holder that differ by node get one fingerprint, a
+    // silent node keeps its last known key, and facts that the keys alone do not show are added.
     const unified = keepLastKnown(unifyFingerprints(asRead, before?.states), before?.states);
     const states = completeReading(unified, before?.states, context);
     if (before?.isUntouched(states, context)) return { kind: "same" };
@@ -179,7 +190,9 @@ export class LockStore {
     const { verdict, proof } = counted;
     if (!this.#confirmations.isListed(resource, states, proof, counted.recognition !== null))
       return this.#remove(resource, states, context, changes);
-    // A node can reply before it counts as reachable again. Only then does it show whether an interrupted hold has lasted.
+    // Case 3: the last hold was interrupted, as by an outage, and the verdict names no token. A node can reply before
+    // it counts as reachable again, so the lock stays unlisted until a later reading shows whether that hold has
+    // lasted.
     const isUnread = verdict.kind === "possibly_held" && verdict.fingerprint === null;
     if (before === undefined && isUnread && this.holds.listStates(resource).at(-1)?.isObserved === false)
       return { kind: "same" };
@@ -235,6 +248,10 @@ export class LockStore {
     return [...this.rows.takeDue(now), ...this.#review(now)].map(({ resource }) => resource);
   }
 
+  /**
+   * At most once a second, looks for rows whose keys are unchanged, but whose series, baseline or family has changed,
+   * and marks them as outdated.
+   */
   #review(now: number): readonly LockRow[] {
     if (now - this.#reviewedAt < REVIEW_EVERY_MS) return [];
     this.#reviewedAt = now;
@@ -248,6 +265,15 @@ export class LockStore {
     return due;
   }
 
+  /**
+   * Whether a row must be assessed again although its keys are unchanged. That is so if:
+   *
+   * - it reports a lost hold that no longer counts;
+   * - it is keyless, and its name has moved to another family;
+   * - the limits of its hold have changed;
+   * - on shared servers, its verdict contradicts where its family is now known to lock;
+   * - it is a possible lock that cycles now confirm.
+   */
   #isOutdated(row: LockRow, now: number): boolean {
     const { resource, assessment } = row;
     if (hasUnexplained(assessment.conditions, "lost") && !findLostHold(this.holds.listRelevant(resource), now))
@@ -270,10 +296,12 @@ export class LockStore {
   ): AssessedLock {
     const before = this.rows.all.get(resource);
     const completed = completeReading(unifyFingerprints(asRead, before?.states), before?.states, context);
-    // A listed lock is shown as it is filtered and counted.
+    // `listed` is the lock's row if this is the very reading that the row was made from. The result must then agree
+    // with the row, by which lists filter and count. So it keeps the row's proof, and keys whose TTL has run out since
+    // then still count as present (`deferExpiries`).
     const listed = before?.states === asRead ? before : undefined;
     const states = listed ? deferExpiries(completed, listed.at, context.now) : completed;
-    // A deferred expiry must not count as a renewal.
+    // A deferred expiry would look like a renewal, so the row's claims are used instead of new ones.
     const counted = this.#tallyReading(resource, states, context, states === completed ? undefined : listed?.claims);
     const proof = listed ?? counted.proof;
     const { facts } = this.#gatherFacts({ ...counted, proof }, before?.uneven, context);
@@ -418,6 +446,11 @@ export class LockStore {
     return { resource, states, before, known, verdict, recognition, proof, vacancy };
   }
 
+  /**
+   * Collects the facts that `assess` needs about one lock, and its current uneven period.
+   *
+   * @param unevenBefore the uneven period to continue; null or undefined to begin a new one
+   */
   #gatherFacts(
     { resource, states, before, known, verdict, recognition, proof, vacancy }: TalliedReading,
     unevenBefore: Period | null | undefined,
@@ -448,6 +481,7 @@ export class LockStore {
       : null;
     const forced = listForced(holds);
     const lost = rule?.kind === "not_locks" ? null : findLostHold(holds, now);
+    // The recorded hold, if it is still open and has this token. It carries the connections and refusals from traces.
     const traced = current?.end === null && current.fingerprint === fingerprint ? current : undefined;
     const waiting = this.#measureWaiting(resource, { fingerprint, firstSeenAt });
     let readings: readonly Reading[] | undefined;
@@ -539,6 +573,10 @@ export class LockStore {
     return combineWaiting(this.queues.measure(resource, hold), this.waits.measure(resource, hold.fingerprint));
   }
 
+  /**
+   * Takes a lock off the list and ends its hold. If it has a keyless row or a lost hold, it is assessed again as a free
+   * lock, so that its issue stays visible.
+   */
   #remove(
     resource: string,
     states: readonly NodeKeyState[],
@@ -553,6 +591,7 @@ export class LockStore {
       const isDeferred =
         before !== undefined && context.isBehind === true && this.rows.keylessCount >= LOST_UNDEFERRED_MAX;
       if (!isDeferred) this.#assessFree(resource, nodes, context);
+      // A deferred lock is marked for a later assessment. For any other, a pending mark is cleared.
       this.holds.setRevised(resource, isDeferred);
     }
     return { kind: before === undefined ? "same" : "removed" };

@@ -3,7 +3,8 @@
 // `key` is a `Departure`. It was last read at `readAt`, and was due to expire at `endAt` (as read at `datedAt`), or at
 // `shortenedTo` if its TTL was shortened. It was gone at `at`: the time of a tracking message if `isReported`, else of
 // a reading. `stalledAt` is when it last certainly existed, if the console was stalled. A *disruption* is a restart,
-// failover, flush, eviction, clock jump or gap in tracking on its node, between `from` and `to`.
+// failover, flush, eviction, clock jump or gap in tracking on its node, between `from` and `to`. Its `event` is the ID
+// of the recorded server event: null for a gap, a clock jump, and a flush that may have been of another database.
 
 import type { HoldRecord, IncidentCause } from "@/lib/contract";
 import type { ServerDisruption } from "../observe/servers/server-disruption";
@@ -64,7 +65,12 @@ export function findEarliestEnd(key: Departure, hold: HoldRecord, disruptions: r
   return Math.min(at, key.stalledAt ?? at, disruption?.from ?? (key.isReported ? at : key.readAt));
 }
 
-/** Whether the disruption may have happened between the key's last reading and its disappearance. */
+/**
+ * Whether the disruption may have happened between the key's last reading and its disappearance.
+ *
+ * @param resource if given, a disruption shortly after the key's reported change counts too, if that change was still
+ * unread
+ */
 function isBetweenReadings(
   { readAt, at, isReported }: Departure,
   { from, to, unread }: ServerDisruption,
@@ -75,7 +81,14 @@ function isBetweenReadings(
   return readAt < to && (from <= at + (isReported ? 0 : NOTICE_LATE_MS) || isUnread);
 }
 
-/** The fate of a key that a restart, a failover or a flush may have removed. */
+/**
+ * The fate of a key that a *wipe* (a restart, failover or flush) may have removed.
+ *
+ * 1. No wipe fits the time at which the key went: undefined.
+ * 2. The key was due to expire by then: undefined, or a doubtful loss if a stall hides which came first.
+ * 3. Otherwise the wipe is the cause. That is doubtful if the key may have been released just before the wipe
+ *    (`mayBeReleased`), or may have survived it and gone for another reason (`mayBeKept`).
+ */
 function findWipe(key: Departure, hold: HoldRecord, disruptions: readonly ServerDisruption[]): Fate | undefined {
   const { resource, startedAt, isStartExact } = hold;
   const endAt = key.shortenedTo ?? key.endAt;
@@ -90,7 +103,8 @@ function findWipe(key: Departure, hold: HoldRecord, disruptions: readonly Server
     wipes.find(({ to }) => !key.isReported || key.at <= to);
   const kind = disruption && WIPES[disruption.kind];
   if (disruption === undefined || kind === undefined) return undefined;
-  // A server that is down grants nothing, so a lock that expires meanwhile was not lost.
+  // Case 2. A server that is down grants nothing, so a lock that expires meanwhile was not lost. The expiry is compared
+  // with the latest time of a recorded flush, and otherwise with the time at which the key was gone.
   if ((kind === "flushed" && disruption.event !== null ? disruption.to : key.at) >= endAt) {
     // After a stall, the order of the event and the expiry is unknown.
     const { stalledAt = endAt } = key;
@@ -99,16 +113,26 @@ function findWipe(key: Departure, hold: HoldRecord, disruptions: readonly Server
       : undefined;
   }
   const { unread, prefixes, keptUntil, to } = disruption;
+  // Tracking did not cover the key: there was none (`unread` is null), or it was narrowed to other `prefixes`.
   const isPolled = unread === null || prefixes?.every((prefix) => !resource.startsWith(prefix));
-  // The key may have been released just before, if tracking did not cover it or a reported change was still unread.
+  // Without tracking, a release would have gone unnoticed. With it, `unread` has the time of the key's last report that
+  // was unread at the wipe, which may have been a release.
   const mayBeReleased = isPolled || (unread.get(resource) ?? key.readAt) > key.readAt;
-  // A key can be read long after it was written, so the reading does not show that a replica lacked it.
+  // A key written before `keptUntil` may have survived, as on a replica. The hold's start is compared, since a key can
+  // be read long after it was written, and an inexact start counts as early enough. In a Redis Cluster, a key also
+  // survives on a shard that the wipe does not cover.
   const mayBeKept =
     (isStartExact ? startedAt : Number.NEGATIVE_INFINITY) < keptUntil || disruption.covers?.(resource) === false;
   return { key, kind, at: Math.min(key.at, to), disruption, isDoubtful: mayBeReleased || mayBeKept };
 }
 
-/** The fate of a key that expired early, after a jump of the server's clock or with a shortened TTL. */
+/**
+ * The fate of a key that expired before `endAt`; undefined if none of these explains it. In order:
+ *
+ * 1. The server's clock jumped forward far enough during the hold.
+ * 2. The TTL was found shortened after a failover or restart, which may have undone a renewal.
+ * 3. The TTL was shortened by some client.
+ */
 function findEarlyExpiry(key: Departure, hold: HoldRecord, disruptions: readonly ServerDisruption[]): Fate | undefined {
   const { shortenedTo, endAt } = key;
   // It was no early expiry if the key lasted until its normal expiry, or went well before its shortened one.
@@ -126,10 +150,16 @@ function findEarlyExpiry(key: Departure, hold: HoldRecord, disruptions: readonly
   );
   if (rollback !== undefined)
     return { key, kind: WIPES[rollback.kind] ?? "unknown", at, disruption: rollback, isDoubtful: true };
-  // Some libraries release by shortening the TTL, so this cause is doubtful.
+  // Some libraries release by shortening the TTL, so this cause is doubtful. Records of other kinds, such as keys that
+  // never had a quorum, had no holder and simply expired.
   return hold.kind === "hold" ? { key, kind: "shortened", at, isDoubtful: true } : { key, kind: "expired", at };
 }
 
+/**
+ * The fate of a key that went at about its expiry or later; undefined if it went earlier or had no expiry. It is
+ * `unknown` where a release is possible too: the key went slightly early, or `watchedUntil`, the time up to which a
+ * deletion would have been noticed, is too long before the expiry.
+ */
 function findExpiry(key: Departure): Fate | undefined {
   const { at, endAt, datedAt, watchedUntil } = key;
   if (!Number.isFinite(endAt) || at < endAt - EARLY_MS - EARLY_SHARE * (endAt - datedAt)) return undefined;

@@ -64,16 +64,23 @@ export interface TraceContext {
 const PENDING_BYTES_MAX = 2 ** 20;
 /** An estimate for the entries that the model and the totals keep. */
 const MODEL_BYTES = 2 ** 19;
+/**
+ * A `Snapshot` is the key's values and expiry at one time, or null for an absent key. This one stands for a key that
+ * exists with unknown content.
+ */
 const UNKNOWN_KEY: Snapshot = { values: [], expiresAt: Number.POSITIVE_INFINITY };
 /** Two expiry times this close count as equal. The margin is needed because the TTL is read shortly after the trace. */
 const SAME_EXPIRY_MS = 50;
 const ROLE_ORDER = ["holder", "waiter", "other"];
 
+/** The state of the replay, which is kept from one batch to the next. */
 interface Replay {
   readonly model: KeyModel;
   readonly totals: StepTotals;
+  /** The key at the start; null if it was absent. It comes from a reading if `wasRead`, else from `guessStart`. */
   readonly first: Snapshot | null;
   readonly wasRead: boolean;
+  /** The first use, if any, with which `summarize` can repeat the guess. */
   readonly firstUses: readonly KeyUse[];
 }
 
@@ -84,6 +91,7 @@ export class KeyTrace {
   #pendingBytes = 0;
   #replayedBytes = 0;
   #replay: Replay | undefined;
+  /** A command such as INCR was used on the key. The only mistake reported is then `data_key`. */
   #isCounter = false;
   #hasOpaqueScript = false;
 
@@ -107,10 +115,13 @@ export class KeyTrace {
   }
 
   /**
-   * @param after the key after the trace; null if it could not be read
-   * @param isField the lock is one field, about which the readings say nothing
+   * Replays the remaining uses, and compares the result with a final reading of the key.
+   *
+   * @param after that reading; null if it failed
+   * @param isField the lock is one field of a hash, so the values in that reading are ignored
    */
   summarize(after: KeyReading | null, isField: boolean, durationMs: number): KeyTraceSummary {
+    // `last` is the final reading as a snapshot. It is null both for an absent key and for a failed reading.
     const read = after && toSnapshot(after, durationMs);
     const last = read && isField ? { ...read, values: [] } : read;
     const wasReplayed = this.#replay !== undefined;
@@ -120,13 +131,19 @@ export class KeyTrace {
       const isHolding = (kind === "acquired" || kind === "renewed") && tenure.addresses.has(address);
       return { at, address, kind, ...(isHolding && { until: Math.max(at, Math.min(tenure.until, durationMs)) }) };
     });
+    // Whether the key exists at the end. If the final reading failed, the start of the trace decides.
     const isThere = after === null ? first !== null : last !== null;
     const listTokens = (key: Snapshot | null): string | undefined => key?.values.filter(mayBeToken).sort().join();
-    // If the key was not read before the trace, an earlier batch guessed its start without the last reading. That guess
-    // is repeated here with the reading.
+    // Whether the readings are consistent with one hold that lasted throughout.
+    // - The start was read: both readings must have the same tokens, unless the final one failed.
+    // - The start was guessed in an earlier batch, without the final reading: the guess is repeated with it, and must
+    //   find that the key existed.
+    // - The start was guessed just now: the replay has already used the final reading.
     const isUnchanged = wasRead
       ? after === null || listTokens(first) === listTokens(last)
       : !wasReplayed || guessStart(firstUses, last, durationMs) !== null;
+    // `current` is the hold that the replay ends with. It `isReplaced` if the key's final value is none of that hold's
+    // values, and then does not count as the present hold.
     const current = isThere && model.latest?.isDeleted === false ? model.latest : undefined;
     const value = after?.type === "string" ? last?.values[0] : undefined;
     const isReplaced =
@@ -134,7 +151,8 @@ export class KeyTrace {
     const clients = Array.from(totals.users, ([address, { commands, refused }]): KeyUser => {
       return { address, role: totals.roles.findRole(address, isReplaced ? undefined : current), commands, refused };
     }).sort((a, b) => ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role) || b.commands - a.commands);
-    // A hold that is still there has not expired, even if its last renewal was not received.
+    // A hold that is still there has not expired, even if its last renewal was not received. So the holds are summed as
+    // of its start. `displaced` counts those that ended with neither a deletion nor an expiry.
     const { expired, displaced } = model.sumHolds(current && after && !isReplaced ? current.from : durationMs);
     return {
       steps,
@@ -187,19 +205,27 @@ function toSnapshot({ type, value, elements, remainingMs }: KeyReading, at: numb
   return { values: values.map(escapeBytes).map(shorten), expiresAt: at + (remainingMs ?? Number.POSITIVE_INFINITY) };
 }
 
-/** Guesses whether a key that was not read existed at the start of the trace: `UNKNOWN_KEY` if so, otherwise null. */
+/**
+ * Guesses whether a key that was not read existed at the start of the trace: `UNKNOWN_KEY` if so, otherwise null.
+ *
+ * - The first use, if any, is no attempt to create the key. The key existed if it exists at the end or a use deleted
+ *   it. It also did if the first use is a script with a token, and some use may have written the key.
+ * - The first use tries to create the key, which is later deleted or missing. The attempt is assumed to have succeeded,
+ *   so the key was absent.
+ * - The first use tries to create the key, which is there at the end. Its expiry decides.
+ *
+ * @param last the key at `durationMs`; null if it is absent or could not be read
+ */
 function guessStart(uses: readonly KeyUse[], last: Snapshot | null, durationMs: number): Snapshot | null {
   const [use] = uses;
   const created = use?.effects.find(({ kind }) => kind === "create");
   const isDeleted = uses.some((each) => hasEffect(each, "delete", "leave"));
-  // A key that nobody wrote, and that is missing at the end, is not known to have existed.
   const isWritten = uses.some(({ effects, script }) => effects.some(isWrite) || script?.isOpaque);
   if (use === undefined || created === undefined)
     return last || isDeleted || (isWritten && use?.script?.tokens.length) ? UNKNOWN_KEY : null;
   if (last === null || isDeleted) return null;
-  // The first use tried to create the key. It succeeded, so the key was absent before, if the last reading shows the
-  // expiry that it asked for. The same is assumed if that TTL ended during the trace, and no more than that TTL
-  // remains.
+  // The attempt succeeded, so the key was absent, if `last` has the expiry that the attempt asked for. The same is
+  // assumed if that TTL ended during the trace and no more than one such TTL remains (`isRecreated`).
   const expiresAt = use.at + (created.ttlMs ?? Number.POSITIVE_INFINITY);
   const isRecreated = expiresAt < durationMs && last.expiresAt - durationMs <= expiresAt - use.at;
   return isRecreated || Math.abs(expiresAt - last.expiresAt) <= SAME_EXPIRY_MS ? null : UNKNOWN_KEY;

@@ -163,7 +163,12 @@ export class NodeColumn {
     return { ...answer, readings: answer.readings.filter(({ resource }) => !overtaken.has(resource)) };
   }
 
-  /** The keys that a scan reads. During the first one, most locks were already read because another node's scan found them. */
+  /**
+   * Tells one step of a scan which keys to read. Two callbacks decide: `isKnown` is true for a name that the step may
+   * skip altogether, and `needsContent` is true for a key whose value must be read as well as its TTL.
+   *
+   * @param startedAt when the scan began, which also identifies it
+   */
   #selectKeys(startedAt: MonotonicMs, scope: ScanScope): Omit<ScanStep, "cursor" | "count"> {
     const { table, nodeIndex, patterns, admission, clock, lockNames } = this.#setup;
     const { all } = patterns;
@@ -171,16 +176,21 @@ export class NodeColumn {
     if (scope === "sample" && this.#sample?.startedAt !== startedAt)
       this.#sample = { startedAt, sampler: new NameSampler() };
     const sampler = scope === "sample" ? this.#sample?.sampler : undefined;
-    // True for the names that this scan may skip.
+    // - A name without a row is skipped by the scopes `sample` and `known`, unless it is among the `LockNames` or the
+    //   sampler takes it.
+    // - A name with a row is skipped by `known`, which looks only for new keys. The first scan skips it if it was read
+    //   here since that scan began, as happens when another node's scan finds it.
     const isKnown = (resource: string): boolean => {
       const row = table.findScanned(resource);
       if (row === undefined) return scope !== "all" && !lockNames.includes(resource) && !sampler?.take(resource);
       return scope === "known" || (!this.#hasBeenRead && (row.seen[nodeIndex]?.sentAt ?? startedAt) > startedAt);
     };
+    // A scan of all keys counts as the first until the node has answered a step of one.
     if (scope === "all" && (this.#firstScanAt === null || !this.#hasScanBegun)) {
       this.#firstScanAt = startedAt;
       table.dropped[nodeIndex]?.expect(this.master.status().keys ?? 0);
     }
+    // A first scan has no earlier TTLs to compare with, and may leave them unread. So it reads each key that has a row.
     const isFirst = scope === "all" ? !this.#hasReadAll && startedAt === this.#firstScanAt : !this.#hasBeenRead;
     const sentAt = clock.now();
     let receivedAt: MonotonicMs | undefined;
@@ -259,7 +269,9 @@ export class NodeColumn {
   }
 
   /**
-   * The state of one key on this node.
+   * The state of one key on this node. `silent` says why the key is unknown, or is null if it is known. The reasons, in
+   * order: the node is silent, the key's shard is unread, the key may not be read, or the key may exist without being
+   * stored, because it was left out or is not read yet.
    *
    * @param roundTripMs the node's current round-trip time, which the caller looks up once for many resources
    */
@@ -280,14 +292,22 @@ export class NodeColumn {
     );
   }
 
-  /** Whether this node may have the row's key although none is stored, because its scan may have missed the key. */
+  /**
+   * Whether this node may have the row's key although none is stored. That is ruled out once the node was found without
+   * it (`absentOn`). Until then, a scan may have filtered the key out, not reached it yet, or left it out.
+   */
   #isUnread({ seen, absentOn }: Row): boolean {
     const { nodeIndex, admission } = this.#setup;
     if (seen[nodeIndex] !== null || absentOn?.includes(nodeIndex)) return false;
     return admission.filter !== undefined || !this.#hasBeenRead || this.#leftOut.isAny;
   }
 
-  /** Stores what a scan found. @returns the keys whose type or token differs from the stored one */
+  /**
+   * Stores what one step of a scan found.
+   *
+   * @param skipped the keys that the step found without reading their values
+   * @returns the keys whose type or token differs from the stored one, and whose change tracking should have reported
+   */
   take(readings: readonly KeyReading[], sentAt: MonotonicMs, skipped: readonly KeyTtl[] = []): readonly string[] {
     this.#lastReplyAt = this.#setup.clock.now();
     const times = this.#timesSince(sentAt);
@@ -295,6 +315,7 @@ export class NodeColumn {
     if (this.#early === "wanted") this.#beginEarly();
     else if (!this.#hasBeenRead && this.#early === "no") this.#silent = { reason: NOT_READ };
     const others: string[] = [];
+    // A new key may be of any age, and is stored as found, after a long unwatched time (`isLate`) or a sampled scan.
     const isLate = sentAt - (this.#asOf ?? sentAt) > UNWATCHED_MS;
     const { table, layouts, nodeIndex } = this.#setup;
     for (const reading of readings) {
@@ -317,7 +338,9 @@ export class NodeColumn {
       const wasUnread = row !== undefined && this.#isUnread(row);
       const stored = this.#put(reading, row, key);
       if (row === undefined && stored !== undefined) this.#sample?.sampler.noteLock(resource, stored.rank === "lock");
-      // A key that was skipped before is not a missed change.
+      // A difference counts only if the key's previous state was known, since a key that was skipped before is not a
+      // missed change. A name without a row counts as previously absent if it gets a row now that is not `pending`, and
+      // no keys were left out.
       const wasKnown =
         row === undefined ? stored !== undefined && stored.rank !== "pending" && !this.#leftOut.isAny : !wasUnread;
       if (isOther && !isNearEnd && wasKnown) others.push(resource);
@@ -468,6 +491,8 @@ export class NodeColumn {
       if (type === "none") listener.keyRead?.(resource, nodeIndex, null, times);
       if (row === undefined && type === "none" && !isNameTooLong(resource)) continue;
       if (this.#isMirrored(resource, type, row)) {
+        // A key without a row may be of any age, and is stored as found, if a sampled scan may have skipped it, or if
+        // it has no tracking report and its name was unwatched for long.
         const isLate =
           row === undefined &&
           (this.#mayBeSkipped(resource) ||
@@ -561,10 +586,12 @@ export class NodeColumn {
     const needsReview = known === undefined && admission.filter !== undefined;
     if (!needsReview && !isChanged(before, key)) return row;
     this.#setup.onStored?.(resource);
+    // `isWritten`: a write explains the change, unlike a more exact expiry or a newly known holder name. `isDated`:
+    // that write is also known to be recent, which excludes a new key that was found without a report. The listener
+    // gets the key only then.
     const isWritten = !before || !key || before.fingerprint !== key.fingerprint || hasOtherExpiry(before, key);
-    // A key that a scan has found may be of any age.
     const isDated = isWritten && (before !== null || reports !== undefined || !key?.isFound);
-    // When an unreachable node comes back, all its locks are judged again.
+    // The changes of a silent node need no call, since all its locks are judged again when it comes back.
     if (needsReview || this.#silent === null)
       listener.keyChanged(resource, this.#dateChange(resource, before, key, reports), isDated ? key : null);
     return row;

@@ -142,6 +142,8 @@ export class NodeWatch {
     const { scan } = this.column;
     const [asOf, now] = [this.followedUntil, this.#setup.clock.now()];
     const { passAgeMs } = this;
+    // Locks may be missing (`mayLack`) if discovery depends on scans and the last full one is old, or if the latest
+    // scan read only a sample.
     const isLate = asOf !== null && !this.#isFullyTracked && passAgeMs > DISCOVERY_LATE_MS;
     const mayLack = (isLate || (asOf !== null && this.column.isSampled)) && !this.column.isSilent;
     const unread = this.column.isSampled ? "the background scan has not read every value yet" : this.#staleWhy;
@@ -165,6 +167,7 @@ export class NodeWatch {
     return Math.round(this.#setup.clock.now() - (this.#scanner.completeFrom ?? this.#startedAt));
   }
 
+  /** Whether the tracking connection works. `isTracked` and `#isFullyTracked` each require more. */
   get isFollowing(): boolean {
     return this.#follower.isFollowing;
   }
@@ -185,7 +188,10 @@ export class NodeWatch {
     this.#follower.queue.hurry(resource);
   }
 
-  /** Whether tracking keeps any locks current. */
+  /**
+   * Whether tracking works and has begun to take over from polling. A stored name is *pending*, and so left to the
+   * poller, until tracking covers it and it has been read once since tracking began.
+   */
   get isTracked(): boolean {
     return this.isFollowing && !this.#poller.areAllPending;
   }
@@ -311,13 +317,19 @@ export class NodeWatch {
     this.#wake();
   }
 
-  /** Reads the reported changes, and from time to time proves that there were no others. */
+  /**
+   * Reads the reported changes, and from time to time proves that there were no others.
+   *
+   * @param needsProof make that proof now, even if it is not due
+   */
   async readChanges(needsProof: boolean): Promise<void> {
     const { clock, pace } = this.#setup;
     const now = clock.now();
     this.#follower.checkForSwap();
     this.#follower.updatePrefixes();
     void this.#pollNames().catch(this.#setup.listener.failed);
+    // While the console is idle or short locks abound, very new keys are left for later, since many will be gone by
+    // then.
     const putsOff = pace.isIdle || this.#follower.queue.hasManyShortLocks;
     if (needsProof || this.lagMs > 0 || now - this.#proofAt >= pace.intervalMs("proof") - EARLY_MS) {
       this.#proofAt = now;
@@ -393,24 +405,31 @@ export class NodeWatch {
   }
 
   /**
-   * Runs one scan, and updates the state.
+   * Runs one scan, and updates the state. It is a recovery scan if the keys are outdated or a shard of a Redis Cluster
+   * has returned, and otherwise a background scan. Tracking can make the state `outdated` at any time meanwhile.
    *
-   * @param isRestart the previous scan was abandoned, so this one must not be. Otherwise, with `FLUSHDB` on another
-   * database every second, no scan would ever end.
+   * @param isRestart the previous recovery scan was abandoned, so this one continues even if the keys become outdated
+   * again. Otherwise, with `FLUSHDB` on another database every second, no scan would ever end.
    */
   async #pass(isRestart: boolean): Promise<PassEnd> {
     const isRecovery = this.#needsRecovery || this.column.hasReturnedShard;
     if (isRecovery && !this.#isRead) this.#enter({ kind: "recovering" });
     const checking = this.#outOfScope.look();
     const end = await (isRecovery ? this.#recover(isRestart) : this.#discover());
+    // A failed recovery is repeated urgently. Otherwise `recovering` becomes `discovering`. If the keys became outdated
+    // again during a restarted scan, the next one is not urgent, so that the server gets a pause.
     if (end === "failed" && isRecovery) this.#enter({ kind: "outdated", isUrgent: true });
     else if (this.#state.kind === "recovering") this.#enter({ kind: "discovering" });
     else if (isRestart && this.#isOutdated) this.#enter({ kind: "outdated", isUrgent: false });
     if (end !== "ended") return end;
     await checking;
+    // Changes before `since` may have gone unreported, so only a scan that began later makes the keys current.
     const since = Math.max(this.#staleAt, this.#follower.trackedSince);
+    // The end of the scan has cleared the column's stale mark, which is set again if another scan is due.
     if (this.#isOutdated) this.column.markStale(`rescanning: ${this.#staleWhy}`);
     else if (this.isFollowing && this.readUntil() >= since) {
+      // `true`: all stored keys were read, so the names that tracking covers need no more polling. The state `read`
+      // also requires that the scan read every key, not a sample, and that tracking covers every key.
       this.#poller.update(true);
       const isComplete = (this.#scanner.completeFrom ?? Number.NEGATIVE_INFINITY) >= since;
       this.#enter({ kind: isComplete && this.#follower.narrowedBecause === null ? "read" : "discovering" });
@@ -423,6 +442,9 @@ export class NodeWatch {
     return Math.max(this.#scanner.size, this.column.isSampled ? this.#sampleScanner.size : 0);
   }
 
+  /**
+   * Whether the server has many keys, and the configured patterns include `*`, so that a full scan must read them all.
+   */
   get #isLarge(): boolean {
     return this.#size >= LARGE_KEYS && this.#setup.patterns.all.includes("*");
   }
@@ -502,6 +524,13 @@ export class NodeWatch {
     this.#noteStale("the node was flushed", "now");
   }
 
+  /**
+   * The pause before the next scan. While tracking works, an urgent recovery starts at once, or after `RETRY_MS` on a
+   * silent node, and any other recovery waits in proportion to the last. A fully tracked node is verified every
+   * `verifyEveryMs`, sooner the first time. Other scans repeat at the polling interval.
+   *
+   * @param tookMs the duration of the last scan if it was a recovery; otherwise 0
+   */
   #delayAfter(tookMs: number): number {
     const { verifyEveryMs, pace } = this.#setup;
     if (this.isFollowing && this.#isUrgent) return this.column.isSilent ? RETRY_MS : 0;
@@ -510,6 +539,12 @@ export class NodeWatch {
     return this.#verifications === 0 ? verifyEveryMs / FIRST_VERIFY_SOONER : verifyEveryMs;
   }
 
+  /**
+   * Records that changes may have been missed, which makes a recovery scan due.
+   *
+   * @param when `now`: the scan under way starts again, unless it is already a restart. `again`: a recovery scan under
+   * way may end, and another follows it.
+   */
   #noteStale(why: string, when: "now" | "again"): void {
     this.#follower.continuity.interrupt();
     this.#enter({ kind: "outdated", isUrgent: this.#isUrgent || when === "now" });

@@ -43,6 +43,7 @@ export class CycleCount {
   #readAt = Number.NEGATIVE_INFINITY;
   /** Tracking messages that no change of the token accounts for. A reading can overtake one, which makes this -1. */
   #spareMessages = 0;
+  /** The last change went directly from one token to another, so it may yet prove to be an overwrite. */
   #wasReplaced = false;
 
   get count(): number {
@@ -68,8 +69,18 @@ export class CycleCount {
     this.#spareMessages += 1;
   }
 
-  /** @param isProbe the key was read as soon as a message arrived */
+  /**
+   * Compares a reading with the previous one, and decides what a change of the token means:
+   *
+   * 1. The key is new, or its previous token may have expired: no cycle.
+   * 2. Too few messages arrived, so a token was overwritten: the latest cycles are canceled.
+   * 3. The key is gone: one cycle.
+   * 4. The key has another token: one cycle if this counts as a handover, else none.
+   *
+   * @param isProbe the key was read as soon as a message arrived. Only such a reading can count a handover.
+   */
   noteReading({ key, sentAt, receivedAt }: TimedKeyReading, isProbe: boolean): void {
+    // A later reading was answered first.
     if (sentAt < this.#readAt) return;
     const before = this.#key;
     this.#readAt = sentAt;
@@ -82,11 +93,13 @@ export class CycleCount {
       this.#wasReplaced = false;
       return;
     }
-    // `spare` is the number of messages beyond those expected: one for a deletion, two for a handover. One missing
-    // message may just be late, so it is carried over as -1. If it is still missing at the next change, the key was
-    // overwritten.
+    // `spare` is the number of messages beyond those expected: one is expected for a deletion, and two for a handover.
+    // One missing message may just be late, so it is carried over to the next change as -1.
     const spare = this.#spareMessages - (key === null ? 1 : 2);
+    // At a deletion, one missing message shows an overwrite if the previous change replaced a token. At another
+    // replacement, two must be missing, since one of them may be late.
     const isOverwritten = key === null ? this.#wasReplaced && spare < 0 : spare < -1;
+    // With two or more spare messages, there were writes that the readings do not explain, so no handover is counted.
     const isHandover = isProbe && spare <= 1 && heldMs >= HANDOVER_MS_MIN;
     this.#spareMessages = spare === -1 ? -1 : 0;
     this.#wasReplaced = key !== null;

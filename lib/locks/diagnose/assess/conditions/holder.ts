@@ -4,7 +4,8 @@
 //
 // In each row, `detect` returns whether the condition applies, or in how many milliseconds it will (0 or less: now).
 // `explainedBy` lists the circumstances that account for it, and `hasUnexplained` finds a condition without any of
-// them. A rating with `status: null` leaves the lock's status to its other conditions.
+// them. A rating with `status: null` leaves the lock's status to its other conditions. `worsensIn` answers as
+// `detect` does, but about a worse rating, so that the lock is assessed again at that time.
 
 import { formatDuration, readableKey } from "@/lib/contract";
 import { ABSENT_MS } from "../../../observe/clients/directory";
@@ -159,8 +160,9 @@ export const STOPPED_RENEWING: ConditionRow = {
 };
 
 /**
- * Detects an age of `CLOSED_OVERDUE_MS` in a hold that has no rule and no baseline of its own. A tentative baseline,
- * which comes from other names of the family, does not count.
+ * Detects an age of `CLOSED_OVERDUE_MS` in a hold whose normal length is unknown. That length is known from a rule
+ * (`expected`) or from a baseline (`usual.normal`). A tentative baseline, which comes from other names of the family,
+ * does not count.
  */
 function detectOverdueWithoutBaseline(facts: LockFacts): boolean | number {
   const { expected, usual } = facts.hold;
@@ -169,18 +171,27 @@ function detectOverdueWithoutBaseline(facts: LockFacts): boolean | number {
 }
 
 /**
- * Rates a closed connection. Pools and proxies close the connections of healthy holders too, so the lock is stuck only
- * if it blocks clients and is also overdue or no longer renewed.
+ * Rates a closed connection. Pools and proxies close the connections of healthy holders too, so the lock is stuck and
+ * critical only once all of these are true:
+ *
+ * 1. Since the close, clients have waited or been refused for `BLOCKING_MS`.
+ * 2. A second sign points to a dead holder: the hold is overdue, or its renewals have stopped.
+ * 3. More than `CLEARS_SOON_MS` remain. Otherwise the lock expires before anyone could act.
+ *
+ * The condition then stays critical for this hold as long as it applies. Until then it is a warning, and the lock is
+ * `suspect` unless one of the conditions named at the end decides its status.
  */
 function rateClosedConnection(facts: LockFacts, found: DetectedConditions): Rating {
   const { now, connection, waiting, refusals, previous } = facts;
   const closedAt = connection?.closedAt ?? now;
+  // Only the time after the close counts, both for waiters and for the period from the first refusal to the last.
   const waitedMs = Math.min(now - closedAt, waiting?.count ? waiting.longestMs : 0);
   const refusedFrom = Math.max(closedAt, refusals?.firstAfterCloseAt ?? now);
   const isBlocking = Math.max(waitedMs, (refusals?.lastAt ?? refusedFrom) - refusedFrom) >= BLOCKING_MS;
   const wasCritical = previous?.conditions.some(
     ({ kind, severity }) => kind === "connection_closed" && severity === "critical",
   );
+  // `held_long` counts unless it rests on a tentative baseline. Without a known normal length, a fixed age applies.
   const isOverdue =
     (hasUnexplained(found, "held_long") && (facts.hold.expected !== undefined || !facts.hold.usual.isTentative)) ||
     detectOverdueWithoutBaseline(facts) === true;
@@ -193,8 +204,13 @@ function rateClosedConnection(facts: LockFacts, found: DetectedConditions): Rati
   };
 }
 
+/**
+ * The milliseconds until the holder has had this status for `ABSENT_MS`; false if it has another status, or the lock is
+ * not held.
+ */
 function detectAbsence(facts: LockFacts, status: "disconnected" | "unresponsive"): false | number {
   if (!isHeld(facts) || facts.holder?.client.status !== status) return false;
-  // A holder that did not respond and then disconnects has been absent all along.
+  // If the last assessment already raised either kind of absence, the condition applies at once. A holder that did not
+  // respond and then disconnects has been absent all along.
   return HOLDER_ABSENT.some((kind) => findRaised(facts, kind)) ? 0 : ABSENT_MS - facts.holder.statusForMs;
 }
