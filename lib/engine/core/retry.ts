@@ -1,3 +1,8 @@
+// Repeats an acquire until it wins or gives up. This process's callers for the same resources wait in a *line*, where
+// normally only the first one sends attempts. `Turns` times these attempts so that other processes get the lock too: it
+// leaves a *gap* after a hold, which a due retry may end, or a *pause* after a series of holds, which it may not. An
+// attempt that is `lost` did not get the lock.
+
 import {
   type AcquireCall,
   type Attempt,
@@ -105,6 +110,13 @@ function joinTurns({ lines, cancellations, clock }: Engine, call: AcquireCall): 
   return turns;
 }
 
+/**
+ * The loop of a waiting call. Each round makes an attempt if it is this caller's to make, checks the limits, and waits
+ * for the retry delay. `attempts` counts the rounds, so a caller further back in the line uses up its retries too.
+ *
+ * `next` is this round's attempt, or null while there is none; `first`, if given, is that of the first round. `last` is
+ * the most recent lost attempt, and `latest` collects the votes of the lost ones for the error.
+ */
 async function retry(
   engine: Engine,
   given: AcquireCall,
@@ -124,10 +136,11 @@ async function retry(
   for (let attempts = 1; ; attempts += 1) {
     if (next === null && isStopped(engine, call)) return lostAttempt("aborted", attempts - 1, last);
     const isLastByCount = (retryCount >= 0 && attempts > retryCount) || engine.lines.isClosed;
-    // Every caller makes at least one attempt of its own, so the last one is made from any position in the line.
+    // An attempt is due if this round has none yet and no pause is under way.
     const isDue = next === null && turns?.isPausing(clock.now()) !== true;
-    // A caller further back wakes the first waiter instead of trying itself: always during a gap between this process's
-    // holds (see `Turns`), and otherwise if the line has made no attempt for a whole retry delay.
+    // The first waiter makes a due attempt. Any caller makes its last one, so that it tries at least once itself. In
+    // its other rounds, a caller further back wakes the first waiter: always during a gap, and otherwise if the line
+    // has made no attempt for a whole retry delay.
     if (next === null && ((isDue && waiter.isFirst()) || isLastByCount || isLastInTime))
       next = await attemptInLine(engine, call, waitState);
     else if (isDue && turns?.isInGap) waiter.wakeFirst();
@@ -140,6 +153,7 @@ async function retry(
       next = null;
       if (last.refusal === "aborted" || isLastByCount) return lostAttempt(last.refusal, attempts, last);
     }
+    // The wait must end `attemptMs` before the deadline (`waitUntil`), so that one more attempt fits in.
     const attemptMs = Math.min(estimateAttemptMs(last), engine.timeLimit.longestMs, maxRequestTimeoutMs(call.ttlMs));
     if (last !== null) call = { ...call, retryMsMin: attemptMs };
     const leftMs = call.waitUntil - clock.now() - attemptMs;
@@ -147,7 +161,7 @@ async function retry(
     const delayMs = call.fairWaiter?.delayMs(last) ?? retryDelayMs(engine, call);
     const won = await waitForRetry(engine, call, waitState, Math.max(0, Math.min(delayMs, leftMs)));
     if (won !== null) return { ...won, attempts: attempts + 1 };
-    // When it was woken early there is time for another attempt.
+    // The next attempt is the last if the deadline shortened the delay, unless the waiter was woken early.
     isLastInTime = delayMs >= leftMs && clock.now() >= call.waitUntil - attemptMs - TIMER_ERROR_MS;
   }
 }

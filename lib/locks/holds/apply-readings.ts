@@ -4,10 +4,12 @@
 // - A record's `kind` is `keys` until its token has a quorum, and then `hold`. A `marker` is what a revoke wrote, and
 //   an `unseen` record is known only from an operator's action.
 // - A hold stops being *observed* when nothing shows whether it lasts, as in an outage. A reading can resume it.
-// - A *departure* is the disappearance of the hold's key from one node, and a *disruption* is a possible cause, such as
-//   a restart. A *dispossessed* hold was lost, force-expired or revoked.
-// - A reading's `scope` says whether its value can repeat in a later hold, and its `fate` says what a trace or tracking
-//   showed since the previous reading. `isFound` means that the key's write was not seen, so its age is unknown.
+// - `seen` is the new reading. Its `fingerprint` stands for the token, and is null if there is no single one. `isFound`
+//   means that the key's write was not seen, so its age is unknown.
+// - A *departure* is the disappearance of the hold's key from one node, and `findFate` gives its cause. A *disruption*
+//   is a server event such as a restart. A *dispossessed* hold was lost, force-expired or revoked.
+// - The `prove…` functions record from when and until when the holder certainly relied on the lock, to prove overlaps.
+// - `MERGE_EVENTS_MS` is the tolerance within which two times, also two expiries, count as the same.
 
 import { createHold, findExactTtl, type HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
@@ -56,13 +58,15 @@ export function beginHold(
   record.kind = seen.isRevoked ? "marker" : "keys";
   record.firstSeenAt = at;
   record.isStartExact = !isFound;
+  // The token replaced another one without a free reading in between. This is unrelated to a fair lock's hand-over.
   record.isHandedOver = before?.isObserved === true && before.record.end === null;
   record.nodeCount = seen.nodeCount;
   record.firstVerdict = seen.verdict;
   record.firstVotes = seen.votes;
   record.expiresAt = seen.expiresAt;
   setTtl(record, seen.ttl);
-  // The last reported change may be the end of the previous hold, which makes this TTL look longer than that hold's.
+  // The TTL is estimated from the time of the last reported change. If that change was the end of the previous hold,
+  // the estimate is too long. So it is capped at that hold's TTL, provided that this covers the time left.
   const usualMs = before === undefined ? null : findExactTtl(before.record);
   if (record.ttlMs !== null && usualMs !== null && usualMs >= (seen.expiry?.leftMs ?? record.ttlMs))
     record.ttlMs = Math.min(usualMs, record.ttlMs);
@@ -71,6 +75,8 @@ export function beginHold(
   const hold = createState(record);
   hold.fullMs = remainingMs;
   hold.startedAfter = seen.writtenAfter;
+  // After an overwrite, two ages carry over: `occupiedSince`, since when the key has not been seen free, and for
+  // `rewritten` also `valueSince`, since when it has probably had the same holder.
   if (before === undefined || overwrite === null) return hold;
   hold.occupiedSince = before.occupiedSince ?? before.record.firstSeenAt;
   hold.hasChangedValue = before.hasChangedValue || before.record.fingerprint !== seen.fingerprint;
@@ -78,18 +84,30 @@ export function beginHold(
   return hold;
 }
 
-/** Whether a reading is about this hold. A value that repeats was taken again if its keys had expired or were lost before it was written. */
+/**
+ * Whether a reading belongs to this hold, rather than to a new one. An equal value does not settle that: a lock with
+ * the value `1` looks the same after a renewal as after a release and an acquire. The cases are numbered below.
+ *
+ * `isProbablySameHold` weighs two fields of the reading. `scope` is how likely a later hold is to repeat the value.
+ * `fate` is what happened since the previous reading: `kept` or `ended` if a trace shows whether the hold went on, and
+ * otherwise `unchanged`, `renewed`, or `rewritten` if the key may have been gone between two writes. Passing `"gap"` in
+ * place of the fate asks whether the equal value is enough by itself.
+ */
 export function continuesHold(hold: HoldState, seen: Reading, disruptions: readonly ServerDisruption[]): boolean {
   const { record } = hold;
-  // Some libraries reuse a holder's ID, so a matching ID proves nothing after a long gap in observation.
+  // 1. A shared lock goes on while it has one of its recorded holders. Some libraries reuse a holder's ID, so an
+  //    unobserved hold must have been seen within `FRESH_MS`.
   if (
     record.end === null &&
     hasSharerOf(record, seen.sharers) &&
     (hold.isObserved || seen.at - record.seenAt <= FRESH_MS)
   )
     return true;
+  // 2. An unobserved hold is resumed if the key has the same value. A value that may repeat needs more: no write was
+  //    seen, and the expiry is either unmoved or explained by renewals.
   if (!hold.isObserved) {
-    // The expiry of a hold that is being renewed has always moved since it was stored.
+    // Renewals explain a moved expiry if the hold was renewed before, and was seen within `FRESH_MS`. A stall of the
+    // console does not count toward that time.
     const { from = 0, until = 0 } = seen.nodeKeys.stall ?? {};
     const stalledMs = from >= record.seenAt ? until - from : 0;
     const mayHaveRenewedSince = record.renewals > 0 && seen.at - record.seenAt - stalledMs <= FRESH_MS;
@@ -97,21 +115,31 @@ export function continuesHold(hold: HoldState, seen: Reading, disruptions: reado
     const isSameKey = isProbablySameHold("gap", seen.scope) || (seen.isFound && (isUnmoved || mayHaveRenewedSince));
     return record.kind !== "unseen" && record.fingerprint === seen.fingerprint && isSameKey;
   }
+  // 3. Another token is another hold.
   if (seen.fingerprint !== null && record.fingerprint !== null && seen.fingerprint !== record.fingerprint) return false;
+  // 4. Keys without a quorum stay with this hold. `applyReading` decides whether it has ended.
   if (!isHeld(seen.verdict)) return true;
+  // 5. A trace shows whether the hold went on.
   if (record.end === null && (seen.fate === "kept" || seen.fate === "ended")) return seen.fate === "kept";
+  // 6. The lock was taken again if the hold had ended, or if the expiry was extended (`isRenewed`) and the fate and
+  //    scope do not make a renewal probable.
   if (record.end !== null || (seen.isRenewed && !isProbablySameHold(seen.fate, seen.scope))) return false;
-  // The keys may have expired or been lost before the write, which tracking does not report in time.
+  // 7. The hold goes on if its expiry was not extended, or if the equal value is enough.
   if (!seen.isRenewed || isProbablySameHold("gap", seen.scope)) return true;
+  // 8. A value that may repeat was written once more. That looks like a renewal, but is an acquire if the old keys were
+  //    already gone, which tracking does not report in time. So each rewritten key is treated as a departure (the
+  //    argument `true`), and the hold goes on if a quorum remains without those that had expired or been wiped.
   const gone = trackDepartures(hold, record.fingerprint, seen.nodeKeys, true).filter((key) => {
     const { kind, disruption } = findFate(key, record, disruptions);
+    // The write was reported (`at`) after the old key's expiry (`endAt`).
     if (kind === "expired") return key.isReported && key.at > key.endAt;
-    // A restart or a failover that may have kept the key leaves a renewal as the explanation.
+    // `isTotal`: no key survived the disruption. After any other, the write may still be a renewal.
     return disruption?.isTotal === true;
   });
   return seen.votes - gone.length >= seen.quorum;
 }
 
+/** Applies a reading that belongs to the hold: updates its record, and ends it if its keys have lost their quorum. */
 export function applyReading(hold: HoldDraft, seen: Reading, disruptions: readonly ServerDisruption[]): void {
   const { record } = hold;
   const { at, verdict, votes, nodeKeys } = seen;
@@ -125,22 +153,25 @@ export function applyReading(hold: HoldDraft, seen: Reading, disruptions: readon
   if (record.end === null && hasQuorum && seen.sharers)
     record.sharers = dateSharers(seen.sharers, record.sharers, at).map(({ fingerprint, at }) => ({ fingerprint, at }));
   if (record.end === null) followExpiry(hold, seen);
-  // A random value may be the ID of a process that reuses it for each hold. It identifies this holder only after a
-  // renewal, since only a holder that renews writes a removed key back.
+  // `namesHolder`: a write of this value after the hold's end counts as this holder's. A `random` value may be the ID
+  // of a process that reuses it for its next hold. So it counts only if the holder renews, since a renewal is what can
+  // write a removed key back.
   if (seen.fingerprint !== null)
     hold.namesHolder =
       seen.namesHolder && seen.scope !== "reusable" && (seen.scope !== "random" || record.renewals > 0);
   if (record.end === null && hasQuorum) proveByReading(hold, seen);
   followKeys(hold, nodeKeys, disruptions);
 
-  // Nodes that are unreachable, or that no longer count, cannot explain that keys have gone.
+  // The hold's keys are gone if the lock is free, or if it certainly has no quorum and a key has departed or changed.
+  // With the same keys as before, a missing quorum just means that nodes have become unreachable or stopped counting.
   const isGone =
     verdict === "free" ||
     (!hasQuorum && verdict !== "possibly_held" && (hold.departures.length > 0 || !seen.hasSameKeys));
   if (isGone && record.kind === "hold" && record.end === null) end(hold, nodeKeys, disruptions);
   else if (verdict === "possibly_held") endIfWiped(hold, nodeKeys, disruptions);
   if (record.end === null && (hasQuorum || isHeld(hold.verdict) || record.kind !== "hold")) record.seenAt = at;
-  // An acquire reaches one node after another.
+  // An acquire reaches one node after another, so early additional votes correct the first verdict instead of being
+  // recorded as a change.
   if (votes > record.firstVotes && at - record.firstSeenAt < MERGE_EVENTS_MS && record.renewals === 0)
     Object.assign(record, { firstVerdict: verdict, firstVotes: votes, verdicts: NONE });
   else if (verdict !== hold.verdict) {
@@ -150,7 +181,11 @@ export function applyReading(hold: HoldDraft, seen: Reading, disruptions: readon
   hold.verdict = verdict;
 }
 
-/** Applies a reading in which the lock has no key, has another hold, or is hidden by a rule. */
+/**
+ * Applies a reading in which the lock has no key, has another hold (`next`), or is hidden by a rule. A lasting hold
+ * ends if a revoke replaced it, or if a quorum of nodes was read and shows that it is over. Otherwise, as in an outage
+ * or under a rule, it becomes unobserved.
+ */
 export function applyAbsence(
   hold: HoldDraft,
   { nodeKeys, isHidden = false, next }: Extract<Observation, { kind: "absence" }>,
@@ -160,7 +195,8 @@ export function applyAbsence(
   const { at, states } = nodeKeys;
   const wasLasting = record.end === null;
   const overwrite = next === undefined ? null : judgeOverwrite(hold, next);
-  // A release reaches one node after another, so a verdict of that moment was never true.
+  // A release reaches one node after another, so a verdict from just before it shows a half-done release, and is
+  // dropped.
   if (next === undefined && at - (record.verdicts.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < MERGE_EVENTS_MS)
     record.verdicts = record.verdicts.slice(0, -1);
   followKeys(hold, nodeKeys, disruptions, wasLasting && next?.fingerprint === record.fingerprint);
@@ -175,10 +211,11 @@ export function applyAbsence(
   }
   endCondition(hold, wasLasting && hold.isObserved ? record.seenAt : at);
   hold.renewalTimes = null;
+  // An observed hold keeps its last keys for comparison if it was dispossessed, or some remained at its end (`kept`).
   if (!hold.isObserved || (!isDispossessed(record) && !hold.ending?.kept.length)) hold.keys = NONE;
 }
 
-/** Decides again how the hold ended. */
+/** Decides how an ended hold ended. It runs again on new evidence, such as a restart that is detected later. */
 export function explainEnd(hold: HoldDraft, disruptions: readonly ServerDisruption[]): void {
   const { record, ending, departures } = hold;
   if (ending === null) return;
@@ -193,11 +230,12 @@ export function explainEnd(hold: HoldDraft, disruptions: readonly ServerDisrupti
   }
   if (record.end === "released" && record.mayBeLostBy === null) proveByRelease(hold, ending.noticedAt);
   if (record.client !== null || !isDispossessed(record) || ending.kept.length === 0) return;
-  // Another library shows its release only by deleting the keys that remain.
+  // What follows dates the release of a dispossessed holder that sends no reports, as with another library. Its release
+  // shows only as the deletion of the keys that remained at the hold's end (`kept`).
   const released = departures.filter((key) => key.isReported && findFate(key, record, disruptions).kind === "released");
   const isReleased = released.length > 0 && ending.kept.every((node) => departures.some((key) => key.node === node));
   record.releasedAt = isReleased ? Math.round(Math.min(...released.map(({ at }) => at))) : null;
-  // The client released by `finishedBy` at the latest, and had not finished before `finishedAt`.
+  // The client released between `finishedAt`, at the earliest, and `finishedBy`.
   hold.finishedBy = isReleased ? Math.min(...released.map(({ at, foundAt }) => foundAt ?? at)) : null;
   hold.finishedAt = isReleased ? Math.min(...released.map(({ at, stalledAt }) => stalledAt ?? at)) : null;
   if (hold.finishedAt !== null) proveActivity(record, hold.finishedAt);
@@ -236,7 +274,11 @@ function toEnding({ departures, record }: HoldState, { at, states }: KeysAt, isR
   return { noticedAt: at, departures, kept: list(false), silent: list(true), isRevoked };
 }
 
-/** Updates the hold's keys and departures. After its end, also records writes of its token as the holder's activity. */
+/**
+ * Updates the hold's keys and departures. After its end, also records writes of its token as the holder's activity.
+ *
+ * @param isTakenAgain a new hold has the same value, so a key that was written since counts as a departure
+ */
 function followKeys(
   hold: HoldDraft,
   nodeKeys: NodeKeys,
@@ -284,7 +326,8 @@ function followExpiry(hold: HoldDraft, seen: Reading): void {
   } else if (seen.verdict === "possibly_held" && record.expiresAt !== null && expiry && isWritten(hold, seen.nodeKeys))
     // The holder may still reach a quorum that the console cannot, so this renewal may have succeeded.
     record.expiresAt = Math.max(record.expiresAt, Math.round(expiry.earliestEndAt));
-  // An outage interrupts the renewals of a healthy holder, but does not explain those that had already stopped.
+  // An outage interrupts the renewals of a healthy holder, but does not explain those that had already stopped. So
+  // while `stopped_renewing` applies, a reading without a token leaves the renewal times as they are.
   const { until, evidence } = record.conditions.at(-1) ?? {};
   const hasStopped = seen.fingerprint === null && until === null && evidence?.includes("stopped_renewing");
   if (!hasStopped) hold.renewalTimes = advanceRenewals(hold.renewalTimes, { at, expiry, isRenewed: isRenewal });

@@ -2,8 +2,9 @@
 // NX` while the model has a holder counts as refused. Times are milliseconds since the start of the trace.
 //
 // A *use* is what one command or script did to the key. It has *effects*, such as `create` (write if absent), `update`
-// (write if present) or `compare` (read the holder). Its `address` names the connection, its `unit` the transaction or
-// single call, and `script.tokens` the arguments that may be tokens. A `tenure` is a `ReplayedHold`.
+// (write if present), `write` (in any case), `join` and `leave` (add or remove a member), `compare` (read the holder)
+// or `probe` (ask whether the key exists). Its `address` names the connection, its `unit` the transaction or single
+// call, and `script.tokens` the arguments that may be tokens. A `tenure` is a `ReplayedHold`.
 
 import type { Effect } from "./commands";
 import { hasEffect, isLikeRefusedScript, type KeyUse, mayBeToken } from "./key-uses";
@@ -199,14 +200,22 @@ export class KeyModel {
     else if (!hasEffect(use, "other")) this.#comparing.delete(use.address);
   }
 
+  /**
+   * Applies one effect to the model, and records its step if it has one. `held` is the hold at that time, if any.
+   *
+   * The first part handles effects whose result is unknown, and those whose condition fails: `only` is the value that
+   * the key must have (IFEQ), or `true` for a digest of it (IFDEQ), and `unless` is a value that it must not have. The
+   * second part, from `create` on, has the attempts, deletions, writes, takeovers and renewals, in that order.
+   */
   #applyEffect(effect: Effect, use: KeyUse, isChecked: boolean): void {
     const { kind, value = "", ttlMs, only, field } = effect;
     const note = (step: Step["kind"], tenure: ReplayedHold): void => this.#note({ kind: step, use, tenure, isChecked });
-    // A script changes a key after a comparison only if that succeeded.
+    // A script that compares and then deletes or sets the TTL has found its token, which proves that the key existed.
     const isProven = use.script !== null && hasEffect(use, "compare") && (kind === "delete" || kind === "expire");
     const held = isProven ? this.#assumeHeld(use.at) : this.#findHeld(use.at);
     if (effect.unless !== undefined && held?.values.has(effect.unless)) return;
-    // The model cannot compute a digest, so it trusts only that of the holder.
+    // After a write with an unknown result, the model forgets the key's state. It cannot compute a digest, so a command
+    // with one is such a write unless it comes from the holder's connection.
     if (kind === "unknown" || (only === true && held && !held.addresses.has(use.address))) {
       this.#earlier = this.sumHolds(use.at);
       if (held) held.until = use.at;
@@ -217,11 +226,14 @@ export class KeyModel {
       return;
     }
     if (kind === "count" || kind === "change") {
-      // The key is there, but no longer with its holder's value.
+      // A command such as INCR leaves a key, but not the holder's value. A hold with an unknown holder begins, unless
+      // the current one is already of that kind.
       if (!held || held.values.size + held.addresses.size > 0) this.#startHold(use.at, held?.until ?? NEVER, []);
       this.hasUnknownWrite = true;
       return;
     }
+    // While the state is unknown, an unconditional deletion settles it, and an attempt needs a result from
+    // `findOutcomes`.
     if (this.#isUnsure && kind === "delete" && only === undefined) this.#isUnsure = false;
     if (this.#isUnsure && kind === "create" && !this.#outcomes.has(effect)) return;
     if (held && !meetsTtlConditions(effect, held.until - use.at)) return;
@@ -236,13 +248,15 @@ export class KeyModel {
       return;
     }
     if (kind === "create") {
-      // A script may try twice.
+      // A script may try the same value twice. Only its first try counts.
       if (use.effects.find((each) => each.kind === kind && each.value === effect.value) !== effect) return;
       const isFree = this.#isFree(effect, use.at);
       if (!this.#byValue.has(value)) this.#byValue.set(value, null);
       this.#refusedIn.delete(use.address);
       if (!isFree) {
         note("refused", this.#assumeHeld(use.at));
+        // The connection's next commands may continue this attempt: with a separate EXPIRE (`#refusedIn`), or as a
+        // leader's renewal (`#attempts`, see `#noteRenewal`).
         if (ttlMs === NEVER && use.script === null) this.#refusedIn.set(use.address, use.unit);
         else if (use.script === null && (mayBeToken(value) || HOST_AND_PID.test(value)))
           this.#attempts.set(use.address, { use, value });
@@ -251,6 +265,8 @@ export class KeyModel {
         this.#lacksTtl = ttlMs === NEVER;
       }
     } else if (kind === "delete" || kind === "leave" || (ttlMs !== undefined && ttlMs <= 0)) {
+      // A TTL of 0 or less deletes too. A `leave` counts if it names a holder or none is known, and ends the hold when
+      // no holder remains.
       const tenure = held ?? this.latest;
       if (tenure === undefined || (kind === "leave" && !tenure.values.delete(value) && tenure.values.size > 0)) return;
       this.#note({ kind: held ? "deleted" : "missed", use, tenure, isChecked: isChecked || kind === "leave" });
@@ -276,9 +292,13 @@ export class KeyModel {
       }
       held.until = ttlMs === undefined ? held.until : use.at + ttlMs;
       const refusedIn = isChecked ? undefined : this.#refusedIn.get(use.address);
+      // A new TTL or value is one of these, in this order:
+      // - the TTL that an acquire lacked, sent separately, which is no step
+      // - the EXPIRE of a refused client, which sends it whatever the reply was
+      // - a renewal, unless it is part of the acquire's own transaction or script
       if (this.#acquiredIn !== use.unit && this.#lacksTtl) this.lateTtls += 1;
       else if (refusedIn !== undefined) {
-        // It sets the TTL whatever the reply was, which does not make it the holder.
+        // The step bypasses `#note`, which would record this connection as the holder's.
         if (refusedIn !== use.unit) this.lateTtls += 1;
         this.#steps.push({ kind: "renewed", use, tenure: held, isChecked });
       } else if (this.#acquiredIn !== use.unit) this.#noteRenewal({ kind: "renewed", use, tenure: held, isChecked });
@@ -307,17 +327,22 @@ export class KeyModel {
     this.#note(isOwn && refusal === -1 ? { ...step, withdrawsRefusal: true } : step);
   }
 
+  /**
+   * Applies a `write` or a `join`. It continues the current hold (`isKept`) if it adds a member, or is the holder's own
+   * write (`isOwn`). Otherwise it starts a new hold.
+   */
   #applyWrite(
     { kind, value = "", ttlMs }: Effect,
     use: KeyUse,
     note: (step: Step["kind"], tenure: ReplayedHold) => void,
   ): void {
-    // Beside its holder's token, a lock may keep a marker such as `__write__`.
+    // A marker such as `__write__`, which a lock may keep beside its holder's token, is no holder.
     if (kind === "join" && !mayBeToken(value) && use.script?.tokens.length) return;
     const isComparing = hasEffect(use, "compare");
     // A script that writes after asking only whether the key exists has found none.
     const held =
       hasEffect(use, "probe") && !isComparing && this.#acquiredIn !== use.unit ? undefined : this.#findHeld(use.at);
+    // A write is the holder's if it has the holder's value, or follows a comparison while that value is unknown.
     const isOwn = held !== undefined && (held.values.has(value) || (held.values.size === 0 && isComparing));
     const isKept = isOwn || kind === "join";
     // A fair lock's release writes the token of the next waiter, who then claims it.
@@ -332,8 +357,9 @@ export class KeyModel {
       note("deleted", held);
       return;
     }
+    // The next waiter's first write after a hand-over is its acquire, although the key already has its token.
     const isClaim = tenure === this.#handedOver && tenure.addresses.size === 0;
-    // A write without any condition is how data is stored.
+    // Outside a script, only the holder's `write` is a step. Any other unconditional write may just store data.
     if (use.script !== null || (isOwn && kind === "write")) note(isOwn && !isClaim ? "renewed" : "acquired", tenure);
   }
 
@@ -358,14 +384,20 @@ export class KeyModel {
   }
 
   /**
-   * Whether a `create` found the key absent. The model decides, unless `findOutcomes` contradicts it. An inferred
-   * success counts unless `isStillHeld`; an inferred refusal counts only where the model's own state is uncertain.
+   * Whether a `create` found the key absent. It did not if the key already has its value. Otherwise, by the result of
+   * `findOutcomes`:
+   * - success: yes, even if the model has a hold, since an eviction frees a key without a command; but see
+   *   `isStillHeld`
+   * - refusal: no if the model has a hold, or may have missed one: before it is anchored, while unsure, or near an
+   *   expiry
+   * - none: yes if the model has no hold
    */
   #isFree(effect: Effect, at: number): boolean {
     const held = this.#findHeld(at);
     if (held?.values.has(effect.value ?? "")) return false;
     const outcome = this.#outcomes.get(effect);
-    // An eviction frees a key without a command. A value that repeats may have won only after the trace.
+    // A value that was used before may have won in a later attempt, after the trace. So its inferred success does not
+    // override a hold that has a known connection and is not about to expire.
     const isStillHeld = held?.addresses.size && !this.#isNearExpiry(at) && this.#byValue.has(effect.value ?? "");
     if (outcome === true) return !isStillHeld;
     return (

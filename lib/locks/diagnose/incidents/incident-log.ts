@@ -93,6 +93,11 @@ export class IncidentLog {
     }
   }
 
+  /**
+   * Updates an incident from an overlap of its first hold. The incident describes one second hold (`reportedAt`), and
+   * only counts the others. So an overlap with that hold refreshes the description, one with a hold that is not counted
+   * yet (`isNew`) adds a successor, and any other changes nothing.
+   */
   #revise(entry: Entry, overlap: Overlap, now: number): void {
     const { incident: before, epochOffsetMs } = entry;
     const { firstSeenAt } = overlap.second;
@@ -109,22 +114,31 @@ export class IncidentLog {
       for (const listener of this.#listeners) listener(entry.incident);
   }
 
+  /**
+   * Whether an overlap becomes a new incident. `activeAt` is null for a possible overlap. It is left out if:
+   * - the first holder may still turn out to have released in time; it can be admitted after `REPORT_MS`
+   * - its first hold was already considered
+   * - it happened before this console started
+   * - the first hold expired, and its pattern has reached `OUTLASTED_PER_MINUTE_MAX`
+   */
   #admit(firstKey: string, { first, second, activeAt }: Overlap, now: number): boolean {
+    // A release can still become known from the holder's report (`client`), or, for a deleted key, from the trace of
+    // its connection.
     const mayShowRelease = first.client !== null || (first.lostBy === "deletion" && first.connections.length > 0);
     const mayHaveReleased = (first.end === "lost" || first.end === "expired") && mayShowRelease && activeAt === null;
     if (mayHaveReleased && now - second.firstSeenAt < REPORT_MS) return false;
-    // A possible overlap that was left out can still be proven later.
+    // Possible and proven overlaps are considered separately, since one that was left out can still be proven later.
     const turn = `${activeAt === null} ${firstKey}`;
     if (this.#considered.get(turn)) return false;
-    // A console that ran before has published it.
+    // An overlap from before the start was for an earlier console to publish.
     if (Math.max(second.firstSeenAt, first.releasedAt ?? second.firstSeenAt) < this.#startedAt) return false;
     this.#considered.set(turn, true);
     if (first.end !== "expired") return true;
-    // Possible overlaps must not use up the share of the proven ones.
+    // Possible and proven overlaps are counted separately, so that the possible ones cannot use up the limit.
     const share = `${activeAt === null} ${first.pattern}`;
     const recent = (this.#outlastedAt.get(share) ?? []).filter((at) => now - at < 60_000);
-    // A possible overlap gets the lower limit, since a client of the engine would have proven a real one. A traced
-    // holder keeps the higher limit, since its plain DEL can never prove an overlap.
+    // A possible overlap is `doubtful` and gets the lower limit, since a client of the engine would have proven a real
+    // one. The exception is a holder with a traced connection, whose plain DEL cannot prove an overlap.
     const kind = activeAt === null && first.connections.length === 0 ? "doubtful" : "observed";
     if (recent.length >= OUTLASTED_PER_MINUTE_MAX[kind]) {
       countDrops("overlaps");

@@ -1,3 +1,9 @@
+// Follows who waits for which lock, and finds deadlocks: A holds `x` and waits for `y`, while B holds `y` and waits for
+// `x`. The owners and waiters of one lock are either *clients*, which are processes that report their holds and waits,
+// or *threads*, which a trace identifies by their tokens. A client may run many tasks, so a cycle of clients counts
+// only under the conditions of `selectBlocking`. A hold is identified by its `firstSeenAt`, and a token by its
+// `fingerprint`.
+
 import { groupedBy, hostOf, PURPOSES, type Waiting, type WaitingClient } from "@/lib/contract";
 import type { ViewContext } from "../../observe/context";
 import type { LockRow } from "../rows/row";
@@ -62,7 +68,7 @@ export function isStillWaiting({ status = "responsive" }: WaitingClient): boolea
   return status === "responsive";
 }
 
-/** Follows the waits that clients report or a trace shows: how long each has lasted behind one holder, and which of them form cycles. */
+/** Keeps the waits behind each awaited hold, and the deadlocks that they form. */
 export class WaitGraph {
   readonly #rows: ReadonlyMap<string, LockRow>;
   readonly #findWaitingSince: FindWaitingSince;
@@ -99,6 +105,10 @@ export class WaitGraph {
     return due;
   }
 
+  /**
+   * The clients' waiting calls behind this token, and the longest wait. Null if none is known, or if the waiters are
+   * threads, which the library's own queue already counts.
+   */
   measure(resource: string, fingerprint: string | null): Waiting | null {
     const hold = this.#holds.get(resource);
     if (hold?.fingerprint !== fingerprint) return null;
@@ -115,6 +125,9 @@ export class WaitGraph {
     return this.#holds.get(resource)?.fingerprint === fingerprint ? (this.#deadlocks.get(resource) ?? null) : null;
   }
 
+  /**
+   * Updates the waits behind a hold from the clients' reports, which list one waiter per call; null if nobody waits.
+   */
   #observeClients(row: LockRow, { clients, now }: ViewContext): AwaitedHold | null {
     const { resource, fingerprint, firstSeenAt } = row;
     if (clients === undefined) return null;
@@ -124,6 +137,7 @@ export class WaitGraph {
     const waits = isSameHold ? before.waits : new Map<string, Wait>();
     const heldMs = holder?.heldMs ?? now - (firstSeenAt ?? now);
     const calls = new Map<string, number>();
+    // A hold that is new here may have been resumed from its stored record, with waiters that began before `now`.
     const recordedSince = isSameHold ? now : this.#findWaitingSince(resource, now);
     for (const { id, waitingMs } of clients.listWaiters(resource).filter(isStillWaiting)) {
       const known = waits.get(id);
@@ -134,6 +148,7 @@ export class WaitGraph {
       waits.set(id, { since, startedAt, seenAt: now, calls: calls.get(id) ?? 1 });
     }
     const unreadAt = before?.unreadAt;
+    // A wait that is no longer reported ends after `RETRY_GAP_MS`, counted from the end of an outage if that is later.
     for (const [id, { seenAt }] of waits)
       if (now - Math.max(seenAt, unreadAt ?? seenAt) > RETRY_GAP_MS) waits.delete(id);
     const ownerId = holder?.client.status === "responsive" ? holder.client.id : null;
@@ -142,12 +157,16 @@ export class WaitGraph {
       : { fingerprint, firstSeenAt, purpose: row.purpose, ownerId, waits, acquiredAt: now - heldMs, unreadAt };
   }
 
+  /**
+   * Rebuilds `#deadlocks`: takes the waits that have lasted `DEADLOCK_MS`, keeps those that `selectBlocking` accepts,
+   * and groups them by the cycle of owners that they form.
+   */
   #findCycles(): void {
     const waiting = [...this.#holds].flatMap(([resource, { ownerId: to, waits, purpose, acquiredAt }]) => {
       // Waiting is normal for some purposes: a candidate waits for the leader, and a lock that is left to expire ends
       // without its holder.
       if (to === null || PURPOSES[purpose].ignores.includes("queue_stalled")) return [];
-      // A client that waits for its own lock has several tasks queueing for it.
+      // A client's wait for its own lock is left out: it has several tasks queueing for that lock.
       return [...waits]
         .filter(([from, { since, seenAt }]) => from !== to && seenAt - since >= DEADLOCK_MS)
         .map(([from, wait]) => ({ from, to, resource, wait, acquiredAt }));
@@ -186,7 +205,8 @@ function observeThreads(row: LockRow, { holders, now }: ViewContext): AwaitedHol
   const acquiredAt = firstSeenAt ?? now;
   const waits = found.waits.map(({ thread: { id, label }, address, since, seenAt }): [string, Wait] => [
     id,
-    // A thread takes no lock while it waits, so it cannot be a standby.
+    // A thread takes no lock while it waits, so it cannot be a standby. `startedAt: now` makes it pass that test in
+    // `selectBlocking`.
     { since: Math.max(since, acquiredAt), startedAt: now, seenAt, calls: 1, thread: { label, host: hostOf(address) } },
   ]);
   return { fingerprint, firstSeenAt, purpose, ownerId: found.holder.id, acquiredAt, waits: new Map(waits) };
@@ -201,7 +221,13 @@ interface Edge {
   readonly acquiredAt: number;
 }
 
-/** The waits for locks whose holders wait in a cycle. A process that took a lock while it was already waiting does not need that wait to end. */
+/**
+ * Selects the waits that keep locks from being released in a cycle.
+ *
+ * Lock `x` *needs* lock `y` if the holder of `x` waits for `y`, and began that wait after it acquired `x`. A wait that
+ * began earlier is a standby's: the process acquired `x` while waiting, so it can probably release `x` too. Such a wait
+ * counts only after `STANDBY_MS`. The result is the waits whose needs form a cycle of locks.
+ */
 function selectBlocking(edges: readonly Edge[]): Edge[] {
   const byWaiter = groupedBy(edges, ({ from }) => from);
   const needs = [...groupedBy(edges, ({ resource }) => resource).values()].flatMap(([{ resource, to, acquiredAt }]) =>

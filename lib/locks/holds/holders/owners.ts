@@ -34,10 +34,12 @@ export class Owners {
   }
 
   /**
-   * Finds the holder's connection on one node from the writer of a traced hold.
+   * Finds the holder's connection on one node from the writer of a traced hold. The `known` connection stays unless the
+   * writer shows that the holder now uses another one.
    *
    * @param isAcquired the result of `isCertainAcquire`
-   * @returns null if the trace shows no writer; undefined if the writer's address identifies no connection
+   * @returns null if the trace shows no writer, which leaves the decision to the caller; undefined if the hold has no
+   * connection on this node, because the writer's address identifies none
    */
   findConnection(
     { hold: { record }, key, known }: OwnedKey,
@@ -49,22 +51,26 @@ export class Owners {
     const writer = findWriter(hold, { resource: record.resource, traced, key, layouts }, isAcquired);
     if (writer === null) return null;
     const { address, at, kind } = writer;
-    // Its connection may have closed since and been replaced by another of its owner's, so each writer is used once.
+    // A writer sets the connection once. If that connection closes, `follow` may replace it with another of the same
+    // owner, and the old writer must not undo that.
     const wasUsed = writer.isRecorded;
     writer.isRecorded = true;
     if (known?.server === trace.server.id) {
-      // A port that is used after its close belongs to a new connection.
+      // The writer is the known connection, unless it used the port after that connection had closed.
       const isSame = known.address === address && at <= (known.closedAt ?? at);
-      // A pool may send each renewal over another connection of the same process.
+      // A token that names a thread ties all writers to one process, whose pool may send each renewal over another
+      // connection.
       const isSameProcess = hold.thread !== null && known.status === "open";
       if (wasUsed || isSame || isSameProcess) return known;
     }
     // A `ttl_change` names no token and may come from any client, so it never replaces a known connection.
     if (kind === "ttl_change" && known !== undefined) return known;
+    // A renewal after a close that looked like the end of the holder's process shows that the holder outlived its
+    // connection. The family's habits learn from that.
     const closedAt = kind === "acquire" ? null : findAlarmingClose(record);
     if (closedAt !== null && at > closedAt)
       holds.familyRecords.openHabits(record).noteOutlasted(record.firstSeenAt, closedAt);
-    // Clients on a Unix socket share one address.
+    // An address needs a port to identify a connection. Clients on a Unix socket share one address.
     if (!/:[1-9]\d*$/.test(address) || address.startsWith("unix:")) return undefined;
     this.hasNewConnection = true;
     return {
@@ -90,7 +96,12 @@ export class Owners {
     return isProbablySameHold(fate, this.#setup.holds.values.find(key)) ? known : undefined;
   }
 
-  /** What is known to have become of a key since its connection last used it. */
+  /**
+   * What is known to have become of a key since its connection last used it:
+   * - `kept`: a trace covers the time since then, so the hold counts as the same
+   * - `unchanged`: the key has a TTL, and its last known use or renewal came before the last trace ended
+   * - `gap`: the holder may have changed unseen
+   */
   #findFateSinceUse({ record, watched }: HoldState, key: KeyState, known: RecordedConnection): KeyFate {
     // A CLI command resumes the holds that a running console has stored (`watched` is set if that was recent). That
     // console's trace has stored every change of holder except those of the last seconds, so the hold counts as kept.
@@ -104,7 +115,10 @@ export class Owners {
     return key.remainingMs !== null && changedAt <= tracedUntil ? "unchanged" : "gap";
   }
 
-  /** The connections of a hold after the latest lists of clients. */
+  /**
+   * The connections of a hold, updated from the latest client lists. `followConnection` decides whether each is open,
+   * and why it closed. `keepsConnections` tells it whether this holder is expected to stay connected.
+   */
   follow(entry: HoldEntry): readonly RecordedConnection[] {
     const { clock, holds, traces } = this.#setup;
     const { record, isConfirmed, departures } = entry.hold;
@@ -118,14 +132,17 @@ export class Owners {
     const keepsConnections = isDisconnectExpected ? "no" : (habits?.keepsConnections ?? "unknown");
     return record.connections.map((connection): RecordedConnection => {
       const { node, server, status, closedAt, cause } = connection;
+      // An earlier close is reclassified once disconnects turn out to be normal for this holder or family.
       if (cause === "unexpected" && keepsConnections === "no") return { ...connection, cause: "usual" };
       if (closedAt === null && traces.hasRestarted(server))
         return { ...connection, status: "closed", closedAt: clock.now(), cause: "server" };
       const trace = traces.find(node, server);
+      // Without a client list (`snapshot`), an open connection cannot be confirmed.
       if (!trace?.snapshot) return status === "open" ? { ...connection, status: "unknown" } : connection;
       const traced = entry.traced?.get(node);
       return followConnection(connection, trace.snapshot, {
         keepsConnections,
+        // The owner's connections: the hold's writers, and those of the client that its token names.
         listConnections: () => [
           ...(traced ? listWriters(traced) : []),
           ...(traced?.thread ? trace.connections.listOfClient(traced.thread.clientId) : []),

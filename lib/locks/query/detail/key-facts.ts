@@ -1,4 +1,9 @@
-// The six facts that a lock's page, the API and `why` give about every key. All six are given, even for a healthy lock.
+// Words the six facts that a lock's page, the API and `why` give about every key, even a healthy one: its value, how
+// long it is held, its renewals, its holder, its waiters and its previous hold. Each `describe…` function tries its
+// sources in order, and the first that applies gives the text.
+//
+// In `LockFacts`, `holder` is set only for a client that reports itself. `isSampled` means that the key is not listed,
+// and is only read at intervals. `now` and the times in its `hold` are monotonic; `readAt` is Unix time.
 
 import {
   atLeast,
@@ -69,6 +74,7 @@ function describeMissingHolder(facts: LockFacts): Record<"held" | "holder" | "re
   if (isHeld(facts)) return null;
   if (verdict.kind === "possibly_held")
     return { held: unknown("too few nodes can be read"), holder: unknown(), renewed: unknown() };
+  // A key without a fingerprint has no token that could have a quorum, so the texts below would mislead.
   if (key?.fingerprint === null) return null;
   return { held: known("Not on a quorum"), holder: known("None: no token has a quorum"), renewed: unknown() };
 }
@@ -89,6 +95,10 @@ function describeValue(facts: LockFacts): KeyFact {
   return known(`A ${collection[0]}${size}${library}`);
 }
 
+/**
+ * How long the key has been held: as its client reports, else as a time in its value states, else as observed. An
+ * observed age is qualified if the hold's start was missed, or if it may be several holds.
+ */
 function describeAge(facts: LockFacts): KeyFact {
   const { hold, holder, isSampled, now } = facts;
   const normal = describeNormalAge(facts);
@@ -99,6 +109,8 @@ function describeAge(facts: LockFacts): KeyFact {
   const age = formatTime(measureValueAgeMs(facts) ?? now - hold.firstSeenAt);
   if (facts.hasReturned) return known(`At least ${age}: its token was taken away, and written again`);
   if (isSampled) return known(`Present at every reading for ${age}; its start was not observed`);
+  // The key was overwritten, and has not been seen free since `occupiedSince`. `maybeRetakenAt` is the last write that
+  // may have been a release and an acquire of the same value.
   if (hold.occupiedSince !== undefined) {
     const written = formatTime(now - (hold.maybeRetakenAt ?? hold.firstSeenAt));
     const occupied = formatTime(now - hold.occupiedSince);
@@ -116,6 +128,11 @@ function describeNormalAge({ hold }: LockFacts): string {
   return `, normally ${baseline.longestMs < 1000 ? "under a second" : `up to ${formatDuration(baseline.longestMs)}`}`;
 }
 
+/**
+ * When the key was last renewed, and at which interval. The text says "TTL reset" where the new TTL may come from
+ * someone other than the holder. `rhythm` has the timing of the renewals, and `lateAt` is when the next one is overdue.
+ * `unreadMs` is deducted from `now` because a renewal in that time may not have been read yet.
+ */
 function describeRenewals(facts: LockFacts): KeyFact {
   const { hold, verdict, now, refusals, unreadMs } = facts;
   if (verdict.noExpiry) return known("No TTL");
@@ -138,6 +155,11 @@ function describeRenewals(facts: LockFacts): KeyFact {
   return known(`${last}, ${now - unreadMs >= lateAt ? "until then" : "about"} every ${every}`);
 }
 
+/**
+ * Who holds the key. In this order: a client that reports itself, an operator, the holders of a shared lock
+ * (`sharers`), the holder's connection, and the addresses that the last trace saw holding it. The `name` that the key's
+ * value gives is put before the last two, or stands alone.
+ */
 function describeHolder(facts: LockFacts, { holder, trace, sharers = [], looksLikeData }: Visible): KeyFact {
   if (looksLikeData) return unknown("it looks like data");
   if (holder?.client) {
@@ -153,6 +175,7 @@ function describeHolder(facts: LockFacts, { holder, trace, sharers = [], looksLi
   const name = mayBeChance || holder?.shortLabel === null ? null : (holder?.shortLabel ?? holder?.label ?? null);
   const withName = (text: string): KeyFact => known(name === null ? capitalize(text) : `${name}; ${text}`);
   const traced = (trace?.clients ?? []).filter(({ role }) => role === "holder").slice(0, ADDRESSES_MAX);
+  // If the trace saw several holder addresses, they are shown instead of the one connection, unless that has closed.
   if (holder?.connection && (traced.length < 2 || holder.connection.status === "closed"))
     return withName(describeConnection(holder.connection, facts.readAt));
   if (trace && traced.length > 0) {
@@ -160,6 +183,8 @@ function describeHolder(facts: LockFacts, { holder, trace, sharers = [], looksLi
     return withName(`seen at ${addresses} in a trace ${formatTime(facts.readAt - trace.at)} ago`);
   }
   if (name !== null) return withName("whether it still runs is unknown");
+  // The trace is given as the reason only if addresses could be shown. `clients` is null for a trace from the audit
+  // log, which stores none.
   return unknown(
     wasTraced(facts) && trace?.steps.length === 0 && facts.trace?.clients !== null && facts.showsAddresses
       ? "the last trace saw none"
@@ -180,6 +205,11 @@ export function describeConnection(connection: HolderConnection, now: number): s
   return `${who}, ${states[status]}${note === undefined ? "" : `: ${note}`}`;
 }
 
+/**
+ * How many clients wait. `waiting` has those that were seen to wait behind this holder, with a duration. `waiters` is
+ * the current count, which is ignored if it is only an upper bound (`atMost`). `refusals` are failed attempts in a
+ * trace, whose clients may have given up.
+ */
 function describeWaiting({ waiting, key }: LockFacts, { waiters, refusals, looksLikeData }: Visible): KeyFact {
   const count = Math.max(waiters.atMost ? 0 : (waiters.count ?? 0), waiting?.count ?? 0);
   const hosts = refusals?.hosts.length ? `, from ${refusals.hosts.join(", ")}` : "";
@@ -212,7 +242,7 @@ function describePreviousHold({ recentHolds, readAt, isSampled }: LockFacts): Ke
   );
   const when = ended.at(-2)?.overwrite ? `${length} after its last write` : `after ${length}`;
   const end = `${capitalize(describeHoldEnd(hold))} ${when}, ${ago}`;
-  // Only a client of this engine reports a key that went without its release.
+  // A release and another client's deletion look the same. Only a client of this engine would report the difference.
   if (hold.end === "released" && hold.client === null && hold.mayBeLostBy === null)
     return known(`${end}, or deleted by another client`);
   if (hold.end !== "expired") return known(end);

@@ -1,9 +1,14 @@
+// The parts of a lock's detail that concern traces: how long the next one should run, and what the last one found. A
+// *timed* trace runs on request for a set duration, and a *continuous* one runs in the background. A *conclusion* is a
+// problem that a trace found in how clients use the lock, and it outlasts the hold.
+
 import { type HoldRecord, type LockDetail, TRACE_MS_DEFAULT, TRACE_MS_MAX, toConclusion } from "@/lib/contract";
 import type { LockFacts } from "../../diagnose/assess/facts";
 import { mayRenewSoon } from "../../diagnose/assess/holder-steps";
 import type { Conclusions } from "../../diagnose/waits/conclusions";
 import { toEpoch, type ViewContext } from "../../observe/context";
 
+/** Added to a suggested trace duration. Also the tolerance within which two end times belong to the same trace. */
 const MARGIN_MS = 2000;
 const RETRYING = "Clients that keep retrying. Those that wait without sending commands are not counted.";
 const NONE_RETRYING = "No client was seen to wait. One that waits without sending commands would not appear.";
@@ -27,7 +32,13 @@ export function needsLongestTrace(facts: LockFacts): boolean {
   return holder === null && connection === undefined && isRhythmUnknown && mayRenewSoon(facts);
 }
 
-/** The results of the lock's latest trace; null if there is none. */
+/**
+ * The trace that a lock's detail shows; null if there is none. There are three candidates:
+ * - `trace`: the latest trace of the current hold, which takes precedence
+ * - `concluded`: the latest trace that reached a conclusion about the lock
+ * - `own`: the latest trace of the lock that this process ran. It replaces an older `concluded`, but is not shown
+ *   alone.
+ */
 export function describeTrace(
   { resource, trace }: LockFacts,
   found: Conclusions,
@@ -39,9 +50,9 @@ export function describeTrace(
   const own = found.runs.get(resource);
   const concluded = latest && { at: latest.at, durationMs: latest.at - latest.from };
   const later = concluded && own && own.at > concluded.at ? own : concluded;
-  // The trace of the current hold takes precedence. Any other trace is shown only if the lock has a conclusion.
   const run = trace ? { at: toEpoch(trace.at, context), durationMs: trace.durationMs } : later;
   if (run === undefined) return null;
+  // Only `own` has the steps, with their addresses. They are shown if it is the same trace as the chosen one.
   const hasSteps = maySeeAddresses && own !== undefined && Math.abs(own.at - run.at) <= MARGIN_MS;
   return {
     at: run.at,
@@ -55,8 +66,10 @@ export function describeTrace(
 }
 
 /**
- * Adds the waiters that traces found. The count from the last timed trace is used only if no queue or client reports a
- * waiter now.
+ * Adds what traces found to the waiters that a queue or the clients' reports show (`known`). In this order:
+ * - Clients that a trace shows retrying (`waiting`) replace a smaller count.
+ * - If no source can see a waiter although a continuous trace runs, the note says that none was seen.
+ * - The count from the last timed trace (`trace`) is used if `known` has no waiter.
  *
  * @param isIdentifying whether a continuous trace runs on some node
  */
