@@ -48,7 +48,8 @@ interface PollSetup {
  * once every node has answered or timed out. Each node has its own time limit, `voteMs`, which `PollTimeouts` enforces.
  *
  * With `waitsForQuorum`, a late or unavailable node is "awaited": it stays pending for up to `waitMs` while its vote is
- * needed. A late node has the request already. An unavailable one is offered it again at each recheck.
+ * needed. A late node has the request already. An unavailable one is offered it again at each recheck, through
+ * `sendDeferred`. A release is the exception: the node itself sends it when it reconnects.
  *
  * A vote after the decision is kept for `settled`. A vote after its node has timed out never counts. A subclass is
  * itself the request and the receiver of the votes: separate closures and promises for each node took most of the

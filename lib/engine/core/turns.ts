@@ -142,8 +142,8 @@ export class Turns {
    * process holds the lock or has released it since the attempt began.
    *
    * The interval starts at `POLL` when the lock changes hands, and grows while the holder stays the same. Once it
-   * reaches the retry delay, the caller's own retries are enough. A long wait halves the delay, and split votes
-   * lengthen it.
+   * reaches the retry delay, the caller's own retries are enough. A long wait halves the time until the extra attempt,
+   * and split votes lengthen it.
    *
    * @param jitter in [0, 1)
    */

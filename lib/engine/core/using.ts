@@ -41,7 +41,7 @@ export async function runUnderLock<Result>(engine: Engine, lock: Lock, routine: 
       result = await routine(lock.signal, context);
     } finally {
       // Whether `outcome` will be that of the lock's first release. It is if nothing has released the lock yet (a
-      // release cancels the token), or if `lock.release()` will return the stored result in `releasing`. Otherwise it
+      // release sets `isCancelled`), or if `lock.release()` will return the stored result in `releasing`. Otherwise it
       // sends a second release, as after one whose outcome was `unknown`.
       isFirstRelease = !holding.cancellation.isCancelled || holding.releasing !== null;
       outcome = await lock.release();

@@ -111,9 +111,9 @@ export class WaitingLines {
   }
 
   /**
-   * Tells the first waiter of each line, ordinary and fair, of a release in this process. The ordinary one is woken to
-   * try at once, unless `Turns` leaves the lock to other processes for a while. It then gets `moved`, and works out the
-   * time of its next attempt again.
+   * Tells the first waiters of a release in this process. The ordinary one is woken to try at once, unless `Turns`
+   * leaves the lock to other processes for a while. It then gets `moved`, and works out the time of its next attempt
+   * again. The fair one is woken only if it has `wakesOnRelease`.
    *
    * @param heldSince when the hold began, monotonic; undefined if not known
    */

@@ -1,5 +1,5 @@
 // Makes room in the database by deleting the oldest holds of whichever family has the most. A family is the holds with
-// one stored `pattern`, such as `orders:*`. A row's `until` is the time at which its hold ended.
+// one stored `pattern`, such as `orders:*`. A row's `until` is the time at which its hold was last seen.
 
 import { setImmediate as yieldTurn } from "node:timers/promises";
 import { type SqlBool, sql } from "kysely";

@@ -3,7 +3,8 @@
 // are:
 // - `locksOn`: whether its clients lock on one server or on a majority. By default, they may do either.
 // - `refusal`: why the console must not release the lock.
-// - `releasesByTtl`: its clients may release by setting a last TTL. `ignoresToken`: they do not compare the token.
+// - `releasesByTtl`: its clients may release by setting a last TTL.
+// - `ignoresToken`: by default, they release or extend without comparing the token.
 // - `mayReturn`: a deleted lock can reappear, because some clients extend it with SET.
 // - `counts: "if_agreed"`: without a TTL or a lock-like name, the key is a lock only if several masters have its value.
 

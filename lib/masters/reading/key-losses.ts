@@ -179,7 +179,7 @@ export class KeyLosses extends Losses {
       if (type === "none") this.#keys.delete(resource);
     }
     // A *durable* server synced every write and restarted from its append-only file. If it kept one key, it is assumed
-    // to have kept all, so its missing keys were released.
+    // to have kept all, as the restart guard also assumes. So its missing keys were released.
     const isWhole = suspectedLoss.cause === "restarted" && this.isRestartDurable && kept.length > 0;
     if (!isWhole && hasLost(suspectedLoss.cause, kept, gone)) this.lost(suspectedLoss.cause);
     // No key tells which database was flushed. It may still have been this one: an ordinary read may have found its

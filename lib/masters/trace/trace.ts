@@ -143,8 +143,8 @@ export async function trace(
   });
   if (keys.some(({ clients }) => clients.some(({ address }) => address.startsWith("unix:"))))
     notes.push("Connections over a Unix socket share one address, so they cannot be told apart.");
-  // A server limits MONITOR's output buffer only for a subscriber. So a trace that could not subscribe is a risk, even
-  // if `checkMonitorBuffer` found none.
+  // By default, a server limits MONITOR's output buffer only for a subscriber. So a trace that could not subscribe is a
+  // risk, even if `checkMonitorBuffer` found none.
   const risks = ended.flatMap(({ risk, isSubscribed }) => risk ?? (isSubscribed ? [] : NOT_SUBSCRIBED));
   return {
     kind: "traced",
