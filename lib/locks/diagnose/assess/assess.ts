@@ -168,7 +168,8 @@ function isNormalForPurpose(
   // A rule's hold time (`expected`) overrides a purpose that only the layout implies. It does not override an `intent`,
   // which is a purpose that the holder or the rule declares.
   if (kind === "held_long" && hold.expected && !(holder?.holding.intent ?? rule?.intent)) return false;
-  // An abandoned lock, whose holder is absent or has stopped renewing, is normal only for the purpose `expire`.
+  // An abandoned lock, whose holder is absent or has stopped renewing, is normal only for the purpose `expire`: such a
+  // lock is meant to be left until it expires.
   if (purpose !== "expire") return !hasUnexplained(found, ...ABANDONED);
   // A lock behaves as `expire` implies if nobody keeps renewing it: its client is not responsive, it was extended at
   // most once, which may just set the final expiry, or a renewal is missing.

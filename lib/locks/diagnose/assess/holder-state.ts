@@ -101,8 +101,8 @@ function findSlowRenewalMs({ hold }: LockFacts): number {
 
 /**
  * True if the time without a renewal has reached both its usual limit and `leastMs`. Otherwise the milliseconds after
- * which to test again, counted from the reading that showed the last renewal (`shownAt`). False if nobody holds the
- * lock, or its usual interval is unknown.
+ * which to test again: what remains of that limit since the reading that showed the last renewal (`shownAt`). False if
+ * nobody holds the lock, or its usual interval is unknown.
  */
 function detectUnrenewedFor({ now, heldMs, hold: { unrenewed } }: LockFacts, leastMs: number): boolean | number {
   if (heldMs === null || unrenewed === null) return false;

@@ -91,7 +91,7 @@ function toText(step: string | Step): string {
 /**
  * The step that removes a lock whose work has ended. It never names an action that the console refuses. In order:
  * 1. The console refuses, and the lock's library has no way of its own (`howToClear`): the step only says why.
- * 2. The value has been changing, or the lock is shared: pause new attempts, and then force-expire.
+ * 2. A force-expire is allowed, but the value has been changing or the lock is shared: pause new attempts first.
  * 3. Otherwise: force-expire if that is allowed, or use the library's way. Without `howToClear`, the alternative is to
  *    wait for the TTL, provided that there is one and refused clients do not keep extending it.
  */

@@ -96,7 +96,7 @@ export class IncidentLog {
   /**
    * Updates an incident from an overlap of its first hold. The incident describes one second hold (`reportedAt`), and
    * only counts the others. So an overlap with that hold refreshes the description, one with a hold that is not counted
-   * yet (`isNew`) adds a successor, and any other changes nothing.
+   * yet (`isNew`) adds a successor, and any other changes nothing unless it is the first proven one.
    */
   #revise(entry: Entry, overlap: Overlap, now: number): void {
     const { incident: before, epochOffsetMs } = entry;

@@ -34,7 +34,7 @@ export function needsLongestTrace(facts: LockFacts): boolean {
 
 /**
  * The trace that a lock's detail shows; null if there is none. There are three candidates:
- * - `trace`: the latest trace of the current hold, which takes precedence
+ * - `trace`: the latest trace that found something about the current hold. It takes precedence.
  * - `concluded`: the latest trace that reached a conclusion about the lock
  * - `own`: the latest trace of the lock that this process ran. It replaces an older `concluded`, but is not shown
  *   alone.

@@ -42,8 +42,8 @@ type Options = Pick<Sources, "masters" | "layouts" | "clock" | "isCliCommand">;
 
 /**
  * Finds the *namesakes* of a lock: keys that have its name with another common prefix, such as `lock:report` for
- * `report`, or that are in another database. It reads guessed names, without a scan. Keys that cannot be read in time
- * are left out.
+ * `report`, or the same names in another database. It reads guessed names, without a scan. Keys that cannot be read in
+ * time are left out.
  */
 export class NamesakeReader {
   readonly #options: Options;

@@ -90,7 +90,7 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
   const endless = candidates.filter(({ noExpiry }) => noExpiry);
   const retaken = named.filter(isReleasedAndRetaken);
   const evidence: ReviewGroup["evidence"] = [];
-  // Adds evidence that applies to the keys in `some`, if there are any. The text counts them unless they are all.
+  // Adds evidence that applies to the keys in `some`, if any. The text counts them unless they are all candidates.
   const add = (kind: keyof typeof WEIGHTS, text: string, some: readonly unknown[] = candidates): void => {
     const suffix = some.length < candidates.length ? ` (${countOf(some.length, "key")})` : "";
     if (some.length > 0) evidence.push({ kind, text: text + suffix });

@@ -179,7 +179,7 @@ function detectOverdueWithoutBaseline(facts: LockFacts): boolean | number {
  * 3. More than `CLEARS_SOON_MS` remain. Otherwise the lock expires before anyone could act.
  *
  * The condition then stays critical for this hold as long as it applies. Until then it is a warning, and the lock is
- * `suspect` unless one of the conditions named at the end decides its status.
+ * `suspect` unless `stopped_renewing`, `held_long` or `queue_stalled` decides its status.
  */
 function rateClosedConnection(facts: LockFacts, found: DetectedConditions): Rating {
   const { now, connection, waiting, refusals, previous } = facts;

@@ -65,6 +65,7 @@ export const QUEUE_STALLED: ConditionRow = {
   // 1. Behind a revoked lock: a warning.
   // 2. Behind a holder that has abandoned the lock, or is overdue enough to be stuck: `rateStuck` decides.
   // 3. A wait of `BLOCKING_STUCK_MS` is stuck, unless the TTL announced so long a hold or the hold is expected to last.
+  //    Only the part of the wait that `measureHarmfulWaitMs` returns counts.
   // 4. Any other wait is `blocking`, and critical only if one Redisson thread keeps the lock.
   rating(facts, found) {
     if (facts.isRevoked) return { status: "blocking", severity: "warning" };
