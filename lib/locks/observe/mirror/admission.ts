@@ -105,7 +105,8 @@ export class Admission {
 
   /**
    * Keeps a key on the list of dropped keys, which forgets those that a scan does not note again. Call it for a key
-   * without a row that a scan skipped. The key keeps its earlier reason; one that is too short for a token gets `data`.
+   * without a row that a scan skipped. The key keeps its earlier reason. Without one, as when it is too short for a
+   * token, it gets `data`.
    */
   keepDropped(resource: string, key: KeyExpiry, node: number): void {
     this.#drop(resource, key, node, this.#setup.table.dropped[node]?.find(resource, key) ?? "data");
@@ -154,8 +155,8 @@ export class Admission {
   }
 
   /**
-   * Notes that a key is not stored. `dropped` lets the next scan skip it. `leftOut` records that the list is
-   * incomplete, so it gets only the keys that had a rank but no room.
+   * Notes that a key is not stored. `dropped` lets the next scan skip it. `leftOut` records that the list of locks
+   * is incomplete, so it gets only the keys that had a rank but no room.
    */
   #drop(resource: string, key: KeyExpiry, node: number, reason: DropReason): void {
     const { leftOut, dropped } = this.#setup.table;
@@ -196,7 +197,8 @@ export class Admission {
 
   /**
    * The rank of a row from its keys on all nodes, so never `pending`; null if it is data or marked as not a lock. A
-   * value that several nodes share makes it at least `possible`, and can confirm it if two of them are not replicas.
+   * value that several nodes share makes it at least `possible` if it passes `mayBeListed`, and can confirm it if two
+   * of those nodes are not replicas.
    */
   #rankRow({ resource, seen }: Row, keys: readonly StoredKey[]): Rank | null {
     if (this.#setup.patterns.isMarkedAs("not_locks", resource)) return null;

@@ -270,8 +270,8 @@ export class NodeColumn {
 
   /**
    * The state of one key on this node. `silent` says why the key is unknown, or is null if it is known. The reasons, in
-   * order: the node is silent, the key's shard is unread, the key may not be read, or the key may exist without being
-   * stored, because it was left out or is not read yet.
+   * order: the node is silent, the key's shard is unread, the console is forbidden to read the key, or the key may
+   * exist without being stored, because it was left out or is not read yet.
    *
    * @param roundTripMs the node's current round-trip time, which the caller looks up once for many resources
    */

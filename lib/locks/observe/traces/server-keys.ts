@@ -166,7 +166,7 @@ export class ServerKeys {
    * Reports the keys that have expired, and stops following those that are no longer needed. A key stays if:
    * - a command used it within `FREE_MS`
    * - it is listed and has not expired, and the trace has seen who acquired or renewed it
-   * - it has recorded holds, and its expiry (`lapsedAt`) is in the future or less than `LATE_RELEASE_MS` ago
+   * - it has a confirmed hold on record, and its expiry (`lapsedAt`) is to come or less than `LATE_RELEASE_MS` ago
    * - the trace has not seen it deleted (`expiresAt` is set), and a command used it within `UNLISTED_MS`
    */
   review(now: number): void {

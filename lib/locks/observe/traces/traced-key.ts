@@ -234,7 +234,7 @@ export class TracedKey {
       else events.push({ kind: "expired", at: Math.min(at, until - this.#offsetMs) });
     }
     if (isNew) {
-      // The previous value either lapsed, or was deleted and so needs no tracking of late releases in the model.
+      // A previous value that lapsed or was overwritten stays in the model, for late releases. A deleted one need not.
       if (!isDeleted) this.#expiredAt = Math.min(until, use.at);
       else if (before !== undefined) this.#model.forget(before);
       this.#reportNewValue(use, steps, isDeleted || until <= use.at, events);

@@ -93,8 +93,8 @@ export class CycleWatch {
 
   /**
    * Passes a reading to the name's `CycleCount`. A reading without a key can end a cycle, and one with a token can
-   * start one. Any other key, or a key with an ineligible name, makes the name ignored for `IGNORE_MS` if it was a
-   * candidate.
+   * start one. A name is ignored for `IGNORE_MS` if it has a token but is ineligible, or if it is a candidate and has
+   * any other kind of key.
    */
   noteReading(resource: string, node: number, reading: TimedKeyReading, isProbe: boolean = false): void {
     const { key, receivedAt } = reading;
