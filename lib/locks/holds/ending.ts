@@ -101,8 +101,8 @@ export function isLastTtl(
   releasesByTtl: boolean | undefined,
 ): boolean {
   if (releasesByTtl === false) return false;
-  // Such a library's write counts even if the expiry stays the same, as when ShedLock's `lockAtLeastFor` equals its
-  // `lockAtMostFor`. In other cases the expiry must have become earlier.
+  // If the library releases by a last TTL, a write of the value counts even if the expiry stays the same, as when
+  // ShedLock's `lockAtLeastFor` equals its `lockAtMostFor`. In other cases the expiry must have become earlier.
   if (releasesByTtl && rewritesValue) return movedMs <= errorMs;
   return hadTtl && movedMs < -errorMs;
 }

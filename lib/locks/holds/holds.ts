@@ -208,7 +208,8 @@ export class Holds {
 
   /**
    * Adds a reading of a listed lock. If it does not continue the current hold, that hold is closed, and the reading
-   * resumes an earlier hold or begins a new one. Past holds get the reading as an `absence`.
+   * resumes an earlier hold or begins a new one. Past holds whose holders may still rely on the lock get the reading as
+   * an `absence`.
    */
   observe(resource: string, seen: Reading): void {
     const absence = { kind: "absence", nodeKeys: seen.nodeKeys, next: seen } as const;

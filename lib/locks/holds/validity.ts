@@ -48,7 +48,7 @@ export function listFormerHolders(holds: readonly HoldState[], now: number): rea
 
 /**
  * The lost hold of a confirmed lock that is still an issue; of several, the one that is valid longest. The issue ends
- * with the hold's validity, or earlier after `LOST_MS_MAX`, unless its client still *claims* the lock in its reports.
+ * with the hold's validity at the latest. It ends after `LOST_MS_MAX` if its client no longer reports the lock.
  */
 export function findLostHold(holds: readonly HoldState[], now: number): LostHold | null {
   for (const { record, isConfirmed, claimedAt, ending } of listFormerHolders(holds, now)) {

@@ -80,7 +80,8 @@ export class KeyHolds {
         this.#acquire(event, at);
         break;
       case "claimed":
-        // The waiter's claim counts as the start of the hold, provided that the key has a single value.
+        // A client took a key that already had its value, as a fair lock's next waiter does. That counts as an acquire
+        // if the key has a single value.
         if (hold) hold.isAcquired ||= hold.values.length === 1;
         break;
       case "values_changed":

@@ -89,8 +89,8 @@ export class ReleaseLearner {
    *   holder's.
    * - Keeping the connection is contradicted by a holder's release after its connection has closed (`noteOutlasted`).
    *   Someone else's deletion after that close is ignored.
-   * - Releasing from the own host is learned if the acquirer is known. `noteRelease` also counts the release toward the
-   *   number from which habits are known.
+   * - Releasing from the acquirer's host is learned if the acquirer is known. `habits.noteRelease` also counts the
+   *   release toward the number from which habits are known.
    */
   #learnHabits(
     { resource, node, hold, deletion, at, recorded }: Release,

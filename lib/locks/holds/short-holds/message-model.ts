@@ -136,7 +136,7 @@ export class MessageModel {
   findHeldCost(lengthMs: number, phase: number): number {
     // With more than two messages per hold, the first two are expected to be the writes of one acquire.
     if (phase === 1 && this.messagesPerHold > 2) return lengthMs < ROUND_TRIP_MS ? 0 : INSTANT_COST;
-    // With two messages per hold, an instant is usually a free pause between holds. The cost falls with `#heldShare`,
+    // With two messages per hold, an instant is usually a free pause between holds. A low `#heldShare` lowers the cost,
     // since the holds of a lock that is hardly ever found held are instants themselves.
     if (lengthMs < INSTANT_MS)
       return this.messagesPerHold === 2 ? INSTANT_COST * Math.min(1, 10 * this.#heldShare - 0.5) : 0;
