@@ -8,9 +8,9 @@ export interface MastersOptions {
   readonly nodeTimeoutMs?: number;
   /** Time between two probes of a node, milliseconds; 0 = only when `probe` is called. */
   readonly probeEveryMs?: number;
-  /** Same as the engine's `clockErrorMs` setting. */
+  /** The tolerated error of a node's clock, milliseconds, as in the engine's setting. Without it, or with 0: 500. */
   readonly clockErrorMs?: number;
-  /** The restart guard of these masters; none when left out. */
+  /** The restart guard, which keeps a node that has lost its keys from voting for a time; none when left out. */
   readonly guard?: Guard;
   /** Whether requests of one turn of the event loop are sent to a node together. Default true. */
   readonly coalesce?: boolean;

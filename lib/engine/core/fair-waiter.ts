@@ -66,6 +66,7 @@ export class FairWaiter {
   #wasNotified = false;
   /** Attempts in a row that got the key on a minority of nodes. */
   #minorities = 0;
+  /** Cancels the timer of a *claim*: an early attempt after a hand-over or a grant, or after lost notifications. */
   #cancelClaim: (() => void) | null = null;
   #stopListening: readonly (() => void)[] | null = null;
 
@@ -103,7 +104,8 @@ export class FairWaiter {
 
   /**
    * How long to wait for a hand-over before the next attempt, in milliseconds. That attempt is made even without a
-   * hand-over: a notification can be lost, and there is none for a key that expires.
+   * hand-over: a notification can be lost, and there is none for a key that expires. The call also processes the failed
+   * attempt, which may release this waiter's keys or schedule a claim.
    *
    * @param last the attempt that failed; null while other callers of this process are ahead of this one
    * @returns null to use the ordinary retry delay

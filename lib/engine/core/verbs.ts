@@ -52,7 +52,7 @@ export type PromisedVerbs<Names extends VerbName = VerbName> = {
 
 /**
  * Sends any verb to one node, with the guarantees of `LockNode`. Each request gets exactly one vote, at once or later,
- * except as described for `downForMs` in `Fault`.
+ * except that a release whose fault has `downForMs` gets a second vote if the node reconnects in time.
  */
 export interface Sender {
   send<Name extends VerbName>(

@@ -138,7 +138,7 @@ export function findDurationBucket(ms: number): number {
   return Math.ceil(BUCKETS_PER_DOUBLING * Math.log2(Math.max(1, ms)));
 }
 
-/** The upper bound of a histogram bucket. */
+/** The upper bound of a histogram bucket. @param range the bucket's index */
 export function findBucketEndMs(range: number): number {
   return Math.round(2 ** (range / BUCKETS_PER_DOUBLING));
 }
@@ -155,9 +155,10 @@ function findQuantileMs(figures: Figures, share: number): number | null {
     left -= count;
     if (left > 0) continue;
     const longestMs = figures.longest[0]?.[2];
-    // The end of the last bucket may lie beyond the TTL.
+    // In the bucket of the longest hold, that hold is used: the bucket's end could exceed it, and even the lock's TTL.
     if (longestMs !== undefined && findDurationBucket(longestMs) === range) return longestMs;
-    // Recorded holds give an upper bound. An estimate has none, so it takes the middle.
+    // The bucket's end is an upper bound for recorded holds. The durations of inferred holds are only estimates, so
+    // with any of those, the middle of the bucket is used.
     return findBucketEndMs(figures.inferred > 0 ? range - 0.5 : range);
   }
   return null;

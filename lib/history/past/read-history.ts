@@ -36,6 +36,7 @@ export async function readHistory(
   const { from, to, tz } = asked;
   const stepMs = Math.max(1, Math.ceil((to - from) / STEPS_MAX / BUCKET_MS)) * BUCKET_MS;
   const { runs, quorum, nodes } = await readTimelines(store, asked, now);
+  // The timelines of the range: the states of the quorum and of each node, and the lock counts.
   const lanes = { from, to, stepMs, quorum, nodes, locks: await locksIn(store, asked, stepMs) };
   const outages = outagesIn(lanes);
   const doubleHolders = (await readDoubleHolders(store, { from, to })).filter(({ lock }) => maySee(lock.resource));
@@ -49,6 +50,7 @@ export async function readHistory(
       : gap,
   );
   const events = await eventsIn(store, asked, { lanes, stuck, outages, gaps, doubleHolders, serverEvents, reruns });
+  // This comes from the audit log, which everybody may see, so `maySee` does not apply.
   const freed = await readFreedLocks(store, { from, to });
   const releaseRequests = await countReleaseRequests(store, { from, to });
   const nodeFailures = nodeFailuresIn(lanes);

@@ -67,7 +67,7 @@ export async function trimFamilies(
 ): Promise<void> {
   let excess = await measureExcess();
   if (excess <= 0) return;
-  // The holds that each family keeps. Keeping fewer would take a transaction for each rare name.
+  // The holds that each family keeps. Keeping fewer would take a transaction for each of the many small families.
   const kept = scope === "ordinary" ? QUIET_HOLDS_MAX : QUIET_HOLDS_MAX / 10;
   const families = (await Promise.all(stores.map(countFamilies))).flat().filter(({ remaining }) => remaining > kept);
   for (let freed = 0; excess > 0; ) {
@@ -168,7 +168,8 @@ async function deleteOldest(family: Family, count: number, scope: Scope): Promis
       from,
       until,
       pattern,
-      // True if the pattern is just the name with its IDs masked, and not a wider, learned family.
+      // True if the pattern is just the name with its IDs masked, and not a wider, learned family. `mayAffectLock` uses
+      // it to tell which locks may have lost holds.
       isMasked: maskIds(resource) === pattern,
     }));
   });

@@ -2,7 +2,8 @@
 // the key's expiry to tell a release from an expiry or a loss. Times are monotonic milliseconds.
 //
 // A *report* is a tracking message: it dates a change of the key, and a later *reading* shows what the change was. In a
-// *stall* the console handles no messages, so reports arrive late. A *gap* is a stall of several seconds (`isGap`).
+// *stall* the console handles no messages, so reports arrive late. A *long stall* lasts several seconds. `isGap` and
+// `isAfterGap` refer to such a stall, and not to the disruption of kind `gap`, which is a break in tracking.
 
 import { driftMs } from "@/lib/engine/core";
 import { CATCH_UP_MS, isGap } from "../observe/event-loop-delay";
@@ -30,10 +31,14 @@ export interface Departure {
   readonly readAt: number;
   /** Until when its deletion would have been noticed. */
   readonly watchedUntil: number;
-  /** The last time at which the key is known to have existed. Set only if a stall may have delayed `at`. */
+  /**
+   * Set only if a stall may have delayed `at`: the last time at which the key is known to have existed. That is the
+   * start of the stall or the key's last reading, whichever is later, and at most `at`.
+   */
   readonly stalledAt?: number | undefined;
-  /** The expiry that its holder was given, and when that was read. */
+  /** The expiry that its holder was given, before any shortening. */
   readonly endAt: number;
+  /** When `endAt` was read. Unlike `readAt`, it stays the same when the key is read with a shortened TTL. */
   readonly datedAt: number;
   /** The new expiry if its TTL was shortened; otherwise null. */
   readonly shortenedTo: number | null;
@@ -119,10 +124,14 @@ function findShortening(node: string, old: KeyState, key: KeyState, known?: Depa
 }
 
 /**
- * Completes the departure of a key that a reading has found gone. It decides when the key went (`at`), until when a
- * deletion would have been noticed (`watchedUntil`), and whether a stall makes `at` uncertain (`stalledAt`).
+ * Completes the departure of a key that a reading has found gone at `now`. It decides when the key went (`at`), until
+ * when a deletion would have been noticed (`watchedUntil`), and whether a stall makes `at` uncertain (`stalledAt`).
  *
- * @param key the pending departure
+ * Normally, `at` and `watchedUntil` are both the time of the report. A stall separates them. For example, a key is read
+ * at 3 s and due to expire at 10 s, the console stalls from 4 s to 12 s, and a reading finds the key gone at 13 s. Then
+ * `at` is 13 s, and `watchedUntil` and `stalledAt` are 4 s: the key may have been released, or may have expired.
+ *
+ * @param key the pending departure (a `Departure`, unlike `key` in the functions above)
  * @param old the key as it was last read
  * @param wasSilent its node was unreachable in the previous reading
  */
@@ -132,31 +141,36 @@ function completeDeparture(
   { at: now, changes, stall: latestStall, readUntil }: NodeKeys,
   wasSilent: boolean,
 ): Departure {
-  // A change names the node's own value. That is `ownFingerprint` where a holder writes another value to each node.
+  // A *change* is the mirror's record that this node's key changed. It has the time of the first report (`changedAt`,
+  // infinite without one), and that of the mirror's last reading of the old key (`readAt`). It is found by the value on
+  // this node, which is `ownFingerprint` where a holder writes a different value to each node.
   const change = changes.find(
     ({ node, fingerprint }) => node === key.node && fingerprint === (old.ownFingerprint ?? old.fingerprint),
   );
   // The stall in which the change may have happened, or else the console's latest one, which may be unrelated.
   const stall = change?.stall ?? latestStall;
-  // The key may have gone during that stall, and the stall is a gap: either the change names it, or the key was last
-  // read and due to expire before it ended.
+  // Whether the key may have gone during a long stall. Either the mirror has linked the change to that stall, or the
+  // key cannot have outlasted it without a renewal: both its last reading and its expiry came by the stall's end.
   const isAfterGap =
     stall !== undefined &&
     isGap(stall) &&
     (stall === change?.stall || (key.readAt < stall.until && key.endAt <= stall.until));
-  // The report dates the departure, or else this reading does. After a gap, the report is ignored if the key's expiry
-  // has passed: it may have been that of a renewal.
+  // The report dates the departure, or else this reading does. After a long stall, the report is ignored if the key's
+  // expiry has passed: it may have been that of a renewal.
   const at = isAfterGap && key.endAt <= now ? now : Math.min(now, change?.changedAt ?? now);
   const isReported = at === change?.changedAt;
   const readAt = Math.max(key.readAt, change?.readAt ?? key.readAt);
-  // The key was watched until the report, or else as far as the node's changes have been read. Two exceptions: on a
-  // node that was unreachable, until its last reading; and if its expiry fell into the stall (or, after a gap, has
-  // passed since), until the stall began.
+  // A deletion would have been noticed until the first of these that applies:
+  // 1. The node was unreachable: the key's last reading.
+  // 2. The key was due to expire during the stall: the start of the stall, because a late report cannot tell a release
+  //    from that expiry. With `isAfterGap`, an expiry between the end of the stall and `now` counts too.
+  // 3. A report dates the departure: that report.
+  // 4. Otherwise: the time up to which the node's changes have been read (`readUntil`).
   let watchedUntil = isReported ? at : Math.min(now, readUntil?.(key.node) ?? now);
   if (wasSilent) watchedUntil = readAt;
   else if (stall !== undefined && stall.from < key.endAt && key.endAt <= (isAfterGap ? now : stall.until))
     watchedUntil = stall.from;
-  // `at` may be too late after a gap, and also after a shorter stall if it is among the messages handled at its end.
+  // `at` may be too late with `isAfterGap`, or if it is among the messages handled at the end of any stall.
   const isLate = stall !== undefined && (isAfterGap || Math.abs(at - stall.until) <= CATCH_UP_MS);
   const stalledAt = isLate ? Math.min(at, Math.max(readAt, stall.from)) : undefined;
   // Written out, since a spread that adds properties is slow, and a flush does this for every key.

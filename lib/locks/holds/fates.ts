@@ -1,10 +1,15 @@
 // Decides the *fate* of one node's key of a hold: why and when it disappeared. Times are monotonic milliseconds.
 //
-// `key` is a `Departure`. It was last read at `readAt`, and was due to expire at `endAt` (as read at `datedAt`), or at
-// `shortenedTo` if its TTL was shortened. It was gone at `at`: the time of a tracking message if `isReported`, else of
-// a reading. `stalledAt` is when it last certainly existed, if the console was stalled. A *disruption* is a restart,
-// failover, flush, eviction, clock jump or gap in tracking on its node, between `from` and `to`. Its `event` is the ID
-// of the recorded server event: null for a gap, a clock jump, and a flush that may have been of another database.
+// `key` is the record of that disappearance, a `Departure`. Its times are:
+// - `endAt`: the expiry that the holder was given, as read at `datedAt`
+// - `shortenedTo`: the earlier expiry if the TTL was then shortened; otherwise null
+// - `readAt`: the key's last reading. It can be later than `datedAt`, as when it showed the shortened TTL.
+// - `at`: when the key was gone: the time of a *report* (a tracking message) if `isReported`, else of a reading.
+// - `stalledAt`: set if a stall of the console may have delayed `at`. The key is known to have existed until then.
+//
+// A *disruption* is a restart, failover, flush, eviction, clock jump or gap in tracking on the key's node, between
+// `from` and `to`. Its `event` is the ID of the recorded server event: null for a gap, a clock jump, and a flush that
+// may have been of another database. A *wipe* is a restart, failover or flush.
 
 import type { HoldRecord, IncidentCause } from "@/lib/contract";
 import type { ServerDisruption } from "../observe/servers/server-disruption";
@@ -12,15 +17,19 @@ import type { Departure } from "./departures";
 
 /** The allowed error of an expiry, since a TTL is rounded to milliseconds. */
 const ROUNDING_MS = 3;
-/** A key that goes this long before its expiry, plus this share of the time since that was read, may have expired by the server's clock. */
+/** A key that goes up to this long before its expected expiry may still have expired by the server's clock. */
 const EARLY_MS = 25;
+/** `findExpiry` adds this share of the TTL that remained at `datedAt` to `EARLY_MS`, for the drift of that clock. */
 const EARLY_SHARE = 0.002;
 /**
  * The longest time before an expiry in which the console may have been unable to notice a release. After a longer one,
  * it cannot tell a release from an expiry.
  */
 const UNWATCHED_MS_MAX = 750;
-/** An action is recorded within this time of its effect. */
+/**
+ * An operator's action is recorded within this time of its effect. `isBetweenReadings` uses the same limit for the time
+ * from an unread report to a wipe.
+ */
 const RECORD_LATE_MS = 5000;
 /** A reading can show a key to be missing this long before the flush or the end of the connection is reported. */
 const NOTICE_LATE_MS = 250;
@@ -54,6 +63,7 @@ export function findFate(key: Departure, hold: HoldRecord, disruptions: readonly
     (each) => each.action !== "request_release" && each.nodes?.includes(node) && each.at > readAt - RECORD_LATE_MS,
   );
   if (isForced) return { key, kind: "forced", at };
+  // These go back to `datedAt` rather than `readAt`, since one between the two may explain a shortened TTL.
   const own = disruptions.filter((disruption) => disruption.node === node && disruption.to >= key.datedAt);
   return findWipe(key, hold, own) ?? findEarlyExpiry(key, hold, own) ?? findExpiry(key) ?? findDeletion(key, own);
 }
@@ -66,23 +76,26 @@ export function findEarliestEnd(key: Departure, hold: HoldRecord, disruptions: r
 }
 
 /**
- * Whether the disruption may have happened between the key's last reading and its disappearance.
+ * Whether the disruption may have happened between the key's last reading and its disappearance. It must have ended
+ * after that reading, and one of these must apply:
  *
- * @param resource if given, a disruption shortly after the key's reported change counts too, if that change was still
- * unread
+ * - It began by `at`, or up to `NOTICE_LATE_MS` later if `at` comes from a reading.
+ * - It began shortly after `at`, while a report about the key was still unread (`isUnread`). That report may have been
+ *   of a renewal, in which case the key still existed at the disruption.
+ *
+ * @param resource the key's name; without it, the second case does not apply
  */
 function isBetweenReadings(
   { readAt, at, isReported }: Departure,
   { from, to, unread }: ServerDisruption,
   resource?: string,
 ): boolean {
-  // A reported change that was still unread at the disruption may have been a renewal, and not the key's removal.
   const isUnread = resource !== undefined && unread?.has(resource) === true && from - at < RECORD_LATE_MS;
   return readAt < to && (from <= at + (isReported ? 0 : NOTICE_LATE_MS) || isUnread);
 }
 
 /**
- * The fate of a key that a *wipe* (a restart, failover or flush) may have removed.
+ * The fate of a key that a wipe may have removed.
  *
  * 1. No wipe fits the time at which the key went: undefined.
  * 2. The key was due to expire by then: undefined, or a doubtful loss if a stall hides which came first.
@@ -103,8 +116,11 @@ function findWipe(key: Departure, hold: HoldRecord, disruptions: readonly Server
     wipes.find(({ to }) => !key.isReported || key.at <= to);
   const kind = disruption && WIPES[disruption.kind];
   if (disruption === undefined || kind === undefined) return undefined;
-  // Case 2. A server that is down grants nothing, so a lock that expires meanwhile was not lost. The expiry is compared
-  // with the latest time of a recorded flush, and otherwise with the time at which the key was gone.
+  // Case 2. The time that is compared with the expiry depends on the wipe:
+  // - A recorded flush: its latest time, `to`. The server can grant the lock again at once, so a flush before the
+  //   expiry is a loss, even if the key was only found gone after the expiry.
+  // - Any other wipe: `key.at`. A server that is down for a restart or failover grants nothing, so a lock that expires
+  //   meanwhile was not lost.
   if ((kind === "flushed" && disruption.event !== null ? disruption.to : key.at) >= endAt) {
     // After a stall, the order of the event and the expiry is unknown.
     const { stalledAt = endAt } = key;
@@ -135,30 +151,34 @@ function findWipe(key: Departure, hold: HoldRecord, disruptions: readonly Server
  */
 function findEarlyExpiry(key: Departure, hold: HoldRecord, disruptions: readonly ServerDisruption[]): Fate | undefined {
   const { shortenedTo, endAt } = key;
-  // It was no early expiry if the key lasted until its normal expiry, or went well before its shortened one.
+  // With an unchanged TTL, the key must have gone more than `EARLY_MS` before `endAt`. With a shortened TTL, it must
+  // have lasted until `shortenedTo`, within four times that tolerance: a key that went sooner did not expire.
   if (shortenedTo === null ? key.at >= endAt - EARLY_MS : key.at < shortenedTo - 4 * EARLY_MS) return undefined;
   const at = Math.min(key.at, shortenedTo ?? key.at);
+  // Case 1. The jump must be about as large as the time by which the key went early, or larger.
   const disruption = disruptions.find(
     ({ kind, from, stepMs = 0 }) =>
       kind === "clock" && hold.firstSeenAt <= from && from <= at && endAt - at <= stepMs + STEP_SLACK_MS,
   );
   if (disruption !== undefined) return { key, kind: "clock", at, disruption };
   if (shortenedTo === null) return undefined;
-  // A replica or a snapshot may lack the last renewal.
+  // Case 2. A replica or a snapshot may lack the last renewal, which looks like a shortened TTL. The disruption must
+  // have begun by `readAt`, when the key was read with that TTL.
   const rollback = disruptions.find(
     ({ kind, from }) => (kind === "failover" || kind === "restart") && from <= key.readAt,
   );
   if (rollback !== undefined)
     return { key, kind: WIPES[rollback.kind] ?? "unknown", at, disruption: rollback, isDoubtful: true };
-  // Some libraries release by shortening the TTL, so this cause is doubtful. Records of other kinds, such as keys that
-  // never had a quorum, had no holder and simply expired.
+  // Case 3. Some libraries release by shortening the TTL, so this cause is doubtful. Records of other kinds, such as
+  // keys that never had a quorum, had no holder and simply expired.
   return hold.kind === "hold" ? { key, kind: "shortened", at, isDoubtful: true } : { key, kind: "expired", at };
 }
 
 /**
  * The fate of a key that went at about its expiry or later; undefined if it went earlier or had no expiry. It is
- * `unknown` where a release is possible too: the key went slightly early, or `watchedUntil`, the time up to which a
- * deletion would have been noticed, is too long before the expiry.
+ * `expired` if the console watched the key reach its expiry (`isSeen`). It is `unknown` where a release is possible
+ * too: the key went slightly early, or `watchedUntil`, the time up to which a deletion would have been noticed, is too
+ * long before the expiry.
  */
 function findExpiry(key: Departure): Fate | undefined {
   const { at, endAt, datedAt, watchedUntil } = key;

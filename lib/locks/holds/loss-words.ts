@@ -3,7 +3,10 @@
 import { describeClient, formatDuration, type HoldRecord, type IncidentCause, type Loss } from "@/lib/contract";
 
 interface Words {
-  /** @param nodes such as "nodes a, b" */
+  /**
+   * @param nodes such as "nodes a, b"
+   * @param early the formatted duration by which the clock jumped or the TTL was shortened
+   */
   cause(nodes: string, early: string): string;
   /** What happened to the key, as a phrase that follows the word "Key". */
   readonly fate: string;

@@ -13,9 +13,9 @@ export interface InventoryOptions extends Omit<Sources, "rules" | "scheduler">, 
   readonly notifiesHolders?: boolean;
   /** Logs an exception that the loop has survived. Without it, the exception is thrown again, so that a test fails. */
   readonly onFailure?: (message: string, error: unknown) => void;
-  /** The time between two checks of an idle console, milliseconds. */
+  /** Milliseconds between checks of the nodes while nobody looks at the console and there is nothing to follow. */
   readonly idleCheckMs?: number;
-  /** What this console holds under a name. */
+  /** The details of a lock on this resource that the console itself has acquired, if it holds one. */
   readonly ownedByConsole: (resource: string) => LockDetail["ownedByConsole"];
   /** Names the client of a token that this process issued itself. */
   readonly ownerOf?: ViewContext["ownerOf"];

@@ -127,7 +127,8 @@ export const wellKnownKeys: readonly Layout[] = [
     value: /^(\d{13})$/,
     holder: (match) => `until ${isoTime(Number(match[1]))} (client clock)`,
     holderProcess: () => null,
-    // Its key expires at this time. A past time may be another client's acquisition time, and the key still blocks SET NX.
+    // This library's value is the key's expiry; `at` is when the key was read, if known. A value well in the past may
+    // be another library's acquisition time. That key still blocks SET NX, so it is left to the other layouts.
     isLikely: ({ value, at }) => at === undefined || livesUntil(value) > at,
   }),
   stringLayout({

@@ -30,11 +30,13 @@ export function recordOverlaps(
     failures.attempt("incidents", () => incidents?.note(overlap, now, epochOffsetMs));
   for (const resource of overlapping)
     failures.attempt("incidents", () => {
+      // `has` keeps the pairs that already have an incident in the list, so that the incident can be corrected.
       for (const overlap of listOverlaps(store.holds.listStates(resource), incidents?.has)) {
         const { end, observedBy, releasedAt } = overlap.first;
-        // An incident raises an alert, so the key must certainly be a lock. The proof `cycles` (the name was taken and
-        // deleted again and again) also fits some cache keys. It needs the support of a configured pattern, or of a
-        // late release by the first holder (`releasedAt`), which only locks have.
+        // An incident raises an alert, so the key must certainly be a lock. `observedBy` is the proof that confirmed
+        // it. The proof `cycles` (the name was taken and deleted again and again) also fits some cache keys. It needs
+        // the support of a configured pattern, or of a late release by the first holder (`releasedAt`), which only
+        // locks have.
         if (observedBy === "cycles" && releasedAt === null && !patterns.confirms(resource)) continue;
         // An expiry is no incident if an admin's rule says that this lock is meant to expire.
         if (end !== "expired" || rules?.match(resource)?.intent !== "expire")

@@ -1,7 +1,10 @@
 // Describes an overlap as an incident, with its length, cause and timeline. In an overlap, the holder of `second`
-// acquired the lock while the holder of `first` may still have relied on it. `activeAt` is when the first holder was
-// last known to be running; it is null if the overlap is only possible. `releasedAt` is the time of a release that came
-// after the hold's keys had gone.
+// acquired the lock while the holder of `first` may still have relied on it. A hold's `releasedAt` is the time of a
+// *late release*, one that came after its keys had gone. An overlap is in one of three states:
+// - *proven*: the first holder is known to have been running after the second acquire, most recently at `activeAt`.
+// - *possible*: `activeAt` is null, and the first holder may or may not have been running.
+// - *ruled out*: `activeAt` is null, and a late release shows that the first holder had finished in time. An incident
+//   that was already published is then corrected to a length of 0.
 
 import { type DoubleHolder, formatDuration, type HoldRecord, resourceIdOf } from "@/lib/contract";
 import { describeLoss, isCause, LOSS_WORDS, nameFormerHolder } from "../../holds/loss-words";
@@ -37,16 +40,17 @@ export function describeOverlap(overlap: Overlap, epochOffsetMs: number): Omit<D
   });
   const date = (events: readonly Event[], { fingerprint }: HoldRecord): DoubleHolder["timeline"] =>
     events.flatMap(({ at, text }) => (at === null ? [] : { at: toEpoch(at), text, fingerprint }));
-  // `knownMs` is the length by the recorded times: from the second acquire to `until`, when either hold was over.
-  // `longestMs` is the length if each uncertain time is taken at its worst. The reported `overlapMs` is one of:
-  // - measured: `knownMs`, marked as a lower bound if `mayBeLonger`. This needs the first holder's release, and an
-  //   overlap that is either proven (`activeAt`) or ruled out.
-  // - an upper bound: the larger of the two lengths; null if that is infinite
-  // `isReportedOverlap` tells the two apart in the result.
+  // How long did the overlap last? `knownMs` is the length by the recorded times: from the second acquire to `until`,
+  // the earlier of the times at which the two holders stopped relying on the lock. `longestMs` is the length if each
+  // uncertain time is taken at its worst. The result, `overlapMs`, is one of:
+  // 1. Measured, if the first holder released late and the overlap is proven or ruled out: `knownMs`. If `mayBeLonger`,
+  //    it is marked as a lower bound.
+  // 2. Otherwise the larger of the two lengths, or null if that is infinite. It is an upper bound, except with
+  //    different lists of masters, where only the observed part of the overlap is known.
   const knownMs = Math.max(0, Math.round(until - second.startedAt));
   const mayBeLonger = (overlap.longestMs ?? 0) > knownMs + MEASURED_WITHIN_MS;
   const isMeasured = first.releasedAt !== null && (activeAt !== null || (knownMs === 0 && !mayBeLonger));
-  // Zero means that there was no overlap, so a measured length that may be longer is at least 1 ms.
+  // `Number(mayBeLonger)` is a minimum of 1 ms for a lower bound, because 0 would mean that there was no overlap.
   const overlapMs = Math.max(knownMs, isMeasured ? Number(mayBeLonger) : Math.ceil(overlap.longestMs ?? 0));
   return {
     kind: "double_holder",
@@ -70,9 +74,8 @@ export function describeOverlap(overlap: Overlap, epochOffsetMs: number): Omit<D
  * 1. The two clients use different lists of masters.
  * 2. The first holder had shortened its TTL.
  * 3. The first hold expired.
- * 4. The first hold's keys were lost, or removed by an operator (`forced`, also assumed without a recorded loss). If
- *    its holder had released before the second acquire, there is nothing to check, and the next step is only the
- *    prevention.
+ * 4. The first hold's keys were lost, or removed by an operator (`forced`). If its holder had released before the
+ *    second acquire, there is nothing to check, and the next step is only the prevention.
  */
 function describeCause(overlap: Overlap): DoubleHolder["cause"] {
   const { first, activeAt, actions } = overlap;
@@ -96,6 +99,8 @@ function describeCause(overlap: Overlap): DoubleHolder["cause"] {
       nextStep: `${CHECK} Use a TTL above the longest work, or renew the lock while the work runs, as using() does.`,
     };
   }
+  // `mayOverlap` accepts a lost hold only with a recorded `loss`, so a hold without one is taken to have been
+  // force-expired or revoked.
   const loss = first.loss ?? { cause: "forced", event: null, nodes: [], earlyMs: null };
   const kind = loss.cause;
   const byOperator = kind === "forced" ? actions.map((action) => describeAction(action, THROUGH)).join(" ") : undefined;

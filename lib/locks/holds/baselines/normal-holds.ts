@@ -1,5 +1,5 @@
 // Learns the baseline of one name or family: its typical and its longest hold. The caller compares each ended hold with
-// the limits in `hold-limits.ts`, and passes it to `addUnusual` if it was *unusual* (longer than the lower limit) or
+// the two limits in `hold-limits.ts`, and passes it to `addUnusual` if it was *unusual* (longer than `unusualMs`) or
 // stuck. Such a hold is kept apart, so that one incident does not raise the limits. It is *learned*, that is, added to
 // the baseline, only if it recurs: unusual holds of 40, 50 and 90 seconds are learned as three of 40 seconds.
 
@@ -24,6 +24,7 @@ type LearnedHold = Stored["longest"][number];
 /** The name of the lock that had an unusual hold, and whether the hold was stuck. */
 type UnusualHoldOrigin = NonNullable<Stored["unusualOf"]>[number];
 
+/** A baseline: the typical hold times and renewals (`Usual`), and the longest normal hold. */
 export type Normal = Usual & { readonly longestMs: number };
 
 /** The normal holds of one name or family. Times are monotonic milliseconds. */
@@ -88,7 +89,8 @@ export class NormalHolds {
 
   /**
    * Adds a hold that was unusual or stuck. Holds that overlap count once, since one incident makes many holds long at
-   * the same time. In a family, the holds of one name also count once, because they raise only that name's limit.
+   * the same time. In a family, the holds of one name also count once: they should raise the limits of that name, which
+   * has its own `NormalHolds`, and not those of the whole family.
    */
   addUnusual(endedAt: number, heldMs: number, renewals: number, origin: UnusualHoldOrigin): void {
     const earlier = this.#unusual.filter(({ entry }) => this.#isRecent(entry, endedAt));

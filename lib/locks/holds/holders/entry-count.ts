@@ -1,4 +1,7 @@
-/** The resting level is the lowest one within this time, because a job may leave an inner level several times. */
+/**
+ * The low points of the count within this time are compared. The count rests at the lowest of them, because a job may
+ * also enter and leave a nested call several times.
+ */
 const RECENT_MS = 5000;
 /** A count that has not changed for this long is at rest, whatever its level. */
 const STILL_MS = 60_000;

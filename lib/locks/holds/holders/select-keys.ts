@@ -36,7 +36,8 @@ export function selectTracedKeys(known: KnownLocks, nodeIndex: number): Omit<Key
 }
 
 /**
- * Whether a command takes a key that may be a lock.
+ * Whether a command takes a key that may be a lock. Its name must also pass `patterns.keeps`: it matches a key pattern,
+ * and is neither a helper key nor excluded by a rule. The `false` there says that the key is not known to exist.
  *
  * @param hasRoom the trace can also follow keys whose name and value do not suggest a lock
  */

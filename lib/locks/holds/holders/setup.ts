@@ -26,7 +26,12 @@ export interface HoldersSetup {
   onContradiction(node: string, resource: string, reading: KeyState): void;
   /** Called when a trace has confirmed this name or its family as a lock. */
   onConfirmed(resource: string, proof: "releases" | "contention"): void;
-  /** Called for a hold that a trace saw and no reading did. @param purpose set if the trace shows it */
+  /**
+   * Called for a hold that a trace saw and no reading did. It has the same type as a hold that is inferred from
+   * tracking messages.
+   *
+   * @param purpose set if the trace shows it
+   */
   onUnread(hold: InferredHold, purpose?: Purpose): void;
 }
 

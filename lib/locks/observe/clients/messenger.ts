@@ -54,7 +54,12 @@ export class Messenger {
     }
   }
 
-  /** Asks clients for a report. @returns those that received the request, provided that their replies would have arrived */
+  /**
+   * Asks clients for a report. `flushReplies` then sends a message to the console's own reply channel, to check that
+   * replies arrive.
+   *
+   * @returns the clients that received the request; none if that check failed
+   */
   async ask(node: ClientNode, ids: readonly string[]): Promise<ReadonlySet<string>> {
     if (ids.length === 0 || !(await this.#listen(node))) return new Set();
     const { receivers } = await this.#exchange(node, ids.map(clientChannel), { kind: "report" }, REPORT_WAIT_MS);

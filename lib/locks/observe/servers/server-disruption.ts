@@ -5,7 +5,10 @@ import type { ServerEvent } from "@/lib/contract";
  * tracking. Times are monotonic milliseconds.
  */
 export interface ServerDisruption {
-  /** `gap`: changes were not reported, for an unknown reason. `clock`: the server's clock jumped forward. */
+  /**
+   * `gap`: tracking broke off, and no restart or failover is known to explain it. `clock`: the server's clock jumped
+   * forward.
+   */
   readonly kind: ServerEvent["kind"] | "gap" | "clock";
   readonly node: string;
   /** The disruption happened between `from` and `to`. */
@@ -15,7 +18,7 @@ export interface ServerDisruption {
   readonly event: string | null;
   /** No key has survived it. */
   readonly isTotal?: boolean;
-  /** Keys that were written before this time may have survived. */
+  /** Keys that were written before this time may have survived. Infinity if any key may have, as after a gap. */
   readonly keptUntil: number;
   /**
    * The mirrored keys that had an unread change when tracking was interrupted, with the time of each one's last report.

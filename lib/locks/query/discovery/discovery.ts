@@ -61,6 +61,8 @@ export class Discovery {
     const databases = Array.from(byNumber, ([database, parts]): DatabaseSample => {
       const samples = parts.flatMap((part) => part.samples);
       const visible = samples.filter(({ keySample }) => isVisible(keySample.key));
+      // The console reads no key of these databases, hence `() => false`. A *copy* is a node that is not an independent
+      // master, such as a replica.
       const groups = groupsOf(visible, layouts, () => false, { isCopy: (node) => copies.has(node) });
       return {
         database,

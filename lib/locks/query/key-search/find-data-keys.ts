@@ -37,6 +37,7 @@ export async function findDataKeys(
       for (const key of answer.readings) {
         if (key.type === "none" || isHelperKey(key.resource, key.type)) continue;
         const content = contentOf(key, layouts, null);
+        // A word such as `session` does not count if the pattern itself contains it.
         const hasDataName = hasDataWord(key.resource, pattern) && confirmKey(key.resource, content) === null;
         if (hasDataName || !looksLikeLock(key.resource, content)) names.add(key.resource);
       }
