@@ -32,6 +32,8 @@ export function createMasters(urls: readonly string[], options: MastersOptions =
     }
     seen.add(id);
   }
+  // The nodes share these. The IDs reveal two URLs of one cluster or server, and `clocks` a clock that differs from the
+  // others.
   const clusterIds = new ClusterIds();
   const serverIds = new ServerIds();
   const clocks = new Clocks(options.clockErrorMs);

@@ -101,7 +101,7 @@ export const wellKnownKeys: readonly Layout[] = [
     id: "redlock4j-write",
     locksOn: "majority",
     label: "redlock4j write lock",
-    // An API key with write access looks the same.
+    // An API key with write access looks the same, so without a TTL or a lock-like name the masters must agree.
     confidence: "possible",
     counts: "if_agreed",
     key: /:write$/,
