@@ -19,7 +19,12 @@ test("the image keeps every action through damage and an outage", { timeout: TRI
       export DISABLE_HC_SYSTEMD=true
       docker() { if [ "$1" = run ]; then ${podman} ${run} "\${@:2}"; else ${podman} "$@"; fi; }
       ${script}`);
-  context.onTestFinished(async () => void (await withDocker("docker rm -af; umount -q images/overlay || true")));
+  context.onTestFinished(async () => {
+    // After `rm` has returned, conmon can still run Podman's cleanup, which mounts the storage again.
+    await withDocker(`docker rm -af
+      timeout 30 sh -c 'while pgrep -f "^[^ ]*(conmon|podman) .*${folder}/"; do sleep 0.1; done'
+      umount -q images/overlay || true`);
+  });
 
   const archive = (await makePackages()).console;
   await onHost(`mkdir ${folder}/context; cp package.json "${archive}" ${folder}/context`);
