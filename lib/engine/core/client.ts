@@ -80,7 +80,7 @@ export interface NodeGroup {
 
 /** The options of `shutdown()`. */
 export interface ShutdownOptions {
-  /** How long to wait for the program to release its locks, milliseconds. Default 5000. */
+  /** How long to wait for the program to release its locks, milliseconds. Default 5000, which also replaces NaN. */
   readonly graceMs?: number;
   /** Whether to also close the Redis clients that were passed to the constructor. Default true. */
   readonly closeClients?: boolean;
@@ -166,7 +166,9 @@ export class RedlockClient extends RedlockEngine {
   shutdown({ graceMs = GRACE_MS, closeClients = true, ...others }: ShutdownOptions = {}): Promise<void> {
     for (const name of Object.keys(others)) rejectMisspelledSetting(name, ["closeClients"]);
     checkFlag("closeClients", closeClients);
-    this.#closing ??= this.endLocks(graceMs).then(() => (closeClients ? this.quit() : this.#close(false)));
+    // A timer of NaN fires at once, which would release locks that are in use. An error would prevent the shutdown.
+    const waitMs = Number.isNaN(Number(graceMs)) ? GRACE_MS : graceMs;
+    this.#closing ??= this.endLocks(waitMs).then(() => (closeClients ? this.quit() : this.#close(false)));
     return this.#closing;
   }
 

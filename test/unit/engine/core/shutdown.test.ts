@@ -150,3 +150,14 @@ test("locks that a program lets expire are not kept in memory", () => {
   }
   expect(cancellations.held().length).toBeLessThanOrEqual(100);
 });
+
+test.each([Number.NaN, "10s"])("a grace period of %s is replaced by the default", async (graceMs) => {
+  const redlock = createTestRedlock({ time: "manual" });
+  const { token } = await redlock.acquire(["r"], TTL_MS);
+  const done = redlock.shutdown({ graceMs: graceMs as number });
+  await redlock.advance(4900);
+  expect(valuesOf(redlock, "r")).toEqual([token, token, token]);
+  await redlock.advance(200);
+  await done;
+  expect(valuesOf(redlock, "r")).toEqual([null, null, null]);
+});
