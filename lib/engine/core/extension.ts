@@ -121,7 +121,7 @@ export interface KeepAlive {
 
 /** Optional callbacks for `keepAlive()`. */
 export interface KeepAliveOptions {
-  /** Called once if the lock is lost. Never called after a release. */
+  /** Called once if the lock is lost, also if it expires after `stop()`. Never called after a release. */
   readonly onLost?: (loss: LockLostError) => void;
   /** Called after each automatic extension, successful or not, with its final outcome. */
   readonly onExtend?: (outcome: ExtendOutcome) => void;

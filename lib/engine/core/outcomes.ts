@@ -30,7 +30,7 @@ export interface Counted<Vote> {
  * - `held_by_other`: other holders, or keys that are not locks, leave too few nodes for a quorum.
  * - `quorum_unreachable`: too few nodes answered or were allowed to vote.
  * - `too_late`: a quorum granted the lock, but too little validity was left.
- * - `deadline`: `waitMs` left no time for another attempt.
+ * - `deadline`: `waitMs` left no time for another attempt. The `ballots` say why the last one failed.
  * - `aborted`: the caller's signal aborted, or `shutdown()` was called.
  */
 export type Refusal =

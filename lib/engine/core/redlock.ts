@@ -262,7 +262,8 @@ export class RedlockEngine implements LockOperations {
   /**
    * Runs `routine` under a lock with a TTL of `ttlMs` milliseconds, like `using`, but only if the lock is free.
    *
-   * @returns `done` with the routine's result, or `not_acquired` if the routine did not run
+   * @returns `done` with the routine's result, or `not_acquired` if the routine did not run. That includes an outage,
+   *   so check `refusal` before skipping the work.
    * @throws LockLostError if the lock was lost before `routine` ended
    */
   async tryUsing<Result>(resources: Resources, ttlMs: number, routine: Routine<Result>): Promise<UsingOutcome<Result>>;
@@ -270,7 +271,8 @@ export class RedlockEngine implements LockOperations {
    * Runs `routine` under a lock with a TTL of `ttlMs` milliseconds, like `using`, but does not wait for a holder unless
    * `settings` has a `retryCount` or `waitMs`.
    *
-   * @returns `done` with the routine's result, or `not_acquired` if the routine did not run
+   * @returns `done` with the routine's result, or `not_acquired` if the routine did not run. That includes an outage,
+   *   so check `refusal` before skipping the work.
    * @throws LockLostError if the lock was lost before `routine` ended, unless `settings.rejectOnLost` is false
    */
   async tryUsing<Result>(
@@ -307,7 +309,10 @@ export class RedlockEngine implements LockOperations {
 
   /**
    * Takes over a lock by its token, usually from `lock.detach()` in another process, and extends it to `ttlMs`
-   * milliseconds from now. It makes one attempt.
+   * milliseconds from now. Keys with a longer TTL keep it. It makes one attempt.
+   *
+   * A takeover is not exclusive: every process that has the token gets a valid lock, and the earlier handle stays valid
+   * unless it was detached.
    *
    * @throws LockLostError if no quorum has the token
    * @throws ExecutionError if too few nodes responded; the call can then be repeated

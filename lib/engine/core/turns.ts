@@ -71,7 +71,7 @@ const BUSY = 1;
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Decides when this process next tries one lock, by the rules above. Times are monotonic milliseconds. */
+/** Decides when this process next tries one lock, to let others have it too. Times are monotonic milliseconds. */
 export class Turns {
   /** When the first waiter should try, besides its own retries. */
   nextAttemptAt = NEVER;
