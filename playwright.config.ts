@@ -24,5 +24,10 @@ export default defineConfig({
     actionTimeout: 60_000,
     screenshot: "only-on-failure",
   },
-  projects: ["e2e", "ci", "soak"].map((name) => ({ name, testDir: `test/${name}` })),
+  projects: [
+    { name: "e2e", testDir: "test/e2e" },
+    { name: "ci", testDir: "test/ci" },
+    { name: "soak", testDir: "test/soak", testIgnore: "test/soak/load/**" },
+    { name: "load", testDir: "test/soak/load", workers: 1 },
+  ],
 });

@@ -75,7 +75,8 @@ export async function runCiTests(root, prepareBrowser) {
 export async function runSoak(root, prepareBrowser) {
   const TEST_SEED = process.env.TEST_SEED ?? String(randomInt(2 ** 31));
   console.log(`To repeat the random inputs, set TEST_SEED=${TEST_SEED}.`);
-  return runLanes(root, { TEST_SEED }, [[vitest("soak"), vitest("load"), await playwright("soak", prepareBrowser)]]);
+  const inBrowser = [await playwright("soak", prepareBrowser), await playwright("load", prepareBrowser)];
+  return runLanes(root, { TEST_SEED }, [[vitest("soak"), vitest("load"), ...inBrowser]]);
 }
 
 /**

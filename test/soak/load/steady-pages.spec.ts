@@ -1,3 +1,5 @@
+// This file runs alone: other tests can make the nodes slow, and the Overview then moves to show that issue.
+
 import { randomBytes } from "node:crypto";
 import { expect, type Page, test } from "@playwright/test";
 import { Redis } from "ioredis";
