@@ -14,6 +14,8 @@ export interface MastersOptions {
   readonly guard?: Guard;
   /** Whether requests of one turn of the event loop are sent to a node together. Default true. */
   readonly coalesce?: boolean;
+  /** The key patterns of declared layouts that are hashes. Such a lock is read even if some of its fields are large. */
+  readonly declaredHashes?: readonly string[];
 }
 
 /**

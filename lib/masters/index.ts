@@ -14,6 +14,7 @@ export {
   type KeyTtl,
   type Master,
   type ReadAnswer,
+  type ReadOptions,
   type ScanAnswer,
   type ScanStep,
   VALUE_BYTES_MAX,

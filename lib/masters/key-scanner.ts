@@ -8,6 +8,7 @@ import {
   withinLimit,
 } from "@/lib/engine/redis/node-api";
 import type { KeyReading } from "./master";
+import type { KeySizes } from "./reading/key-sizes";
 import { PlainReader } from "./reading/plain-reader";
 
 type Failure = { readonly kind: "failed"; readonly reason: string };
@@ -54,12 +55,14 @@ const NO_DATABASE = /out of range|invalid DB index|not allowed in cluster mode/i
 export class ServerKeyScanner implements KeyScanner {
   readonly shard: string | null;
   readonly #connection: Connection;
+  readonly #sizes: KeySizes;
   #selected: number;
   #connects = 0;
   #peer = "";
 
   /** @param database the database that clients from `createClient` start in */
-  constructor(createClient: ClientFactory, database: number, shard: string | null = null) {
+  constructor(createClient: ClientFactory, database: number, shard: string | null, sizes: KeySizes) {
+    this.#sizes = sizes;
     this.shard = shard;
     this.#selected = database;
     this.#connection = new Connection({
@@ -114,10 +117,13 @@ export class ServerKeyScanner implements KeyScanner {
     if (reply.kind === "error") return { kind: "refused" };
     if (reply.kind !== "answer") return { kind: "failed", reason: `SELECT failed: ${reply.reason}` };
     this.#selected = database;
-    const reader = new PlainReader({
-      send: (command, ...args) => this.#send(command, ...args),
-      together: (sends) => this.#connection.together(sends),
-    });
+    const reader = new PlainReader(
+      {
+        send: (command, ...args) => this.#send(command, ...args),
+        together: (sends) => this.#connection.together(sends),
+      },
+      this.#sizes,
+    );
     try {
       return { kind: "readings", readings: await reader.readExisting(resources) };
     } catch (error) {

@@ -37,6 +37,7 @@ import type {
   IdleTime,
   Master,
   ReadAnswer,
+  ReadOptions,
   ScanAnswer,
   ScanStep,
   ShardGap,
@@ -46,6 +47,7 @@ import { OwnConnections } from "./own-connections";
 import { FieldReader } from "./reading/field-reader";
 import { IdleTimes } from "./reading/idle-times";
 import { KeyLosses } from "./reading/key-losses";
+import { KeySizes } from "./reading/key-sizes";
 import { NoTouch } from "./reading/no-touch";
 import { KeyReader, readKeyspace, readSwaps } from "./reading/reader";
 import { Tracking } from "./reading/tracking";
@@ -66,6 +68,7 @@ export class MasterNode extends VotingNode implements Master {
   readonly cliArguments: readonly string[];
   readonly #createClient: ClientFactory;
   readonly #own: OwnConnections;
+  readonly #sizes: KeySizes;
   readonly #keys: KeyReader;
   readonly #fields = new FieldReader();
   readonly #noTouch: NoTouch;
@@ -82,7 +85,11 @@ export class MasterNode extends VotingNode implements Master {
   #isClosed = false;
 
   constructor(
-    given: MasterNodeOptions & { readonly clusterIds?: ClusterIds; readonly cliArguments?: readonly string[] },
+    given: MasterNodeOptions & {
+      readonly clusterIds?: ClusterIds;
+      readonly cliArguments?: readonly string[];
+      readonly declaredHashes?: readonly string[];
+    },
   ) {
     const own = new OwnConnections();
     const options = { ...given, createClient: own.adopt(given.createClient) };
@@ -99,7 +106,8 @@ export class MasterNode extends VotingNode implements Master {
     this.#losses = losses;
     this.#createClient = createClient;
     this.#noTouch = new NoTouch(this.reads, () => this.health.status().version);
-    this.#keys = new KeyReader(this.reads, this.limits, this.#noTouch);
+    this.#sizes = new KeySizes(options.declaredHashes);
+    this.#keys = new KeyReader(this.reads, this.limits, this.#noTouch, this.#sizes);
     this.#losses.readWith((resources) => this.#keys.read(resources));
     if (options.sentinels === undefined) failover.start(() => this.status());
     else
@@ -125,6 +133,7 @@ export class MasterNode extends VotingNode implements Master {
       createClient,
       sendToSeed: (...words) => (this.locks.isOpen ? this.locks : this.reads).send(...words),
       limits: this.limits,
+      sizes: this.#sizes,
       clusterIds,
       guard,
       onChange: () => this.#notify(),
@@ -195,17 +204,17 @@ export class MasterNode extends VotingNode implements Master {
     await this.#cluster?.close();
   }
 
-  async read(resources: readonly string[]): Promise<ReadAnswer> {
+  async read(resources: readonly string[], options?: ReadOptions): Promise<ReadAnswer> {
     return this.#readKeys(
-      () => this.#keys.read(resources),
-      ({ reader }) => reader.read(resources),
+      () => this.#keys.read(resources, options),
+      ({ reader }) => reader.read(resources, options),
     );
   }
 
-  readAvailable(resources: readonly string[]): Promise<ReadAnswer> {
+  readAvailable(resources: readonly string[], options?: ReadOptions): Promise<ReadAnswer> {
     return this.#readKeys(
-      () => this.#keys.read(resources),
-      ({ reader }) => reader.readAvailable(resources),
+      () => this.#keys.read(resources, options),
+      ({ reader }) => reader.readAvailable(resources, options),
     );
   }
 
@@ -392,11 +401,16 @@ export class MasterNode extends VotingNode implements Master {
   }
 
   waiters(source: Audience): Promise<WaiterAnswer> {
-    return withinLimit(this.#cluster?.readWaiters(source) ?? readWaiters(this.reads, source), this.limits.readMs);
+    return withinLimit(
+      this.#cluster?.readWaiters(source) ?? readWaiters(this.reads, source, this.#sizes),
+      this.limits.readMs,
+    );
   }
 
   async createKeyScanners(): Promise<readonly KeyScanner[]> {
-    return this.#cluster?.createKeyScanners() ?? [new ServerKeyScanner(this.#createClient, this.database, null)];
+    return (
+      this.#cluster?.createKeyScanners() ?? [new ServerKeyScanner(this.#createClient, this.database, null, this.#sizes)]
+    );
   }
 
   async trace(request: TraceRequest): Promise<TraceAnswer> {

@@ -35,10 +35,17 @@ export interface Elements {
   /** Number of fields, members or items. */
   readonly size: number;
   /**
-   * Up to `ELEMENTS_MAX` elements: field, value, … of a hash; member, score, … of a sorted set, lowest score first; the items of a list from its
-   * head; the members of a set. Of a larger hash only the field `mode`, or one of the locks that Redisson keeps there; of a larger set nothing.
+   * Up to `ELEMENTS_MAX` elements: field, value, … of a hash; member, score, … of a sorted set, lowest score first; the members of a set. Of a
+   * larger hash only the field `mode`, or one of the locks that Redisson keeps there; of a larger set nothing. No lock is a list, so a list has none.
    */
   readonly words: readonly Bytes[];
+  /** The elements are too large for a lock, so `words` is empty. */
+  readonly isTooLarge?: true;
+}
+
+export interface ReadOptions {
+  /** An operator opens or changes the key, so it is read even if it was too large at an earlier reading. */
+  readonly isRequested?: boolean;
 }
 
 export type ReadAnswer =
@@ -184,9 +191,9 @@ export interface Master extends LockNode {
   setProbeInterval?(intervalMs: number | null): void;
   /** Calls back when the state or condition changes, or whether the node votes. @returns unsubscribes */
   onChange(listener: () => void): () => void;
-  read(resources: readonly string[]): Promise<ReadAnswer>;
+  read(resources: readonly string[], options?: ReadOptions): Promise<ReadAnswer>;
   /** As `read`, but keys on unread shards of a Redis Cluster are left out instead of failing the call. */
-  readAvailable?(resources: readonly string[]): Promise<ReadAnswer>;
+  readAvailable?(resources: readonly string[], options?: ReadOptions): Promise<ReadAnswer>;
   /** As `readAvailable`, for names that are probably missing or forbidden. Those may be left out. */
   readGuessed?(resources: readonly string[]): Promise<ReadAnswer>;
   /** Whether none of these keys exists, by one command. False also when that is not known. */

@@ -214,7 +214,8 @@ function connect(
     const { clockErrorMs } = config;
     // A request that waits for its batch is dropped once the quorum is lost, and a healthy node would be shown without a vote.
     const options = { nodeTimeoutMs: fixedTimeoutMs(config), clockErrorMs, guard, coalesce: false };
-    return { guard, masters: createMasters(urls, options) };
+    const declaredHashes = config.layouts.filter(({ type }) => type === "hash").map(({ pattern }) => pattern);
+    return { guard, masters: createMasters(urls, { ...options, declaredHashes }) };
   } catch (cause) {
     throw new BootError(`REDLOCK_NODES: ${messageOf(cause)}`, { cause });
   }

@@ -13,6 +13,7 @@ import {
 import type { Bytes } from "@/lib/masters/layouts";
 import { createFailedScanner, type KeyScanner, ServerKeyScanner } from "../key-scanner";
 import type { WaiterAnswer } from "../master";
+import type { KeySizes } from "../reading/key-sizes";
 import { readValue, type ValueAnswer } from "../reading/value-reader";
 import { type Audience, readWaiters } from "../reading/waiter-reader";
 import type { ClusterIds } from "./cluster-ids";
@@ -33,6 +34,7 @@ interface ClusterSetup {
   readonly createClient: ClientFactory;
   readonly sendToSeed: Send;
   readonly limits: TimeLimits;
+  readonly sizes: KeySizes;
   readonly clusterIds: ClusterIds;
   readonly guard: Guard | undefined;
   onChange(): void;
@@ -61,7 +63,7 @@ export class RedisCluster {
     this.members.onUpdate(() => this.#review());
     this.#router = new Router(this.members, { ...options, path: undefined });
     this.send = this.#router.send;
-    this.reader = new ShardReader(this.members, this.#router, limits);
+    this.reader = new ShardReader(this.members, this.#router, limits, setup.sizes);
     const votes = new ClusterVotes(this.send);
     this.#votes = votes;
     this.votes = {
@@ -102,7 +104,7 @@ export class RedisCluster {
     if (source.kind === "blocked_clients") return countOn(this.members.primaries, source);
     if (source.kind === "patterns") return countOn(this.members.reachable, source);
     if (source.kind === "shard_subscribers") return this.#countSharded(source.channel);
-    const read = readWaiters({ send: this.send, isUsable: true, reason: "" }, source);
+    const read = readWaiters({ send: this.send, isUsable: true, reason: "" }, source, this.#setup.sizes);
     // `isShared` means that other locks use the channel too. A lock's own channel may be ordinary or sharded.
     if (source.kind !== "subscribers" || source.isShared) return read;
     const [ordinary, sharded] = await Promise.all([read, this.#countSharded(source.channel)]);
@@ -145,7 +147,9 @@ export class RedisCluster {
       reasons.push("hash slots are migrating, so a key may be missed");
     }
     return [
-      ...readable.map(({ createClient, address }) => new ServerKeyScanner(createClient, this.#database, address)),
+      ...readable.map(
+        ({ createClient, address }) => new ServerKeyScanner(createClient, this.#database, address, this.#setup.sizes),
+      ),
       ...reasons.map((reason) => createFailedScanner(null, reason)),
     ];
   }

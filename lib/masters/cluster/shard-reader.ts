@@ -1,6 +1,8 @@
 import { keyArgument, type TimeLimits, wholeMicroseconds, withinLimit } from "@/lib/engine/redis/node-api";
-import type { KeyReading, ReadAnswer, ScanAnswer, ScanStep } from "../master";
-import { NoAnswer, PLAIN_ROUND_TRIPS_MAX, PlainReader, selectNames } from "../reading/plain-reader";
+import type { KeyReading, ReadAnswer, ReadOptions, ScanAnswer, ScanStep } from "../master";
+import type { KeySizes } from "../reading/key-sizes";
+import { NoAnswer } from "../reading/no-answer";
+import { PLAIN_ROUND_TRIPS_MAX, PlainReader, selectNames } from "../reading/plain-reader";
 import { selectAll, selectByTtl } from "../reading/scan-selection";
 import type { Member } from "./member";
 import type { Members } from "./members";
@@ -14,22 +16,27 @@ export class ShardReader {
   readonly #members: Members;
   readonly #router: Router;
   readonly #limits: TimeLimits;
+  readonly #sizes: KeySizes;
   readonly #readers = new WeakMap<Member, PlainReader>();
 
-  constructor(members: Members, router: Router, limits: TimeLimits) {
+  constructor(members: Members, router: Router, limits: TimeLimits, sizes: KeySizes) {
+    this.#sizes = sizes;
     this.#members = members;
     this.#router = router;
     this.#limits = limits;
   }
 
-  async read(resources: readonly string[]): Promise<ReadAnswer> {
-    const answer = await this.readAvailable(resources);
+  async read(resources: readonly string[], options?: ReadOptions): Promise<ReadAnswer> {
+    const answer = await this.readAvailable(resources, options);
     if (answer.readings.length === resources.length) return answer;
     const gap = this.#members.listGaps().find(({ covers }) => resources.some(covers));
     return { kind: "unreachable", reason: gap?.reason ?? "a shard could not be read" };
   }
 
-  async readAvailable(resources: readonly string[]): Promise<Extract<ReadAnswer, { kind: "readings" }>> {
+  async readAvailable(
+    resources: readonly string[],
+    options?: ReadOptions,
+  ): Promise<Extract<ReadAnswer, { kind: "readings" }>> {
     await this.#members.ready;
     const sentAt = performance.now();
     const groups = new Map<Member, string[]>();
@@ -40,7 +47,7 @@ export class ShardReader {
       groups.get(owner)?.push(resource);
     }
     const parts = await Promise.all(
-      [...groups].map(([owner, keys]) => this.#readShard(owner, (reader) => this.#readKeys(reader, keys))),
+      [...groups].map(([owner, keys]) => this.#readShard(owner, (reader) => this.#readKeys(reader, keys, options))),
     );
     const found = new Map(parts.flatMap((part) => part ?? []).map((reading) => [reading.resource, reading]));
     const readings = resources.flatMap((resource) => found.get(resource) ?? []);
@@ -80,7 +87,11 @@ export class ShardReader {
    * Reads keys on one shard. A redirection that cannot be followed marks only that key's slot as unread, not the whole
    * shard.
    */
-  async #readKeys(reader: PlainReader, resources: readonly string[]): Promise<readonly KeyReading[]> {
+  async #readKeys(
+    reader: PlainReader,
+    resources: readonly string[],
+    options?: ReadOptions,
+  ): Promise<readonly KeyReading[]> {
     const { unreadSlots } = this.#members;
     const skip = (resource: string, error: unknown): readonly KeyReading[] => {
       if (!(error instanceof NoAnswer && error.says(REDIRECTION))) throw error;
@@ -88,7 +99,7 @@ export class ShardReader {
       return [];
     };
     const parts = await Promise.all(
-      resources.map((resource) => reader.read([resource]).catch((error: unknown) => skip(resource, error))),
+      resources.map((resource) => reader.read([resource], options).catch((error: unknown) => skip(resource, error))),
     );
     if (parts.some(({ length }) => length === 0)) this.#members.notify();
     return parts.flat();
@@ -101,10 +112,13 @@ export class ShardReader {
   ): Promise<Result | null> {
     const reader =
       this.#readers.get(shard) ??
-      new PlainReader({
-        send: this.#router.followRedirections(shard.reads.send),
-        together: (sends) => shard.reads.together(sends),
-      });
+      new PlainReader(
+        {
+          send: this.#router.followRedirections(shard.reads.send),
+          together: (sends) => shard.reads.together(sends),
+        },
+        this.#sizes,
+      );
     this.#readers.set(shard, reader);
     shard.noTouch.request();
     const attempt = (): Promise<Result | string> =>

@@ -33,6 +33,9 @@ local expect = {
     if kind ~= 'hash' then return false end
     -- A long value was read as an empty one.
     if (it.value or '') == '' then return redis.call('HEXISTS', it.key, it.element) == 1 end
+    -- The field may have been replaced by a large one, which must not be copied.
+    local length = redis.pcall('HSTRLEN', it.key, it.element)
+    if type(length) == 'number' and length ~= #it.value then return false end
     return redis.call('HGET', it.key, it.element) == it.value
   end
 }

@@ -89,59 +89,55 @@ local call, keys, ttls = redis.call, KEYS, {}
 for index = 1, #keys do ttls[index] = call('PTTL', keys[index]) end
 return ttls`);
 
-export const READ_VALUE = script(`
-local call, key, kind = redis.call, KEYS[1], ARGV[1]
-local elementsMax, bytesMax, listedMax = tonumber(ARGV[2]), tonumber(ARGV[3]), tonumber(ARGV[4])
-local bytesLeft = tonumber(ARGV[5])
-local size = call(({ hash = 'HLEN', set = 'SCARD', zset = 'ZCARD', list = 'LLEN' })[kind], key)
-local reply = { size }
-local function add(word, length)
-  bytesLeft = bytesLeft - #word
-  reply[#reply + 1] = string.sub(word, 1, bytesMax)
-  reply[#reply + 1] = length or #word
-end
-local function listNames()
-  local names
-  if size <= listedMax then
-    names = call(kind == 'hash' and 'HKEYS' or 'SMEMBERS', key)
-  elseif kind == 'hash' then
-    names = call('HRANDFIELD', key, elementsMax)
-  else
-    names = call('SSCAN', key, 0, 'COUNT', elementsMax)[2]
-  end
-  table.sort(names)
-  return { unpack(names, 1, math.min(#names, elementsMax)) }
-end
-if kind == 'hash' or kind == 'set' then
-  for _, name in ipairs(listNames()) do
-    add(name)
-    if kind == 'hash' then
-      local length = call('HSTRLEN', key, name)
-      add(length <= math.max(bytesLeft, bytesMax) and call('HGET', key, name) or '', length)
-    end
-  end
-  return reply
-end
-for index = 0, math.min(size, elementsMax) - 1 do
-  if bytesLeft <= 0 then break end
-  local words = kind == 'list' and call('LRANGE', key, index, index) or call('ZRANGE', key, index, index, 'WITHSCORES')
-  for _, word in ipairs(words) do add(word) end
-end
-return reply`);
-
 export const READ = script(`
 local call = redis.call
+local READ, TOO_LARGE, UNMEASURED = 0, 1, 2
 local ELEMENTS_MAX = 16
 local ELEMENT_BYTES_MAX = 4096
+local LOCK_BYTES_MAX = ELEMENTS_MAX * ELEMENT_BYTES_MAX
 local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-local function newReader(isMixed) return { isMixed = isMixed, hasObject = true, isUnread = {} } end
-local function oneOfManyLocks(key)
-  local fields = redis.pcall('HRANDFIELD', key, ELEMENTS_MAX)
+local SIZE_COMMANDS = { hash = 'HLEN', zset = 'ZCARD', list = 'LLEN', set = 'SCARD' }
+local COMPACT_ENCODINGS = { listpack = true, listpackex = true, ziplist = true, intset = true }
+local function newReader(isMixed, hasMemory, copiesUnmeasured)
+  return {
+    isMixed = isMixed,
+    copiesUnmeasured = copiesUnmeasured,
+    copiedBytes = 0,
+    isAvailable = { MEMORY = hasMemory and nil },
+    isUnread = {}
+  }
+end
+local function callOptional(reader, command, ...)
+  if reader.isAvailable[command] == nil and redis.acl_check_cmd then
+    reader.isAvailable[command] = select(2, pcall(redis.acl_check_cmd, command, ...)) == true
+  end
+  if reader.isAvailable[command] == false then return nil end
+  local reply = redis.pcall(command, ...)
+  if type(reply) ~= 'table' or not reply.err then return reply end
+  reader.isAvailable[command] = false
+  return nil
+end
+local function keepSmall(reader, words)
+  local isSmall = true
+  for _, word in ipairs(words) do
+    reader.copiedBytes = reader.copiedBytes + #word
+    isSmall = isSmall and #word <= ELEMENT_BYTES_MAX
+  end
+  return isSmall and words or nil
+end
+local function readField(reader, key, field)
+  local length = call('HSTRLEN', key, field)
+  if length == 0 or length > ELEMENT_BYTES_MAX then return '', length end
+  reader.copiedBytes = reader.copiedBytes + length
+  return call('HGET', key, field), length
+end
+local function oneOfManyLocks(reader, key)
+  local fields = keepSmall(reader, callOptional(reader, 'HRANDFIELD', key, ELEMENTS_MAX) or {})
+  if not fields then return nil end
   for _, field in ipairs(fields) do
     local name = string.match(field, '^([^:]+):')
-    local length = name and call('HSTRLEN', key, name) or 0
-    if length > 0 and length <= ELEMENT_BYTES_MAX then
-      local owner = call('HGET', key, name)
+    local owner = name and readField(reader, key, name) or ''
+    if owner ~= '' then
       for _, count in ipairs({ name .. ':' .. owner .. ':lock_count', name .. ':lock_count' }) do
         if call('HEXISTS', key, count) == 1 then return { name, owner, count, '1' } end
       end
@@ -149,32 +145,67 @@ local function oneOfManyLocks(key)
   end
   return {}
 end
-local function readCollection(reader, key, kind)
-  local last = ELEMENTS_MAX - 1
-  if kind == 'zset' then return call('ZCARD', key), call('ZRANGE', key, 0, last, 'WITHSCORES') end
-  if kind == 'list' then return call('LLEN', key), call('LRANGE', key, 0, last) end
-  if kind == 'set' then
-    local size = call('SCARD', key)
-    return size, size <= ELEMENTS_MAX and call('SMEMBERS', key) or {}
+local function readFieldByField(reader, key)
+  local fields, words, startBytes = keepSmall(reader, call('HKEYS', key)), {}, reader.copiedBytes
+  if not fields then return nil end
+  for _, field in ipairs(fields) do
+    if reader.copiedBytes - startBytes > ELEMENT_BYTES_MAX then break end
+    words[#words + 1] = field
+    words[#words + 1] = readField(reader, key, field)
   end
-  local size, words = call('HLEN', key), {}
-  local encoding = reader.hasObject and size <= ELEMENTS_MAX and redis.pcall('OBJECT', 'ENCODING', key)
-  if type(encoding) == 'table' then reader.hasObject = false end
-  if encoding == 'listpack' or encoding == 'ziplist' then return size, call('HGETALL', key) end
-  for _, field in ipairs(size <= ELEMENTS_MAX and call('HKEYS', key) or { 'mode' }) do
-    local length = call('HSTRLEN', key, field)
-    if size <= ELEMENTS_MAX or length > 0 then
-      words[#words + 1] = field
-      words[#words + 1] = length <= ELEMENT_BYTES_MAX and call('HGET', key, field) or ''
-    end
+  return words
+end
+local function readMemberByMember(reader, key, size)
+  local words, startBytes = {}, reader.copiedBytes
+  for index = 0, math.min(size, ELEMENTS_MAX) - 1 do
+    local pair = keepSmall(reader, call('ZRANGE', key, index, index, 'WITHSCORES'))
+    if not pair then return nil end
+    words[#words + 1], words[#words + 2] = pair[1], pair[2]
+    if reader.copiedBytes - startBytes > ELEMENT_BYTES_MAX then break end
   end
-  if #words == 0 and size % 3 == 0 then words = oneOfManyLocks(key) end
-  return size, words
+  return words
+end
+local function readSmall(reader, key, kind, size, isTiny)
+  if kind == 'zset' then return keepSmall(reader, call('ZRANGE', key, 0, ELEMENTS_MAX - 1, 'WITHSCORES')) end
+  if kind == 'set' then return keepSmall(reader, call('SMEMBERS', key)) end
+  if size > ELEMENTS_MAX then return oneOfManyLocks(reader, key) end
+  if isTiny then return keepSmall(reader, call('HGETALL', key)) end
+  return readFieldByField(reader, key)
+end
+local function readUnmeasured(reader, key, kind, size)
+  if kind == 'zset' then return readMemberByMember(reader, key, size) end
+  local sample = size > 1 and callOptional(reader, kind == 'set' and 'SRANDMEMBER' or 'HRANDFIELD', key, 1)
+  if sample and not keepSmall(reader, sample) then return nil end
+  return readSmall(reader, key, kind, size, false)
+end
+local function readCollection(reader, key, kind, size)
+  if size > ELEMENTS_MAX and kind == 'set' then return READ, {} end
+  if size > ELEMENTS_MAX and kind == 'hash' then
+    local mode, length = readField(reader, key, 'mode')
+    if length > 0 then return READ, { 'mode', mode } end
+    if size % 3 ~= 0 then return READ, {} end
+  end
+  local bytes = callOptional(reader, 'MEMORY', 'USAGE', key, 'SAMPLES', ELEMENTS_MAX)
+  local mayBeLock = kind == 'hash' and reader.copiesUnmeasured
+  if bytes and bytes * math.min(1, ELEMENTS_MAX / size) > LOCK_BYTES_MAX and not mayBeLock then return TOO_LARGE end
+  if kind == 'list' then return READ, {} end
+  local isSmall = bytes and bytes <= LOCK_BYTES_MAX and (kind == 'zset' or size <= ELEMENTS_MAX)
+  local isCompact = not isSmall and COMPACT_ENCODINGS[callOptional(reader, 'OBJECT', 'ENCODING', key) or '']
+  local words
+  if isSmall or isCompact then
+    words = readSmall(reader, key, kind, size, isCompact or bytes <= ELEMENT_BYTES_MAX)
+  elseif reader.copiesUnmeasured then
+    words = readUnmeasured(reader, key, kind, size)
+  else
+    return UNMEASURED
+  end
+  return words and READ or TOO_LARGE, words
 end
 local function readElements(reader, key, kind)
-  local size, words = readCollection(reader, key, kind)
-  local found, bytes = { kind, size }, 0
-  for _, word in ipairs(words) do
+  local size = call(SIZE_COMMANDS[kind], key)
+  local outcome, words = readCollection(reader, key, kind, size)
+  local found, bytes = { kind, size, outcome }, 0
+  for _, word in ipairs(words or {}) do
     bytes = bytes + #word
     if bytes > ELEMENT_BYTES_MAX then break end
     found[#found + 1] = word
@@ -194,17 +225,19 @@ local function readKey(reader, key)
   if type(found) ~= 'string' then
     local kind = call('TYPE', key).ok
     reader.isMixed = reader.isMixed or kind ~= 'string'
-    if kind == 'hash' or kind == 'zset' or kind == 'list' or kind == 'set' then return tryReadElements(reader, key, kind), remaining end
+    if SIZE_COMMANDS[kind] then return tryReadElements(reader, key, kind), remaining end
     if kind ~= 'string' then return { kind }, remaining end
     found = call('GETRANGE', key, '0', LAST_BYTE)
   end
+  reader.copiedBytes = reader.copiedBytes + #found
   if #found > VALUE_BYTES_MAX then found = { 'string' } end
   return found, remaining
 end
 local TOKEN_BYTES_MIN, LAST_SHORT_BYTE = 16, '15'
 local SHORT_TOKEN_BYTES_MIN, TIME_DIGITS = 10, 13
 local MIXED, TIME = '%d[%a.]', string.rep('%d', TIME_DIGITS)
-local reader = newReader(ARGV[1] == '1')
+local CALL_BYTES_MAX = 128 * 1024
+local reader = newReader(ARGV[1] == '1', ARGV[4] == '1', ARGV[5] == '1')
 local required, readsExpiring = ARGV[2], ARGV[3] == '1'
 local tryCall, byte, find, keys = redis.pcall, string.byte, string.find, KEYS
 local OPTIONAL = byte('0')
@@ -216,14 +249,19 @@ local function isSkipped(key)
   if length >= SHORT_TOKEN_BYTES_MIN and (find(head, MIXED) or length >= TIME_DIGITS and find(head, TIME)) then return false end
   return not (readsExpiring and call('PTTL', key) >= 0)
 end
-local readings, last = {}, 0
+local readings, last = { #keys, 0 }, 2
 for index = 1, #keys do
   if byte(required, index) ~= OPTIONAL or not isSkipped(keys[index]) then
     readings[last + 1] = index
     readings[last + 2], readings[last + 3] = readKey(reader, keys[index])
     last = last + 3
+    if reader.copiedBytes > CALL_BYTES_MAX then
+      readings[1] = index
+      break
+    end
   end
 end
+if reader.isAvailable.MEMORY == false then readings[2] = 1 end
 return readings`);
 
 export const RELEASE_BY_RECIPE = script(`
@@ -274,6 +312,8 @@ local expect = {
     if kind == 'set' then return redis.call('SISMEMBER', it.key, it.element) == 1 end
     if kind ~= 'hash' then return false end
     if (it.value or '') == '' then return redis.call('HEXISTS', it.key, it.element) == 1 end
+    local length = redis.pcall('HSTRLEN', it.key, it.element)
+    if type(length) == 'number' and length ~= #it.value then return false end
     return redis.call('HGET', it.key, it.element) == it.value
   end
 }

@@ -1,34 +1,19 @@
-import { type Argument, type Connection, keyArgument, type Reply, resourceOf } from "@/lib/engine/redis/node-api";
+import { type Argument, type Connection, keyArgument, resourceOf } from "@/lib/engine/redis/node-api";
 import type { Bytes } from "@/lib/masters/layouts";
-import { ELEMENT_BYTES_MAX, ELEMENTS_MAX, type KeyReading, VALUE_BYTES_MAX } from "../master";
+import { ELEMENT_BYTES_MAX, ELEMENTS_MAX, type KeyReading, type ReadOptions, VALUE_BYTES_MAX } from "../master";
+import { COLLECTION_SIZE_COMMANDS, KeySizes, LOCK_BYTES_MAX } from "./key-sizes";
+import { type Ask, isCommandRefused, KEY_REFUSED, NoAnswer } from "./no-answer";
 import { toRemainingMs } from "./ttl";
 
-/** Most round trips that one reading takes. */
+/** The time limit of a reading, in limits of one round trip. */
 export const PLAIN_ROUND_TRIPS_MAX = 7;
 
-/** No elements are read if the first `ELEMENTS_MAX` are estimated to take more memory than this: a lock is small. */
-const LOCK_BYTES_MAX = 16 * ELEMENT_BYTES_MAX;
-
-const SIZE_COMMANDS: Readonly<Record<string, string>> = { hash: "HLEN", zset: "ZCARD", list: "LLEN", set: "SCARD" };
-
-/** Thrown when a command gets an error reply or no reply. */
-export class NoAnswer extends Error {
-  readonly reply: Exclude<Reply, { kind: "answer" }>;
-
-  constructor(reply: Exclude<Reply, { kind: "answer" }>) {
-    super(reply.reason);
-    this.reply = reply;
-  }
-
-  /** Whether the server refused with an error that matches. */
-  says(words: RegExp): boolean {
-    return this.reply.kind === "error" && words.test(this.reply.reason);
-  }
+/** What is known of a collection before its elements are read. `bytes` is null if it cannot be measured. */
+interface Collection {
+  readonly type: string;
+  readonly size: number;
+  readonly bytes: number | null;
 }
-
-/** The server's error when the user may not read the key with any command. */
-export const KEY_REFUSED = /NOPERM.*access/i;
-const COMMAND_REFUSED = /NOPERM|unknown command/i;
 
 /**
  * Reads keys by ordinary commands, where scripts are refused or unknown. GET, PTTL, TYPE and SCAN are enough for locks in strings. What it
@@ -36,6 +21,7 @@ const COMMAND_REFUSED = /NOPERM|unknown command/i;
  */
 export class PlainReader {
   readonly #connection: Pick<Connection, "send" | "together">;
+  readonly #sizes: KeySizes;
   #unsent: (() => void)[] = [];
   /**
    * Whether a key of another type than string was seen. Until then keys are assumed to be strings, which saves TYPE.
@@ -43,18 +29,17 @@ export class PlainReader {
   #isMixed = false;
   /** False once GETRANGE was refused. The fallback is GET, which transfers even a long value whole. */
   #canUseGetRange = true;
-  /** False once MEMORY USAGE was refused. */
-  #canUseMemoryUsage = true;
   /** Types whose content the user may not read. Each refusal is an entry in the server's ACL log. */
   readonly #unreadTypes = new Set<string>();
 
-  constructor(connection: Pick<Connection, "send" | "together">) {
+  constructor(connection: Pick<Connection, "send" | "together">, sizes: KeySizes = new KeySizes()) {
+    this.#sizes = sizes;
     this.#connection = connection;
   }
 
   /** @throws NoAnswer */
-  read(resources: readonly string[]): Promise<readonly KeyReading[]> {
-    return Promise.all(resources.map((resource) => this.#readKey(resource)));
+  read(resources: readonly string[], { isRequested = false }: ReadOptions = {}): Promise<readonly KeyReading[]> {
+    return Promise.all(resources.map((resource) => this.#readKey(resource, isRequested)));
   }
 
   /** Leaves out missing and forbidden keys. @throws NoAnswer */
@@ -72,12 +57,13 @@ export class PlainReader {
     return Promise.all(resources.map((resource) => this.#ask("PTTL", keyArgument(resource)).then(Number, asMissing)));
   }
 
-  async #readKey(resource: string): Promise<KeyReading> {
+  async #readKey(resource: string, isRequested: boolean): Promise<KeyReading> {
     const key = keyArgument(resource);
     const reading = { resource, value: null, elements: null, remainingMs: null };
     try {
       const type = this.#isMixed ? String(await this.#ask("TYPE", key)) : "string";
-      const content = type === "string" ? this.#valueOf(key) : this.#elementsOf(key, type);
+      const content =
+        type === "string" ? this.#valueOf(resource, isRequested) : this.#elementsOf(resource, type, isRequested);
       // Value and TTL are requested together, so that they almost always belong to the same hold.
       const [found, pttl] = await Promise.all([content, this.#ask("PTTL", key)]);
       if (pttl === -2) return { ...reading, type: "none" };
@@ -87,61 +73,94 @@ export class PlainReader {
       if (error.says(KEY_REFUSED)) return { ...reading, type: "unknown" };
       if (!error.says(/^WRONGTYPE/)) throw error;
       this.#isMixed = true;
-      return this.#readKey(resource);
+      return this.#readKey(resource, isRequested);
     }
   }
 
-  async #valueOf(key: Argument): Promise<Pick<KeyReading, "value">> {
+  async #valueOf(resource: string, isRequested: boolean): Promise<Pick<KeyReading, "value">> {
+    const key = keyArgument(resource);
     // Copied, because a refusal for another key may clear the flag while this reply is pending.
     const isPart = this.#canUseGetRange;
+    if (!isPart && !isRequested && this.#sizes.wasTooLarge(resource)) return { value: null };
     try {
       const value = await (isPart ? this.#ask("GETRANGE", key, 0, VALUE_BYTES_MAX) : this.#ask("GET", key));
-      const isShort = value instanceof Buffer && value.length <= VALUE_BYTES_MAX;
-      return { value: isShort ? value.toString("latin1") : null };
+      if (!(value instanceof Buffer)) return { value: null };
+      if (!isPart) this.#sizes.noteCopied(resource, value.length > LOCK_BYTES_MAX);
+      return { value: value.length <= VALUE_BYTES_MAX ? value.toString("latin1") : null };
     } catch (error) {
-      if (!isPart || !isRefusal(error)) throw error;
+      if (!isPart || !isCommandRefused(error)) throw error;
       this.#canUseGetRange = false;
-      return this.#valueOf(key);
+      return this.#valueOf(resource, isRequested);
     }
   }
 
-  async #elementsOf(key: Argument, type: string): Promise<Pick<KeyReading, "elements">> {
-    const command = SIZE_COMMANDS[type];
+  async #elementsOf(resource: string, type: string, isRequested: boolean): Promise<Pick<KeyReading, "elements">> {
+    const command = COLLECTION_SIZE_COMMANDS[type];
     if (command === undefined || this.#unreadTypes.has(type)) return { elements: null };
+    const key = keyArgument(resource);
     try {
-      const [size, bytes] = await Promise.all([this.#ask(command, key).then(Number), this.#measure(key)]);
-      if (bytes === null)
-        return { elements: { size, words: truncateWords(await this.#readUnmeasured(key, type, size)) } };
-      const isSmall = bytes * Math.min(1, ELEMENTS_MAX / size) <= LOCK_BYTES_MAX;
-      return { elements: { size, words: isSmall ? truncateWords(await this.#wordsOf(key, type, size)) : [] } };
+      const [size, bytes] = await Promise.all([
+        this.#ask(command, key).then(Number),
+        this.#sizes.measure(this.#ask, key, ELEMENTS_MAX),
+      ]);
+      const words = await this.#readWords(resource, { type, size, bytes }, isRequested);
+      return {
+        elements: words === null ? { size, words: [], isTooLarge: true } : { size, words: truncateWords(words) },
+      };
     } catch (error) {
-      if (!isRefusal(error)) throw error;
+      if (!isCommandRefused(error)) throw error;
       this.#unreadTypes.add(type);
       return { elements: null };
     }
   }
 
-  /** The memory that a key takes, bytes; null where the server does not tell, as some managed ones. */
-  async #measure(key: Argument): Promise<number | null> {
-    if (!this.#canUseMemoryUsage) return null;
-    try {
-      return Number(await this.#ask("MEMORY", "USAGE", key, "SAMPLES", ELEMENTS_MAX));
-    } catch (error) {
-      if (!isRefusal(error)) throw error;
-      this.#canUseMemoryUsage = false;
-      return null;
-    }
+  /**
+   * Reads the elements that a layout could use. It corresponds to `readCollection` in lua/includes/read-key.lua.
+   *
+   * @returns null if they are too large for a lock
+   */
+  async #readWords(
+    resource: string,
+    { type, size, bytes }: Collection,
+    isRequested: boolean,
+  ): Promise<readonly Bytes[] | null> {
+    const key = keyArgument(resource);
+    if (type === "set" && size > ELEMENTS_MAX) return [];
+    if (bytes !== null && bytes * Math.min(1, ELEMENTS_MAX / size) > LOCK_BYTES_MAX) return null;
+    // No layout is a list.
+    if (type === "list") return [];
+    // The samples of a sorted set are the members that are read. Those of a large hash are other fields.
+    const isSmall =
+      bytes === null
+        ? await this.#sizes.isCompact(this.#ask, key)
+        : bytes <= LOCK_BYTES_MAX && (type === "zset" || size <= ELEMENTS_MAX);
+    if (isSmall && (bytes !== null || type !== "hash" || size <= ELEMENTS_MAX)) return this.#wordsOf(key, type, size);
+    if (!isRequested && this.#sizes.wasTooLarge(resource)) return null;
+    const words = await (bytes !== null && type === "hash"
+      ? this.#wordsOf(key, type, size)
+      : this.#readUnmeasured(key, type, size));
+    const isTooLarge = words.some(isLong);
+    this.#sizes.noteCopied(resource, isTooLarge);
+    return isTooLarge ? null : words;
   }
 
-  /**
-   * Reads the elements of a collection whose memory usage is unknown. Hash values and list items can be large
-   * documents, so a hash value is transferred only if it is short. Lists are not read, since no lock is a list.
-   */
+  /** Reads a collection whose elements may have any size. It copies one, and reads on only while they are small. */
   async #readUnmeasured(key: Argument, type: string, size: number): Promise<readonly Bytes[]> {
-    if (type === "list") return [];
-    if (type !== "hash") return this.#wordsOf(key, type, size);
+    if (type === "zset") {
+      const words: Bytes[] = [];
+      for (let index = 0; index < Math.min(size, ELEMENTS_MAX) && !words.some(isLong); index += 1)
+        words.push(...bytesIn(await this.#ask("ZRANGE", key, index, index, "WITHSCORES")));
+      return words;
+    }
+    // No command reads a set or a hash by position.
+    const command = type === "set" ? "SRANDMEMBER" : "HRANDFIELD";
+    const sample =
+      size > 1 && size <= ELEMENTS_MAX ? bytesIn(await this.#sizes.askOptional(this.#ask, command, key, 1)) : [];
+    if (sample.some(isLong)) return sample;
+    if (type === "set") return this.#wordsOf(key, type, size);
     // Of a large hash only `mode` is read, the field that marks a Redisson read-write lock.
     const fields = size <= ELEMENTS_MAX ? bytesIn(await this.#ask("HKEYS", key)) : ["mode"];
+    if (fields.some(isLong)) return fields;
     const pairs = fields.map(async (field) => {
       const name = Buffer.from(field, "latin1");
       const length = Number(await this.#ask("HSTRLEN", key, name));
@@ -156,8 +175,7 @@ export class PlainReader {
   async #wordsOf(key: Argument, type: string, size: number): Promise<readonly Bytes[]> {
     const last = ELEMENTS_MAX - 1;
     if (type === "zset") return bytesIn(await this.#ask("ZRANGE", key, 0, last, "WITHSCORES"));
-    if (type === "list") return bytesIn(await this.#ask("LRANGE", key, 0, last));
-    if (type === "set") return size <= ELEMENTS_MAX ? bytesIn(await this.#ask("SMEMBERS", key)) : [];
+    if (type === "set") return bytesIn(await this.#ask("SMEMBERS", key));
     if (size <= ELEMENTS_MAX) return bytesIn(await this.#ask("HGETALL", key));
     // A large hash may be a Redisson read-write lock, which has the field `mode`, or a Redisson multi-lock.
     const [mode = ""] = bytesIn(await this.#ask("HMGET", key, "mode"));
@@ -171,7 +189,9 @@ export class PlainReader {
    */
   async #oneOfManyLocks(key: Argument): Promise<readonly Bytes[]> {
     const [, some] = (await this.#ask("HSCAN", key, 0, "COUNT", ELEMENTS_MAX)) as [unknown, unknown];
-    const field = bytesIn(some).find((word, index) => index % 2 === 0 && word.indexOf(":") > 0);
+    const words = bytesIn(some);
+    if (words.some(isLong)) return words;
+    const field = words.find((word, index) => index % 2 === 0 && word.indexOf(":") > 0);
     if (field === undefined) return [];
     const name = field.slice(0, field.indexOf(":"));
     const valuesOf = async (...fields: readonly Bytes[]) =>
@@ -185,8 +205,8 @@ export class PlainReader {
   }
 
   /** Sends a command. Commands of the same tick are batched into one socket write. @throws NoAnswer */
-  #ask(command: string, ...args: readonly Argument[]): Promise<unknown> {
-    return new Promise((resolve, reject) => {
+  readonly #ask: Ask = (command, ...args) =>
+    new Promise((resolve, reject) => {
       if (this.#unsent.length === 0) process.nextTick(() => this.#flush());
       this.#unsent.push(() => {
         void this.#connection
@@ -194,7 +214,6 @@ export class PlainReader {
           .then((reply) => (reply.kind === "answer" ? resolve(reply.value) : reject(new NoAnswer(reply))));
       });
     });
-  }
 
   #flush(): void {
     const writes = this.#unsent;
@@ -211,8 +230,9 @@ export function selectNames(keys: readonly Buffer[], prefixes: readonly string[]
   return prefixes.length === 0 ? names : names.filter((name) => prefixes.some((prefix) => name.startsWith(prefix)));
 }
 
-function isRefusal(error: unknown): boolean {
-  return error instanceof NoAnswer && error.says(COMMAND_REFUSED) && !error.says(KEY_REFUSED);
+/** Whether a word is too long to belong to a lock. */
+function isLong(word: Bytes): boolean {
+  return word.length > ELEMENT_BYTES_MAX;
 }
 
 /** Converts an array reply to byte strings. An item that is not a Buffer becomes "". */

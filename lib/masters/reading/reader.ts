@@ -13,14 +13,35 @@ import {
 } from "@/lib/engine/redis/node-api";
 import type { Bytes, KeySample } from "@/lib/masters/layouts";
 import { READ, READ_TTLS } from "../lua/scripts.generated";
-import type { KeyReading, ReadAnswer, ScanAnswer, ScanStep } from "../master";
+import {
+  ELEMENTS_MAX,
+  type KeyReading,
+  type ReadAnswer,
+  type ReadOptions,
+  type ScanAnswer,
+  type ScanStep,
+} from "../master";
+import { KeySizes } from "./key-sizes";
+import { KEY_REFUSED, NoAnswer } from "./no-answer";
 import type { NoTouch } from "./no-touch";
-import { KEY_REFUSED, NoAnswer, PLAIN_ROUND_TRIPS_MAX, PlainReader, selectNames } from "./plain-reader";
+import { PLAIN_ROUND_TRIPS_MAX, PlainReader, selectNames } from "./plain-reader";
 import { type ScanSelection, selectAll, selectByTtl } from "./scan-selection";
 import { toRemainingMs } from "./ttl";
 
 /** After a refusal, scripts are tried again after this time, since an operator may have granted the right, milliseconds. */
 const SCRIPT_RETRY_MS = 60_000;
+
+/** What the script says of a collection's elements: see lua/includes/read-key.lua. */
+const TOO_LARGE = 1;
+const UNMEASURED = 2;
+
+/** The options of one reading, and for a scan its `filter`. */
+type Request = ReadOptions & Pick<ScanStep, "filter">;
+
+/** The keys that the script has read. `unmeasured` names the collections among them whose elements it left out. */
+type ScriptAnswer =
+  | { readonly kind: "scripted"; readonly readings: KeyReading[]; readonly unmeasured: Set<string> }
+  | Fault;
 
 /** One value of a script's reply; null for false. */
 type Word = Bytes | number | null | readonly Word[];
@@ -38,6 +59,7 @@ export class KeyReader {
   readonly #connection: Connection;
   readonly #limits: TimeLimits;
   readonly #noTouch: NoTouch;
+  readonly #sizes: KeySizes;
   /**
    * Whether a key of another type than string was seen. The script then asks for each key's type instead of guessing.
    */
@@ -53,18 +75,19 @@ export class KeyReader {
   /** The request for the names of the next step of a scan. */
   #ahead: { readonly cursor: string; readonly request: Promise<Reply> } | null = null;
 
-  constructor(connection: Connection, limits: TimeLimits, noTouch: NoTouch) {
+  constructor(connection: Connection, limits: TimeLimits, noTouch: NoTouch, sizes: KeySizes = new KeySizes()) {
+    this.#sizes = sizes;
     this.#noTouch = noTouch;
     this.#connection = connection;
     this.#limits = limits;
   }
 
-  /** Reads the given keys; by a script all at one instant. */
-  async read(resources: readonly string[]): Promise<ReadAnswer> {
+  /** Reads the given keys. A script reads each key at one instant. */
+  async read(resources: readonly string[], options: ReadOptions = {}): Promise<ReadAnswer> {
     if (resources.length === 0) return { kind: "readings", readings: [], roundTripMs: 0 };
     this.#noTouch.request();
     const sentAt = performance.now();
-    const answer = await this.#read(resources);
+    const answer = await this.#read(resources, options);
     if (answer.kind !== "readings") return answer;
     return { ...answer, roundTripMs: wholeMicroseconds(performance.now() - sentAt) };
   }
@@ -76,7 +99,7 @@ export class KeyReader {
   async readGuessed(resources: readonly string[]): Promise<ReadAnswer> {
     if (!this.#connection.isUsable) return { kind: "unreachable", reason: this.#connection.reason };
     this.#noTouch.request();
-    const request = new PlainReader(this.#connection).readExisting(resources);
+    const request = new PlainReader(this.#connection, this.#sizes).readExisting(resources);
     return this.#awaitPlain(request.then((readings): ReadAnswer => ({ kind: "readings", readings, roundTripMs: 0 })));
   }
 
@@ -135,7 +158,7 @@ export class KeyReader {
         return Array.isArray(reply.value) ? selectByTtl(names, reply.value, needsContent) : UNEXPECTED;
       if (reply.kind !== "error") return faultOf(reply);
     }
-    const request = (plain ?? new PlainReader(this.#connection)).readTtls(names);
+    const request = (plain ?? new PlainReader(this.#connection, this.#sizes)).readTtls(names);
     return this.#awaitPlain(request.then((pttls) => selectByTtl(names, pttls, needsContent)));
   }
 
@@ -146,7 +169,7 @@ export class KeyReader {
   async #readScanned(names: readonly string[], filter: ScanStep["filter"]): Promise<ReadAnswer> {
     const [firstKey] = names;
     if (firstKey === undefined) return { kind: "readings", readings: [], roundTripMs: 0 };
-    const answer = await this.#read(names, filter);
+    const answer = await this.#read(names, { filter });
     if (answer.kind !== "readings") return answer;
     const missing = answer.readings.filter(({ type }) => type === "none").map(({ resource }) => resource);
     if (missing.length === 0) return answer;
@@ -159,7 +182,7 @@ export class KeyReader {
    * between, or they are on another shard than the script's first key, which sets `#isSharded`.
    */
   async #readMissing(missing: readonly string[], firstKey: string): Promise<ReadAnswer> {
-    const reader = this.#plain?.reader ?? new PlainReader(this.#connection);
+    const reader = this.#plain?.reader ?? new PlainReader(this.#connection, this.#sizes);
     const answer = await this.#readPlainly(reader, missing);
     const found = answer.kind === "readings" ? answer.readings.filter(exists) : [];
     if (found.length === 0 || this.#isSharded) return answer;
@@ -180,37 +203,40 @@ export class KeyReader {
    * Reads by script, and falls back to ordinary commands if the script fails. A server that refuses scripts may still
    * run those, and otherwise its error for them is easier to understand.
    */
-  async #read(resources: readonly string[], filter?: ScanStep["filter"]): Promise<ReadAnswer> {
+  async #read(resources: readonly string[], request: Request): Promise<ReadAnswer> {
     if (!this.#connection.isUsable) return { kind: "unreachable", reason: this.#connection.reason };
     const now = performance.now();
     const known = this.#plainReaderInUse;
     if (known === null && !this.#isSharded) {
-      const answer = await this.#readByScript(resources, filter);
+      const answer = await this.#readByScript(resources, request);
       if (answer.kind !== "error") return answer;
       this.#isKeyRefused = KEY_REFUSED.test(answer.reason);
     }
-    const reader = known ?? new PlainReader(this.#connection);
-    const answer = await this.#readPlainly(reader, resources);
+    const reader = known ?? new PlainReader(this.#connection, this.#sizes);
+    const answer = await this.#readPlainly(reader, resources, request);
     if (known === null && answer.kind === "readings") this.#plain = { reader, until: now + SCRIPT_RETRY_MS };
     if (answer.kind !== "readings" || !this.#isKeyRefused || this.#isSharded) return answer;
-    return { ...answer, readings: await this.#addElements(answer.readings) };
+    return { ...answer, readings: await this.#addElements(answer.readings, request) };
   }
 
   /**
    * Reads by script the collections whose elements the plain reader could not read. The script needs fewer permissions
    * for them, and one forbidden key must not make the others unreadable.
    */
-  async #addElements(readings: readonly KeyReading[]): Promise<readonly KeyReading[]> {
+  async #addElements(readings: readonly KeyReading[], { isRequested }: ReadOptions): Promise<readonly KeyReading[]> {
     const unread = readings.filter(({ type, elements }) => elements === null && ["hash", "zset", "set"].includes(type));
     if (unread.length === 0) return readings;
-    const answer = await this.#readByScript(unread.map(({ resource }) => resource));
+    const answer = await this.#readByScript(
+      unread.map(({ resource }) => resource),
+      { isRequested },
+    );
     if (answer.kind !== "readings") return readings;
     const byName = new Map(answer.readings.filter(exists).map((reading) => [reading.resource, reading]));
     return readings.map((reading) => byName.get(reading.resource) ?? reading);
   }
 
-  #readPlainly(reader: PlainReader, resources: readonly string[]): Promise<ReadAnswer> {
-    const request = reader.read(resources);
+  #readPlainly(reader: PlainReader, resources: readonly string[], options?: ReadOptions): Promise<ReadAnswer> {
+    const request = reader.read(resources, options);
     return this.#awaitPlain(request.then((readings): ReadAnswer => ({ kind: "readings", readings, roundTripMs: 0 })));
   }
 
@@ -224,27 +250,85 @@ export class KeyReader {
   }
 
   /**
-   * Reads keys with the `READ` script. With a `filter`, the script skips strings that are too short for a token, except
-   * the names that `mustRead` accepts and, with `readsExpiring`, the keys with a TTL.
+   * Reads keys with the `READ` script. A first pass copies only elements that are known to be small. A second one reads
+   * the collections that could not be measured, except those that were too large before.
    */
-  async #readByScript(resources: readonly string[], filter?: ScanStep["filter"]): Promise<ReadAnswer> {
+  async #readByScript(resources: readonly string[], { filter, isRequested }: Request = {}): Promise<ReadAnswer> {
+    const first = await this.#runScripts(resources, filter, false);
+    if (first.kind !== "scripted") return first;
+    const isIncomplete = ({ resource, type, elements }: KeyReading): boolean =>
+      first.unmeasured.has(resource) ||
+      (type === "hash" &&
+        elements?.isTooLarge === true &&
+        elements.size <= ELEMENTS_MAX &&
+        this.#sizes.mayHaveLargeField(resource));
+    const wanted = first.readings
+      .filter((reading) => isIncomplete(reading) && (isRequested || !this.#sizes.wasTooLarge(reading.resource)))
+      .map(({ resource }) => resource);
+    if (wanted.length === 0) return { kind: "readings", readings: first.readings, roundTripMs: 0 };
+    const second = await this.#runScripts(wanted, undefined, true);
+    if (second.kind !== "scripted") return second;
+    const byName = new Map(second.readings.map((reading) => [reading.resource, reading]));
+    const readings = first.readings.map((reading) => byName.get(reading.resource) ?? reading);
+    return { kind: "readings", readings, roundTripMs: 0 };
+  }
+
+  /** Runs `READ` until it has handled all keys: one call stops after a number of bytes, to let the server serve others. */
+  async #runScripts(
+    resources: readonly string[],
+    filter: Request["filter"],
+    copiesUnmeasured: boolean,
+  ): Promise<ScriptAnswer> {
+    const answer: ScriptAnswer = { kind: "scripted", readings: [], unmeasured: new Set() };
+    for (let from = 0; from < resources.length; ) {
+      const part = await withinLimit(
+        this.#runScript(resources.slice(from), filter, copiesUnmeasured),
+        this.#limits.readMs,
+      );
+      if (part.kind !== "scripted") return part;
+      answer.readings.push(...part.readings);
+      for (const resource of part.unmeasured) answer.unmeasured.add(resource);
+      from += part.handled;
+    }
+    return answer;
+  }
+
+  /**
+   * Runs `READ` once. With a `filter`, the script skips strings that are too short for a token, except the names that
+   * `mustRead` accepts and, with `readsExpiring`, the keys with a TTL. It has no time limit, so that a key is
+   * remembered as too large even if copying it took too long for the caller.
+   */
+  async #runScript(
+    resources: readonly string[],
+    filter: Request["filter"],
+    copiesUnmeasured: boolean,
+  ): Promise<(Extract<ScriptAnswer, { kind: "scripted" }> & { readonly handled: number }) | Fault> {
     const required = filter === undefined ? "" : resources.map((name) => (filter.mustRead(name) ? "1" : "0")).join("");
-    const args = [this.#isMixed ? "1" : "0", required, filter?.readsExpiring ? "1" : "0"];
-    const request = runScript(this.#connection.send, READ, { keys: resources.map(keyArgument), args });
-    const reply = await withinLimit(request, this.#limits.readMs);
-    if (reply.kind === "timeout") return reply;
+    const triesMemory = this.#sizes.mayTry("MEMORY");
+    const args = [
+      Number(this.#isMixed),
+      required,
+      ...[filter?.readsExpiring === true, triesMemory, copiesUnmeasured].map(Number),
+    ];
+    const reply = await runScript(this.#connection.send, READ, { keys: resources.map(keyArgument), args });
     if (reply.kind !== "answer") return faultOf(reply);
     if (!Array.isArray(reply.value)) return UNEXPECTED;
-    const words = reply.value.map(wordOf);
-    if (filter === undefined && words.length !== 3 * resources.length) return UNEXPECTED;
+    const [handled, lacksMemory, ...words] = reply.value.map(wordOf);
+    if (typeof handled !== "number" || handled < 1) return UNEXPECTED;
+    if (filter === undefined && words.length !== 3 * handled) return UNEXPECTED;
+    if (triesMemory && lacksMemory === 1) this.#sizes.noteRefused("MEMORY");
     const readings: KeyReading[] = [];
+    const unmeasured = new Set<string>();
     for (let at = 0; at < words.length; at += 3) {
       const resource = resources[Number(words[at]) - 1];
-      const reading = resource === undefined ? null : this.#readingOf(resource, words[at + 1], words[at + 2]);
+      const found = words[at + 1];
+      const reading = resource === undefined ? null : this.#readingOf(resource, found, words[at + 2]);
       if (reading === null) return UNEXPECTED;
       readings.push(reading);
+      if (Array.isArray(found) && found[2] === UNMEASURED) unmeasured.add(reading.resource);
+      if (copiesUnmeasured) this.#sizes.noteCopied(reading.resource, reading.elements?.isTooLarge === true);
     }
-    return { kind: "readings", readings, roundTripMs: 0 };
+    return { kind: "scripted", readings, unmeasured, handled };
   }
 
   /** Converts one key's content and PTTL in the reply of `READ` to a reading; null if they have an unexpected form. */
@@ -255,11 +339,15 @@ export class KeyReader {
     if (typeof found === "string") return { resource, type: "string", value: found, elements: null, remainingMs };
     if (found === null) return { resource, type: "none", value: null, elements: null, remainingMs };
     if (typeof found !== "object") return null;
-    const [type, size, ...words] = found;
+    const [type, size, outcome, ...words] = found;
     if (typeof type !== "string") return null;
     this.#isMixed ||= type !== "string";
+    if (typeof size !== "number") return { resource, type, value: null, elements: null, remainingMs };
+    // A collection stays unmeasured only if it was too large at an earlier reading.
     const elements =
-      typeof size === "number" ? { size, words: words.filter((word) => typeof word === "string") } : null;
+      outcome === TOO_LARGE || outcome === UNMEASURED
+        ? ({ size, words: [], isTooLarge: true } as const)
+        : { size, words: words.filter((word) => typeof word === "string") };
     return { resource, type, value: null, elements, remainingMs };
   }
 }

@@ -1,27 +1,25 @@
-// Reads the start of one key's value for display. Unlike the readers of locks, it also reads keys that are large.
+// Reads the start of one key's value for display. Unlike the readers of locks, it also reads keys that are large. It
+// uses ordinary commands, which take the server a fraction of a script's time for the same bytes.
 
 import type { Fault } from "@/lib/engine/core";
-import { type Argument, faultOf, keyArgument, runScript, type Send } from "@/lib/engine/redis/node-api";
+import { type Argument, faultOf, keyArgument, type Send } from "@/lib/engine/redis/node-api";
 import type { Bytes } from "@/lib/masters/layouts";
-import { READ_VALUE } from "../lua/scripts.generated";
-import { isRefusal } from "../refusal";
-import { KEY_REFUSED, NoAnswer } from "./plain-reader";
+import { COLLECTION_SIZE_COMMANDS, KeySizes } from "./key-sizes";
+import { type Ask, NoAnswer, toAsk } from "./no-answer";
 
 const STRING_BYTES_MAX = 8192;
 const WORD_BYTES_MAX = 1024;
 const ELEMENTS_MAX = 100;
-/** The largest hash or set that is listed whole. Listing a larger one would block the server. */
+/** The most elements that the server measures or lists in one command. */
 const LISTED_MAX = 10_000;
-/** Limit for what a script copies, and for what ordinary commands transfer: they cannot cut an element. */
-const COPIED_BYTES_MAX = 16 * 1024 * 1024;
-
-const COLLECTIONS = {
-  hash: { count: "HLEN", scan: "HSCAN", all: "HGETALL", width: 2, grants: "+eval +evalsha +hkeys +hstrlen +hget" },
-  set: { count: "SCARD", scan: "SSCAN", all: "SMEMBERS", width: 1, grants: "+eval +evalsha" },
-  zset: { count: "ZCARD", width: 2, grants: "+eval +evalsha" },
-  list: { count: "LLEN", width: 1, grants: "+eval +evalsha" },
-} as const;
-type Collection = keyof typeof COLLECTIONS;
+/** The most members of a set that are listed without knowing the size of any. */
+const UNMEASURED_MEMBERS_MAX = 16;
+/** Limit for what one reading transfers. No command can cut an element. */
+const COPIED_BYTES_MAX = 4 * 1024 * 1024;
+/** A larger collection is read in parts only if its elements are smaller than this on average. */
+const AVERAGE_BYTES_MAX = COPIED_BYTES_MAX / 16;
+/** Reading element by element stops after this time, so that a distant server still gets an answer. */
+const ONE_BY_ONE_MS = 1500;
 
 /** A string, or one field, value, member, score or item of a collection. */
 export interface ValueWord {
@@ -41,101 +39,149 @@ export interface StoredValue {
   readonly elements: readonly (readonly ValueWord[])[];
   /** The ACL rules without which the elements of this collection cannot be read within the limits. */
   readonly missingGrants?: string;
+  /** The elements were not read, because copying them would delay the server's other clients. */
+  readonly isTooLarge?: true;
 }
 
 export type ValueAnswer = StoredValue | { readonly kind: "no_key" } | Fault;
 
-/** Sends a command. @throws NoAnswer */
-type Ask = (command: string, ...args: readonly Argument[]) => Promise<unknown>;
+type Content = Pick<StoredValue, "elements" | "missingGrants" | "isTooLarge">;
+
+/** One collection, and the means to read it. */
+interface Collection {
+  readonly ask: Ask;
+  /** As `ask`, but returns null if the command is refused. */
+  readonly askOptional: Ask;
+  readonly key: Argument;
+  readonly type: string;
+  readonly size: number;
+  /** The memory that an element takes on average; null if it cannot be measured. */
+  readonly averageBytes: number | null;
+}
+
+const TOO_LARGE: Content = { elements: [], isTooLarge: true };
 
 export async function readValue(send: Send, resource: string): Promise<ValueAnswer> {
   const key = keyArgument(resource);
-  const ask: Ask = async (command, ...args) => {
-    const reply = await send(command, ...args);
-    if (reply.kind !== "answer") throw new NoAnswer(reply);
-    return reply.value;
-  };
+  const ask = toAsk(send);
+  // Each reading starts without known refusals, so that a permission takes effect as soon as it is granted.
+  const sizes = new KeySizes();
+  const askOptional: Ask = (command, ...args) => sizes.askOptional(ask, command, ...args);
   try {
     const type = String(await ask("TYPE", key));
     if (type === "none") return { kind: "no_key" };
-    if (type === "string") return await readString(ask, key);
-    if (!isCollection(type)) return { kind: "value", type, size: null, elements: [] };
-    const value = (await readByScript(send, key, type)) ?? (await readPlainly(ask, key, type));
-    return value.size === 0 ? { kind: "no_key" } : value;
+    if (type === "string") return await readString(ask, askOptional, key);
+    const countCommand = COLLECTION_SIZE_COMMANDS[type];
+    if (countCommand === undefined) return { kind: "value", type, size: null, elements: [] };
+    const size = Number(await ask(countCommand, key));
+    if (size === 0) return { kind: "no_key" };
+    const bytes = await sizes.measure(ask, key, size > LISTED_MAX ? ELEMENTS_MAX : 0);
+    const isSmall = bytes === null ? await sizes.isCompact(ask, key) : bytes <= COPIED_BYTES_MAX && size <= LISTED_MAX;
+    const collection = { ask, askOptional, key, type, size, averageBytes: bytes === null ? null : bytes / size };
+    return { kind: "value", type, size, ...(await (isSmall ? readSmall(collection) : readInParts(collection))) };
   } catch (error) {
     if (error instanceof NoAnswer) return faultOf(error.reply);
     throw error;
   }
 }
 
-function isCollection(type: string): type is Collection {
-  return Object.hasOwn(COLLECTIONS, type);
-}
-
-async function readString(ask: Ask, key: Argument): Promise<ValueAnswer> {
+async function readString(ask: Ask, askOptional: Ask, key: Argument): Promise<ValueAnswer> {
   // One byte more is read, which shows that the string is longer.
   const bytes = (await ask("GETRANGE", key, 0, STRING_BYTES_MAX)) as Buffer;
   // GETRANGE answers the same for an empty string and for a key that was just deleted.
   if (bytes.length === 0 && String(await ask("TYPE", key)) === "none") return { kind: "no_key" };
-  const length = bytes.length > STRING_BYTES_MAX ? await ask("STRLEN", key).then(Number, ignoreRefusal) : bytes.length;
+  const length = bytes.length > STRING_BYTES_MAX ? ((await askOptional("STRLEN", key)) as number | null) : bytes.length;
   const start = bytes.toString("latin1", 0, STRING_BYTES_MAX);
   return { kind: "value", type: "string", size: null, elements: [[{ start, length }]] };
 }
 
-/**
- * Reads a collection with a script, which the Operator ACL allows.
- *
- * @returns null if the script or one of its commands is refused
- */
-async function readByScript(send: Send, key: Argument, type: Collection): Promise<StoredValue | null> {
-  const args = [type, ELEMENTS_MAX, WORD_BYTES_MAX, LISTED_MAX, COPIED_BYTES_MAX];
-  const reply = await runScript(send, READ_VALUE, { keys: [key], args });
-  if (reply.kind === "error") return null;
-  if (reply.kind !== "answer") throw new NoAnswer(reply);
-  const [size, ...rest] = reply.value as readonly unknown[];
-  const words = chunk(rest, 2).map(([start, length]) => ({
-    start: (start as Buffer).toString("latin1"),
-    length: Number(length),
-  }));
-  return { kind: "value", type, size: Number(size), elements: chunk(words, COLLECTIONS[type].width) };
+/** Reads a collection of which the server can copy all. */
+async function readSmall(collection: Collection): Promise<Content> {
+  const { ask, key, type } = collection;
+  if (type === "list" || type === "zset")
+    return { elements: toElements(await readRange(collection, 0, ELEMENTS_MAX - 1), type) };
+  return { elements: toElements((await ask(type === "hash" ? "HGETALL" : "SMEMBERS", key)) as Buffer[], type) };
 }
 
-/** Reads a collection with ordinary commands, for the Reader ACL, which allows no scripts. */
-async function readPlainly(ask: Ask, key: Argument, type: Collection): Promise<StoredValue> {
-  const collection = COLLECTIONS[type];
-  const size = Number(await ask(collection.count, key));
-  const value = { kind: "value", type, size, elements: [] } as const;
-  const isLarge = size > LISTED_MAX;
-  const scanGrant = isLarge && "scan" in collection ? `+${collection.scan.toLowerCase()} ` : "";
-  // With 0 samples, the server measures every element.
-  const memory = await ask("MEMORY", "USAGE", key, "SAMPLES", isLarge ? ELEMENTS_MAX : 0).then(Number, ignoreRefusal);
-  if (memory === null) return { ...value, missingGrants: `${scanGrant}+memory|usage` };
-  if (memory * (isLarge ? ELEMENTS_MAX / size : 1) > COPIED_BYTES_MAX)
-    return { ...value, missingGrants: collection.grants };
-  let words: unknown;
-  if (!("scan" in collection)) {
-    const last = ELEMENTS_MAX - 1;
-    words = await (type === "list" ? ask("LRANGE", key, 0, last) : ask("ZRANGE", key, 0, last, "WITHSCORES"));
-  } else if (isLarge) {
-    const page = await ask(collection.scan, key, 0, "COUNT", ELEMENTS_MAX).catch(ignoreRefusal);
-    if (page === null) return { ...value, missingGrants: scanGrant.trim() };
-    words = (page as readonly unknown[])[1];
-  } else words = await ask(collection.all, key);
-  const elements = chunk(words as readonly Buffer[], collection.width);
-  if ("scan" in collection) elements.sort(([a], [b]) => Buffer.compare(a as Buffer, b as Buffer));
-  return { ...value, elements: elements.slice(0, ELEMENTS_MAX).map((element) => element.map(cutWord)) };
+/** Reads the start of a collection that is large, or cannot be measured. */
+function readInParts(collection: Collection): Promise<Content> {
+  if (collection.type === "hash") return readFields(collection);
+  if ((collection.averageBytes ?? 0) > AVERAGE_BYTES_MAX) return Promise.resolve(TOO_LARGE);
+  return collection.type === "set" ? readMembers(collection) : readOneByOne(collection);
+}
+
+async function readOneByOne(collection: Collection): Promise<Content> {
+  const words: Buffer[] = [];
+  const deadline = performance.now() + ONE_BY_ONE_MS;
+  let copiedBytes = 0;
+  for (let index = 0; index < Math.min(collection.size, ELEMENTS_MAX); index += 1) {
+    const element = await readRange(collection, index, index);
+    words.push(...element);
+    copiedBytes += element[0]?.length ?? 0;
+    if (copiedBytes > AVERAGE_BYTES_MAX || performance.now() > deadline) break;
+  }
+  return { elements: toElements(words, collection.type) };
+}
+
+async function readMembers(collection: Collection): Promise<Content> {
+  const { askOptional, key, size, averageBytes } = collection;
+  const sample = averageBytes === null ? ((await askOptional("SRANDMEMBER", key, 1)) as Buffer[] | null) : null;
+  const memberBytes = averageBytes ?? sample?.[0]?.length;
+  if (sample !== null && (memberBytes ?? 0) > AVERAGE_BYTES_MAX) return { elements: toElements(sample, "set") };
+  if (averageBytes === null && size <= UNMEASURED_MEMBERS_MAX) return readSmall(collection);
+  if (memberBytes === undefined)
+    return { elements: [], missingGrants: `${size > LISTED_MAX ? "+sscan " : ""}+memory|usage` };
+  const count = Math.min(ELEMENTS_MAX, Math.ceil(AVERAGE_BYTES_MAX / memberBytes));
+  const page = (await askOptional("SSCAN", key, 0, "COUNT", count)) as [unknown, Buffer[]] | null;
+  return page === null ? { elements: [], missingGrants: "+sscan" } : { elements: toElements(page[1], "set") };
+}
+
+/**
+ * Reads the names of a hash, and then the values that fit, so that a large field does not hide the others. Nothing
+ * measures the names apart from the values, so one name is copied first.
+ */
+async function readFields({ askOptional, key, size, averageBytes }: Collection): Promise<Content> {
+  const sample = size > 1 ? ((await askOptional("HRANDFIELD", key, 1)) as Buffer[] | null) : null;
+  const isLongName = (sample?.[0]?.length ?? 0) > WORD_BYTES_MAX;
+  const listing: Parameters<Ask> = size > ELEMENTS_MAX ? ["HRANDFIELD", key, ELEMENTS_MAX] : ["HKEYS", key];
+  const names = isLongName ? sample : ((await askOptional(...listing)) as Buffer[] | null);
+  const refused: Content = { elements: [], missingGrants: "+hkeys +hrandfield +hstrlen +hget" };
+  if (names === null) {
+    const fits = averageBytes !== null && averageBytes * ELEMENTS_MAX <= COPIED_BYTES_MAX;
+    const page = fits
+      ? ((await askOptional("HSCAN", key, 0, "COUNT", ELEMENTS_MAX)) as [unknown, Buffer[]] | null)
+      : null;
+    return page === null ? refused : { elements: toElements(page[1], "hash") };
+  }
+  // Asking for the value of a name would send that name back to the server.
+  const listed = names.filter((name) => name.length <= AVERAGE_BYTES_MAX).sort(Buffer.compare);
+  if (listed.length === 0) return TOO_LARGE;
+  const lengths = await Promise.all(listed.map((name) => askOptional("HSTRLEN", key, name)));
+  if (lengths.includes(null)) return refused;
+  let bytesLeft = COPIED_BYTES_MAX;
+  const elements = listed.map(async (name, index): Promise<ValueWord[]> => {
+    const length = Number(lengths[index]);
+    const fits = length <= Math.max(bytesLeft, WORD_BYTES_MAX);
+    if (fits) bytesLeft -= length;
+    const value = fits ? await askOptional("HGET", key, name) : null;
+    return [cutWord(name), value instanceof Buffer ? cutWord(value) : { start: "", length }];
+  });
+  return { elements: await Promise.all(elements) };
+}
+
+async function readRange({ ask, key, type }: Collection, first: number, last: number): Promise<Buffer[]> {
+  const words = type === "list" ? ask("LRANGE", key, first, last) : ask("ZRANGE", key, first, last, "WITHSCORES");
+  return (await words) as Buffer[];
+}
+
+/** Groups the words of a reply. A hash or set is sorted, so that equal keys on two nodes give equal answers. */
+function toElements(words: readonly Buffer[], type: string): Content["elements"] {
+  const width = type === "hash" || type === "zset" ? 2 : 1;
+  const elements = Array.from({ length: words.length / width }, (_, at) => words.slice(at * width, (at + 1) * width));
+  if (type === "hash" || type === "set") elements.sort(([a], [b]) => Buffer.compare(a as Buffer, b as Buffer));
+  return elements.slice(0, ELEMENTS_MAX).map((element) => element.map(cutWord));
 }
 
 function cutWord(bytes: Buffer): ValueWord {
   return { start: bytes.toString("latin1", 0, WORD_BYTES_MAX), length: bytes.length };
-}
-
-/** @throws any other error than the refusal of a command */
-function ignoreRefusal(error: unknown): null {
-  if (error instanceof NoAnswer && isRefusal(error.reply) && !error.says(KEY_REFUSED)) return null;
-  throw error;
-}
-
-function chunk<Item>(items: readonly Item[], size: number): Item[][] {
-  return Array.from({ length: items.length / size }, (_, index) => items.slice(index * size, (index + 1) * size));
 }

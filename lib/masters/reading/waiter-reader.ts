@@ -1,6 +1,12 @@
 import { type Connection, faultOf, type Reply, UNEXPECTED } from "@/lib/engine/redis/node-api";
 import type { Bytes, WaiterSource } from "@/lib/masters/layouts";
-import { WAITERS_MAX, type WaiterAnswer } from "../master";
+import { ELEMENT_BYTES_MAX, WAITERS_MAX, type WaiterAnswer } from "../master";
+import { KeySizes, LOCK_BYTES_MAX } from "./key-sizes";
+import { type Ask, NoAnswer, toAsk } from "./no-answer";
+
+type Queue = Extract<WaiterSource, { kind: "list" | "sorted_set" }>;
+
+const TOO_LARGE: WaiterAnswer = { kind: "error", reason: "the entries are too large for a queue of waiters" };
 
 /**
  * Where to count the clients that may be waiting for a wake-up. For pattern subscriptions, the server has only one
@@ -15,16 +21,16 @@ export type Audience =
 export async function readWaiters(
   { send, isUsable, reason }: Pick<Connection, "send" | "isUsable" | "reason">,
   source: Audience,
+  sizes: KeySizes = new KeySizes(),
 ): Promise<WaiterAnswer> {
   if (!isUsable) return { kind: "unreachable", reason };
-  const last = WAITERS_MAX - 1;
   switch (source.kind) {
     case "list":
-      return queueOf(await Promise.all([send("LRANGE", bytes(source.key), 0, last), send("LLEN", bytes(source.key))]));
     case "sorted_set":
-      return parseSortedSetQueue(
-        await Promise.all([send("ZRANGE", bytes(source.key), 0, last, "WITHSCORES"), send("ZCARD", bytes(source.key))]),
-      );
+      return readQueue(toAsk(send), source, sizes).catch((error: unknown) => {
+        if (error instanceof NoAnswer) return faultOf(error.reply);
+        throw error;
+      });
     case "subscribers":
     case "shard_subscribers":
       return countIn(
@@ -44,28 +50,27 @@ export async function readWaiters(
   }
 }
 
-function queueOf([range, size]: readonly [Reply, Reply]): WaiterAnswer {
-  if (range.kind !== "answer") return faultOf(range);
-  if (size.kind !== "answer") return faultOf(size);
-  const entries = Array.isArray(range.value) ? (range.value as readonly unknown[]) : null;
-  if (entries === null || typeof size.value !== "number") return UNEXPECTED;
-  return {
-    kind: "waiters",
-    count: size.value,
-    entries: entries.flatMap((entry) => (entry instanceof Buffer ? [entry] : [])),
-    scores: null,
-  };
-}
-
-/** Parses the replies for a sorted-set queue, in which entries and scores alternate. */
-function parseSortedSetQueue(replies: readonly [Reply, Reply]): WaiterAnswer {
-  const answer = queueOf(replies);
-  if (answer.kind !== "waiters" || answer.entries === null) return answer;
-  return {
-    ...answer,
-    entries: answer.entries.filter((_, index) => index % 2 === 0),
-    scores: answer.entries.filter((_, index) => index % 2 === 1).map(Number),
-  };
+/** Reads a queue of waiters. An application's job queue can have the same name, so it is measured first. */
+async function readQueue(ask: Ask, { kind, key: name }: Queue, sizes: KeySizes): Promise<WaiterAnswer> {
+  const key = bytes(name);
+  const count = await ask(kind === "list" ? "LLEN" : "ZCARD", key);
+  if (typeof count !== "number") return UNEXPECTED;
+  const memory = count === 0 ? 0 : await sizes.measure(ask, key, WAITERS_MAX);
+  const isSmall = memory === null ? await sizes.isCompact(ask, key) : memory <= LOCK_BYTES_MAX;
+  const isLarge = memory !== null && memory * Math.min(1, WAITERS_MAX / count) > LOCK_BYTES_MAX;
+  if (!isSmall && (isLarge || sizes.wasTooLarge(name))) return TOO_LARGE;
+  const readRange = async (first: number, last: number): Promise<readonly Buffer[]> =>
+    (await (kind === "list"
+      ? ask("LRANGE", key, first, last)
+      : ask("ZRANGE", key, first, last, "WITHSCORES"))) as Buffer[];
+  const isLong = (word: Buffer): boolean => word.length > ELEMENT_BYTES_MAX;
+  const head = isSmall || count === 1 ? [] : await readRange(0, 0);
+  const words = count === 0 || head.some(isLong) ? head : await readRange(0, WAITERS_MAX - 1);
+  if (!isSmall) sizes.noteCopied(name, words.some(isLong));
+  if (words.some(isLong)) return TOO_LARGE;
+  if (kind === "list") return { kind: "waiters", count, entries: words, scores: null };
+  const entries = words.filter((_, index) => index % 2 === 0);
+  return { kind: "waiters", count, entries, scores: words.filter((_, index) => index % 2 === 1).map(Number) };
 }
 
 function countIn(reply: Reply, read: (value: unknown) => number): WaiterAnswer {

@@ -168,3 +168,17 @@ test("a restarted node is scanned from the start, and a stopped one makes the se
     gaps: [{ kind: "node", message: expect.stringContaining("Node b") }],
   });
 });
+
+test("the server gets a short part of a repetitive text, and the console matches the rest", async () => {
+  const text = `${"a".repeat(990)}b`;
+  await set(0, `x${text.toUpperCase()}`);
+  await set(0, "a".repeat(8000));
+  await set(0, "cab");
+  const monitor = await client.monitor();
+  onTestFinished(() => monitor.disconnect());
+  const glob = new Promise((resolve) =>
+    monitor.on("monitor", (_time: string, words: string[]) => words[0] === "scan" && resolve(words[3])),
+  );
+  expect(found(await searchNodes([url], text))).toEqual([`0 x${text.toUpperCase()}`]);
+  expect(await glob).toBe("*[aA][bB]*");
+});

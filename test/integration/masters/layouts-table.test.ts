@@ -4,16 +4,19 @@ import { type MasterNode, toKeySample } from "@/lib/masters";
 import { isHelperKey, KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { MasterWorld } from "../../support/engine/test-master";
 import type { TestServer } from "../../support/servers/redis-server";
+import { addRedisUser, REDIS_USERS, type RedisUser } from "../../support/servers/redis-users";
 
 // Every client of other languages that the console knows, with all the keys it writes: one of them is the lock, and a release takes away
 // what the client itself would.
 
 const world = new MasterWorld();
 let server: TestServer;
-let node: MasterNode;
+const nodes = new Map<string, MasterNode>();
 beforeAll(async () => {
   server = await world.server();
-  node = await world.connected(server.url);
+  nodes.set("default user", await world.connected(server.url));
+  for (const user of Object.keys(REDIS_USERS) as RedisUser[])
+    nodes.set(user, await world.connected(await addRedisUser(server, user)));
 });
 beforeEach(() => server.client.flushall());
 afterAll(() => world.clear());
@@ -192,27 +195,36 @@ const ROWS: Readonly<Record<string, Row>> = {
   },
 };
 
-test.each(Object.entries(ROWS))("%s", async (_client, { key, layout, holder = null, strings = {}, write, leaves }) => {
-  const { client } = server;
-  for (const [name, value] of Object.entries(strings)) await client.set(name, value, "PX", 60_000);
-  await write?.(client);
+const CASES = ["default user", ...Object.keys(REDIS_USERS)].flatMap((user) =>
+  Object.entries(ROWS).map(([name, row]) => [name, user, row] as const),
+);
 
-  const filter = { mustRead: KNOWN_LAYOUTS.needsAnyValue, readsExpiring: false };
-  const page = await node.scan({ cursor: "0", match: "*", count: 1000, filter });
-  const locks = (page.kind === "page" ? page.readings : []).flatMap((reading) => {
-    const identity = KNOWN_LAYOUTS.identify(toKeySample(reading));
-    const isLock = identity !== null && identity.recognition.counts === undefined;
-    return isLock && !isHelperKey(reading.resource, reading.type) ? [{ reading, identity }] : [];
-  });
-  expect(locks.map(({ reading }) => reading.resource)).toEqual([key]);
-  expect(locks[0]?.identity.recognition).toMatchObject({ id: layout, holderLabel: holder });
+test.each(CASES)(
+  "%s, for the %s",
+  async (_client, user, { key, layout, holder = null, strings = {}, write, leaves }) => {
+    const node = nodes.get(user) as MasterNode;
+    const { client } = server;
+    for (const [name, value] of Object.entries(strings)) await client.set(name, value, "PX", 60_000);
+    await write?.(client);
 
-  const release = locks[0]?.identity.release();
-  if (typeof leaves === "string") {
-    expect(release).toMatchObject({ kind: "refused", reason: expect.stringContaining(leaves) });
-    return;
-  }
-  if (release?.kind !== "recipe") throw new Error(`no recipe: ${JSON.stringify(release)}`);
-  expect(await node.releaseLock(release.recipe)).toEqual({ kind: "done" });
-  expect((await client.keys("*")).sort()).toEqual([...leaves].sort());
-});
+    const filter = { mustRead: KNOWN_LAYOUTS.needsAnyValue, readsExpiring: false };
+    const page = await node.scan({ cursor: "0", match: "*", count: 1000, filter });
+    const locks = (page.kind === "page" ? page.readings : []).flatMap((reading) => {
+      const identity = KNOWN_LAYOUTS.identify(toKeySample(reading));
+      const isLock = identity !== null && identity.recognition.counts === undefined;
+      return isLock && !isHelperKey(reading.resource, reading.type) ? [{ reading, identity }] : [];
+    });
+    expect(locks.map(({ reading }) => reading.resource)).toEqual([key]);
+    expect(locks[0]?.identity.recognition).toMatchObject({ id: layout, holderLabel: holder });
+
+    const release = locks[0]?.identity.release();
+    if (typeof leaves === "string") {
+      expect(release).toMatchObject({ kind: "refused", reason: expect.stringContaining(leaves) });
+      return;
+    }
+    if (release?.kind !== "recipe") throw new Error(`no recipe: ${JSON.stringify(release)}`);
+    if (user === "Reader") return;
+    expect(await node.releaseLock(release.recipe)).toEqual({ kind: "done" });
+    expect((await client.keys("*")).sort()).toEqual([...leaves].sort());
+  },
+);

@@ -24,7 +24,7 @@ async function read(key: string): Promise<KeyReading> {
 
 const wordsOf = async (key: string) => (await read(key)).elements?.words.map(String);
 
-test("reads what is in a hash, sorted set, list and set", async () => {
+test("reads what is in a hash, sorted set and set, and the length of a list", async () => {
   const { client } = server;
   await client.hset("hash", "client:42", "2");
   await client.zadd("zset", 20, "second", 10.5, "first");
@@ -34,7 +34,7 @@ test("reads what is in a hash, sorted set, list and set", async () => {
   expect(await read("hash")).toMatchObject({ type: "hash", value: null, elements: { size: 1 } });
   expect(await wordsOf("hash")).toEqual(["client:42", "2"]);
   expect(await wordsOf("zset")).toEqual(["first", "10.5", "second", "20"]);
-  expect(await wordsOf("list")).toEqual(["head", "tail"]);
+  expect((await read("list")).elements).toEqual({ size: 2, words: [] });
   expect(await wordsOf("set")).toEqual(["member"]);
   expect(await read("stream")).toMatchObject({ type: "stream", value: null, elements: null });
 });
@@ -54,15 +54,15 @@ test("reads no more than is needed to tell a lock by", async () => {
   await client.hset("session", ...many.flatMap((index) => [`field:${index}`, "x"]));
   await client.sadd("set", ...many);
   await client.zadd("zset", ...many.flatMap((index) => [index, `m${index}`]));
-  await client.hset("large", "field", "x".repeat(100_000));
-  await client.rpush("long", ...many.map(() => "x".repeat(1000)));
+  await client.hset("large", "field", "x".repeat(10_000));
+  await client.zadd("long", ...many.flatMap((index) => [index, String(index).padEnd(1000, "x")]));
   expect(await read("readers")).toMatchObject({ elements: { size: 41 } });
   expect(await wordsOf("readers")).toEqual(["mode", "read"]);
   expect(await wordsOf("session")).toEqual([]);
   expect(await read("set")).toMatchObject({ elements: { size: 40, words: [] } });
   expect((await read("zset")).elements?.words).toHaveLength(32);
   expect(await wordsOf("large")).toEqual(["field", ""]);
-  expect((await read("long")).elements).toMatchObject({ size: 40, words: Array(4).fill(expect.any(String)) });
+  expect((await read("long")).elements).toMatchObject({ size: 40, words: Array(8).fill(expect.any(String)) });
 });
 
 test("of many Redisson locks in one hash one is read, by which all are recognised", async () => {

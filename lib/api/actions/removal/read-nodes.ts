@@ -30,7 +30,7 @@ export async function readNode(
   master: Master,
   resource: string,
 ): Promise<NodeRead> {
-  const answer = await master.read([resource]);
+  const answer = await master.read([resource], { isRequested: true });
   const nothing = { master, key: null, identity: null, fault: null };
   if (answer.kind !== "readings") {
     const reason = "reason" in answer ? answer.reason : "timeout";

@@ -1,6 +1,6 @@
 import type { Scan } from "@/lib/contract";
 import type { Clock, Fault, MonotonicMs } from "@/lib/engine/core";
-import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanAnswer, ScanStep } from "@/lib/masters";
+import type { KeyReading, KeyTtl, Master, ReadAnswer, ReadOptions, ScanAnswer, ScanStep } from "@/lib/masters";
 import { isHelperKey, isNameTooLong, type Layouts, prefixesOf } from "@/lib/masters/layouts";
 import type { Scheduler } from "../../common/scheduler";
 import type { Stall } from "../event-loop-delay";
@@ -444,7 +444,7 @@ export class NodeColumn {
    */
   async readNow(resources: readonly string[]): Promise<Map<string, NodeKeyState>> {
     const sentAt = this.#setup.clock.now();
-    const answer = await this.read(resources);
+    const answer = await this.read(resources, undefined, { isRequested: true });
     if (answer.kind !== "readings") {
       const silent = gapFromFault(answer).reason;
       return new Map(resources.map((resource) => [resource, { ...this.stateOf(resource, null), silent }]));
@@ -464,19 +464,27 @@ export class NodeColumn {
   }
 
   /** Reads some keys and stores them. After a slow reply, it reads them once more in the background. Never rejects. */
-  async read(resources: readonly string[], reports?: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
-    const answer = await this.#readOnce(resources, reports);
+  async read(
+    resources: readonly string[],
+    reports?: ReadonlyMap<string, Reports>,
+    options?: ReadOptions,
+  ): Promise<ReadAnswer> {
+    const answer = await this.#readOnce(resources, reports, options);
     if (answer.kind === "readings" && answer.roundTripMs > SLOW_REPLY_MS)
       void this.#readOnce(resources).catch(this.#setup.listener.failed);
     return answer;
   }
 
-  async #readOnce(resources: readonly string[], reports?: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
+  async #readOnce(
+    resources: readonly string[],
+    reports?: ReadonlyMap<string, Reports>,
+    options?: ReadOptions,
+  ): Promise<ReadAnswer> {
     const { clock, table, layouts, listener, nodeIndex } = this.#setup;
     const sentAt = clock.now();
     const overtaken = [...this.#overtaken];
     this.#readsUnderWay += 1;
-    const answer = await (this.master.readAvailable?.(resources) ?? this.master.read(resources));
+    const answer = await (this.master.readAvailable?.(resources, options) ?? this.master.read(resources, options));
     this.#readsUnderWay -= 1;
     if (answer.kind !== "readings") {
       this.noteFault(answer);

@@ -91,6 +91,8 @@ function describeValue(facts: LockFacts): KeyFact {
   if (type === "string") return known((valueKind === "token" ? "A token" : "A short string") + library);
   const collection = COLLECTIONS[type];
   if (collection === undefined) return known(`A key of type ${type}`);
+  if (typeof valueShape === "object")
+    return known(`A ${collection[0]} with ${countOf(valueShape.tooLargeSize, collection[1])}, too large to read`);
   const size = valueShape === undefined ? "" : ` with ${countOf(valueShape, collection[1])}`;
   return known(`A ${collection[0]}${size}${library}`);
 }

@@ -1,11 +1,21 @@
+import { escapeGlob } from "@/lib/contract";
 import { isGuardKey } from "@/lib/engine/core";
 import type { KeyScanner, Master } from "@/lib/masters";
-import { confirmKey, hasDataWord, isHelperKey, type Layouts, looksLikeLock } from "@/lib/masters/layouts";
+import {
+  confirmKey,
+  globMatcher,
+  hasDataWord,
+  isHelperKey,
+  type Layouts,
+  looksLikeLock,
+  prefixesOf,
+} from "@/lib/masters/layouts";
 import { contentOf } from "../../observe/mirror/key-state";
 
 const TIMEOUT_MS = 2000;
 const KEYS_MAX = 5000;
 const SCAN_COUNT = 500;
+const GLOB_LENGTH_MAX = 32;
 const LIMIT_GAP = "the scan reached its limit";
 
 /**
@@ -20,6 +30,10 @@ export async function findDataKeys(
 ): Promise<{ readonly names: readonly string[]; readonly gap: string | null; readonly hasFailed: boolean }> {
   const deadline = performance.now() + TIMEOUT_MS;
   const names = new Set<string>();
+  // The server's time for a glob grows with its length, so it gets only the literal start of a long one.
+  const isLong = pattern.length > GLOB_LENGTH_MAX;
+  const glob = isLong ? `${escapeGlob(prefixesOf([pattern])[0] ?? "")}*` : pattern;
+  const matches = isLong ? globMatcher(pattern) : () => true;
 
   async function scan(master: Master, scanner: KeyScanner): Promise<string | null> {
     const keyspace = await scanner.open();
@@ -27,10 +41,12 @@ export async function findDataKeys(
     let cursor = "0";
     do {
       if (names.size >= KEYS_MAX || performance.now() >= deadline) return LIMIT_GAP;
-      const page = await scanner.scan(master.database, cursor, pattern, SCAN_COUNT);
+      const page = await scanner.scan(master.database, cursor, glob, SCAN_COUNT);
       if (page.kind !== "page") return `node ${master.id} could not be scanned`;
       cursor = page.cursor;
-      const unread = page.names.filter((name) => !names.has(name) && !isGuardKey(name) && accepts(name));
+      const unread = page.names.filter(
+        (name) => !names.has(name) && !isGuardKey(name) && matches(name) && accepts(name),
+      );
       if (unread.length === 0) continue;
       const answer = await master.read(unread);
       if (answer.kind !== "readings") return `node ${master.id} could not be read`;

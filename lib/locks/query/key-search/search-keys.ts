@@ -11,12 +11,13 @@ import {
 } from "@/lib/contract";
 import { bytesOfKey, isGuardKey } from "@/lib/engine/core";
 import { createFailedScanner, type KeyScanner, type Master } from "@/lib/masters";
-import { isNameTooLong } from "@/lib/masters/layouts";
+import { bytesOf, isNameTooLong } from "@/lib/masters/layouts";
 import { decodeCursor, encodeCursor, type ScanPosition, shortHash } from "./cursor";
 import { scanServer } from "./scan-server";
 
 const NAME_BYTES_MAX = 8192;
 const GAPS_MAX = 50;
+const GLOB_TEXT_MAX = 64;
 
 interface KeySearchRequest extends KeySearchQuery {
   readonly signal: AbortSignal;
@@ -112,14 +113,15 @@ export async function searchKeys(masters: readonly Master[], request: KeySearchR
  */
 function createMatcher(text: string): { readonly glob: string | Buffer; accepts(name: string): boolean } {
   const toGlob = (literal: string): string =>
-    `*${escapeGlob(literal).replace(/[a-z]/gi, (letter) => `[${letter.toLowerCase()}${letter.toUpperCase()}]`)}*`;
-  const bytes = bytesOfKey(text);
-  if (bytes !== null)
-    return { glob: Buffer.from(toGlob(Buffer.from(bytes).toString("latin1")), "latin1"), accepts: () => true };
+    `*${escapeGlob(chooseGlobText(lowerAscii(literal))).replace(/[a-z]/gi, (letter) => `[${letter.toLowerCase()}${letter.toUpperCase()}]`)}*`;
   const composed = text.normalize("NFC");
   const others = text.replace(/[ -~]/g, "");
-  if (composed === text.normalize("NFD") && others.toLowerCase() === others.toUpperCase())
-    return { glob: toGlob(text), accepts: () => true };
+  const hasOneSpelling = composed === text.normalize("NFD") && others.toLowerCase() === others.toUpperCase();
+  if (bytesOfKey(text) !== null || hasOneSpelling) {
+    const wanted = lowerAscii(bytesOf(text));
+    const glob = Buffer.from(toGlob(wanted), "latin1");
+    return { glob, accepts: (name) => lowerAscii(bytesOf(name)).includes(wanted) };
+  }
   // A glob cannot ignore the case or normalization of other characters than ASCII. So the server matches the longest
   // ASCII part, and `accepts` compares the whole text.
   const asciiParts = composed.split(/[^ -~]/).filter((part) => text.includes(part));
@@ -134,6 +136,24 @@ function createMatcher(text: string): { readonly glob: string | Buffer; accepts(
       return decoded.includes(text) || normalized.toLowerCase().includes(composed.toLowerCase());
     },
   };
+}
+
+/**
+ * The part of a text that the server gets: the longest one in which the first character does not occur again. The
+ * server tries a glob at each position of a name, and with such a part no character is compared more than twice.
+ */
+function chooseGlobText(text: string): string {
+  let longest = "";
+  for (let start = 0; start < text.length; start += 1) {
+    const repeat = text.indexOf(text.charAt(start), start + 1);
+    const part = text.slice(start, repeat === -1 ? undefined : repeat).slice(0, GLOB_TEXT_MAX);
+    if (part.length > longest.length) longest = part;
+  }
+  return longest;
+}
+
+function lowerAscii(text: string): string {
+  return text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }
 
 function explainDatabase({ address, sentinelName }: Master, database: number): string {

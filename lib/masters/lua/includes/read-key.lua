@@ -1,30 +1,77 @@
 --[[
   readKey returns the content of a key and its PTTL. The content is one of:
 
-    string                        a value of at most VALUE_BYTES_MAX bytes; the usual case, so it has no table
-    false                         no such key
-    { type, size, element, ... }  a hash, sorted set, list or set, cut at ELEMENTS_MAX and ELEMENT_BYTES_MAX
-    { type }                      any other type, a long string, or content that the user may not read
+    string                           a value of at most VALUE_BYTES_MAX bytes; the usual case, so it has no table
+    false                            no such key
+    { type, size, READ, word, ... }  a collection, cut at ELEMENTS_MAX and ELEMENT_BYTES_MAX; a list has no words
+    { type, size, TOO_LARGE }        a collection whose elements are too large for a lock
+    { type, size, UNMEASURED }       a collection whose elements may have any size; only without `copiesUnmeasured`
+    { type }                         any other type, a long string, or content that the user may not read
+
+  The server serves nobody while a script copies bytes, so a collection is measured before its elements are copied.
 ]]
 
 local call = redis.call
+local READ, TOO_LARGE, UNMEASURED = 0, 1, 2
 local ELEMENTS_MAX = 16
 local ELEMENT_BYTES_MAX = 4096
+local LOCK_BYTES_MAX = ELEMENTS_MAX * ELEMENT_BYTES_MAX
 -- One byte more is copied, which shows that a string is longer.
 local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
+local SIZE_COMMANDS = { hash = 'HLEN', zset = 'ZCARD', list = 'LLEN', set = 'SCARD' }
+local COMPACT_ENCODINGS = { listpack = true, listpackex = true, ziplist = true, intset = true }
 
 -- Unless `isMixed`, keys are read as strings without asking for their type. The server counts a wrong guess as an
 -- error, so guessing ends at the first key of another type.
-local function newReader(isMixed) return { isMixed = isMixed, hasObject = true, isUnread = {} } end
+local function newReader(isMixed, hasMemory, copiesUnmeasured)
+  return {
+    isMixed = isMixed,
+    copiesUnmeasured = copiesUnmeasured,
+    copiedBytes = 0,
+    isAvailable = { MEMORY = hasMemory and nil },
+    isUnread = {}
+  }
+end
+
+-- Runs a command that an ACL or a managed server may lack, and returns nil then. The server logs each refusal, so it
+-- is asked for the permission first where it can tell (Redis 7), and a refused command is not repeated in this call.
+local function callOptional(reader, command, ...)
+  if reader.isAvailable[command] == nil and redis.acl_check_cmd then
+    reader.isAvailable[command] = select(2, pcall(redis.acl_check_cmd, command, ...)) == true
+  end
+  if reader.isAvailable[command] == false then return nil end
+  local reply = redis.pcall(command, ...)
+  if type(reply) ~= 'table' or not reply.err then return reply end
+  reader.isAvailable[command] = false
+  return nil
+end
+
+-- Counts copied words. Returns them, or nil if one is too long to belong to a lock.
+local function keepSmall(reader, words)
+  local isSmall = true
+  for _, word in ipairs(words) do
+    reader.copiedBytes = reader.copiedBytes + #word
+    isSmall = isSmall and #word <= ELEMENT_BYTES_MAX
+  end
+  return isSmall and words or nil
+end
+
+-- A long value is not copied, and is returned as an empty one.
+local function readField(reader, key, field)
+  local length = call('HSTRLEN', key, field)
+  if length == 0 or length > ELEMENT_BYTES_MAX then return '', length end
+  reader.copiedBytes = reader.copiedBytes + length
+  return call('HGET', key, field), length
+end
 
 -- Redisson can keep many locks in one hash, with three fields each. Returns one of them. Needs Redis 6.2.
-local function oneOfManyLocks(key)
-  local fields = redis.pcall('HRANDFIELD', key, ELEMENTS_MAX)
+local function oneOfManyLocks(reader, key)
+  local fields = keepSmall(reader, callOptional(reader, 'HRANDFIELD', key, ELEMENTS_MAX) or {})
+  if not fields then return nil end
   for _, field in ipairs(fields) do
     local name = string.match(field, '^([^:]+):')
-    local length = name and call('HSTRLEN', key, name) or 0
-    if length > 0 and length <= ELEMENT_BYTES_MAX then
-      local owner = call('HGET', key, name)
+    local owner = name and readField(reader, key, name) or ''
+    if owner ~= '' then
       -- As Redisson names it today, and as it did before.
       for _, count in ipairs({ name .. ':' .. owner .. ':lock_count', name .. ':lock_count' }) do
         if call('HEXISTS', key, count) == 1 then return { name, owner, count, '1' } end
@@ -34,35 +81,79 @@ local function oneOfManyLocks(key)
   return {}
 end
 
--- A hash in compact encoding has only short values, so one command reads it. Long field values are not copied.
-local function readCollection(reader, key, kind)
-  local last = ELEMENTS_MAX - 1
-  if kind == 'zset' then return call('ZCARD', key), call('ZRANGE', key, 0, last, 'WITHSCORES') end
-  if kind == 'list' then return call('LLEN', key), call('LRANGE', key, 0, last) end
-  if kind == 'set' then
-    local size = call('SCARD', key)
-    return size, size <= ELEMENTS_MAX and call('SMEMBERS', key) or {}
+local function readFieldByField(reader, key)
+  local fields, words, startBytes = keepSmall(reader, call('HKEYS', key)), {}, reader.copiedBytes
+  if not fields then return nil end
+  for _, field in ipairs(fields) do
+    if reader.copiedBytes - startBytes > ELEMENT_BYTES_MAX then break end
+    words[#words + 1] = field
+    words[#words + 1] = readField(reader, key, field)
   end
-  local size, words = call('HLEN', key), {}
-  -- Some managed servers lack OBJECT.
-  local encoding = reader.hasObject and size <= ELEMENTS_MAX and redis.pcall('OBJECT', 'ENCODING', key)
-  if type(encoding) == 'table' then reader.hasObject = false end
-  if encoding == 'listpack' or encoding == 'ziplist' then return size, call('HGETALL', key) end
-  for _, field in ipairs(size <= ELEMENTS_MAX and call('HKEYS', key) or { 'mode' }) do
-    local length = call('HSTRLEN', key, field)
-    if size <= ELEMENTS_MAX or length > 0 then
-      words[#words + 1] = field
-      words[#words + 1] = length <= ELEMENT_BYTES_MAX and call('HGET', key, field) or ''
-    end
+  return words
+end
+
+local function readMemberByMember(reader, key, size)
+  local words, startBytes = {}, reader.copiedBytes
+  for index = 0, math.min(size, ELEMENTS_MAX) - 1 do
+    local pair = keepSmall(reader, call('ZRANGE', key, index, index, 'WITHSCORES'))
+    if not pair then return nil end
+    words[#words + 1], words[#words + 2] = pair[1], pair[2]
+    if reader.copiedBytes - startBytes > ELEMENT_BYTES_MAX then break end
   end
-  if #words == 0 and size % 3 == 0 then words = oneOfManyLocks(key) end
-  return size, words
+  return words
+end
+
+-- Reads a collection that is known to be small. `isTiny`: all of it fits into the reply.
+local function readSmall(reader, key, kind, size, isTiny)
+  if kind == 'zset' then return keepSmall(reader, call('ZRANGE', key, 0, ELEMENTS_MAX - 1, 'WITHSCORES')) end
+  if kind == 'set' then return keepSmall(reader, call('SMEMBERS', key)) end
+  if size > ELEMENTS_MAX then return oneOfManyLocks(reader, key) end
+  if isTiny then return keepSmall(reader, call('HGETALL', key)) end
+  return readFieldByField(reader, key)
+end
+
+-- Copies one element, and the others only if that is small. No command reads a set or a hash by position.
+local function readUnmeasured(reader, key, kind, size)
+  if kind == 'zset' then return readMemberByMember(reader, key, size) end
+  local sample = size > 1 and callOptional(reader, kind == 'set' and 'SRANDMEMBER' or 'HRANDFIELD', key, 1)
+  if sample and not keepSmall(reader, sample) then return nil end
+  return readSmall(reader, key, kind, size, false)
+end
+
+-- Returns READ and the words, or why there are none.
+local function readCollection(reader, key, kind, size)
+  if size > ELEMENTS_MAX and kind == 'set' then return READ, {} end
+  if size > ELEMENTS_MAX and kind == 'hash' then
+    -- The field `mode` marks a Redisson read-write lock.
+    local mode, length = readField(reader, key, 'mode')
+    if length > 0 then return READ, { 'mode', mode } end
+    if size % 3 ~= 0 then return READ, {} end
+  end
+  local bytes = callOptional(reader, 'MEMORY', 'USAGE', key, 'SAMPLES', ELEMENTS_MAX)
+  -- A hash may be large because of its values alone, which are measured one by one.
+  local mayBeLock = kind == 'hash' and reader.copiesUnmeasured
+  if bytes and bytes * math.min(1, ELEMENTS_MAX / size) > LOCK_BYTES_MAX and not mayBeLock then return TOO_LARGE end
+  -- No layout is a list.
+  if kind == 'list' then return READ, {} end
+  -- The samples of a sorted set are the members that are read. Those of a large hash are other fields.
+  local isSmall = bytes and bytes <= LOCK_BYTES_MAX and (kind == 'zset' or size <= ELEMENTS_MAX)
+  local isCompact = not isSmall and COMPACT_ENCODINGS[callOptional(reader, 'OBJECT', 'ENCODING', key) or '']
+  local words
+  if isSmall or isCompact then
+    words = readSmall(reader, key, kind, size, isCompact or bytes <= ELEMENT_BYTES_MAX)
+  elseif reader.copiesUnmeasured then
+    words = readUnmeasured(reader, key, kind, size)
+  else
+    return UNMEASURED
+  end
+  return words and READ or TOO_LARGE, words
 end
 
 local function readElements(reader, key, kind)
-  local size, words = readCollection(reader, key, kind)
-  local found, bytes = { kind, size }, 0
-  for _, word in ipairs(words) do
+  local size = call(SIZE_COMMANDS[kind], key)
+  local outcome, words = readCollection(reader, key, kind, size)
+  local found, bytes = { kind, size, outcome }, 0
+  for _, word in ipairs(words or {}) do
     bytes = bytes + #word
     if bytes > ELEMENT_BYTES_MAX then break end
     found[#found + 1] = word
@@ -86,10 +177,11 @@ local function readKey(reader, key)
   if type(found) ~= 'string' then
     local kind = call('TYPE', key).ok
     reader.isMixed = reader.isMixed or kind ~= 'string'
-    if kind == 'hash' or kind == 'zset' or kind == 'list' or kind == 'set' then return tryReadElements(reader, key, kind), remaining end
+    if SIZE_COMMANDS[kind] then return tryReadElements(reader, key, kind), remaining end
     if kind ~= 'string' then return { kind }, remaining end
     found = call('GETRANGE', key, '0', LAST_BYTE)
   end
+  reader.copiedBytes = reader.copiedBytes + #found
   if #found > VALUE_BYTES_MAX then found = { 'string' } end
   return found, remaining
 end
