@@ -1,7 +1,7 @@
 // A few locks in a large, busy cache on one server, with a page open and a script that polls the list:
 // `npm run bench -- cache [--variants own,shared,refused,quiet] [--rows start,load,new,expiries] [--keys 3000000] [--seconds 300]
 //   [--scan-wait 300] [--wait 120] [--runs 1] [--console FOLDER] [--before FOLDER]`
-// The rows `ready,flush,rule,starved,request` each have a server of their own, and take `--names numbers,hashes,slugs,django,laravel`.
+// The rows `ready,flush,rule,starved,request,queues` each have a server of their own, and take `--names numbers,hashes,slugs,django,laravel`.
 // `--cpu 25` is the percentage of a core that the console gets in `starved`.
 
 import { randomBytes, randomUUID } from "node:crypto";

@@ -11,6 +11,7 @@ import type { Cluster, LockList } from "@/lib/contract";
 import type { RunningConsole } from "../../../support/console/console";
 import { startRedisServers, type TestServer } from "../../../support/servers/redis-server";
 import { until } from "../../../support/until";
+import { QUEUE_CLIENT_NAME, startJobQueues } from "../../../support/workload/job-queues";
 import { type BenchRow, median, rounded, serverCpuSeconds, sleep } from "./bench";
 import { during, type Measured, measureCpuPercent, readUsage, startMeasuredConsole, startProgram } from "./bench-cost";
 import { readPlainly } from "./bench-mirror";
@@ -18,6 +19,7 @@ import { readPlainly } from "./bench-mirror";
 const HOUR_MS = 3_600_000;
 const FILL_STEP = 100_000;
 const REQUESTS = 3000;
+const SLOWLOG_ENTRIES = 100_000;
 
 /** Lua expressions for the name of cache entry `n`. `word(k)` is one of 17,576 words. */
 const NAMES: Readonly<Record<string, string>> = {
@@ -273,7 +275,45 @@ const request: Case = {
   },
 };
 
-export const CASES: Readonly<Record<string, Case>> = { ready, flush, rule, starved, request };
+/** The longest command in a server's SLOWLOG that was not sent by the application, milliseconds. */
+async function findSlowestMs({ client }: TestServer): Promise<number> {
+  const entries = (await client.slowlog("GET", SLOWLOG_ENTRIES)) as [
+    number,
+    number,
+    number,
+    string[],
+    string,
+    string,
+  ][];
+  const others = entries.filter(([, , , , , clientName]) => clientName !== QUEUE_CLIENT_NAME);
+  return rounded(Math.max(0, ...others.map(([, , microseconds]) => microseconds)) / 1000, 1);
+}
+
+/** Two servers with the same job queues, of which the console watches one. One lock is held, and no page is open. */
+const queues: Case = {
+  keys: 3000,
+  async prepare(server, { keys, names, forMs }) {
+    return async (checkout) =>
+      during(await startRedisServers(1), async ({ servers }) => {
+        const unwatched = servers[0] as TestServer;
+        await fillCache(unwatched.client, keys, names);
+        const both = [server, unwatched];
+        for (const { client } of both) await client.set("shop:lock:export", randomUUID(), "PX", HOUR_MS);
+        return during(await startJobQueues(both, 1), async () => {
+          await server.client.config("SET", "slowlog-log-slower-than", 100, "slowlog-max-len", SLOWLOG_ENTRIES);
+          await server.client.slowlog("RESET");
+          return whenReady(checkout, server, async () => {
+            const [redisCpuPercent = 0, redisAloneCpuPercent = 0] = await Promise.all(
+              both.map(({ client }) => measureCpuPercent(() => serverCpuSeconds(client), forMs)),
+            );
+            return { redisAloneCpuPercent, redisCpuPercent, slowestCommandMs: await findSlowestMs(server) };
+          });
+        });
+      });
+  },
+};
+
+export const CASES: Readonly<Record<string, Case>> = { ready, flush, rule, starved, request, queues };
 
 /** @param alternate measures each build */
 export async function runCase(
