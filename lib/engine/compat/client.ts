@@ -3,6 +3,7 @@ import {
   type CallSettings,
   type Clock,
   type Counted,
+  checkOptions,
   type Lock as EngineLock,
   type LockKey,
   type NodeStatus,
@@ -10,6 +11,7 @@ import {
   ReleaseRequestedError,
   type Token,
 } from "@/lib/engine/core";
+import { warnOfOption } from "../redis/option-warning";
 import {
   ALREADY_EXPIRED,
   type Attempts,
@@ -124,8 +126,11 @@ export class CompatClient extends EventEmitter {
   readonly #wallClock: Backend["wallClock"];
   /** In the order of the engine's ballots. */
   readonly #voters: readonly Client[];
+  /** What the constructor's options amount to, against which those of a call are checked. */
+  readonly #current: object;
   #hasQuit = false;
 
+  /** @param settings from `checkOptions` */
   constructor(
     clients: Iterable<unknown>,
     settings: Partial<Settings>,
@@ -140,6 +145,7 @@ export class CompatClient extends EventEmitter {
     this.#voters = [...this.clients];
     const { engine, clock, wallClock } = open(this.#voters, this.settings);
     this.#engine = engine;
+    this.#current = { ...engine.settings, ...settings };
     this.#clock = clock;
     this.#wallClock = wallClock;
     // The engine emits each warning once, so subscribe only when the application listens.
@@ -156,13 +162,14 @@ export class CompatClient extends EventEmitter {
    */
   async acquire(resources: string[], duration: number, settings?: AcquireSettings): Promise<Lock> {
     checkDuration(duration);
-    const merged = mergeSettings(this.settings, settings);
+    const checked = checkOptions("compatAcquire", settings, warnOfOption, this.#current);
+    const merged = mergeSettings(this.settings, checked);
     const options = {
       retryCount: 0,
       driftFactor: merged.driftFactor,
       automaticExtensionThreshold: Math.max(0, merged.automaticExtensionThreshold),
-      label: settings?.label,
-      intent: settings?.intent,
+      label: checked.label,
+      intent: checked.intent,
     };
     const keys = toKeys(resources);
     let endWait: (() => void) | undefined;
@@ -187,7 +194,7 @@ export class CompatClient extends EventEmitter {
   async extend(existing: Lock, duration: number, settings?: Partial<Settings>): Promise<Lock> {
     checkDuration(duration);
     if (existing.expiration < this.#wallClock()) throw new ExecutionError(ALREADY_EXPIRED, []);
-    const merged = mergeSettings(this.settings, settings);
+    const merged = mergeSettings(this.settings, checkOptions("compatExtend", settings, warnOfOption, this.#current));
     const requestedEnd = this.#wallClock() + duration - Math.round(duration * merged.driftFactor) - 2;
     const { outcome, attempts } = await this.#retry(
       existing.resources,
@@ -211,7 +218,7 @@ export class CompatClient extends EventEmitter {
     lock.expiration = 0;
     const { outcome, attempts } = await this.#retry(
       lock.resources,
-      mergeSettings(this.settings, settings),
+      mergeSettings(this.settings, checkOptions("compatExtend", settings, warnOfOption, this.#current)),
       () => this.#engine.release(findKey(lock)),
       validUntil,
     );
@@ -246,7 +253,9 @@ export class CompatClient extends EventEmitter {
     const routine = fourth ?? third;
     if (typeof routine !== "function") throw new Error("INVARIANT: routine is not a function.");
     const given = typeof third === "function" ? {} : third;
-    const settings = { ...given, ...mergeSettings(this.settings, given) };
+    const checked = checkOptions("compatAcquire", given, warnOfOption, this.#current);
+    // A subclass that overrides `acquire` may have options of its own.
+    const settings = { ...given, ...mergeSettings(this.settings, checked) };
     if (duration - settings.automaticExtensionThreshold < 100) {
       throw new Error(
         "A lock `duration` must be at least 100ms greater than the `automaticExtensionThreshold` setting.",
@@ -378,13 +387,10 @@ function toKeys(resources: string[]): string[] {
   return resources.map((resource) => (typeof resource === "number" ? String(resource) : resource));
 }
 
-/** Ignores values that are not numbers, as node-redlock's constructor does. */
-function mergeSettings(base: Settings, given: Partial<Settings> | undefined): Settings {
+/** Takes only node-redlock's five settings from `given`. */
+function mergeSettings(base: Settings, given: Partial<Settings>): Settings {
   const merged = { ...base };
-  for (const name of Object.keys(DEFAULTS) as (keyof Settings)[]) {
-    const value = given?.[name];
-    if (typeof value === "number") merged[name] = value;
-  }
+  for (const name of Object.keys(DEFAULTS) as (keyof Settings)[]) merged[name] = given[name] ?? base[name];
   return merged;
 }
 

@@ -1,5 +1,6 @@
-import type { CallSettings } from "@/lib/engine/core";
+import { type CallSettings, checkOptions } from "@/lib/engine/core";
 import { Redlock as MainRedlock, type RedlockSettings, systemClock } from "@/lib/engine/redis";
+import { warnOfOption } from "../redis/option-warning";
 import { CompatClient, type Settings } from "./client";
 
 type NodeSettings = Pick<
@@ -26,8 +27,9 @@ export class Redlock extends CompatClient {
     settings: Partial<Settings> & NodeSettings = {},
     scripts: Scripts = {},
   ) {
-    super(clients, settings, (voters, { driftFactor }) => {
-      const { guard, nodeTimeoutMs, clockErrorMs, quorum, maxTtlMs, clientName, identify } = settings;
+    const checked = checkOptions("compatClient", settings, warnOfOption);
+    super(clients, checked, (voters, { driftFactor }) => {
+      const { guard, nodeTimeoutMs, clockErrorMs, quorum, maxTtlMs, clientName, identify } = checked;
       const own = { driftFactor, guard, nodeTimeoutMs, clockErrorMs, quorum, maxTtlMs, clientName, identify };
       return { engine: new Engine(voters, own, scripts), clock: systemClock, wallClock: () => Date.now() };
     });

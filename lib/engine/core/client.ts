@@ -1,6 +1,6 @@
+import { checkOptions } from "./check-options";
 import type { EngineOptions } from "./engine";
 import type { EventName, Listener, RedlockWarning } from "./events";
-import { checkFlag, rejectMisspelledSetting } from "./options";
 import type { Fault, LockNode } from "./ports";
 import { RedlockEngine } from "./redlock";
 import type { NodeId } from "./units";
@@ -80,7 +80,7 @@ export interface NodeGroup {
 
 /** The options of `shutdown()`. */
 export interface ShutdownOptions {
-  /** How long to wait for the program to release its locks, milliseconds. Default 5000, which also replaces NaN. */
+  /** How long to wait for the program to release its locks, milliseconds. Default 5000. */
   readonly graceMs?: number;
   /** Whether to also close the Redis clients that were passed to the constructor. Default true. */
   readonly closeClients?: boolean;
@@ -94,12 +94,14 @@ const GRACE_MS = 5000;
  */
 export class RedlockClient extends RedlockEngine {
   readonly #group: NodeGroup;
+  readonly #warnOfOption: EngineOptions["warnOfOption"];
   #closing: Promise<void> | null = null;
 
   constructor(group: NodeGroup, options: EngineOptions) {
     // The clients of node-redlock queue commands until they are connected. These connections do not, so the first call waits instead.
     super(group.nodes, { ...options, firstContact: group.firstContact });
     this.#group = group;
+    this.#warnOfOption = options.warnOfOption;
     group.onFault((error) => this.events.emit("error", error));
     const reported = new Set<string>();
     group.onWarning?.((warning) => {
@@ -163,12 +165,14 @@ export class RedlockClient extends RedlockEngine {
    *
    * @throws TypeError for a misspelled or invalid `closeClients`, before anything is closed. The promise never rejects.
    */
-  shutdown({ graceMs = GRACE_MS, closeClients = true, ...others }: ShutdownOptions = {}): Promise<void> {
-    for (const name of Object.keys(others)) rejectMisspelledSetting(name, ["closeClients"]);
-    checkFlag("closeClients", closeClients);
-    // A timer of NaN fires at once, which would release locks that are in use. An error would prevent the shutdown.
-    const waitMs = Number.isNaN(Number(graceMs)) ? GRACE_MS : graceMs;
-    this.#closing ??= this.endLocks(waitMs).then(() => (closeClients ? this.quit() : this.#close(false)));
+  shutdown(options: ShutdownOptions = {}): Promise<void> {
+    const { graceMs = GRACE_MS, closeClients = true } = checkOptions(
+      "shutdown",
+      options,
+      this.#warnOfOption,
+      this.settings,
+    );
+    this.#closing ??= this.endLocks(graceMs).then(() => (closeClients ? this.quit() : this.#close(false)));
     return this.#closing;
   }
 

@@ -1,5 +1,6 @@
 import type { Wait } from "./activity";
 import type { BreakerNode } from "./breaker";
+import type { OptionWarner } from "./check-options";
 import type { DiagnosticChannels } from "./diagnostics";
 import type { Events } from "./events";
 import type { WaiterNames } from "./fair-waiter";
@@ -43,6 +44,10 @@ export interface EngineOptions {
   /** Milliseconds since 1970. Needed for fencing tokens and `lock.expiration`. May be wrong by minutes, see `fence-clock.ts`. */
   readonly wallClock?: () => number;
   readonly settings?: Partial<Settings>;
+  /** The `guard` option with which the nodes were made. A call may repeat it without a warning. */
+  readonly guard?: object;
+  /** Reports an option that was replaced or has no effect. */
+  readonly warnOfOption?: OptionWarner;
   /** Called after each acquire, extension and release. An error that it throws is ignored. */
   readonly onEvent?: (event: EngineEvent) => void;
   readonly channels?: DiagnosticChannels;

@@ -1,4 +1,3 @@
-import { quorumOf } from "./arithmetic";
 import { formatDuration } from "./duration";
 import type { AcquireOutcome, ExtendOutcome, Pending, Refusal, ReleaseOutcome } from "./outcomes";
 import type { AcquireVote, Ballot, ExtendVote, HealVote, ReleaseVote } from "./ports";
@@ -12,7 +11,7 @@ type AnyVote = AcquireVote | ExtendVote | HealVote | ReleaseVote | Pending;
 export interface ExecutionStats {
   /** The number of configured nodes; 0 if the call failed before any node was contacted. */
   readonly membershipSize: number;
-  /** A majority of `membershipSize`, regardless of the `quorum` setting; 0 if no node was contacted. */
+  /** The number of votes in favor that the call needed; 0 if no node was contacted. */
   readonly quorumSize: number;
   /**
    * The nodes that granted or extended the lock. Each is represented by the ioredis client that was passed to
@@ -222,14 +221,16 @@ type Settled = () => Promise<readonly Ballot<AcquireVote | ExtendVote>[]>;
 export function lazyAttemptStats(
   { settled, latest = [settled] }: { readonly settled: Settled; readonly latest?: readonly Settled[] },
   resources: readonly string[],
+  quorum: number,
   clientOf: (node: NodeId) => unknown = (node) => node,
 ): () => readonly Promise<ExecutionStats>[] {
-  return () => latest.map((attempt) => countVotes(attempt, resources.length, clientOf));
+  return () => latest.map((attempt) => countVotes(attempt, resources.length, quorum, clientOf));
 }
 
 async function countVotes(
   settled: Settled,
   count: number,
+  quorum: number,
   clientOf: (node: NodeId) => unknown,
 ): Promise<ExecutionStats> {
   const ballots = await settled();
@@ -239,8 +240,7 @@ async function countVotes(
     if (vote.kind === "granted" || vote.kind === "extended") votesFor.add(clientOf(node));
     else votesAgainst.set(clientOf(node), errorOf(vote, count));
   }
-  // A call can fail before any node is contacted. Throwing here would be an unhandled rejection.
-  const quorumSize = ballots.length === 0 ? 0 : quorumOf(ballots.length);
+  const quorumSize = ballots.length === 0 ? 0 : quorum;
   return { membershipSize: ballots.length, quorumSize, votesFor, votesAgainst };
 }
 

@@ -10,6 +10,7 @@ export {
   tally,
   validityMs,
 } from "./arithmetic";
+export { checkOptions } from "./check-options";
 export { type BootstrapResult, type NodeGroup, type NodeStatus, type NodeWarning, RedlockClient } from "./client";
 export { type Clocks, repeat } from "./clocks";
 export { medianOf, setBounded } from "./collections";
@@ -34,7 +35,7 @@ export type { Inspection, LockHolder } from "./inspect";
 export type { LockSignal, LockTransfer } from "./lock";
 export { Lock } from "./lock";
 export { nearestName } from "./near-names";
-export { type CallSettings, type Resources, type Settings, TTL_MS_MAX, TTL_MS_MIN } from "./options";
+export { type CallSettings, GUARDED_TTL_MS, type Resources, type Settings, TTL_MS_MAX, TTL_MS_MIN } from "./options";
 export type * from "./outcomes";
 export { quorumWaitMs } from "./poll";
 export type * from "./ports";

@@ -4,12 +4,19 @@ const EDITS_MAX = 2;
 /** The shortest name that is checked for misspellings. Shorter names are within two edits of many words. */
 const LENGTH_MIN = 5;
 
-/** @returns the name that `given` was probably meant to be; null when none is close, and when it is one of them */
-export function nearestName(given: string, names: readonly string[]): string | null {
-  if (given.length < LENGTH_MIN || names.includes(given)) return null;
-  const distances = names.map((name) => editsBetween(given.toLowerCase(), name.toLowerCase()));
+/**
+ * @param includesShort whether a shorter name is checked too, and may then differ by one edit
+ * @returns the name that `given` was probably meant to be; null when none is close, and when it is one of them
+ */
+export function nearestName(given: string, names: readonly string[], { includesShort = false } = {}): string | null {
+  const isShort = given.length < LENGTH_MIN;
+  if ((isShort && !includesShort) || names.includes(given)) return null;
+  const editsMax = isShort ? 1 : EDITS_MAX;
+  // Comparing lengths first saves most of the work, which a call with another library's options repeats every time.
+  const candidates = names.filter((name) => Math.abs(name.length - given.length) <= editsMax);
+  const distances = candidates.map((name) => editsBetween(given.toLowerCase(), name.toLowerCase()));
   const least = Math.min(...distances);
-  return least <= EDITS_MAX ? (names[distances.indexOf(least)] ?? null) : null;
+  return least <= editsMax ? (candidates[distances.indexOf(least)] ?? null) : null;
 }
 
 /** Levenshtein distance. */

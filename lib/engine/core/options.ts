@@ -1,6 +1,5 @@
 import { DRIFT_FACTOR, marginMs, quorumOf } from "./arithmetic";
 import type { LockIntent } from "./identity";
-import { nearestName } from "./near-names";
 import { isGuardKey, isKeyLongerThan, KEY_BYTES_MAX } from "./resource-key";
 
 /** Shortest ttl of a lock, milliseconds: with less, drift and round trips leave no validity. */
@@ -12,8 +11,8 @@ export const TTL_MS_MAX = 24 * 60 * 60 * 1000;
 /** Time limit of a node that does not measure its round trips, milliseconds. */
 export const NODE_TIMEOUT_MS = 50;
 
-/** Longest `clientName` and `label`, in UTF-16 units. */
-const TEXT_LENGTH_MAX = 200;
+/** Default of `guard.maxTtlMs`, milliseconds. */
+export const GUARDED_TTL_MS = 60_000;
 
 /** One name, or several that are locked together. */
 export type Resources = string | readonly string[];
@@ -116,17 +115,10 @@ export interface Settings {
 }
 
 /** Settings that must be the same for all calls of an engine. */
-const CONSTRUCTOR_ONLY_SETTINGS = [
-  "nodeTimeoutMs",
-  "quorum",
-  "clockErrorMs",
-  "maxTtlMs",
-  "clientName",
-  "identify",
-] as const satisfies readonly (keyof Settings)[];
+type ConstructorOnly = "nodeTimeoutMs" | "quorum" | "clockErrorMs" | "maxTtlMs" | "clientName" | "identify";
 
 /** Settings for one call, which override those given to the constructor. */
-export interface CallSettings extends Partial<Omit<Settings, (typeof CONSTRUCTOR_ONLY_SETTINGS)[number]>> {
+export interface CallSettings extends Partial<Omit<Settings, ConstructorOnly>> {
   /**
    * Cancels the acquire, even during an attempt, and releases whatever was granted so far. It has no effect once the
    * lock is acquired. Default none.
@@ -140,82 +132,39 @@ export interface CallSettings extends Partial<Omit<Settings, (typeof CONSTRUCTOR
   readonly waitMs?: number;
 }
 
-const RULES = {
-  driftFactor: { least: 0, most: 0.5 },
-  retryCount: { least: -1, most: Number.MAX_SAFE_INTEGER, isInteger: true },
-  retryDelay: { least: 0, most: TTL_MS_MAX },
-  retryJitter: { least: 0, most: TTL_MS_MAX },
-  automaticExtensionThreshold: { least: 0, most: TTL_MS_MAX },
-  nodeTimeoutMs: { least: 1, most: 60_000 },
-  quorum: { least: 1, most: Number.MAX_SAFE_INTEGER, isInteger: true },
-  minValidityMs: { least: 0, most: TTL_MS_MAX },
-  maxExtensions: { least: 0, most: Number.POSITIVE_INFINITY, isInteger: true },
-  maxHoldMs: { least: TTL_MS_MIN, most: Number.POSITIVE_INFINITY },
-  clockErrorMs: { least: 0, most: 60_000 },
-  maxTtlMs: { least: TTL_MS_MIN, most: Number.MAX_SAFE_INTEGER, isInteger: true },
-  handOverMs: { least: 1, most: TTL_MS_MAX, isInteger: true },
-} as const satisfies Record<
-  Exclude<keyof Settings, "fencing" | "fair" | "rejectOnLost" | "clientName" | "identify" | "label" | "intent">,
-  Range
->;
-
-/**
- * The names against which an unknown setting is checked for misspellings. `label` and `intent` are left out, because
- * unrelated options such as `level` would count as misspellings of them.
- */
-const SETTING_NAMES = [
-  ...Object.keys(RULES),
-  "fencing",
-  "fair",
-  "rejectOnLost",
-  "signal",
-  "waitMs",
-  "guard",
-  "coalesce",
-  "clientName",
-  "identify",
-];
-
 /**
  * The default of `handOverMs`, in multiples of the node timeout: enough for the notification to arrive and the acquire
  * to be sent.
  */
 export const HAND_OVER_NODE_TIMEOUTS = 4;
 
-interface Range {
-  readonly least: number;
-  readonly most: number;
-  readonly isInteger?: boolean;
-}
-
 /**
  * The settings of an engine, with defaults for those left out.
  *
  * @param membership number of configured nodes
- * @throws RangeError or TypeError that names the setting and the value received
+ * @param given from `checkOptions`
+ * @throws RangeError for settings that contradict each other or the number of nodes
  */
 export function settingsFor(membership: number, given: Partial<Settings> = {}): Settings {
   const majority = quorumOf(membership);
-  const settings = merge(
-    {
-      driftFactor: DRIFT_FACTOR,
-      retryCount: 10,
-      retryDelay: 200,
-      retryJitter: 200,
-      automaticExtensionThreshold: 500,
-      nodeTimeoutMs: NODE_TIMEOUT_MS,
-      quorum: majority,
-      minValidityMs: 0,
-      maxExtensions: Number.POSITIVE_INFINITY,
-      maxHoldMs: Number.POSITIVE_INFINITY,
-      clockErrorMs: 0,
-      maxTtlMs: Number.MAX_SAFE_INTEGER,
-      fencing: false,
-      fair: false,
-      handOverMs: Math.ceil(HAND_OVER_NODE_TIMEOUTS * (given.nodeTimeoutMs ?? NODE_TIMEOUT_MS)),
-    },
-    given,
-  );
+  const settings = {
+    driftFactor: DRIFT_FACTOR,
+    retryCount: 10,
+    retryDelay: 200,
+    retryJitter: 200,
+    automaticExtensionThreshold: 500,
+    nodeTimeoutMs: NODE_TIMEOUT_MS,
+    quorum: majority,
+    minValidityMs: 0,
+    maxExtensions: Number.POSITIVE_INFINITY,
+    maxHoldMs: Number.POSITIVE_INFINITY,
+    clockErrorMs: 0,
+    maxTtlMs: Number.MAX_SAFE_INTEGER,
+    fencing: false,
+    fair: false,
+    handOverMs: Math.ceil(HAND_OVER_NODE_TIMEOUTS * (given.nodeTimeoutMs ?? NODE_TIMEOUT_MS)),
+    ...given,
+  };
   if (settings.quorum < majority || settings.quorum > membership) {
     // redlock-universal accepted 2 of 4: two holders at once.
     throw new RangeError(`quorum must be between ${majority} and ${membership}, got ${settings.quorum}`);
@@ -230,22 +179,12 @@ export function settingsFor(membership: number, given: Partial<Settings> = {}): 
 /**
  * The engine's settings, overridden by those of one call.
  *
+ * @param given from `checkOptions`
  * @param defaults override the engine's where the call sets nothing, such as a `retryCount` of 0
- * @throws RangeError or TypeError that names the setting and the value received
  */
 export function settingsOfCall(engine: Settings, given: CallSettings, defaults: Partial<Settings> = {}): Settings {
   const { signal: _signal, waitMs = 0, ...own } = given;
-  for (const name of CONSTRUCTOR_ONLY_SETTINGS) {
-    const value = (given as Partial<Settings>)[name];
-    // Ignoring it would be worse: the caller would believe in a quorum that is not used.
-    if (value !== undefined && value !== engine[name]) {
-      throw new TypeError(
-        `${name} must be set for the engine, not for one call, got ${value} instead of ${engine[name]}`,
-      );
-    }
-  }
-  checkRange("waitMs", waitMs, { least: 0, most: TTL_MS_MAX });
-  return merge(merge(engine, waitMs > 0 ? { ...defaults, retryCount: -1 } : defaults), own);
+  return { ...engine, ...defaults, ...(waitMs > 0 && { retryCount: -1 }), ...own };
 }
 
 /**
@@ -294,70 +233,4 @@ export function checkTtl(ttlMs: number, settings: Settings): void {
  */
 export function maxRequestTimeoutMs(ttlMs: number): number {
   return ttlMs / 2;
-}
-
-/** An absent or undefined setting keeps the value of `base`. Any other value must be in range. */
-function merge(base: Settings, given: Partial<Settings>): Settings {
-  const merged: { -readonly [Name in keyof Settings]: Settings[Name] } = { ...base };
-  // Loops over `given`, which has one or two settings in most calls, not over all settings.
-  for (const key of Object.keys(given) as (keyof Settings)[]) {
-    const value = given[key];
-    if (value === undefined) continue;
-    if (key === "fencing" || key === "fair" || key === "rejectOnLost" || key === "identify") {
-      checkFlag(key, value);
-      merged[key] = value as boolean;
-    } else if (key === "label") {
-      merged.label = parseLabel(value);
-    } else if (key === "intent") {
-      merged.intent = parseIntent(value);
-    } else if (key === "clientName") {
-      merged.clientName = parseClientName(value);
-    } else if (RULES[key] !== undefined) {
-      checkRange(key, value, RULES[key]);
-      merged[key] = value as number;
-    } else rejectMisspelledSetting(key);
-  }
-  return merged;
-}
-
-/**
- * node-redlock ignores settings that it does not know, and programs pass some that belong to other libraries. So only a name that is nearly one of ours is
- * refused: it is a mistake, and without its effect the program would run with a default that its author did not choose.
- */
-export function rejectMisspelledSetting(name: string, known: readonly string[] = SETTING_NAMES): void {
-  const nearest = nearestName(name, known);
-  if (nearest !== null) throw new TypeError(`unknown setting ${name}: did you mean ${nearest}?`);
-}
-
-/** A label often comes from job data, so a missing, numeric or long one must not fail the acquire. */
-function parseLabel(value: unknown): string | undefined {
-  if (value === null || value === "") return undefined;
-  if (typeof value === "number" || typeof value === "bigint") return parseLabel(String(value));
-  if (typeof value !== "string") throw new TypeError(`label must be a string, got ${typeof value}`);
-  if (value.length <= TEXT_LENGTH_MAX) return value;
-  return `${value.slice(0, TEXT_LENGTH_MAX - 1).replace(/[\uD800-\uDBFF]$/, "")}…`;
-}
-
-function parseIntent(value: unknown): LockIntent {
-  if (value === "leader" || value === "expire") return value;
-  throw new TypeError(`intent must be "leader" or "expire", got ${typeof value === "string" ? value : typeof value}`);
-}
-
-function parseClientName(value: unknown): string {
-  if (typeof value !== "string") throw new TypeError(`clientName must be a string, got ${typeof value}`);
-  if (value.length >= 1 && value.length <= TEXT_LENGTH_MAX) return value;
-  throw new RangeError(`clientName must have 1 to ${TEXT_LENGTH_MAX} characters, got ${value.length}`);
-}
-
-export function checkFlag(name: string, value: unknown): void {
-  if (typeof value !== "boolean") throw new TypeError(`${name} must be true or false, got ${typeof value}`);
-}
-
-function checkRange(name: string, value: unknown, { least, most, isInteger = false }: Range): void {
-  if (typeof value !== "number") throw new TypeError(`${name} must be a number, got ${typeof value}`);
-  const isWhole = !isInteger || Number.isInteger(value) || value === Number.POSITIVE_INFINITY;
-  if (value >= least && value <= most && isWhole) return;
-  throw new RangeError(
-    `${name} must be ${isInteger ? "an integer" : "a number"} from ${least} to ${most}, got ${value}`,
-  );
 }

@@ -1,6 +1,7 @@
 import type { AcquireCall, Attempt, LostAttempt, WonAttempt } from "./acquire";
 import { EngineActivity, trackWait } from "./activity";
 import { BreakerNode } from "./breaker";
+import { checkOptions } from "./check-options";
 import { Cancellations, type Engine, type EngineOptions, notify } from "./engine";
 import { acquireError, extendError, lazyAttemptStats, ShutdownError } from "./errors";
 import { type EventName, Events, type Listener } from "./events";
@@ -10,6 +11,7 @@ import { FenceClock } from "./fence-clock";
 import { type Inspection, inspectResource } from "./inspect";
 import { checkKey, Holding, holdingOf, Lock, type LockOperations, type LockTransfer } from "./lock";
 import { releaseAndReport, reportAcquired } from "./lock-events";
+import type { EntryName } from "./option-table";
 import {
   type CallSettings,
   checkResources,
@@ -45,6 +47,8 @@ export class RedlockEngine implements LockOperations {
   readonly settings: Settings;
   /** For `tryAcquire` without settings of its own, which is the most frequent call. */
   readonly #settingsOfTry: Settings;
+  /** What the constructor's options amount to, against which those of a call are checked. */
+  readonly #current: object;
   readonly #engine: Engine;
   protected readonly events = new Events();
   /**
@@ -60,14 +64,16 @@ export class RedlockEngine implements LockOperations {
 
   /** @throws RangeError or TypeError for a bad setting, no node, or two nodes of one name */
   constructor(nodes: readonly LockNode[], options: EngineOptions) {
-    const { clock, random, wallClock, settings, onEvent, identity } = options;
+    const { clock, random, wallClock, onEvent, identity } = options;
     this.nodes = nodes.map((node) => node.id);
     if (nodes.length === 0) throw new RangeError("nodes must name at least one node, got an empty list");
     const twice = this.nodes.find((id, index) => this.nodes.indexOf(id) !== index);
     if (twice !== undefined) throw new RangeError(`nodes must have different names, got ${twice} twice`);
+    const settings = checkOptions("engine", options.settings, options.warnOfOption);
     this.settings = settingsFor(nodes.length, settings);
+    this.#current = { ...this.settings, guard: options.guard };
     this.#settingsOfTry = settingsOfCall(this.settings, {}, { retryCount: 0 });
-    this.#options = options;
+    this.#options = { ...options, settings };
     this.#onEvent = onEvent;
     const forget = () => {
       this.#firstContact = null;
@@ -82,13 +88,13 @@ export class RedlockEngine implements LockOperations {
       channels: options.channels,
       waits: new Set(),
       quorum: this.settings.quorum,
-      waitsForQuorum: options.waitsForQuorum === true && settings?.nodeTimeoutMs === undefined,
+      waitsForQuorum: options.waitsForQuorum === true && settings.nodeTimeoutMs === undefined,
       cancellations: new Cancellations(),
       events: this.events,
       lines,
       running: new RunningFunctions(),
       waiterNames: new WaiterNames(random),
-      defaultHandOverMs: settings?.handOverMs === undefined ? this.settings.handOverMs : null,
+      defaultHandOverMs: settings.handOverMs === undefined ? this.settings.handOverMs : null,
       fences: wallClock === undefined ? null : new FenceClock(wallClock),
     };
     this.#engines.set(nodes, this.#engine);
@@ -108,8 +114,9 @@ export class RedlockEngine implements LockOperations {
     const found = this.#findEngine();
     const engine = found instanceof Promise ? await found : found;
     const isPlain = options === NONE;
-    const settings = isPlain ? this.#settingsOfTry : settingsOfCall(this.settings, options, { retryCount: 0 });
-    const call = this.#callFor(resources, ttlMs, options, settings);
+    const checked = isPlain ? NONE : this.#checkOptions("acquire", options);
+    const settings = isPlain ? this.#settingsOfTry : settingsOfCall(this.settings, checked, { retryCount: 0 });
+    const call = this.#callFor(resources, ttlMs, checked, settings);
     const last = refuseAfterShutdown(engine, call, await acquireWithRetries(engine, call));
     this.#reportAcquire(call, last, calledAt);
     if (last.kind === "lost") return notAcquired(last);
@@ -127,16 +134,17 @@ export class RedlockEngine implements LockOperations {
     const calledAt = this.#diagnosticsStartTime();
     const found = this.#findEngine();
     const engine = found instanceof Promise ? await found : found;
-    const all = settings === NONE ? this.settings : settingsOfCall(this.settings, settings);
-    const call = this.#callFor(resources, ttlMs, settings, all);
+    const checked = settings === NONE ? NONE : this.#checkOptions("acquire", settings);
+    const all = settings === NONE ? this.settings : settingsOfCall(this.settings, checked);
+    const call = this.#callFor(resources, ttlMs, checked, all);
     const last = refuseAfterShutdown(engine, call, await acquireWithRetries(engine, call));
     this.#reportAcquire(call, last, calledAt);
     if (last.kind === "won") return this.#lockOf(engine, call, last);
-    const cause = this.#engine.lines.isShutDown ? new ShutdownError() : settings.signal?.reason;
+    const cause = this.#engine.lines.isShutDown ? new ShutdownError() : checked.signal?.reason;
     throw acquireError(call.resources, notAcquired(last), {
       cause,
       isHeldHere: engine.cancellations.isHolding(call.resources),
-      attempts: lazyAttemptStats(last, call.resources, this.#options.clientOf),
+      attempts: lazyAttemptStats(last, call.resources, engine.quorum, this.#options.clientOf),
     });
   }
 
@@ -173,13 +181,16 @@ export class RedlockEngine implements LockOperations {
     const holding = holdingOf(lock);
     checkTtl(ttlMs, holding.settings);
     // Not the `retryCount` of the acquire: a lock from a single attempt should still survive one failed extension.
-    const { retryCount } = settings === NONE ? this.settings : settingsOfCall(this.settings, settings);
+    const { retryCount } =
+      settings === NONE
+        ? this.settings
+        : settingsOfCall(this.settings, this.#checkOptions("extend", settings, holding.settings));
     const call = { key: holding, holding, ttlMs, settings: holding.settings, retryCount };
     const outcome = await extendWithRetries(holding.engine, call);
     this.#reportExtend(lock, holding.settings, outcome);
     if (outcome.kind === "extended") return lock;
     throw extendError(lock.resources, outcome, {
-      attempts: lazyAttemptStats(outcome, lock.resources, this.#options.clientOf),
+      attempts: lazyAttemptStats(outcome, lock.resources, holding.engine.quorum, this.#options.clientOf),
     });
   }
 
@@ -211,11 +222,12 @@ export class RedlockEngine implements LockOperations {
   keepAlive(lock: Lock, ttlMs: number, options: KeepAliveOptions = {}): KeepAlive {
     const holding = holdingOf(lock);
     checkTtl(ttlMs, holding.settings);
+    const { onLost, onRetry, onExtend: listener } = this.#checkOptions("keepAlive", options, holding.settings);
     const onExtend = (outcome: ExtendOutcome): void => {
       this.#reportExtend(lock, holding.settings, outcome);
-      options.onExtend?.(outcome);
+      listener?.call(options, outcome);
     };
-    return keepExtending(holding.engine, holding, ttlMs, { ...options, onExtend });
+    return keepExtending(holding.engine, holding, ttlMs, { ...options, onLost, onRetry, onExtend });
   }
 
   /**
@@ -290,10 +302,9 @@ export class RedlockEngine implements LockOperations {
     const [settings, routine] =
       typeof settingsOrRoutine === "function" ? [NONE, settingsOrRoutine] : [settingsOrRoutine, maybeRoutine];
     if (typeof routine !== "function") throw new TypeError(`routine must be a function, got ${typeof routine}`);
-    const outcome = await this.tryAcquire(resources, ttlMs, {
-      ...settings,
-      rejectOnLost: settings?.rejectOnLost ?? true,
-    });
+    const rejectOnLost = settings?.rejectOnLost ?? true;
+    const checked = this.#checkOptions("tryUsing", settings, { rejectOnLost });
+    const outcome = await this.tryAcquire(resources, ttlMs, { ...checked, rejectOnLost });
     if (outcome.kind === "not_acquired") return { kind: "not_acquired", refusal: outcome.refusal };
     const { lock } = outcome;
     this.keepAlive(lock, ttlMs);
@@ -317,8 +328,8 @@ export class RedlockEngine implements LockOperations {
    * @throws LockLostError if no quorum has the token
    * @throws ExecutionError if too few nodes responded; the call can then be repeated
    */
-  async takeOver(transfer: LockTransfer, ttlMs: number, { label }: Pick<CallSettings, "label"> = NONE): Promise<Lock> {
-    const settings = settingsOfCall(this.settings, { label });
+  async takeOver(transfer: LockTransfer, ttlMs: number, options: Pick<CallSettings, "label"> = NONE): Promise<Lock> {
+    const settings = settingsOfCall(this.settings, this.#checkOptions("takeOver", options));
     const holding = await takeOverLock(await this.#findEngine(), transfer, ttlMs, settings);
     reportAcquired(holding, true);
     return new Lock(holding, this);
@@ -340,7 +351,8 @@ export class RedlockEngine implements LockOperations {
 
   /** For a subclass that retries by itself: reports a call as waiting. @returns ends the wait */
   protected async beginWait(resources: readonly string[], settings: CallSettings): Promise<() => void> {
-    return trackWait(await this.#findEngine(), checkResources(resources), settingsOfCall(this.settings, settings));
+    const all = settingsOfCall(this.settings, this.#checkOptions("acquire", settings));
+    return trackWait(await this.#findEngine(), checkResources(resources), all);
   }
 
   /**
@@ -359,6 +371,16 @@ export class RedlockEngine implements LockOperations {
   /** For a subclass that closes its nodes: nothing more is sent, and every caller that still waits for a lock is refused. */
   protected stopWaiting(): void {
     this.#engine.lines.close();
+  }
+
+  /**
+   * The options that one call uses, each with a valid value.
+   *
+   * @param overrides what applies to this call in place of the constructor's options, such as the settings of its lock
+   */
+  #checkOptions<Given extends object>(entry: EntryName, given: Given | undefined, overrides?: object): Partial<Given> {
+    const current = overrides === undefined ? this.#current : { ...this.#current, ...overrides };
+    return checkOptions(entry, given, this.#options.warnOfOption, current);
   }
 
   /** The engine for a new lock. A promise only while its nodes are connecting. */

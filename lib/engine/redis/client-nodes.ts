@@ -1,20 +1,15 @@
-import { type BootstrapResult, type NodeId, type NodeStatus, nearestName, quorumOf } from "@/lib/engine/core";
+import { type BootstrapResult, GUARDED_TTL_MS, type NodeId, type NodeStatus, quorumOf } from "@/lib/engine/core";
 import { ApplicationNode } from "./application-node";
 import { type ClientLink, linkTo } from "./client-link";
 import { ClusterNode } from "./cluster-node";
 import { withinLimit } from "./connection/time-limit";
 import { type GivenClient, type IoredisClient, isIoredis, type Target, withDatabase } from "./given-clients";
 import { Clocks } from "./guard/clocks";
-import { checkGuard, Guard, type GuardMode, memberOf, noGuard } from "./guard/guard";
+import { checkGuard, Guard, memberOf, noGuard } from "./guard/guard";
 import { ServerIds } from "./guard/server-ids";
 import { quitClient } from "./quit-client";
 import { warnSelectedDatabase } from "./selected-database";
 import type { RedlockSettings } from "./settings";
-
-/** Default of `guard.maxTtlMs`. */
-const GUARDED_TTL_MS = 60_000;
-
-const GUARD_MODES: readonly GuardMode[] = ["full", "connection", "off"];
 
 /** How long the first call waits for connections, milliseconds. */
 const FIRST_CONTACT_WITHIN_MS = 1000;
@@ -171,13 +166,6 @@ function selectTarget({ target }: ClientLink, database: number | undefined): Tar
 
 function guardFor(targets: readonly Target[], { guard }: RedlockSettings): Guard {
   if (guard === undefined) return noGuard();
-  if (!GUARD_MODES.includes(guard.mode)) {
-    throw new TypeError(`guard.mode must be ${GUARD_MODES.join(", ")}, got ${guard.mode}`);
-  }
-  for (const name of Object.keys(guard)) {
-    const nearest = nearestName(name, ["maxTtlMs"]);
-    if (nearest !== null) throw new TypeError(`unknown setting guard.${name}: did you mean guard.${nearest}?`);
-  }
   const members = targets.map((target) => {
     if (target.kind === "cluster" && guard.mode !== "off") {
       throw new TypeError(

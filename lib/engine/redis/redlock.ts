@@ -1,8 +1,10 @@
 import { channel } from "node:diagnostics_channel";
-import { RedlockClient, TTL_MS_MAX } from "@/lib/engine/core";
+import { RedlockClient } from "@/lib/engine/core";
+import { checkSettings } from "./check-settings";
 import { DatabaseNodes } from "./database-nodes";
 import type { GivenClient, IoredisClient } from "./given-clients";
 import { EngineIdentity } from "./identity/engine-identity";
+import { warnOfOption } from "./option-warning";
 import type { RedlockSettings } from "./settings";
 import { systemClock, systemRandom } from "./system";
 
@@ -50,8 +52,10 @@ export class Redlock extends RedlockClient {
     const changed = Object.entries(scripts).find(([, script]) => typeof script === "function");
     if (changed !== undefined)
       throw new TypeError(`${changed[0]} cannot be changed: remove it from the third argument`);
-    const identity = settings.identify === false ? undefined : new EngineIdentity(settings.clientName);
-    const nodes = new DatabaseNodes([...given], settings);
+    const checked = checkSettings(settings);
+    const { guard: _guard, coalesce: _coalesce, ...engineSettings } = checked;
+    const identity = checked.identify === false ? undefined : new EngineIdentity(checked.clientName);
+    const nodes = new DatabaseNodes([...given], checked);
     try {
       super(nodes, {
         clock: systemClock,
@@ -60,7 +64,9 @@ export class Redlock extends RedlockClient {
         channels: CHANNELS,
         waitsForQuorum: true,
         wallClock: Date.now,
-        settings: { ...settings, maxTtlMs: maxTtlOf(settings) },
+        settings: engineSettings,
+        guard: settings.guard,
+        warnOfOption,
         clientOf: (node) => nodes.current.clientOf(node),
         currentNodes: () => nodes.currentNodes(),
       });
@@ -70,9 +76,4 @@ export class Redlock extends RedlockClient {
     }
     this.clients = nodes.current.clients;
   }
-}
-
-/** With the guard there is always a limit: a node that restarts has no vote for as long as the longest lock can live. */
-function maxTtlOf({ maxTtlMs, guard }: RedlockSettings): number | undefined {
-  return maxTtlMs ?? guard?.maxTtlMs ?? (guard === undefined || guard.mode === "off" ? undefined : TTL_MS_MAX);
 }

@@ -1,5 +1,6 @@
-import type { CallSettings } from "@/lib/engine/core";
+import { type CallSettings, checkOptions } from "@/lib/engine/core";
 import { CompatClient, type Settings } from "../compat/client";
+import { warnOfOption } from "../redis/option-warning";
 import type { SimulatedServer } from "./simulated-server";
 import { realNetworkClock } from "./test-clock";
 import { createWorld, readWallClock, TestRedlock, type TestRedlockOptions, type World } from "./test-redlock";
@@ -8,12 +9,8 @@ import { createWorld, readWallClock, TestRedlock, type TestRedlockOptions, type 
 export type CompatTestRedlockOptions = Partial<Settings> & Pick<TestRedlockOptions, "masters" | "time">;
 
 /** As `createTestRedlock`, with the locks, results and error classes of `redlock-console/compat`. */
-export function createCompatTestRedlock({
-  masters,
-  time,
-  ...settings
-}: CompatTestRedlockOptions = {}): CompatTestRedlock {
-  return new CompatTestRedlock(createWorld({ masters, time }), settings);
+export function createCompatTestRedlock(options: CompatTestRedlockOptions = {}): CompatTestRedlock {
+  return new CompatTestRedlock(createWorld(options), options);
 }
 
 class Engine extends TestRedlock {
@@ -29,7 +26,7 @@ export class CompatTestRedlock extends CompatClient {
   readonly #world: World;
 
   constructor(world: World, settings: Partial<Settings> = {}) {
-    super(world.masters, settings, (_, { driftFactor }) => ({
+    super(world.masters, checkOptions("compatTestClient", settings, warnOfOption), (_, { driftFactor }) => ({
       engine: new Engine(world, { driftFactor }),
       clock: world.manual ?? realNetworkClock(),
       wallClock: () => readWallClock(world),

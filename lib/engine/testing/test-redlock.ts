@@ -13,6 +13,7 @@ import {
   type Resources,
   type Settings,
 } from "@/lib/engine/core";
+import { warnOfOption } from "../redis/option-warning";
 import { clearTimeout as clearRealTimeout, setTimeout as setRealTimeout } from "../redis/timers";
 import { SeededRandom } from "./seeded-random";
 import type { SimulatedNode } from "./simulated-node";
@@ -56,8 +57,8 @@ let clients = 0;
  * await redlock.advance(5000); // the lock has expired
  * ```
  */
-export function createTestRedlock({ masters, time, ...settings }: TestRedlockOptions = {}): TestRedlock {
-  return new TestRedlock(createWorld({ masters, time }), settings);
+export function createTestRedlock(options: TestRedlockOptions = {}): TestRedlock {
+  return new TestRedlock(createWorld(options), options);
 }
 
 export function createWorld({ masters = 3, time = "real" }: Pick<TestRedlockOptions, "masters" | "time">): World {
@@ -94,6 +95,7 @@ export class TestRedlock extends RedlockClient {
       random: new SeededRandom(clients),
       wallClock: () => readWallClock(world),
       settings,
+      warnOfOption,
     });
     this.masters = masters;
     this.#world = world;

@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { Redis } from "ioredis";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { Redlock } from "@/lib/engine/redis";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
@@ -12,6 +13,14 @@ beforeAll(async () => {
 afterAll(() => servers.stop());
 
 const urls = () => servers.servers.map(({ url }) => url);
+
+async function flushAll(): Promise<void> {
+  for (const url of urls()) {
+    const client = new Redis(url);
+    await client.flushall();
+    await client.quit();
+  }
+}
 
 test("a program sees that new masters are quarantined, and lets them vote", async () => {
   const redlock = new Redlock(urls(), { guard: { mode: "full" }, retryCount: 0, nodeTimeoutMs: 5000 });
@@ -39,3 +48,28 @@ test("a refused lifetime and a misspelled setting name what to change", async ()
   expect(made({ mode: "full", maxTtl: 1000 })).toThrow("unknown setting guard.maxTtl: did you mean guard.maxTtlMs?");
   expect(made({ mode: "on" })).toThrow("guard.mode must be full, connection, off, got on");
 });
+
+test.each([30, Number.NaN, 0, ""])(
+  "with guard.maxTtlMs %j, a flush of all masters admits no second holder",
+  async (ms) => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const connect = (): Redlock => {
+      const guard = { mode: "full", maxTtlMs: ms as number } as const;
+      const redlock = new Redlock(urls(), { maxTtlMs: 30_000, guard, retryCount: 0, nodeTimeoutMs: 5000 });
+      onTestFinished(() => redlock.quit());
+      return redlock;
+    };
+    const holder = connect();
+    await holder.bootstrap();
+    await holder.acquire(["flushed"], 30_000);
+    // A connected holder could tell the masters its lock's TTL again.
+    await holder.quit();
+    await flushAll();
+    const rival = connect();
+    expect((await rival.tryAcquire(["flushed"], 30_000)).kind).toBe("not_acquired");
+    await until(() => rival.status().every(({ quarantinedForMs }) => quarantinedForMs > 10_000), "a long quarantine");
+    await rival.quit();
+    await flushAll();
+  },
+);

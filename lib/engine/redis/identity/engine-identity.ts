@@ -32,8 +32,7 @@ export class EngineIdentity implements Identity {
   readonly #prefixes: Partial<Record<LockIntent | "none", string>> = {};
 
   constructor(clientName?: string) {
-    // The engine's constructor reports a bad name.
-    this.client = ProcessClient.named(typeof clientName === "string" ? clientName : undefined);
+    this.client = ProcessClient.named(clientName);
   }
 
   /** @deprecated the engine announces itself on the nodes as they are */

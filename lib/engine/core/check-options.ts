@@ -1,0 +1,130 @@
+import { nearestName } from "./near-names";
+import { ENTRIES, type Entry, type EntryName, OPTIONS, type Option } from "./option-table";
+import type { CurrentOptions } from "./option-values";
+
+/**
+ * Reports an option that does not have the effect that the program asked for.
+ *
+ * @param id the same for each repetition of one mistake, whatever the value
+ */
+export type OptionWarner = (id: string, message: string) => void;
+
+/** One run of `checkOptions`. */
+interface Check {
+  readonly entryName: EntryName;
+  readonly entry: Entry;
+  readonly current: CurrentOptions;
+  readonly checked: Record<string, unknown>;
+  warn(name: string, message: string): void;
+}
+
+const ROWS: ReadonlyMap<string, Option> = new Map(Object.entries(OPTIONS));
+
+const SAFETY_NAMES = [...ROWS].filter(([, { belongsIn }]) => belongsIn !== undefined).map(([name]) => name);
+
+/** Values with which a safety option asks for nothing, so that ignoring it weakens nothing. */
+const NO_DEMAND: readonly unknown[] = [null, false, 0, Number.POSITIVE_INFINITY];
+
+/**
+ * Checks the options of one entry against `OPTIONS`.
+ *
+ * @param current the options that already apply. Repeating one never warns, so one object can serve several entries.
+ * @returns only the options that the entry uses, each with a valid value. One that is left out gets its default.
+ * @throws RangeError or TypeError that names the option
+ */
+export function checkOptions<Given extends object>(
+  entryName: EntryName,
+  given: Given | undefined,
+  warner: OptionWarner | undefined,
+  current: object = {},
+): Partial<Given> {
+  const entry = ENTRIES[entryName];
+  const warn = (name: string, message: string): void =>
+    warner?.(`${entry.title} ${name}`, `Redlock options of ${entry.title}: ${message}`);
+  if (given === undefined || (given === null && entry.acceptsNull)) return {};
+  if (given === null) throw new TypeError(`the options of ${entry.title} must be an object, got null`);
+  if (typeof given !== "object") {
+    warn("", `they must be an object, got ${typeof given}. The defaults apply.`);
+    return {};
+  }
+
+  const check: Check = { entryName, entry, current: current as CurrentOptions, checked: {}, warn };
+  const values = given as CurrentOptions;
+  const ownNames = Object.keys(values);
+  const { requires, prefix = "" } = entry;
+  if (requires !== undefined) ROWS.get(prefix + requires)?.parse(prefix + requires, values[requires], check.current);
+  for (const name of ownNames) checkName(check, name, values[name], true);
+  for (const name of inheritedNames(values, ownNames)) checkName(check, name, values[name], false);
+  return check.checked as Partial<Given>;
+}
+
+/** The names that `Object.keys` misses. Those of the table are probed, since a getter of a class is not enumerable. */
+function inheritedNames(values: CurrentOptions, ownNames: readonly string[]): readonly string[] {
+  const isPlain = Object.getPrototypeOf(values) === Object.prototype;
+  if (isPlain && Object.getOwnPropertyNames(values).length === ownNames.length) return [];
+  const names = new Set([...ROWS.keys()].map((name) => name.slice(name.indexOf(".") + 1)));
+  for (const name in values) names.add(name);
+  return [...names].filter((name) => !ownNames.includes(name) && values[name] !== undefined);
+}
+
+function checkName(check: Check, key: string, value: unknown, isOwn: boolean): void {
+  const { entryName, entry, current } = check;
+  if (value === undefined && !entry.isClosed) return;
+  const name = entry.prefix === undefined ? key : entry.prefix + key;
+  const option = ROWS.get(name);
+  if (option === undefined && isOwn) rejectMisspelling(entry, key);
+  if (value === undefined) return;
+  const handling = option?.entries[entryName];
+
+  if (option === undefined) {
+    warnOfUnknown(check, name);
+  } else if (handling === undefined) {
+    warnOfIgnored(check, name, value, option);
+  } else if (handling === "fixed" && (isOwn || entry.inherits !== "none")) {
+    if (value === current[name]) return;
+    throw new TypeError(
+      `${name} must be set for the engine, not for one call, got ${value} instead of ${current[name]}`,
+    );
+  } else if (!isOwn && entry.inherits !== "all" && (entry.inherits === "none" || option.inherited === undefined)) {
+    if (value !== current[name]) check.warn(name, `${name} is inherited and has no effect. Make it an own property.`);
+  } else if (handling === "unused") {
+    warnOfIgnored(check, name, option.parse(name, value, current), option);
+  } else {
+    const parse = (entry.isCompat && option.parseInCompat) || option.parse;
+    try {
+      check.checked[key] = parse(name, value, current);
+    } catch (error) {
+      const isLenient = typeof handling === "function" ? handling(value) : handling === "lenient";
+      if (!isLenient && (isOwn || entry.inherits === "all" || option.inherited !== "lenient")) throw error;
+      const replacement = option.replace?.(value, current);
+      if (replacement !== undefined) check.checked[key] = replacement;
+      check.warn(name, `${(error as Error).message}. Using ${replacement ?? "the default"}.`);
+    }
+  }
+}
+
+function rejectMisspelling({ strictNames = [], prefix = "" }: Entry, key: string): void {
+  const nearest = nearestName(key, strictNames);
+  if (nearest !== null) throw new TypeError(`unknown setting ${prefix}${key}: did you mean ${prefix}${nearest}?`);
+}
+
+function warnOfUnknown({ entry, entryName, warn }: Check, name: string): void {
+  const nearest = nearestName(name, SAFETY_NAMES, { includesShort: true });
+  if (nearest !== null) {
+    warn(name, `${name} is unknown and has no effect. Did you mean ${nearest}, in ${ROWS.get(nearest)?.belongsIn}?`);
+  } else if (entry.isClosed) {
+    const known = [...ROWS].filter(([, { entries }]) => entries[entryName] !== undefined).map(([each]) => each);
+    warn(name, `${name} is unknown and has no effect. The options are ${known.join(" and ")}.`);
+  }
+}
+
+function warnOfIgnored({ current, warn }: Check, name: string, value: unknown, { belongsIn }: Option): void {
+  if (belongsIn === undefined || NO_DEMAND.includes(value) || value === current[name]) return;
+  if (name === "guard" && isSameGuard(value, current.guard)) return;
+  warn(name, `${name} has no effect here. It belongs in ${belongsIn}.`);
+}
+
+function isSameGuard(given: unknown, current: unknown): boolean {
+  const [asked, used]: CurrentOptions[] = [Object(given), Object(current)];
+  return asked?.mode === (used?.mode ?? "off") && (asked.mode === "off" || asked.maxTtlMs === used?.maxTtlMs);
+}

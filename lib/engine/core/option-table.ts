@@ -1,0 +1,261 @@
+// Every option of the engine, and the entries that take it. `check-options.ts` applies this table.
+// A released program must keep running, so an invalid value that an entry once accepted warns instead of throwing.
+
+import {
+  type CurrentOptions,
+  integerFrom,
+  numberFrom,
+  type Parser,
+  parseCallback,
+  parseClientName,
+  parseFlag,
+  parseGuard,
+  parseGuardMode,
+  parseIntent,
+  parseLabel,
+  parseSignal,
+  readDuration,
+} from "./option-values";
+import { GUARDED_TTL_MS, TTL_MS_MAX, TTL_MS_MIN } from "./options";
+
+/** A constructor, method or nested object through which a program passes options. */
+export type EntryName =
+  | "client"
+  | "engine"
+  | "guard"
+  | "guardWithLimit"
+  | "acquire"
+  | "tryUsing"
+  | "extend"
+  | "takeOver"
+  | "keepAlive"
+  | "shutdown"
+  | "compatClient"
+  | "compatTestClient"
+  | "compatAcquire"
+  | "compatExtend";
+
+/**
+ * How an entry treats one option.
+ * - `strict`: an invalid value throws.
+ * - `lenient`: an invalid value warns and is replaced.
+ * - A function: lenient for the values for which it returns true, and strict for the others.
+ * - `unused`: an invalid value throws, and a valid one has no effect.
+ * - `fixed`: any value but the constructor's throws.
+ */
+export type Handling = "strict" | "lenient" | "unused" | "fixed" | ((value: unknown) => boolean);
+
+export interface Option {
+  readonly parse: Parser;
+  /** Replaces `parse` in `compat`, where node-redlock gives more values a meaning. */
+  readonly parseInCompat?: Parser;
+  /** Entries that are not listed ignore the option. */
+  readonly entries: { readonly [Name in EntryName]?: Handling };
+  /** The replacement for an invalid value. Without it, or if it returns undefined, the default applies. */
+  readonly replace?: (value: unknown, current: CurrentOptions) => unknown;
+  /** Marks a safety option, and says where it has an effect. It warns if it is misspelled or passed elsewhere. */
+  readonly belongsIn?: string;
+  /** Whether an entry with `inherits: "marked"` takes it from a prototype, and if so, whether it may then throw. */
+  readonly inherited?: "like own" | "lenient";
+}
+
+export interface Entry {
+  /** How a warning names the entry. */
+  readonly title: string;
+  /** What precedes the names of its options in `OPTIONS`. */
+  readonly prefix?: string;
+  /** Which options it takes from a prototype. The others have no effect, and warn. */
+  readonly inherits: "all" | "marked" | "none";
+  /** The names whose misspellings throw. */
+  readonly strictNames?: readonly string[];
+  /** The name of an option that has no default. */
+  readonly requires?: string;
+  readonly isCompat?: boolean;
+  /** Whether every unknown name warns. Elsewhere, programs pass options of other libraries, as node-redlock allows. */
+  readonly isClosed?: boolean;
+  /** Whether null stands for no options. Otherwise it throws. */
+  readonly acceptsNull?: boolean;
+}
+
+const UNLIMITED = Number.POSITIVE_INFINITY;
+const INTEGER_MAX = Number.MAX_SAFE_INTEGER;
+
+const IN_CONSTRUCTOR = "the constructor of Redlock";
+const IN_ACQUIRE = 'the constructor or an acquire of the Redlock from "redlock-console"';
+
+const isNull = (value: unknown): boolean => value === null;
+/** node-redlock ignores a setting that is not a number. */
+const isNoNumber = (value: unknown): boolean => typeof value !== "number";
+
+/** A default of the constructor that an acquire may override. */
+const PER_LOCK = {
+  client: "strict",
+  engine: "strict",
+  acquire: "strict",
+  tryUsing: "strict",
+  extend: "unused",
+} as const;
+
+/** The same for all calls of an engine. */
+const PER_ENGINE = {
+  client: "strict",
+  engine: "strict",
+  compatClient: "strict",
+  acquire: "fixed",
+  tryUsing: "fixed",
+  extend: "fixed",
+} as const;
+
+/** One of node-redlock's five settings, which it does not check. */
+const IN_COMPAT = {
+  compatClient: "lenient",
+  compatTestClient: "lenient",
+  compatAcquire: "lenient",
+  compatExtend: "lenient",
+} as const;
+
+/** The nearest whole number from 0 to `most`, which is how node-redlock's retries treat a number out of range. */
+function clampTo(most: number): (value: unknown) => number | undefined {
+  return (value) =>
+    typeof value === "number" && !Number.isNaN(value) ? Math.min(most, Math.max(0, Math.ceil(value))) : undefined;
+}
+
+const parseMaxTtl = integerFrom(TTL_MS_MIN, INTEGER_MAX);
+
+export const OPTIONS: Readonly<Record<string, Option>> = {
+  driftFactor: {
+    parse: numberFrom(0, 0.5),
+    entries: {
+      ...PER_LOCK,
+      compatClient: isNoNumber,
+      compatTestClient: isNoNumber,
+      compatAcquire: isNoNumber,
+      compatExtend: "lenient",
+    },
+    belongsIn: "the constructor or an acquire",
+  },
+  retryCount: {
+    parse: integerFrom(-1, INTEGER_MAX),
+    parseInCompat: integerFrom(-1, UNLIMITED),
+    entries: { ...PER_LOCK, ...IN_COMPAT, extend: "strict" },
+    replace: clampTo(UNLIMITED),
+  },
+  retryDelay: {
+    parse: numberFrom(0, TTL_MS_MAX),
+    entries: { ...PER_LOCK, ...IN_COMPAT },
+    replace: clampTo(TTL_MS_MAX),
+  },
+  retryJitter: {
+    parse: numberFrom(0, TTL_MS_MAX),
+    entries: { ...PER_LOCK, ...IN_COMPAT },
+    replace: clampTo(TTL_MS_MAX),
+  },
+  automaticExtensionThreshold: {
+    parse: numberFrom(0, TTL_MS_MAX),
+    parseInCompat: numberFrom(-UNLIMITED, TTL_MS_MAX),
+    entries: { ...PER_LOCK, ...IN_COMPAT, compatAcquire: isNoNumber },
+  },
+  nodeTimeoutMs: { parse: numberFrom(1, 60_000), entries: PER_ENGINE, inherited: "lenient" },
+  quorum: { parse: integerFrom(1, INTEGER_MAX), entries: PER_ENGINE, belongsIn: IN_CONSTRUCTOR },
+  minValidityMs: { parse: numberFrom(0, TTL_MS_MAX), entries: PER_LOCK, belongsIn: IN_ACQUIRE },
+  maxExtensions: { parse: integerFrom(0, UNLIMITED), entries: PER_LOCK, belongsIn: IN_ACQUIRE },
+  maxHoldMs: { parse: numberFrom(TTL_MS_MIN, UNLIMITED), entries: PER_LOCK, belongsIn: IN_ACQUIRE },
+  clockErrorMs: { parse: numberFrom(0, 60_000), entries: PER_ENGINE, belongsIn: IN_CONSTRUCTOR },
+  maxTtlMs: {
+    parse: parseMaxTtl,
+    entries: { ...PER_ENGINE, client: isNull, compatClient: isNull },
+    belongsIn: IN_CONSTRUCTOR,
+    inherited: "like own",
+  },
+  handOverMs: { parse: integerFrom(1, TTL_MS_MAX), entries: PER_LOCK },
+  fencing: { parse: parseFlag, entries: PER_LOCK, belongsIn: IN_ACQUIRE },
+  fair: { parse: parseFlag, entries: PER_LOCK },
+  rejectOnLost: { parse: parseFlag, entries: { ...PER_LOCK, tryUsing: isNull }, belongsIn: IN_ACQUIRE },
+  signal: {
+    parse: parseSignal,
+    entries: { acquire: (value) => !value, tryUsing: (value) => !value },
+    inherited: "like own",
+  },
+  waitMs: {
+    parse: numberFrom(0, TTL_MS_MAX),
+    entries: { acquire: "strict", tryUsing: "strict", extend: "strict" },
+    inherited: "like own",
+  },
+  guard: {
+    parse: parseGuard,
+    entries: { client: "strict", compatClient: "strict" },
+    belongsIn: IN_CONSTRUCTOR,
+    inherited: "like own",
+  },
+  coalesce: { parse: parseFlag, entries: { client: "lenient" }, replace: Boolean, inherited: "like own" },
+  clientName: { parse: parseClientName, entries: PER_ENGINE, inherited: "lenient" },
+  identify: { parse: parseFlag, entries: PER_ENGINE, inherited: "lenient" },
+  label: { parse: parseLabel, entries: { ...PER_LOCK, takeOver: "strict", compatAcquire: "strict" } },
+  intent: { parse: parseIntent, entries: { ...PER_LOCK, compatAcquire: "strict" } },
+
+  "guard.mode": { parse: parseGuardMode, entries: { guard: "strict", guardWithLimit: "strict" } },
+  // A shorter quarantine than the engine's longest TTL would end while a lost lock is still valid.
+  "guard.maxTtlMs": {
+    parse: (name, value, current) => {
+      if (Number(parseMaxTtl(name, value, current)) >= Number(current.longestTtlMs)) return value;
+      throw new RangeError(`${name} must cover the longest TTL that maxTtlMs allows, got ${value}`);
+    },
+    entries: { guard: isNull, guardWithLimit: "lenient" },
+    replace: (value, { longestTtlMs }) => {
+      if (longestTtlMs === 0) return undefined;
+      const meantMs = Math.ceil(readDuration(value ?? GUARDED_TTL_MS) ?? 0);
+      return Math.max(Number(longestTtlMs), meantMs <= INTEGER_MAX ? meantMs : 0);
+    },
+    belongsIn: "the object guard",
+  },
+
+  onLost: { parse: parseCallback, entries: { keepAlive: "lenient" }, belongsIn: "keepAlive()" },
+  onExtend: { parse: parseCallback, entries: { keepAlive: "lenient" }, inherited: "like own" },
+  onRetry: { parse: parseCallback, entries: { keepAlive: "lenient" } },
+
+  // A timer with an invalid delay fires at once, which would release locks that are in use.
+  graceMs: {
+    parse: numberFrom(0, UNLIMITED),
+    entries: { shutdown: "lenient" },
+    replace: readDuration,
+    belongsIn: "shutdown()",
+  },
+  closeClients: { parse: parseFlag, entries: { shutdown: "strict" } },
+};
+
+/** `label` and `intent` are left out, because unrelated options such as `level` would count as misspellings of them. */
+const SETTING_NAMES = Object.entries(OPTIONS)
+  .filter(([name, { entries }]) => (entries.client ?? entries.acquire) && name !== "label" && name !== "intent")
+  .map(([name]) => name);
+
+const GUARD: Entry = {
+  title: "guard",
+  prefix: "guard.",
+  inherits: "all",
+  strictNames: ["maxTtlMs"],
+  requires: "mode",
+  isClosed: true,
+};
+const COMPAT = { inherits: "all", isCompat: true, acceptsNull: true } as const;
+
+export const ENTRIES: Readonly<Record<EntryName, Entry>> = {
+  client: { title: "new Redlock()", inherits: "marked", strictNames: SETTING_NAMES },
+  /** `RedlockEngine`, which programs reach through `createTestRedlock`. */
+  engine: { title: "a test client", inherits: "none", strictNames: SETTING_NAMES },
+  /** The guard of a client without `maxTtlMs`. Its own `maxTtlMs` then limits the client's TTLs. */
+  guard: GUARD,
+  guardWithLimit: GUARD,
+  /** Also `tryAcquire` and `using`. */
+  acquire: { title: "an acquire", inherits: "marked", strictNames: SETTING_NAMES },
+  tryUsing: { title: "tryUsing()", inherits: "none", strictNames: SETTING_NAMES, acceptsNull: true },
+  extend: { title: "extend()", inherits: "marked", strictNames: SETTING_NAMES },
+  takeOver: { title: "takeOver()", inherits: "all" },
+  keepAlive: { title: "keepAlive()", inherits: "marked", acceptsNull: true },
+  shutdown: { title: "shutdown()", inherits: "all", strictNames: ["closeClients"], isClosed: true },
+  compatClient: { ...COMPAT, title: "new Redlock() of redlock-console/compat", acceptsNull: false },
+  compatTestClient: { ...COMPAT, title: "a test client of redlock-console/compat" },
+  /** Also `using`. */
+  compatAcquire: { ...COMPAT, title: "an acquire of redlock-console/compat" },
+  /** Also `release`. */
+  compatExtend: { ...COMPAT, title: "an extend or release of redlock-console/compat" },
+};
