@@ -95,6 +95,8 @@ export class Holds {
   readonly #rules: LockRules | undefined;
   readonly #isRetired: IsRetired;
   readonly #settling: { readonly entry: HoldEntry; readonly at: number }[] = [];
+  /** When the last of a hold's entries in `#settling` is due. */
+  readonly #settlesAt = new Map<HoldEntry, number>();
   #disruptions: readonly ServerDisruption[] = [];
   /** Holds whose end the latest disruptions may explain. */
   readonly #unexplained = new Set<HoldEntry>();
@@ -464,11 +466,13 @@ export class Holds {
     // The index of the first entry that stays queued, because it is not due or exceeds `max`; -1 if none stays.
     const waiting = this.#settling.findIndex(({ at }, index) => index === max || (at > now && !isLast));
     this.#isBehind = waiting === max;
-    for (const { entry } of this.#settling.splice(0, waiting === -1 ? this.#settling.length : waiting)) {
+    for (const { entry, at } of this.#settling.splice(0, waiting === -1 ? this.#settling.length : waiting)) {
       const { hold } = entry;
+      const isQueuedAgain = (this.#settlesAt.get(entry) ?? at) > at;
+      if (!isQueuedAgain) this.#settlesAt.delete(entry);
       if (!isLasting(hold)) {
         // This entry was queued while the hold lasted. The hold's end has queued a later one, which settles it.
-        if (!isLast && now - hold.record.seenAt < SETTLE_MS) continue;
+        if (isQueuedAgain) continue;
         this.#step(entry, { kind: "settled", at: now, holder: hold.findHolder?.() ?? null }, now);
       }
       this.#offer(entry, now);
@@ -501,6 +505,7 @@ export class Holds {
           this.baselines.expectations.noteOverdue(resource, false);
           this.vacancies.noteEnd(entry, this.#rules?.match(resource) ?? null);
         }
+        if (this.#settling.length < SETTLING_MAX) this.#settlesAt.set(entry, now + SETTLE_MS);
         pushBounded(this.#settling, { entry, at: now + SETTLE_MS }, SETTLING_MAX, "settling_holds");
         break;
       case "lost":

@@ -3,6 +3,7 @@ import type { AuditEntry } from "@/lib/contract";
 import { HoldBudget } from "@/lib/locks/holds/budget";
 import { Holds } from "@/lib/locks/holds/holds";
 import type { NodeKeys, Reading } from "@/lib/locks/holds/observation";
+import type { HoldState } from "@/lib/locks/holds/state";
 import { describeTimeline } from "@/lib/locks/holds/timeline";
 import type { HolderFacts } from "@/lib/locks/observe/clients/directory";
 import { statesAt } from "../diagnose/lock-store-rig";
@@ -255,4 +256,15 @@ describe("the timeline", () => {
     expect(timeline()).toEqual([]);
     expect(timeline("kept")).toHaveLength(1);
   });
+});
+
+test("a hold is counted even if its end is dated later after it was queued", () => {
+  for (let index = 0; index < 5; index += 1) {
+    const startedAt = at;
+    hold("r", 10);
+    holds.noteTiming(holds.listStates("r").at(-1) as HoldState, startedAt, at + 20);
+    at += 2500;
+    holds.settle(at);
+  }
+  expect(settled("r").usual.normal).toMatchObject({ holds: 5, longestMs: 30 });
 });
