@@ -31,12 +31,12 @@ test("a lock that the replica never received is lost", async () => {
   const name = `lock:${TAGS[1]}:payroll`;
   await member(1).client.set(TAGS[1], "1");
   expect(await member(1).client.wait(1, 20_000)).toBe(1);
+  await member(1).client.call("ACL", "SETUSER", "default", "-psync", "-sync");
+  await member(1).client.call("CLIENT", "KILL", "TYPE", "replica");
   // A lock is known to be lost only if the console saw it begin after the last offset that the replica received.
   await settled();
   await (await getCluster()).masters[0]?.probe();
   await settled();
-  await member(1).client.call("ACL", "SETUSER", "default", "-psync", "-sync");
-  await member(1).client.call("CLIENT", "KILL", "TYPE", "replica");
   await member(1).client.set(name, randomUUID(), "PX", 600_000);
   await expect.poll(() => listVerdicts("payroll"), EVENTUALLY).toEqual(["held"]);
   await (await getCluster()).masters[0]?.probe();

@@ -3,6 +3,9 @@
 
 import type { MasterStatus } from "@/lib/engine/redis";
 
+/** An uptime is the difference of two times in whole seconds, so it can be a second too long. */
+const UPTIME_ERROR_MS = 1000;
+
 /** A node's status, which was current at `checkedAt` or later. */
 export interface DatedStatus {
   readonly status: MasterStatus;
@@ -17,8 +20,7 @@ export function findReplacement(
 ): "restart" | "failover" | null {
   if (before.shards && status.shards) return findShardReplacement(before, status);
   if (before.shards || status.shards) return null;
-  // An uptime is the difference of two times in whole seconds, so it can be a second too long.
-  const wasRunning = (status.uptimeMs ?? 0) - 1000 > now - checkedAt;
+  const wasRunning = (status.uptimeMs ?? 0) - UPTIME_ERROR_MS > now - checkedAt;
   if (before.runId !== null && status.runId !== null && before.runId !== status.runId)
     return wasRunning || address !== oldAddress ? "failover" : "restart";
   if (status.runId === null && !wasRunning && (status.uptimeMs ?? Number.POSITIVE_INFINITY) < (before.uptimeMs ?? 0))
@@ -37,6 +39,13 @@ function findShardReplacement(before: MasterStatus, status: MasterStatus): "rest
     old.some((each) => each.address === address && each.runId && runId && each.runId !== runId),
   );
   return isRestarted ? "restart" : null;
+}
+
+/** The time by which a server that restarted between `checkedAt` and `now` had started. */
+export function findStart({ uptimeMs }: MasterStatus, checkedAt: number, now: number): number {
+  const startedBy = now - Math.max(0, (uptimeMs ?? 0) - UPTIME_ERROR_MS);
+  // In a Redis Cluster, the uptime may be that of a shard that kept running.
+  return startedBy < checkedAt ? now : startedBy;
 }
 
 /** Whether a server is known to have started without keys. */

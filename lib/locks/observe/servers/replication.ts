@@ -1,7 +1,7 @@
 // Estimates until when a promoted replica received its primary's writes. A replication offset counts the bytes of
 // writes, so samples of the primary's offset convert an offset to a time. For example, the primary had offset 100 at
-// 1 s and 200 at 2 s, and the replica was promoted at 150: it has every write before 1 s, and lacks some later ones.
-// Times are monotonic milliseconds.
+// 1 s and 200 at 2 s, and the replica was promoted at 150: it has every write before 1 s, and none after 2 s.
+// It may or may not have a write in between. Times are monotonic milliseconds.
 
 import { setBounded } from "@/lib/contract";
 import type { MasterStatus } from "@/lib/engine/redis";
@@ -25,15 +25,10 @@ export interface Promotion {
   /** The replica received every write before this time. */
   readonly replicatedUntil: number;
   /**
-   * Writes until this time may have arrived too. It exceeds `replicatedUntil` only if a sample has exactly the
-   * replica's offset, and that sample's `reachedBy` is later.
+   * Writes until this time may have arrived too: the former primary was then seen at or beyond the replica's final
+   * offset. Infinite if the replica got further than every sample, and so may have all writes.
    */
   readonly mayHaveUntil: number;
-  /**
-   * True if the former primary was seen at or beyond the replica's final offset, so the replica received nothing after
-   * the last sample. False if the replica got further than every sample, and so may have all writes.
-   */
-  readonly wasBehind: boolean;
 }
 
 /**
@@ -64,11 +59,8 @@ export class ReplicationOffsets {
     // `promotionOffset` is the first offset that did not come from the former primary.
     const receivedOffset = counters.promotionOffset - 1;
     const last = marks.findLast(({ offset }) => offset <= receivedOffset);
+    const next = marks.find(({ offset }) => offset >= receivedOffset);
     const replicatedUntil = last?.at ?? Number.NEGATIVE_INFINITY;
-    return {
-      replicatedUntil,
-      mayHaveUntil: last?.offset === receivedOffset ? Math.max(last.at, last.reachedBy) : replicatedUntil,
-      wasBehind: marks.some(({ offset }) => offset >= receivedOffset),
-    };
+    return { replicatedUntil, mayHaveUntil: Math.max(replicatedUntil, next?.reachedBy ?? Number.POSITIVE_INFINITY) };
   }
 }

@@ -3,7 +3,7 @@ import type { Failures } from "../../common/failures";
 import type { Interruption } from "../mirror/follower";
 import type { NodeWatch } from "../mirror/watch";
 import { ClockSteps } from "./clock-steps";
-import { type DatedStatus, findReplacement, hasStartedEmpty } from "./replacement";
+import { type DatedStatus, findReplacement, findStart, hasStartedEmpty } from "./replacement";
 import { ReplicationOffsets } from "./replication";
 import type { ServerDisruption } from "./server-disruption";
 import type { ServerEvents } from "./server-events";
@@ -143,7 +143,7 @@ export class ServerWatch {
       if (replication === undefined) continue;
       const promotion = this.#marks.takePromotion(replication);
       this.#marks.note(replication, checkedAt, now);
-      if (!promotion?.wasBehind) continue;
+      if (promotion === null || promotion.mayHaveUntil === ALWAYS) continue;
       for (const disruption of this.disruptions.filter(
         ({ kind, to }) => kind === "failover" && now - to <= SHARD_FAILOVER_MS,
       ))
@@ -156,8 +156,8 @@ export class ServerWatch {
    * Records a restart or failover, as the cause of the unexplained disruption. If there is none, tracking has not
    * noticed the new server, so it is interrupted first, which has the node read again. `keptUntil` depends on the case:
    *
-   * - A failover to a replica that got no further than the former primary's sampled offsets (`wasBehind`): the time
-   *   until which it may have received writes.
+   * - A failover to a replica that got no further than the former primary's sampled offsets: the time until which it
+   *   may have received writes.
    * - Any other failover: `ALWAYS`, since the replica may have every write.
    * - A restart that is known to have started without keys: `NEVER`.
    * - Any other restart: `ALWAYS`.
@@ -174,8 +174,8 @@ export class ServerWatch {
     }
     const disruption = this.#findUnexplained(checkedAt) ?? this.#create(kind, checkedAt, now);
     if (kind === "failover") {
-      const { replicatedUntil = NEVER, mayHaveUntil = NEVER, wasBehind } = this.#marks.takePromotion(status) ?? {};
-      const confirmed = this.#confirm(kind, disruption, wasBehind ? mayHaveUntil : ALWAYS);
+      const { replicatedUntil = NEVER, mayHaveUntil = ALWAYS } = this.#marks.takePromotion(status) ?? {};
+      const confirmed = this.#confirm(kind, disruption, mayHaveUntil);
       const { event } = confirmed;
       this.#unchecked = confirmed;
       // `formerMaster` is set after a Sentinel failover. There may have been two masters since the replica last had
@@ -184,8 +184,11 @@ export class ServerWatch {
       const from = replicatedUntil === NEVER ? checkedAt - ANNOUNCE_MS : replicatedUntil;
       if (event !== null && replacedAt !== undefined && replacedAt !== this.#failover?.replacedAt)
         this.#failover = { event, replacedAt, from, until: NEVER };
-    } else if (hasStartedEmpty(status)) this.#confirm(kind, disruption, NEVER);
-    else this.#unchecked = this.#confirm(kind, disruption, ALWAYS);
+    } else {
+      const startedAt = findStart(status, checkedAt, now);
+      if (hasStartedEmpty(status)) this.#confirm(kind, disruption, NEVER, startedAt);
+      else this.#unchecked = this.#confirm(kind, disruption, ALWAYS, startedAt);
+    }
   }
 
   /** Extends the failover's period of two masters for as long as the former master is seen to accept writes. */
@@ -241,11 +244,20 @@ export class ServerWatch {
       : null;
   }
 
-  /** Assigns a cause to a disruption, and records its server event. */
-  #confirm(kind: "restart" | "failover" | "flush", disruption: ServerDisruption, keptUntil: number): ServerDisruption {
+  /**
+   * Assigns a cause to a disruption, and records its server event.
+   *
+   * @param at the time of the event. A restart's is the server's start, whereas its disruption is the stop.
+   */
+  #confirm(
+    kind: "restart" | "failover" | "flush",
+    disruption: ServerDisruption,
+    keptUntil: number,
+    at = disruption.to,
+  ): ServerDisruption {
     // No key of the node has survived. That is never assumed for a failover or a Redis Cluster.
     const isTotal = kind !== "failover" && keptUntil === NEVER && this.#before?.status.shards === undefined;
-    const confirmed = { ...disruption, kind, keptUntil, isTotal, event: this.#addEvent(kind, disruption.to) };
+    const confirmed = { ...disruption, kind, keptUntil, isTotal, event: this.#addEvent(kind, at) };
     this.#unexplained = null;
     this.#revise(confirmed, disruption);
     return confirmed;
