@@ -269,7 +269,7 @@ export class LockStore {
    * Whether a row must be assessed again although its keys are unchanged. That is so if:
    *
    * - it reports a lost hold that no longer counts;
-   * - it is keyless, and its name has moved to another family;
+   * - its name has moved to another family;
    * - the limits of its hold have changed;
    * - on shared servers, its verdict contradicts where its family is now known to lock;
    * - it is a possible lock that cycles now confirm.
@@ -278,7 +278,8 @@ export class LockStore {
     const { resource, assessment } = row;
     if (hasUnexplained(assessment.conditions, "lost") && !findLostHold(this.holds.listRelevant(resource), now))
       return true;
-    if (row.isKeyless) return row.family !== this.holds.families.find(resource);
+    if (row.family !== this.holds.families.find(resource)) return true;
+    if (row.isKeyless) return false;
     const hold = this.#findHoldFacts(resource, row.purpose, row.recognition);
     return (
       row.limitsHash !== hashLimits(hold) ||

@@ -51,12 +51,9 @@ export function isUneven(spreadMs: number, fullMs: number | null): boolean {
   return spreadMs > Math.max(UNEVEN_MS, UNEVEN_SHARE * (fullMs ?? 0));
 }
 
-/**
- * A cheap checksum of a hold's limits, which a row stores to detect that its assessment is outdated. Of the family, it
- * includes only the length of the name.
- */
+/** A cheap checksum of a hold's limits, which a row stores to detect that its assessment is outdated. */
 export function hashLimits(hold: ResourceFacts): number {
   const limitsMs =
     (findHoldLimitMs(hold) ?? 0) + 3 * (findStuckLimitMs(hold) ?? 0) + 5 * (hold.unrenewed?.limitMs ?? 0);
-  return Math.round(2 * limitsMs) + 2 * hold.family.length + (hasLongTtl(hold) || hold.hadTtl === "family" ? 1 : 0);
+  return Math.round(2 * limitsMs) + (hasLongTtl(hold) || hold.hadTtl === "family" ? 1 : 0);
 }

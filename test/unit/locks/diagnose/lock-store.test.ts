@@ -207,3 +207,11 @@ describe("what nobody touched", () => {
     expect(judged).toMatchObject({ kind: "changed", view: { evidence: [{ kind: "held_long" }] } });
   });
 });
+
+test("a listed lock moves to a merged family whose name is as long as its own", () => {
+  const names = [..."ghijklmnopqrstuvwxyzGHIJ"].map((letter) => `lock:${letter}`);
+  for (const name of names) judge(onAll("t@600000"), true, name);
+  for (const end = now + 30_000; now < end; now += 1000)
+    for (const name of store.takeDue(now)) judgeAgain(store.statesOf(name), {}, true, name);
+  expect(names.map((name) => store.rows.all.get(name)?.family)).toEqual(names.map(() => "lock:*"));
+});
