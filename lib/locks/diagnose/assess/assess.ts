@@ -198,6 +198,11 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
   const kind = alerting?.status === "stuck" ? "stuck" : findConditionRow(alerting ?? worst).issue;
   const isOfConnection = worst.kind === "connection_closed";
   const lost = kind === "lost" ? facts.lost : null;
+  // These issues are named after what became of the holder, so an earlier warning about the hold does not date them.
+  const abandoned =
+    kind === "stuck" || kind === "client"
+      ? raised.filter((each) => ABANDONED.includes(each.kind) || each.kind === "connection_closed")
+      : [];
   return {
     kind,
     severity,
@@ -211,7 +216,8 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
     since:
       lost?.record.seenAt ??
       (kind === "no_leader" ? facts.vacancy?.last.seenAt : null) ??
-      Math.min(...raised.map(({ since }) => since)),
+      Math.min(...(abandoned.length > 0 ? abandoned : raised).map(({ since }) => since)),
+    isAbandoned: abandoned.length > 0,
     followsNodes: raised.every((condition) => findConditionRow(condition).followsNodes === true),
     isForceExpireUnfinished,
     // Some condition is unconfirmed, and each one with the issue's severity is unconfirmed or can follow from a node

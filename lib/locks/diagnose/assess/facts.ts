@@ -189,6 +189,8 @@ export interface LockIssue {
   /** The same for all locks with one cause. Alerts are stored under its hash. */
   readonly groupKey: string;
   readonly since: number;
+  /** Its holder is absent or has stopped renewing. `since` is then the time at which that was found. */
+  readonly isAbandoned: boolean;
   /** A node failure can cause all its conditions. If a node has failed, the lock joins that node's issue instead. */
   readonly followsNodes: boolean;
   readonly isForceExpireUnfinished: boolean;

@@ -176,3 +176,40 @@ test.each([
   await simulation.advanceTo(10);
   expect((await read()).advice).toMatchObject({ action: "none", reason: expect.stringContaining(reason) });
 });
+
+test("a holder that stopped renewing is dated from its missed renewal, not from the warning of its long hold", async () => {
+  const { simulation, inventory } = await start();
+  const leader = simulation.worker("scheduler").acquire(LOCK, { ttl: 60, renewEvery: 3 });
+  await simulation.advanceTo(396);
+  expect(await readIssues(simulation, inventory)).toMatchObject([{ holderState: "renewing" }]);
+  const killedAt = simulation.wallClock();
+  leader.kill();
+  for (let time = 397; time <= 420; time += 1) {
+    await simulation.advanceTo(time);
+    await readIssues(simulation, inventory);
+  }
+  const [issue] = await readIssues(simulation, inventory);
+  expect(issue?.holderState).toBe("stopped_renewing");
+  expect(issue?.since).toBeGreaterThan(killedAt);
+  expect(issue?.since).toBeLessThan(killedAt + 15_000);
+});
+
+test("short holds in a row beyond a rule are called not seen free, not held", async () => {
+  const { simulation, read } = await start({ rules: { [LOCK]: 8 } });
+  // Simulated nodes report no time, so a time in a value is compared with the real clock.
+  const startedAt = Date.now();
+  for (let time = 0; time < 20; time += 1.5)
+    simulation.at(time, () =>
+      simulation.onNodes("a", (master) => {
+        master.delete(LOCK);
+        master.set(LOCK, `6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c ${startedAt + 1000 * time}`, 30_000);
+      }),
+    );
+  await simulation.advanceTo(19);
+  const { evidence, diagnosis, advice, severity } = await read();
+  expect([severity, diagnosis.headline]).toEqual(["warning", expect.stringMatching(/^Not seen free for 1\ds/)]);
+  expect(evidence.map(({ text }) => text)).toEqual([
+    `Not seen free for longer than the expected hold time of 8s, set by the rule ${LOCK}. This is one long hold, or many in a row.`,
+  ]);
+  expect(advice.reason).toContain("expected to be seen free sooner");
+});

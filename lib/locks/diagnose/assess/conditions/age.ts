@@ -100,9 +100,14 @@ function detectAge(facts: LockFacts, limitMs: number | null): boolean | number {
 }
 
 function describeOverdue({ hold, layout }: LockFacts): Omit<Evidence, "kind"> {
+  // A key that was rewritten may have been held many times, each of them briefly.
+  const [longer, over] =
+    hold.maybeRetakenAt === undefined
+      ? ["Held longer", "Held for over"]
+      : ["Not seen free for longer", "Not seen free for over"];
   if (hold.expected !== undefined) {
     const { holdMs, pattern } = hold.expected;
-    const text = `Held longer than the expected hold time of ${formatDuration(holdMs)}, set by the rule ${readableKey(pattern)}.`;
+    const text = `${longer} than the expected hold time of ${formatDuration(holdMs)}, set by the rule ${readableKey(pattern)}.`;
     return { text, numbers: { expectedHoldMs: holdMs } };
   }
   const baseline = findBaseline(hold);
@@ -112,11 +117,11 @@ function describeOverdue({ hold, layout }: LockFacts): Omit<Evidence, "kind"> {
     const normal = layout?.usage?.stuckMs
       ? `A ${layout.label} is normally held for a moment.`
       : "Its normal hold time is not known yet.";
-    return { text: `Held for over ${formatDuration(limitMs)}${start}. ${normal}`, numbers: { limitMs } };
+    return { text: `${over} ${formatDuration(limitMs)}${start}. ${normal}`, numbers: { limitMs } };
   }
   const { name, holds, holdMs, longestMs } = baseline;
   const longest = longestMs < 1000 ? "under a second" : formatDuration(longestMs);
-  const text = `Held longer than every normal hold of ${readableKey(name)}. The longest took ${longest}.`;
+  const text = `${longer} than every normal hold of ${readableKey(name)}. The longest took ${longest}.`;
   return { text, numbers: { longestMs, usualP99Ms: holdMs.p99, usualP50Ms: holdMs.p50, holds } };
 }
 
@@ -148,5 +153,6 @@ export function adviseOnHolder(facts: LockFacts): SafeAdvice {
 }
 
 function adviseOnSlowHolder(facts: LockFacts): SafeAdvice {
-  return prefixReason("The lock was expected to be released sooner.", adviseOnHolder(facts));
+  const expected = facts.hold.maybeRetakenAt === undefined ? "released" : "seen free";
+  return prefixReason(`The lock was expected to be ${expected} sooner.`, adviseOnHolder(facts));
 }
