@@ -2,7 +2,7 @@
 
 import { groupedBy } from "@/lib/contract";
 import type { Before, Issue } from "./facts";
-import type { StoredAlert } from "./state";
+import { countLocks, type StoredAlert } from "./state";
 
 /** Their IDs name processes, so another ID is another incident. */
 const PROCESS_KINDS: readonly Issue["kind"][] = ["client", "deadlock"];
@@ -67,8 +67,4 @@ function selectLocks(issue: Issue, alert: StoredAlert): Issue["locks"] {
 /** The channels on which it is firing. */
 function countTold({ told }: StoredAlert): number {
   return Object.values(told).filter(({ since }) => since !== null).length;
-}
-
-function countLocks({ scope, locks }: StoredAlert): number {
-  return scope?.count ?? locks.length;
 }

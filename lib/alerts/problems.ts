@@ -1,5 +1,5 @@
 import { type AlertCause, assessAvailability } from "@/lib/contract";
-import { describeEnding } from "./ending";
+import { describeEnding, recallHolds } from "./ending";
 import type { Before, Facts, Finding, Rule } from "./facts";
 import { twoHolders } from "./holder-rule";
 import { lockRule } from "./lock-rules";
@@ -21,6 +21,7 @@ export interface ObservedProblems {
   /** Whether an alert that is not among the problems is known to be over. */
   readonly isOver: (alert: StoredAlert) => boolean;
   readonly describeEnding?: (alert: StoredAlert) => Ending | undefined;
+  readonly recallHolds?: (alert: StoredAlert, problem: Finding) => StoredAlert["earlier"];
 }
 
 /** The problems of which people are told. */
@@ -31,6 +32,7 @@ export function observeProblems(facts: Facts, before: Before): ObservedProblems 
       .map((problem) => ({ ...problem, runbookUrl: facts.findRunbook?.(problem.locks) })),
     isOver: (alert) => RULES[alert.cause].isOver(alert, facts, before),
     describeEnding: (alert) => describeEnding(alert, facts),
+    recallHolds: (alert, problem) => recallHolds(alert, problem, facts),
   };
 }
 

@@ -1,4 +1,5 @@
 import type { AlertCause, Successor } from "@/lib/contract";
+import { findResolvedTitle } from "./ending";
 import type { Finding } from "./facts";
 import { listNotices, type Notice, summarize } from "./notices";
 import type { ObservedProblems } from "./problems";
@@ -91,7 +92,7 @@ export function progress(
   const news = results
     .flatMap((result) => result.news)
     .map((each) => (each.event === "ended" ? { ...each, successor: findSuccessor(each.alert.members, shown) } : each));
-  return { alerts: dropOld(after, now), news };
+  return { alerts: dropOld(after, alerts, now), news };
 }
 
 /** Resolves what these channels were told is firing, silenced or not. */
@@ -188,16 +189,19 @@ export function isSuperseded({ cause, goneAt }: StoredAlert, alerts: readonly St
 export function lookedAt(
   alert: StoredAlert,
   finding: Finding | undefined,
-  { isOver, describeEnding }: ObservedProblems,
+  { isOver, describeEnding, recallHolds }: ObservedProblems,
   now: number,
 ): StoredAlert {
   if (finding === undefined)
-    return alert.goneAt === null && isOver(alert) ? { ...alert, goneAt: now, ending: describeEnding?.(alert) } : alert;
+    return alert.goneAt === null && isOver(alert)
+      ? { ...alert, goneAt: now, title: findResolvedTitle(alert), ending: describeEnding?.(alert), earlier: undefined }
+      : alert;
   const { overflow, ...problem } = finding;
   const earlier = alert.goneAt === null ? (alert.allResources ?? []) : [];
   return {
     ...problem,
     allResources: problem.scope && [...new Set([...earlier, ...problem.scope.resources])].slice(0, RESOURCES_MAX),
+    earlier: recallHolds?.(alert, finding),
     told: alert.told,
     growth: overflow && (alert.growth ?? 0) + Number(overflow.hasGrown),
     since: alert.goneAt === null ? alert.since : now,
@@ -228,10 +232,23 @@ function calmMs(afterMs: number, ends: number): number {
   return ends === 0 ? first : Math.min(KEPT_MS, Math.max(first, RETURNED_CALM_MS) * 2 ** ends);
 }
 
-function dropOld(alerts: readonly StoredAlert[], now: number): StoredAlert[] {
+/**
+ * Keeps the open alerts and the recent ones. Those that were announced come first, since they delay repeated messages.
+ * One that was never announced is dropped if another alert stood for it at its end.
+ *
+ * @param before the alerts of the previous evaluation
+ */
+function dropOld(alerts: readonly StoredAlert[], before: readonly StoredAlert[], now: number): StoredAlert[] {
+  const wasTold = ({ told }: StoredAlert): boolean => Object.keys(told).length > 0;
+  const superseded = new Set(before.filter((alert) => isSuperseded(alert, before)).map(({ id }) => id));
+  const continued = new Set(
+    alerts.flatMap(({ goneAt, locks }) => (goneAt === null ? locks.map(({ resource }) => resource) : [])),
+  );
+  const isReplaced = ({ id, goneAt, locks }: StoredAlert): boolean =>
+    goneAt === now && (superseded.has(id) || locks.some(({ resource }) => continued.has(resource)));
   const recent = alerts
-    .filter((alert) => !isOpen(alert) && Object.keys(alert.told).length > 0 && now - (alert.goneAt ?? 0) < KEPT_MS)
-    .sort((a, b) => (b.goneAt ?? 0) - (a.goneAt ?? 0));
+    .filter((alert) => !isOpen(alert) && now - (alert.goneAt ?? 0) < KEPT_MS && (wasTold(alert) || !isReplaced(alert)))
+    .sort((a, b) => Number(wasTold(b)) - Number(wasTold(a)) || (b.goneAt ?? 0) - (a.goneAt ?? 0));
   const kept = new Set(recent.slice(0, KEPT_MAX));
   return alerts.filter((alert) => isOpen(alert) || kept.has(alert));
 }

@@ -47,6 +47,16 @@ const problemSchema = z.object({
 /** How the holds of a resolved alert ended, and what remains to be done. */
 const endingSchema = z.object({ text: z.string(), nextStep: z.string().optional() });
 
+/** What a lock alert had before it was last seen, since its locks may end one after another. */
+const earlierSchema = z.object({
+  /** The first holds that have left it, each with its end as last known. */
+  holds: z.array(z.object({ resource: z.string(), fingerprint: z.string().nullable(), end: z.string() })),
+  /** A lower bound on the number of all its holds. */
+  total: z.number(),
+  /** Its greatest number of locks, and its title at that time. */
+  peak: z.object({ count: z.number(), title: z.string() }),
+});
+
 /** Who was told of an alert. */
 const toldSchema = z.object({
   /** Since when the alert lasted, as the message said; null when the last message was about its end. */
@@ -74,6 +84,8 @@ const alertSchema = problemSchema.extend({
   growth: z.number().optional(),
   /** The first locks that it has had since it began. Missing in alerts of earlier versions. */
   allResources: z.array(z.string()).optional(),
+  /** Missing until a hold has left it. */
+  earlier: earlierSchema.optional(),
   /** By channel. */
   told: z.record(z.string(), toldSchema),
 });
@@ -140,4 +152,9 @@ export function readState(text: string | null): AlertState {
 /** Whether the alert lasts, or a channel has yet to be told of its end. */
 export function isOpen({ goneAt, told }: StoredAlert): boolean {
   return goneAt === null || Object.values(told).some(({ since }) => since !== null);
+}
+
+/** The number of an alert's locks, of which it stores only the first. */
+export function countLocks({ scope, locks }: Problem): number {
+  return scope?.count ?? locks.length;
 }

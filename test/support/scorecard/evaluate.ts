@@ -23,6 +23,7 @@ export async function evaluate(
     incidents: simulation.incidents.list(),
     areCausesWhole: true,
     lockOf: (resource: string) => inventory.findListed([resource])[0],
+    findHold: (resource: string, fingerprint: string | null) => inventory.lookup.findHold(resource, fingerprint),
   };
   const channels = [{ id: "browsers", causes: ALERT_CAUSES, afterMs: 0 }];
   const { alerts } = progress(state.alerts, observeProblems(facts, { ...state, seenHere: new Set() }), {

@@ -97,3 +97,23 @@ test("an alert that returns keeps the time at which it first began", () => {
   });
   expect(times).toEqual([undefined, undefined, undefined, 1000, 1000, 1000]);
 });
+
+test("an outage that is too short for any message is listed as recent for an hour", () => {
+  const minor: Problem = { ...PROBLEM, id: "one_failure_away", cause: "one_failure_away" };
+  let alerts: StoredAlert[] = [];
+  const listAt = (seconds: number, problems: readonly Problem[]) => {
+    const now = seconds * 1000;
+    const observed = { problems, isOver: () => problems.length === 0 };
+    const after = progress(alerts, observed, { channels: [CHAT], isMuted: () => false, now });
+    expect(after.news).toEqual([]);
+    alerts = after.alerts;
+    return alertListOf({ ...readState(null), alerts }, new Map(), { now, browsers: CHAT.id }).alerts;
+  };
+  listAt(0, [minor]);
+  listAt(5, [PROBLEM]);
+  listAt(10, [PROBLEM]);
+  const recent = [{ id: "no_quorum", since: 5000, endedAt: 15_000, raisedAt: null }];
+  expect(listAt(15, [])).toMatchObject(recent);
+  expect(listAt(3600, [])).toMatchObject(recent);
+  expect(listAt(3620, [])).toEqual([]);
+});
