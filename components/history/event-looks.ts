@@ -147,7 +147,7 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
       };
     }
     case "gap":
-      return { subject: "", text: event.deleted ? "Records of this time were deleted" : "No console was recording" };
+      return { subject: "", text: event.deleted ? "Records of this time were deleted" : "Not observed" };
     case "more":
       return { subject: "", text: `${event.count.toLocaleString("en-US")} more events. Zoom in to see them` };
     default:

@@ -61,7 +61,7 @@ export function HoldsChart({ list, range }: Props): ReactNode {
       ...(gaps.length > 0
         ? [
             {
-              word: gaps.some(({ reason }) => reason) ? "holds may be missing" : "no console running",
+              word: gaps.some(({ reason }) => reason) ? "holds may be missing" : "not observed",
               look: "hatch inset-y-0",
             },
           ]

@@ -148,7 +148,7 @@ function Moment({ list, at }: { readonly list: HoldList; readonly at: number }):
   const isInDoubt = found.some(({ endedAt, releasedAt }) => at > (endedAt ?? at) && releasedAt === null);
   const afterEnd = isInDoubt ? "ended, but its holder could still rely on it" : "ended, but not yet released";
   const presence = at > (found[0]?.endedAt ?? at) ? afterEnd : "held";
-  const absence = gap ? `unknown${gap.reason ? "" : ", because no console was running"}` : "no hold recorded";
+  const absence = gap ? `unknown${gap.reason ? "" : ", because this time was not observed"}` : "no hold recorded";
   return (
     <section ref={reveal} aria-label="Chosen time" className="scroll-mb-4 rounded-lg bg-bg px-3 py-1.5 text-[13px]">
       <p>

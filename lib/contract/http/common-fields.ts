@@ -11,7 +11,7 @@ export const COMMON_FIELDS: Readonly<Record<string, string>> = {
   family: "The resource name with its varying parts masked, such as `order:*:lock`.",
   fingerprint: "Short hash of the holder's token. Where null is allowed, it means that no single token is known.",
   from: "Start of the period (Unix time in ms).",
-  isEndKnown: "False if no console was running at the end of the period, so it may have lasted longer.",
+  isEndKnown: "False if no console was observing at the end of the period, so it may have lasted longer.",
   keepAlive: "Whether the console extends the lock automatically.",
   limit: "Maximum number of items to return.",
   message: "Explanation for display. Its wording may change.",

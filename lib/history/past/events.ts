@@ -68,7 +68,7 @@ function otherEvents(known: EventSources): readonly SearchableEvent[] {
       resources: [],
       words: `outage no quorum ${outage.nodes.map((node) => `node ${node}`).join(" ")}`,
     })),
-    ...gaps.map((gap) => ({ event: gap, resources: [], words: "no console gap no data" })),
+    ...gaps.map((gap) => ({ event: gap, resources: [], words: "no console gap no data not observed" })),
     ...nodeFailuresIn(lanes).map((failure) => ({
       event: failure,
       resources: [],

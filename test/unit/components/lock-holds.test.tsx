@@ -139,7 +139,7 @@ describe("the holds on a lock's page", () => {
     [16.5, /: ended, but not yet released\./],
     [15.5, /: 2 holders\./],
     [12, /: no hold recorded\. The previous hold:.*PID 2 on/],
-    [5, /: unknown, because no console was running\./],
+    [5, /: unknown, because this time was not observed\./],
   ])("say who held it %d seconds ago", async (seconds, text) => {
     open(
       { ...OVERLAPPING, holds: [holdOf(1, 0), ...OVERLAPPING.holds], gaps: [{ from: ago(8), until: ago(2) }] },

@@ -88,7 +88,7 @@ const eventSchema = z
       node: z.string(),
       state: z
         .string()
-        .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was running."),
+        .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was observing."),
     }),
     z.strictObject({
       ...lasting,
@@ -105,7 +105,7 @@ const eventSchema = z
     }),
     z.strictObject({
       ...lasting,
-      kind: z.literal("gap").describe("A period without records: no console was running, unless `deleted` is set."),
+      kind: z.literal("gap").describe("A period without records: no console was observing, unless `deleted` is set."),
       deleted: z.literal(true).optional().describe("Records of this period were deleted."),
     }),
     z.strictObject({
@@ -131,7 +131,7 @@ export const historySchema = z
       .array(
         z.strictObject({
           at: epochMs,
-          voting: count.nullable().describe("Number of voting nodes; null if no console was running."),
+          voting: count.nullable().describe("Number of voting nodes; null if no console was observing."),
           n: count,
         }),
       )
@@ -146,7 +146,7 @@ export const historySchema = z
                 at: epochMs,
                 state: z
                   .string()
-                  .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was running."),
+                  .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was observing."),
               }),
             )
             .describe("State changes. Each applies until the next."),
@@ -179,7 +179,7 @@ export const momentQuerySchema = z.strictObject({
 export const historyMomentSchema = z
   .strictObject({
     at: epochMs.describe("The time that is described (Unix time in ms)."),
-    voting: count.nullable().describe("Number of voting nodes; null if no console was running."),
+    voting: count.nullable().describe("Number of voting nodes; null if no console was observing."),
     n: count,
     nodes: z
       .array(
@@ -187,7 +187,7 @@ export const historyMomentSchema = z
           node: z.string(),
           state: z
             .string()
-            .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was running."),
+            .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was observing."),
           since: epochMs
             .nullable()
             .describe("When the state began (Unix time in ms); null if before the console started."),

@@ -214,7 +214,7 @@ export const holdListSchema = z
           .strictObject({
             from: epochMs,
             until: epochMs,
-            reason: z.string().optional().describe("Why holds may be missing; absent if no console was running."),
+            reason: z.string().optional().describe("Why holds may be missing; absent if no console was observing."),
             deleted: z
               .literal(true)
               .optional()
