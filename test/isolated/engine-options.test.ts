@@ -55,7 +55,7 @@ interface Held {
   readonly rival?: TestRedlock;
 }
 
-// The options are invalid on purpose.
+/** `never` admits options of any type. */
 type Use = (options: never) => Promise<Held>;
 
 const connect = (options: object = GUARDED): Redlock => new Redlock(MASTERS, options);
@@ -259,6 +259,7 @@ test.each<[EntryName, unknown, string]>([
 test.each<[EntryName, unknown]>([
   ["client", { maxTtlMs: TTL_MS, guard: { mode: "full" }, coalesce: false, quorum: 3, logger: {} }],
   ["client", Object.create(GUARDED)],
+  ["client", new Proxy({}, { has: (_, name) => name in GUARDED, get: (_, name) => Reflect.get(GUARDED, name) })],
   ["guard", { maxTtlMs: TTL_MS }],
   ["acquire", { ...GUARDED, guard: { ...GUARDED.guard }, fencing: true, waitMs: 100, label: 42 }],
   ["extend", { ...GUARDED, retryCount: 1, retryDelay: 10, driftFactor: 0.01 }],

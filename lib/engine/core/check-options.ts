@@ -22,6 +22,16 @@ const ROWS: ReadonlyMap<string, Option> = new Map(Object.entries(OPTIONS));
 
 const SAFETY_NAMES = [...ROWS].filter(([, { belongsIn }]) => belongsIn !== undefined).map(([name]) => name);
 
+const KEYS = [...ROWS.keys()].map(keyOf);
+
+/** For each entry, the keys that it takes from a prototype. */
+const INHERITED_KEYS = new Map(
+  Object.entries(ENTRIES).map(([entryName, entry]) => {
+    const rows = [...ROWS].filter(([, option]) => option.entries[entryName as EntryName] && inherits(entry, option));
+    return [entryName, rows.map(([name]) => keyOf(name))];
+  }),
+);
+
 /** Values with which a safety option asks for nothing, so that ignoring it weakens nothing. */
 const NO_DEMAND: readonly unknown[] = [null, false, 0, Number.POSITIVE_INFINITY];
 
@@ -54,17 +64,29 @@ export function checkOptions<Given extends object>(
   const { requires, prefix = "" } = entry;
   if (requires !== undefined) ROWS.get(prefix + requires)?.parse(prefix + requires, values[requires], check.current);
   for (const name of ownNames) checkName(check, name, values[name], true);
-  for (const name of inheritedNames(values, ownNames)) checkName(check, name, values[name], false);
+  for (const name of inheritedNames(entryName, values, ownNames)) checkName(check, name, values[name], false);
   return check.checked as Partial<Given>;
 }
 
-/** The names that `Object.keys` misses. Those of the table are probed, since a getter of a class is not enumerable. */
-function inheritedNames(values: CurrentOptions, ownNames: readonly string[]): readonly string[] {
-  const isPlain = Object.getPrototypeOf(values) === Object.prototype;
-  if (isPlain && Object.getOwnPropertyNames(values).length === ownNames.length) return [];
-  const names = new Set([...ROWS.keys()].map((name) => name.slice(name.indexOf(".") + 1)));
+/** The property that holds an option: `mode` for `guard.mode`. */
+function keyOf(name: string): string {
+  return name.slice(name.indexOf(".") + 1);
+}
+
+function inherits(entry: Entry, option: Option): boolean {
+  return entry.inherits === "all" || (entry.inherits === "marked" && option.inherited !== undefined);
+}
+
+/**
+ * The names that `Object.keys` misses. Those of the table are probed, since neither a getter of a class nor a property
+ * of a proxy need be enumerable. For a plain object, which most calls pass, only those that would apply are probed.
+ */
+function inheritedNames(entryName: EntryName, values: CurrentOptions, ownNames: readonly string[]): readonly string[] {
+  const isHidden = (name: string): boolean => values[name] !== undefined && !ownNames.includes(name);
+  if (Object.getPrototypeOf(values) === Object.prototype) return INHERITED_KEYS.get(entryName)?.filter(isHidden) ?? [];
+  const names = new Set(KEYS);
   for (const name in values) names.add(name);
-  return [...names].filter((name) => !ownNames.includes(name) && values[name] !== undefined);
+  return [...names].filter(isHidden);
 }
 
 function checkName(check: Check, key: string, value: unknown, isOwn: boolean): void {
@@ -85,7 +107,7 @@ function checkName(check: Check, key: string, value: unknown, isOwn: boolean): v
     throw new TypeError(
       `${name} must be set for the engine, not for one call, got ${value} instead of ${current[name]}`,
     );
-  } else if (!isOwn && entry.inherits !== "all" && (entry.inherits === "none" || option.inherited === undefined)) {
+  } else if (!isOwn && !inherits(entry, option)) {
     if (value !== current[name]) check.warn(name, `${name} is inherited and has no effect. Make it an own property.`);
   } else if (handling === "unused") {
     warnOfIgnored(check, name, option.parse(name, value, current), option);
