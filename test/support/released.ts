@@ -12,6 +12,7 @@ export const RELEASES = [
   "f283c8aa",
   "bac308f9",
   "a9934156",
+  "114e282e",
 ] as const;
 export type Release = (typeof RELEASES)[number];
 

@@ -19,7 +19,7 @@ import { findPsql, startPostgres } from "../../support/servers/postgres";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { takeOverWallClock } from "../../support/wall-clock";
 
-const SAMPLES = ["e468cdce", "79b0ec9b", "f283c8aa", "bac308f9", "a9934156"].flatMap((release) =>
+const SAMPLES = ["e468cdce", "79b0ec9b", "f283c8aa", "bac308f9", "a9934156", "114e282e"].flatMap((release) =>
   ["sqlite", "postgres"].map((kind) => [release, kind]),
 );
 
