@@ -35,6 +35,9 @@ export class Connection {
   isNew = false;
   /** The latest reads of a file. None rejects. */
   readonly #reads: Promise<unknown>[] = [];
+  readonly #writes = new Set<Promise<unknown>>();
+  /** Resolves when the last work given to `runInTurn` has ended. */
+  #lastTurn: Promise<unknown> = Promise.resolve();
   #waitingReads = 0;
   #prepare: ((direct: DirectAccess) => Promise<void>) | null = null;
   #direct: StoreDatabase = UNOPENED;
@@ -71,7 +74,20 @@ export class Connection {
     return this.availability.check();
   }
 
+  runInTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+    const done = this.#lastTurn.then(work);
+    this.#lastTurn = done.catch(() => undefined);
+    return done;
+  }
+
   async write<Result>(work: Write<Result>): Promise<Result> {
+    if (this.#closed !== null) throw WriteFailure.ofClosed();
+    const written = this.#write(work);
+    this.#writes.add(written);
+    return written.finally(() => this.#writes.delete(written));
+  }
+
+  async #write<Result>(work: Write<Result>): Promise<Result> {
     try {
       const written = await this.availability.run(async (abandoned) => {
         await this.#findFile();
@@ -100,7 +116,8 @@ export class Connection {
   async #close(): Promise<void> {
     const { place, availability } = this;
     availability.stop();
-    await Promise.all(this.#reads);
+    // The checkpoint begins a transaction of its own, on the file's only connection.
+    await Promise.allSettled([...this.#reads, ...(place.kind === "file" ? this.#writes : [])]);
     // If the file was replaced, the log beside it belongs to the new one.
     if (place.kind === "file" && (await readInode(place.path)) === this.#inode) await checkpointIfAlone(this.#direct);
     const destroyed = this.#direct.destroy();
@@ -140,6 +157,7 @@ export class Connection {
     });
     copy.getExecutor().provideConnection = (consumer) =>
       this.availability.run(async () => {
+        if (this.#closed !== null) throw WriteFailure.ofClosed();
         if (database === UNOPENED) throw new Error("the database was still being opened");
         return this.#readInTurn(() => database.getExecutor().provideConnection(consumer));
       });

@@ -53,6 +53,26 @@ export class Store {
     return new Store(this.#connection, getOwner, this.#access);
   }
 
+  /** The same rows, for long work: once `signal` has aborted, each further read or write throws its reason. */
+  withSignal(signal: AbortSignal): Store {
+    const access = this.#access;
+    return new Store(this.#connection, this.#getOwner, {
+      get database() {
+        signal.throwIfAborted();
+        return access.database;
+      },
+      async write(work) {
+        signal.throwIfAborted();
+        return access.write(work);
+      },
+    });
+  }
+
+  /** Runs `work` after all earlier calls for this database have ended, whichever cluster made them. */
+  runInTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#connection.runInTurn(work);
+  }
+
   /** Read it for each query: the cluster's name is final only once the database has been available. */
   get owner(): StoreOwner {
     return this.#getOwner();

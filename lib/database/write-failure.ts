@@ -11,12 +11,18 @@ const ROOM_BYTES_MIN = 256 * 1024;
 /** SQLite's own codes for errors of the file system. */
 const FILE_ERRORS: Readonly<Record<string, string>> = { SQLITE_FULL: "ENOSPC", SQLITE_READONLY: "EROFS" };
 
+/** After these errors, no other file can be written beside the database either. */
+const FOLDER_ERRORS = ["ENOSPC", "EDQUOT", "EROFS", "EEXIST", "ENOENT", "ENOTDIR"];
+
 /** Why the store cannot be read or written, and what to do about it: a sentence for the operator. */
 export class WriteFailure extends Error {
   override readonly name = "WriteFailure";
+  /** The whole folder of the SQLite file is affected, as on a full disk. */
+  readonly isOfFolder: boolean;
 
-  private constructor(sentence: string, cause?: unknown) {
+  private constructor(sentence: string, cause?: unknown, isOfFolder = false) {
     super(sentence, { cause });
+    this.isOfFolder = isOfFolder;
   }
 
   static of(place: StorePlace, cause: unknown): WriteFailure {
@@ -30,7 +36,7 @@ export class WriteFailure extends Error {
     }
     if (place.kind === "file" && cause instanceof SetupError)
       return new WriteFailure(`${place.path} cannot be opened: ${cause.message}.`, cause);
-    if (place.kind === "file") return new WriteFailure(sentenceOf(FILE_ERRORS[code] ?? code, place.path), cause);
+    if (place.kind === "file") return WriteFailure.#ofFile(FILE_ERRORS[code] ?? code, place.path, cause);
     const { text } = diagnosePostgres(cause);
     const check = code === "25006" ? "Check that the URL points to a writable primary" : "Check the database";
     const advice = isTransient(cause) ? ` ${check}; a running console retries automatically.` : "";
@@ -42,7 +48,15 @@ export class WriteFailure extends Error {
   }
 
   static ofFullDisk(path: string): WriteFailure {
-    return new WriteFailure(sentenceOf("ENOSPC", path));
+    return WriteFailure.#ofFile("ENOSPC", path);
+  }
+
+  static ofClosed(): WriteFailure {
+    return new WriteFailure("The database has been closed.");
+  }
+
+  static #ofFile(code: string, path: string, cause?: unknown): WriteFailure {
+    return new WriteFailure(sentenceOf(code, path), cause, FOLDER_ERRORS.includes(code));
   }
 }
 

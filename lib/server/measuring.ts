@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { assessAvailability } from "@/lib/contract";
 import { type Clocks, repeat } from "@/lib/engine/core";
 import {
@@ -123,7 +124,15 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
     }
     write();
   };
-  const trim = () => attempt(() => notePause().then(() => trimmed(parts, retention.measureLead())));
+  const stopping = new AbortController();
+  const stopped = once(stopping.signal, "abort");
+  /** A stop ends the trim after its current transaction, so that the last holds are written in time. */
+  const trim = () =>
+    attempt(async () => {
+      await notePause();
+      const store = parts.store.withSignal(stopping.signal);
+      await Promise.race([stopped, trimmed({ ...parts, store }, retention.measureLead())]);
+    });
 
   const settling = new Map<() => void, () => void>();
   const runSoon = (work: () => void): void => {
@@ -163,7 +172,6 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
     collections += 1;
     if (collections % COLLECTIONS_PER_WRITE === 0 && !isLast) write();
   };
-  let isStopped = false;
   /** A run that waits for CPU time also stands for those that become due meanwhile. */
   const inTurn = (work: () => void): (() => Promise<void>) => {
     let isWaiting = false;
@@ -172,7 +180,7 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
       isWaiting = true;
       await parts.inventory.scheduler.waitForTurn("changes");
       isWaiting = false;
-      if (!isStopped) work();
+      if (!stopping.signal.aborted) work();
     };
   };
   const stopTimers = [
@@ -183,7 +191,7 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
   trim();
   measure();
   const stop = async (): Promise<void> => {
-    isStopped = true;
+    stopping.abort();
     for (const unsubscribe of unsubscribes) unsubscribe();
     for (const cancel of settling.values()) cancel();
     for (const stopTimer of stopTimers) stopTimer();

@@ -1,5 +1,7 @@
 import type { Store } from "@/lib/database";
 import type { Clocks } from "@/lib/engine/core";
+import { findLastRunEnd } from "./last-run";
+import { listStoresSharingLimit } from "./sharing-limit";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** Retention runs every hour, so a longer time between two readings means that the machine slept. */
@@ -26,12 +28,11 @@ export class RetentionClock {
    * Treats more than a day since the last stored run as a clock step, because a long pause looks the same as a clock
    * that is ahead. Call it before this process has recorded anything.
    */
-  async notePause({ database, owner }: Store): Promise<void> {
-    const { until } = await database
-      .selectFrom("runs")
-      .select(({ fn }) => fn.max("until").as("until"))
-      .where("cluster", "=", owner.cluster)
-      .executeTakeFirstOrThrow();
+  async notePause(store: Store): Promise<void> {
+    // A new cluster has no run of its own, but it trims the other clusters in its file.
+    const [own = null, ...others] = await Promise.all((await listStoresSharingLimit(store)).map(findLastRunEnd));
+    const ends = others.filter((end) => end !== null);
+    const until = own ?? (ends.length === 0 ? null : Math.max(...ends));
     const at = this.#measureAwake();
     if (until !== null && this.#clocks.wallClock() - until > DAY_MS) this.#readings.push({ at, offsetMs: until - at });
   }

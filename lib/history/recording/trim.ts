@@ -3,8 +3,10 @@ import { type Deletion, lockDeletions, type Store } from "@/lib/database";
 import { deleteOldestActions } from "../audit/trim-actions";
 import { MINUTES_KEPT_MS, STEPS_MS } from "../holds/stats-rows";
 import { deleteOldRows } from "./delete-rows";
+import { findLastRunEnd } from "./last-run";
 import { listStoresSharingLimit } from "./sharing-limit";
 import { trimFamilies } from "./trim-families";
+import { trimHistory } from "./trim-history";
 
 /** What bounds the store. */
 export interface StoreLimits {
@@ -16,6 +18,8 @@ export interface StoreLimits {
 
 /** Measurements of the last hour are kept in any case, milliseconds. */
 const KEPT_MS = 60 * 60 * 1000;
+/** A cluster without a measurement for this long counts as removed. */
+const UNWATCHED_MS = 10 * 60 * 1000;
 /** How much of a table of PostgreSQL is read to estimate its size. */
 const SAMPLE_BYTES = 16 * 1024 * 1024;
 /** The tables that count toward the size limit in PostgreSQL. `action_resources` is not counted. */
@@ -34,13 +38,19 @@ const TABLES = [
 /**
  * Deletes what is older than the retention period. While the store is too large, more goes, in this order: the ordinary
  * holds of the busiest families, their other holds, all holds, measurements, and the oldest actions. Each stage covers
- * all clusters that share the limit.
+ * all clusters that share the limit. One trim runs at a time, or each would make room for the same excess.
  *
  * @returns number of deleted actions
  * @throws WriteFailure
  */
-export async function trimStore(store: Store, now: number, { retentionMs, maxBytes }: StoreLimits): Promise<number> {
+export function trimStore(store: Store, now: number, limits: StoreLimits): Promise<number> {
+  return store.runInTurn(() => trim(store, now, limits));
+}
+
+async function trim(store: Store, now: number, { retentionMs, maxBytes }: StoreLimits): Promise<number> {
   await deleteExpired(store, now, retentionMs);
+  const stores = await listStoresSharingLimit(store);
+  for (const other of stores.slice(1)) await expireIfUnwatched(other, now, retentionMs);
   if (maxBytes === null) return 0;
 
   // The size in PostgreSQL is an estimate, so measuring again after it has fit could start the next stage by chance.
@@ -50,7 +60,6 @@ export async function trimStore(store: Store, now: number, { retentionMs, maxByt
     return excess;
   };
   if ((await measureExcess()) <= 0) return 0;
-  const stores = await listStoresSharingLimit(store);
   for (const other of stores.slice(1)) await deleteExpired(other, now, retentionMs);
   await trimFamilies(stores, "ordinary", measureExcess);
   await trimFamilies(stores, "any", measureExcess);
@@ -64,6 +73,19 @@ export async function trimStore(store: Store, now: number, { retentionMs, maxByt
     }
   }
   return (await measureExcess()) > 0 ? deleteOldestActions(store, now) : 0;
+}
+
+/** Applies the retention period to a cluster that no console trims anymore, such as a removed connection. */
+async function expireIfUnwatched(store: Store, now: number, retentionMs: number): Promise<void> {
+  const watchedUntil = (await findLastRunEnd(store)) ?? 0;
+  if (now - watchedUntil < UNWATCHED_MS) return;
+  if (watchedUntil < now - retentionMs) {
+    // These rows have the addresses of holders, and only a console that watches the cluster replaces them.
+    const names = ["possible holders", "alerts"].map((name) => `${name} ${store.owner.cluster}`);
+    await store.write((transaction) => transaction.deleteFrom("store_values").where("name", "in", names).execute());
+  }
+  await trimHistory(store, now - retentionMs);
+  await deleteExpired(store, now, retentionMs);
 }
 
 async function deleteExpired(store: Store, now: number, retentionMs: number): Promise<void> {

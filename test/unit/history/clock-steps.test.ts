@@ -1,5 +1,6 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { readEnvironment } from "@/lib/config";
+import { addRows, type Store } from "@/lib/database";
 import { VirtualClock } from "@/lib/engine/testing";
 import { BUCKET_MS, HoldRecorder, RetentionClock, readHistory } from "@/lib/history";
 import { type ClusterConfig, clusterConfigsOf } from "@/lib/server/env";
@@ -17,8 +18,8 @@ const YEAR_MS = 365 * 24 * HOUR_MS;
 const IDLE_TIMERS = 4;
 
 /** @returns stops it, and waits for its writes */
-function startRecording(world: VirtualAlerts): () => Promise<void> {
-  const { clock, wallClock, store } = world;
+function startRecording(world: VirtualAlerts, store: Store = world.store): () => Promise<void> {
+  const { clock, wallClock } = world;
   return startMeasuring({
     clock,
     wallClock,
@@ -74,16 +75,42 @@ test.each([
   expect(world.events).toEqual(["began", "ended"]);
 });
 
-test("a start with the clock a year ahead deletes no history", async () => {
+test.each(["main", "added"])(
+  "a start of cluster %s with the clock a year ahead deletes no history",
+  async (cluster) => {
+    const world = await VirtualAlerts.open();
+    world.start();
+    const stop = startRecording(world);
+    await playOutage(world);
+    await stop();
+    world.wallLeadMs = YEAR_MS;
+    const stopAhead = startRecording(world, world.store.forCluster(cluster));
+    await until(() => world.clock.pending === IDLE_TIMERS, "the trim");
+    await stopAhead();
+    world.wallLeadMs = 0;
+    expect(await listOutageLengths(world)).toEqual([BUCKET_MS]);
+  },
+);
+
+test("a stop ends a long trim, and logs no failure", async () => {
   const world = await VirtualAlerts.open();
   world.start();
-  const stop = startRecording(world);
-  await playOutage(world);
+  const store = world.store.forCluster("main");
+  const { cluster } = store.owner;
+  const rows = Array.from({ length: 20_000 }, (_, at) => ({ cluster, console: "old", at, voting: 5, n: 5 }));
+  await store.write((transaction) => addRows(transaction, "quorum", rows));
+  const hasRow = async (at: number): Promise<boolean> =>
+    (await store.database.selectFrom("quorum").select("at").where("at", "=", at).execute()).length > 0;
+  const logged = vi.spyOn(process.stderr, "write");
+  onTestFinished(() => logged.mockRestore());
+
+  const stop = startRecording(world, store);
+  // Reads queue with the trim's transactions, so this ends after the first of ten.
+  for (let isThere = true; isThere; ) isThere = await hasRow(0);
   await stop();
-  world.wallLeadMs = YEAR_MS;
-  await startRecording(world)();
-  world.wallLeadMs = 0;
-  expect(await listOutageLengths(world)).toEqual([BUCKET_MS]);
+  await store.runInTurn(async () => undefined);
+  expect(await hasRow(rows.length - 2)).toBe(true);
+  expect(logged.mock.calls).toEqual([]);
 });
 
 test("retention follows a long sleep of the machine only after a day awake", () => {
