@@ -12,11 +12,13 @@ import {
   type Endpoint,
   hasRole,
   type Input,
+  type InputProblem,
   mayChange,
   mayUse,
   neededRole,
   type Person,
   readableKey,
+  refusedInput,
 } from "@/lib/contract";
 import { isDatabaseFailure } from "@/lib/database";
 
@@ -131,17 +133,9 @@ export function checkNames({ changes }: Endpoint, names: readonly string[], { pe
   throw new AppError("forbidden", `You do not have permission to change this lock: ${readableKey(refused[0] ?? "")}`);
 }
 
-const SHOWN_CHARACTERS_MAX = 120;
 /** In place of a field, when the whole input is wrong. */
 export const WHOLE = "(the whole)";
 const SECRET_FIELD = /token|password|secret/i;
-
-/** One broken rule: the field, its value, and the rule. */
-interface InputProblem {
-  readonly field: string;
-  readonly value: unknown;
-  readonly rule: string;
-}
 
 /**
  * @param place what is checked, in words: "body", "query", "path"
@@ -156,10 +150,8 @@ function parseInput<Schema extends z.ZodType>(
 ): z.output<Schema> {
   const parsed = schema.safeParse(value, { error: describeMissing });
   if (parsed.success) return parsed.data;
-  const details = parsed.error.issues.flatMap((issue) => problemsOf(issue, isSecret ? null : value));
-  const first = details[0];
-  const message = first === undefined ? "Validation failed." : `${first.field}: ${first.rule}`;
-  throw new AppError("invalid_request", `Invalid ${place}. ${message}`, { details });
+  const problems = parsed.error.issues.flatMap((issue) => problemsOf(issue, isSecret ? null : value));
+  throw refusedInput(place, problems);
 }
 
 /** @returns undefined for a value that is present, which keeps Zod's message */
@@ -179,7 +171,7 @@ function problemsOf(issue: z.core.$ZodIssue, input: unknown): InputProblem[] {
 function problem(path: readonly string[], input: unknown, rule: string): InputProblem {
   const isSecret = path.some((step) => SECRET_FIELD.test(step));
   // The whole input is not repeated: another field of it may be a token.
-  const value = path.length === 0 || isSecret ? null : shown(valueAt(input, path));
+  const value = path.length === 0 || isSecret ? null : valueAt(input, path);
   return { field: path.length === 0 ? WHOLE : path.join("."), value, rule };
 }
 
@@ -190,10 +182,4 @@ function valueAt(input: unknown, path: readonly string[]): unknown {
     value = (value as Record<string, unknown>)[step];
   }
   return value;
-}
-
-function shown(value: unknown): unknown {
-  if (value === undefined) return null;
-  if (typeof value === "string") return value.slice(0, SHOWN_CHARACTERS_MAX);
-  return typeof value === "object" && value !== null ? (Array.isArray(value) ? "(a list)" : "(an object)") : value;
 }

@@ -57,8 +57,37 @@ export class AppError extends Error {
   }
 }
 
-/** The refusal of one field of a request. @param part of the request: "body", "query" */
+/** One broken rule: the field, its value, and the rule. */
+export interface InputProblem {
+  readonly field: string;
+  readonly value: unknown;
+  readonly rule: string;
+}
+
+const PROBLEMS_MAX = 20;
+const SHOWN_CHARACTERS_MAX = 120;
+const RULE_CHARACTERS_MAX = 1000;
+
+/** The refusal of a request's input. Its size does not depend on the input. @param part of the request: "body", "query" */
+export function refusedInput(part: string, problems: readonly InputProblem[]): AppError {
+  const details = problems.slice(0, PROBLEMS_MAX).map(({ field, value, rule }) => ({
+    field: field.slice(0, SHOWN_CHARACTERS_MAX),
+    value: shortenValue(value),
+    rule: rule.slice(0, RULE_CHARACTERS_MAX),
+  }));
+  const [first] = details;
+  const problem = first === undefined ? "Validation failed." : `${first.field}: ${first.rule}`;
+  const rest = problems.length > details.length ? ` (${problems.length} problems, ${details.length} listed)` : "";
+  return new AppError("invalid_request", `Invalid ${part}. ${problem}${rest}`, { details });
+}
+
+/** The refusal of one field of a request. */
 export function refusedField(part: string, field: string, value: unknown, rule: string): AppError {
-  const details = [{ field, value, rule }];
-  return new AppError("invalid_request", `Invalid ${part}. ${field}: ${rule}`, { details });
+  return refusedInput(part, [{ field, value, rule }]);
+}
+
+function shortenValue(value: unknown): unknown {
+  if (value === undefined) return null;
+  if (typeof value === "string") return value.slice(0, SHOWN_CHARACTERS_MAX);
+  return typeof value === "object" && value !== null ? (Array.isArray(value) ? "(a list)" : "(an object)") : value;
 }

@@ -268,7 +268,7 @@ export const listHistory = endpoint("GET /history", {
     return share(context, ["history", query], () => {
       const now = Math.round(wallClock());
       const to = query.to ?? now;
-      const range = { ...query, from: Math.min(query.from ?? to - DAY_MS, to), to };
+      const range = { ...query, from: Math.min(query.from ?? Math.max(0, to - DAY_MS), to), to };
       return readHistory(store, range, now, keyFilterOf(context), inventory.familyOf);
     });
   },
