@@ -188,6 +188,13 @@ const TABLE = {
     sources: [apt("pgbouncer")],
     install: { brew: "pgbouncer" },
   },
+  prometheus: {
+    label: "Prometheus",
+    commands: ["prometheus"],
+    minimum: "2.31",
+    sources: [apt("prometheus")],
+    install: { brew: "prometheus" },
+  },
   // Debian 12 ships it only with the server.
   promtool: {
     label: "promtool",
