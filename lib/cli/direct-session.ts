@@ -69,9 +69,9 @@ export async function openDirectSession(
   const isEmbedded = all.some(({ id, nodes }) => nodes === null && id === (only ?? id));
   const embeddedNodes = isEmbedded ? await nodesOfConsole(config.dataDir) : undefined;
   const runtime = await openSingleCluster(config, caller, { ...options, only, embeddedNodes });
-  const { rules, store } = runtime.cluster;
+  const { audit, rules, store } = runtime.cluster;
   if (store.isNew) noteNewDatabase(storePlaceOf(config), given.output);
-  if (given.values.emergency === true && store.isAvailable)
+  if (given.values.emergency === true && store.isAvailable && (await audit.problem()) === null)
     given.output.note(plain(`The ${describeDatabase(storePlaceOf(config))} works, so the audit entries go there.`));
   if (!rules.isLoaded) {
     given.output.note(`Warning: rules and recorded holds are not loaded. ${plain(store.failure?.message ?? "")}`);

@@ -29,10 +29,20 @@ export interface Past {
   readonly notes: readonly string[];
 }
 
+/** Whether a recorded hold or an action shows that this is the full name of a lock. */
+export function hasRecords({ holds, gaps }: HoldList): boolean {
+  return holds.length > 0 || gaps.some(({ unfinishedAction }) => unfinishedAction !== undefined);
+}
+
+/** Whether the last thing on record is an action without an outcome. */
+export function endsUnfinished({ holds, gaps }: HoldList): boolean {
+  return gaps.some(({ unfinishedAction, until }) => unfinishedAction && until >= (holds[0]?.startedAt ?? 0));
+}
+
 /** @param maySearch whether a name without holds is taken for a part of a name */
 export async function readPast(resource: string, range: Range, maySearch: boolean, session: Session): Promise<Past> {
   const own = await readLock(resource, range, session);
-  if (own.holds.length > 0 || !maySearch) return { locks: [own], otherNames: [], notes: [] };
+  if (hasRecords(own) || !maySearch) return { locks: [own], otherNames: [], notes: [] };
   const { names, notes } = await session.findRecordedNames(resource, range);
   const locks = await Promise.all(names.slice(0, EXPLAINED_MAX).map((name) => readLock(name, range, session)));
   return { locks: locks.length > 0 ? locks : [own], otherNames: names.slice(EXPLAINED_MAX), notes };
@@ -51,8 +61,9 @@ async function readLock(resource: string, range: Range, session: Session): Promi
     range.from === undefined && !list.hasMore && (list.holds.at(-1)?.startedAt ?? list.readAt) > dayBefore;
   if (!isShort) return { resource, ...list };
   const day = await read({ ...range, from: dayBefore });
-  // It may also be an older one that was deleted.
-  const gaps = [...list.gaps.filter(({ deleted }) => deleted), ...day.gaps.filter(({ deleted }) => !deleted)];
+  // It may also be an older one that was deleted, or that an unfinished action removed.
+  const older = list.gaps.filter((gap) => gap.deleted || (gap.unfinishedAction && gap.until < dayBefore));
+  const gaps = [...older, ...day.gaps.filter(({ deleted }) => !deleted)];
   return { resource, ...day, gaps };
 }
 

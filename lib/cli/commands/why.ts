@@ -14,7 +14,7 @@ import {
 } from "../lock-text";
 import { describeHolderMatches, describeMatch, findMatches, type Matches } from "../meant-lock";
 import { observeLock, readRecordedSaturation } from "../observation";
-import { type Past, printPast, printRuleOffer, readPast } from "../ran-twice";
+import { endsUnfinished, hasRecords, type Past, printPast, printRuleOffer, readPast } from "../ran-twice";
 import { formatName } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION } from "../similar-keys";
@@ -39,7 +39,8 @@ export const why: Command = {
     const { resource } = lock;
     const maySearch = values.exact !== true;
     const past = await readPast(resource, range, lock.verdict === "free" && maySearch, session);
-    const isUnknown = isUnknownName(lock) && !findOwnHolds(lock, past)?.holds.length;
+    const own = findOwnHolds(lock, past);
+    const isUnknown = isUnknownName(lock) && !(own && hasRecords(own));
     const elsewhere = await searchElsewhere(lock, isUnknown, given, session);
     // A key may have this name in another database, or remain after its holders.
     const hasKey =
@@ -110,7 +111,12 @@ async function explain(
   const isFree = lock.verdict === "free";
   const mayMeanOther = hasMatches || Boolean(similarKeys?.keys.length);
   // The ID of a job that has ended asks about the past, as a range does.
-  const asksAboutPast = isVerbose || own === undefined || (isMatch && isFree) || "from" in values || "to" in values;
+  const asksAboutPast =
+    isVerbose ||
+    own === undefined ||
+    (isFree && (isMatch || endsUnfinished(own))) ||
+    "from" in values ||
+    "to" in values;
   const print = (lines: readonly string[]): void => lines.map(plain).forEach(output.print);
   return {
     fields: { ...selectFields(lock), overlaps, recorded: past, saturation },

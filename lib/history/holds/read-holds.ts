@@ -1,6 +1,6 @@
 // Lists the holds of one lock, from the database and from memory. The list comes with what may make it incomplete:
-// *gaps* (times that no console recorded, deleted holds, and failovers) and the *coverage* of the lock's family, which
-// says whether its holds were only sampled.
+// *gaps* (times that no console recorded, deleted holds, unfinished actions, and failovers) and the *coverage* of the
+// lock's family, which says whether its holds were only sampled.
 
 import {
   type FamilyOf,
@@ -18,6 +18,7 @@ import { type Range, runsIn } from "../past/timelines";
 import { type Period, readUncounted } from "./counted-time";
 import { readHoldsOf } from "./hold-rows";
 import { findRecordStart, readCoverage } from "./read-stats";
+import { findUnfinishedRemovals } from "./unfinished-removals";
 
 /** A console writes its first statistics within this time. If none are stored, only earlier time counts as a gap. */
 const FIRST_WRITE_MS = 10_000;
@@ -65,7 +66,12 @@ export async function readHolds(
   };
   try {
     const list = select(await readHoldsOf(store, resource, { from, to, limit: limit + 1 }));
-    const oldestAt = list.holds.at(-1)?.startedAt ?? to;
+    const listedFrom = list.holds.at(-1)?.startedAt;
+    const unfinished = await findUnfinishedRemovals(store, resource, {
+      from: (list.hasMore ? listedFrom : (asked.from ?? listedFrom)) ?? 0,
+      to,
+    });
+    const oldestAt = listedFrom ?? unfinished[0]?.from ?? to;
     // Server events, gaps and coverage are read for the time that the list spans. It begins at the oldest listed hold
     // if the list was cut off, or if the caller gave no start.
     const range = { from: list.hasMore ? oldestAt : (asked.from ?? oldestAt), to: Math.min(to, now) };
@@ -77,7 +83,12 @@ export async function readHolds(
       { from: list.hasMore ? oldestAt : from, to },
       (each) => each.what === "holds" && mayAffectLock(each, resource, familyOf),
     );
-    const gaps = [...deleted.map(toGap), ...(await findGaps(store, range, now)), ...listFailoverGaps(events, range)];
+    const gaps = [
+      ...deleted.map(toGap),
+      ...unfinished,
+      ...(await findGaps(store, range, now)),
+      ...listFailoverGaps(events, range),
+    ];
     const coverage = await readCoverage(store, range, { family: pattern, familyOf });
     return {
       ...list,

@@ -63,7 +63,7 @@ async function countedActions(
 }
 
 /** The outcome of an action; or its intent, when the console ended before it could write an outcome. */
-function isLastEntry({ eb, or, and, not, exists, selectFrom }: ExpressionBuilder<Tables, "actions">) {
+export function isLastEntry({ eb, or, and, not, exists, selectFrom }: ExpressionBuilder<Tables, "actions">) {
   const outcome = selectFrom("actions as other")
     .select("other.seq")
     .whereRef("other.correlation_id", "=", "actions.correlation_id")

@@ -65,7 +65,11 @@ export class AuditSpool {
       await writeDurably(join(this.#folder, `${at}-${phase}-${randomUUID()}.json`), file, this.#options);
     } catch (cause) {
       const why = messageOf(cause);
-      throw new Error(`${this.#folder} cannot be written (${why}). Select another folder with --data-dir.`, { cause });
+      const advice =
+        "Free disk space or repair the folder, then try again. " +
+        "If that cannot wait, select the nodes with --nodes and a folder on another disk with --data-dir; " +
+        "the action may then be missing from the console's audit log (docs/emergency.md).";
+      throw new Error(`${this.#folder} cannot be written (${why}). ${advice}`, { cause });
     }
   }
 

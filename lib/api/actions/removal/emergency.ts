@@ -7,15 +7,21 @@ import {
   needsShellToken,
   SHELL_TOKEN_COMMAND,
 } from "@/lib/contract";
+import { isDatabaseFailure } from "@/lib/database";
 import type { ActionContext, ConsoleServices } from "../context";
 import type { RemovalRequest } from "./request";
 
-/** Adds the emergency command to the refusal of a force-expire. It ends the message, so that no punctuation is copied with it. */
+/**
+ * Adds the emergency command to the refusal of a force-expire, unless it would fail for the same reason. It ends the
+ * message, so that no punctuation is copied with it.
+ */
 export function offerEmergencyCommand(
   refusal: AppError,
   context: ActionContext,
   { resource, fingerprint, expiry, holdId, reason }: Omit<RemovalRequest, "dryRun">,
-): { readonly message: string; readonly details: EmergencyOffer } {
+): { readonly message: string; readonly details?: EmergencyOffer } {
+  if (isDatabaseFailure(refusal.cause) && refusal.cause.isOfFolder)
+    return { message: `${refusal.message} An emergency force-expire needs that folder too (docs/emergency.md).` };
   const lock = [lockWord(resource), "--holder", fingerprint, ...(expiry === undefined ? [] : ["--expiry", expiry])];
   if (holdId !== undefined) lock.push("--hold", holdId);
   const emergencyCommand = formatWithFlags(

@@ -221,6 +221,13 @@ export const holdListSchema = z
               .describe(
                 "Stored holds of this time were deleted, or may have been. Such a gap can precede the oldest listed hold.",
               ),
+            unfinishedAction: z
+              .string()
+              .optional()
+              .describe(
+                "The `correlationId` of a force-expire or revoke of this lock that began at `until`, and has no " +
+                  "outcome in the audit log.",
+              ),
           })
           .meta({ title: "HoldGap" }),
       )

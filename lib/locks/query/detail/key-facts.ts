@@ -231,7 +231,7 @@ function describeWaiting({ waiting, key }: LockFacts, { waiters, refusals, looks
 function describePreviousHold({ recentHolds, readAt, isSampled }: LockFacts): KeyFact {
   const ended = recentHolds?.filter(({ kind, end }) => kind === "hold" && end !== null) ?? [];
   const hold = ended.at(-1);
-  if (hold === undefined) return unknown("none was observed");
+  if (hold === undefined) return unknown("none is on record");
   const endedAt = hold.endedAt ?? hold.seenAt;
   const ago = `${formatTime(readAt - endedAt)} ago`;
   if (hold.overwrite !== null) return unknown(`the key was ${hold.overwrite} ${ago}, without being seen free`);
