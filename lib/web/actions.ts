@@ -55,9 +55,11 @@ export function requestRelease(id: string, body: Sent<"POST /locks/{id}/request-
   return change("POST /locks/{id}/request-release", { params: { id }, body, extraTimeoutMs: body.waitMs }, id);
 }
 
-/** Reads the value of a key. It changes nothing, but is recorded in the audit log. */
-export function readKeyValue(id: string) {
-  return call("POST /locks/{id}/value", { params: { id } });
+/** Reads the value of a key, and then its lock. It changes nothing, but is recorded in the audit log. */
+export async function readKeyValue(id: string) {
+  const value = await call("POST /locks/{id}/value", { params: { id } });
+  void mutate(keys.lock(id));
+  return { value, lockAfter: await readLock(id) };
 }
 
 /** Causes a fault on an embedded node. */

@@ -99,3 +99,12 @@ export { type SearchText, useSearchText, useSettled } from "./use-search-text";
 export { useStableOrder } from "./use-stable-order";
 export { useSteadyRows } from "./use-steady-rows";
 export { useTraceWarnings } from "./use-trace-warnings";
+export {
+  endsHold,
+  findHoldChange,
+  type HoldChange,
+  rememberValueRead,
+  useHoldChange,
+  useValueReads,
+  type ValueRead,
+} from "./value-reads";

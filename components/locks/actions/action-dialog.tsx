@@ -9,6 +9,7 @@ import { useReasonFields } from "../../ui/reasoned-form";
 import { ResourceName } from "../../ui/resource-name";
 import { Problem } from "../../ui/states";
 import { useAct } from "../../ui/use-act";
+import { OutdatedValueWarnings } from "../outdated-value";
 import { ActionForm } from "./action-form";
 import { ActionResult } from "./action-result";
 import { ACTIONS, isOverridable, OUTCOME_LOOKS } from "./outcomes";
@@ -80,6 +81,7 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
         {only && (step.kind === "loading" || step.kind === "preview") && (
           <Target item={only} onToken={(fingerprint) => setItems([{ ...only, fingerprint }])} />
         )}
+        {(step.kind === "loading" || isConfirmable) && <OutdatedValueWarnings items={items} />}
         {step.kind === "loading" && <Progress label="Loading preview…" done={step.done} total={items.length} />}
         {isConfirmable && isListIncomplete && (
           <p className="text-mute">Not every key was read, so the list may lack similar locks.</p>

@@ -1,11 +1,22 @@
-import { type ReactNode, useState } from "react";
+import { type ReactNode, useEffect, useRef, useState } from "react";
 import { type KeyValue, type LockDetail, listValueGaps } from "@/lib/contract";
-import { readKeyValue, useCluster, useForbiddenReason, useMe } from "@/lib/web";
+import {
+  endsHold,
+  findHoldChange,
+  readKeyValue,
+  rememberValueRead,
+  useCluster,
+  useForbiddenReason,
+  useHoldChange,
+  useMe,
+  useValueReads,
+} from "@/lib/web";
 import { Button } from "../../ui/button";
 import { ClockTime } from "../../ui/clock-time";
 import { CopyButton } from "../../ui/copy-button";
 import { Problem } from "../../ui/states";
 import { useAct } from "../../ui/use-act";
+import { HOLD_CHANGES, OutdatedValue } from "../outdated-value";
 import { isBusyLock } from "./keep-height";
 import { redisCliCommand } from "./redis-cli";
 
@@ -41,21 +52,46 @@ function findKey({ nodes, holder }: LockDetail): LockDetail["nodes"][number] | u
 
 function ValueButton({ lock }: Props): ReactNode {
   // Not in the shared cache of answers, so that the value is gone when it is hidden.
-  const [reading, setReading] = useState<KeyValue | null>(null);
+  const [answer, setAnswer] = useState<{ readonly value: KeyValue; readonly hold: LockDetail } | null>(null);
   const { isBusy, problem, act } = useAct();
-  if (reading === null && findKey(lock) === undefined && !isBusyLock(lock)) return null;
+  const lastRead = useValueReads().find(({ id }) => id === lock.id);
+  const change = useHoldChange(lastRead, lock);
+  if (answer !== null && endsHold(findHoldChange(answer.hold, lock))) setAnswer(null);
+  useEffect(() => {
+    if (answer !== null && answer.value.values.length > 0)
+      rememberValueRead({ id: lock.id, readAt: answer.value.readAt, hold: answer.hold, isOutdated: false });
+  }, [answer, lock.id]);
+  const latest = useRef(lock);
+  useEffect(() => {
+    latest.current = lock;
+  });
+  const read = async (): Promise<string | null> => {
+    const { value, lockAfter } = await readKeyValue(lock.id);
+    // The value belongs to the hold on the page only if a later reading still finds that hold.
+    const found = [lockAfter, latest.current].map((later) => findHoldChange(lock, later)).find(endsHold);
+    if (found !== undefined) return `${HOLD_CHANGES[found]} while the value was being read, so it is not shown.`;
+    setAnswer({ value, hold: lock });
+    return null;
+  };
   return (
     <>
-      <Button
-        size="small"
-        disabledReason={isBusy ? "in progress" : null}
-        onClick={() => (reading ? setReading(null) : act(async () => setReading(await readKeyValue(lock.id))))}
-      >
-        {reading ? "Hide value" : "Show value"}
-      </Button>
+      {(answer !== null || findKey(lock) !== undefined || isBusyLock(lock)) && (
+        <Button
+          size="small"
+          disabledReason={isBusy ? "in progress" : null}
+          onClick={() => (answer ? setAnswer(null) : act(read))}
+        >
+          {answer ? "Hide value" : "Show value"}
+        </Button>
+      )}
       <div aria-live="polite" className="min-w-0 basis-full empty:hidden">
         <Problem text={problem} />
-        {reading && <Values reading={reading} />}
+        {lastRead && change && (
+          <p>
+            <OutdatedValue change={change} read={lastRead} />
+          </p>
+        )}
+        {answer && <Values reading={answer.value} />}
       </div>
     </>
   );

@@ -122,3 +122,32 @@ test("Inspect: the last of 2,000 locks can be reached, with each node's TTL belo
   await page.getByLabel("Search locks").fill("many:1234");
   await expect(page.locator("[data-row-link]")).toHaveText(["many:1234"]);
 });
+
+test("Show value: the value stays through a renewal and goes with its hold, and a dialog says so", async ({ page }) => {
+  const name = "lock:report";
+  await onNodes("SET", name, "worker-2:502", "PX", "600000");
+  await openPage(page, `${running.url}/locks/${name}`);
+  const facts = page.getByRole("region", { name: "Facts" });
+  const value = page.getByRole("region", { name: "Stored value" });
+  const timeLeft = page.getByRole("timer").filter({ hasText: /\b(29|30)m/ });
+  await expect(facts).toContainText("Holder ID");
+  await page.getByRole("button", { name: "Show value" }).click();
+  await expect(value).toContainText("worker-2:502");
+
+  await onNodes("PEXPIRE", name, "1800000");
+  await expect(timeLeft.first()).toBeVisible();
+  await expect(value).toContainText("worker-2:502");
+  await expect(facts).not.toContainText("after you read the value");
+
+  await onNodes("DEL", name);
+  await expect(facts).toContainText("The hold ended after you read the value");
+  await onNodes("SET", name, "web-9:7777", "PX", "600000");
+  await expect(facts).toContainText("The holder changed after you read the value");
+  await expect(value).toHaveCount(0);
+  await page.getByRole("button", { name: "Force-expire…" }).click();
+  await expect(page.getByRole("dialog").getByRole("alert")).toContainText(
+    "The holder changed after you read the value",
+  );
+  await expectNoViolations(page);
+  await onNodes("DEL", name);
+});

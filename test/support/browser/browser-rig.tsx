@@ -7,6 +7,7 @@ import { SWRConfig, unload } from "swr";
 import { vi } from "vitest";
 import { closeOverlay, Overlay } from "@/components/ui/overlay";
 import { heldLocks } from "@/lib/web";
+import { valueReads } from "@/lib/web/value-reads";
 import { navigation } from "../fakes/next-navigation";
 
 // The usual second is less than a busy machine may take to draw a page.
@@ -81,6 +82,7 @@ export function clearBrowser(): void {
   closeOverlay();
   toast.dismiss();
   heldLocks.set([]);
+  valueReads.reset();
   vi.useRealTimers();
   vi.unstubAllGlobals();
   // A late retry must not reach a console that runs on this machine.
