@@ -1,7 +1,7 @@
 // REDLOCK_USERS, REDLOCK_TOKENS and REDLOCK_OIDC_ROLES.
 
 import * as z from "zod";
-import type { ProviderSettings } from "@/lib/access";
+import type { AccessSettings, ProviderSettings } from "@/lib/access";
 import { isPasswordHash } from "@/lib/access/password";
 import { ROLES } from "@/lib/contract";
 import { entry, isObject, jsonList, readJson, shortText, textWhere } from "./json";
@@ -56,8 +56,23 @@ export function listRoleWarnings(roles: ProviderSettings["roles"]): string[] {
     );
 }
 
+/** A warning for each user, token or group whose `clusters` has an ID that is not among `known`. */
+export function listUnknownClusters({ users, tokens, provider }: AccessSettings, known: readonly string[]): string[] {
+  const groups = (provider?.roles ?? []).map(({ group, clusters }) => ({ name: group, clusters }));
+  const grants = { REDLOCK_USERS: users, REDLOCK_TOKENS: tokens, REDLOCK_OIDC_ROLES: groups };
+  return Object.entries(grants).flatMap(([variable, entries]) =>
+    entries.flatMap(({ name, clusters }) =>
+      (clusters ?? [])
+        .filter((id) => !known.includes(id))
+        .map(
+          (id) => `${variable}: ${name}: unknown cluster ${JSON.stringify(id)}. This console has: ${known.join(", ")}.`,
+        ),
+    ),
+  );
+}
+
 export function groupRoles(text: string, context: ReadContext, variable: string): ProviderSettings["roles"] {
-  const { parsed, problem } = readJson(text, context.readFile);
+  const { parsed, problem } = readJson(text, context, variable);
   if (!isObject(parsed)) context.unreadable.add(variable);
   const groups = isObject(parsed) ? Object.entries(parsed) : [];
   if (groups.length === 0)

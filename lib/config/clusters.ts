@@ -8,6 +8,9 @@ import { parseNodes } from "./node-urls";
 import { type DisplayedSetting, displayTable, type ReadContext, readTable, readText, type Variables } from "./setting";
 import { CLUSTER_SETTINGS } from "./table";
 
+/** Id of the embedded nodes, or of those in `REDLOCK_NODES`. */
+export const ONLY_CLUSTER = "main";
+
 const CLUSTERS_MAX = 50;
 const LABEL_MAX = 60;
 
@@ -51,20 +54,12 @@ function hasPasswordFile(env: Variables, context: ReadContext): boolean {
 
 /** Cluster settings in `env` apply to the entries that do not set them. */
 export function readClusters(text: string, env: Variables, context: ReadContext): NamedCluster[] {
-  const { readFile, errors } = context;
+  const { errors } = context;
   const addError = (sentence: string) => errors.push(`REDLOCK_CLUSTERS: ${sentence}`);
   if (env.REDLOCK_NODES || env.REDLOCK_NODES_FILE)
     addError("REDLOCK_NODES is also set. Move its nodes into an entry here, and unset it.");
-  const {
-    list = [],
-    problem,
-    locate,
-  } = readJsonList(
-    text,
-    readFile,
-    { entriesMax: CLUSTERS_MAX, isSecret: true },
-    context.files?.get("REDLOCK_CLUSTERS"),
-  );
+  const options = { entriesMax: CLUSTERS_MAX, isSecret: true };
+  const { list = [], problem, locate } = readJsonList(text, context, "REDLOCK_CLUSTERS", options);
   if (problem !== undefined) addError(problem);
   else if (list.length === 0) addError("the list is empty. Add an entry for each cluster, or unset it.");
   const ids = new Set<string>();

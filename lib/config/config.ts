@@ -20,7 +20,7 @@ interface ReadOptions {
 
 /** Validates all settings. Never throws; with any of `errors` the console must not start. */
 export function readEnvironment(env: Variables, { isTerminal = false, readFile = readTextFile }: ReadOptions = {}) {
-  const context: ReadContext = { readFile, errors: [], unreadable: new Set(), files: new Map() };
+  const context: ReadContext = { readFile, errors: [], warnings: [], unreadable: new Set(), files: new Map() };
   const { values, given } = readTable(CONSOLE_SETTINGS, env, context);
   const oidc = readTable(OIDC_SETTINGS, env, context);
   const provider = buildProvider(oidc.values, oidc.given, context);
@@ -60,7 +60,12 @@ export function readEnvironment(env: Variables, { isTerminal = false, readFile =
       ...displayTable(CONSOLE_SETTINGS, effective),
       ...displayTable(OIDC_SETTINGS, oidc.values),
     ],
-    warnings: [...unknownNames(env), ...listRoleWarnings(oidc.values.roles), ...listPublicUrlWarnings(values)],
+    warnings: [
+      ...unknownNames(env),
+      ...new Set(context.warnings),
+      ...listRoleWarnings(oidc.values.roles),
+      ...listPublicUrlWarnings(values),
+    ],
     errors: context.errors,
   };
 }

@@ -1,4 +1,6 @@
+export { listUnknownClusters } from "./access";
 export { consoleUrl, isLoopback } from "./address";
+export { ONLY_CLUSTER } from "./clusters";
 export { type Config, readEnvironment } from "./config";
 export { describeConnection, listDatabases, readConnectionForm, withDatabase } from "./connection-form";
 export { listSettings, maskedLines, settingsLines } from "./listing";

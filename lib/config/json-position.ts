@@ -58,3 +58,19 @@ export function findEntry(text: string, entryIndex: number, field?: PropertyKey)
   }
   return start ?? 0;
 }
+
+/** In valid JSON, each key that its object already has, with its offset. `JSON.parse` silently keeps the last value. */
+export function findDuplicateKeys(text: string): { readonly name: string; readonly offset: number }[] {
+  const duplicates: { name: string; offset: number }[] = [];
+  const openObjects: Set<string>[] = [];
+  for (const { 0: token, 1: quoted = "", 2: colon, index } of text.matchAll(/("(?:\\.|[^"\\])*")(\s*:)?|[{}]/g)) {
+    if (token === "{") openObjects.push(new Set());
+    else if (token === "}") openObjects.pop();
+    else if (colon !== undefined) {
+      const name: string = JSON.parse(quoted);
+      if (openObjects.at(-1)?.has(name)) duplicates.push({ name, offset: index });
+      openObjects.at(-1)?.add(name);
+    }
+  }
+  return duplicates;
+}

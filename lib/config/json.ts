@@ -2,8 +2,8 @@
 
 import * as z from "zod";
 import { describeFileError } from "@/lib/engine/node-url";
-import { describeSyntaxError, findEntry, findPosition } from "./json-position";
-import type { ListSchema, ReadContext, SettingFile } from "./setting";
+import { describeSyntaxError, findDuplicateKeys, findEntry, findPosition } from "./json-position";
+import type { ListSchema, ReadContext } from "./setting";
 
 interface ListOptions {
   readonly entriesMax: number;
@@ -22,14 +22,16 @@ const FIELD_NAME = /^(?=.{1,24}$)([A-Z_]+|[A-Za-z][a-z]*([A-Z_ -][a-z]+)*([A-Z]{
 /** A comma after the last entry is removed: JSON does not allow it, and it is a common mistake. */
 const STRING_OR_LAST_COMMA = /("(?:\\.|[^"\\])*")|,(?=\s*[\]}])/g;
 
+const DUPLICATE_WARNINGS_MAX = 20;
+
 /** Reads a setting that is a JSON list, or the path of a file with one. Texts in it are trimmed. */
 export function readJsonList(
   text: string,
-  readFile: ReadContext["readFile"],
+  context: ReadContext,
+  variable: string,
   { entriesMax, isSecret }: ListOptions,
-  file?: SettingFile,
 ): { list?: unknown[]; problem?: string; locate?: Locate } {
-  const { parsed, problem, locate } = readJson(text, readFile, isSecret, file);
+  const { parsed, problem, locate } = readJson(text, context, variable, isSecret);
   if (problem !== undefined) return { problem };
   if (!Array.isArray(parsed)) return { problem: "must be a list: [{ … }, { … }]." };
   if (parsed.length <= entriesMax) return { list: parsed, locate };
@@ -38,8 +40,9 @@ export function readJsonList(
 
 /** A list of objects. Invalid entries are reported by position and left out. */
 export function jsonList<Entry>(schema: z.ZodType<Entry>, options: ListOptions): ListSchema<readonly Entry[]> {
-  return (text, { readFile, errors, unreadable, files }, variable) => {
-    const { list = [], problem, locate } = readJsonList(text, readFile, options, files?.get(variable));
+  return (text, context, variable) => {
+    const { errors, unreadable } = context;
+    const { list = [], problem, locate } = readJsonList(text, context, variable, options);
     if (problem !== undefined) errors.push(`${variable}: ${problem}`);
     if (problem !== undefined || (list.length > 0 && !list.some(isObject))) unreadable.add(variable);
     const ids = new Set<unknown>();
@@ -87,17 +90,19 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Reads JSON, or the file that `text` names. */
+/** Reads JSON, or the file that `text` names, and warns of duplicate keys. */
 export function readJson(
   text: string,
-  readFile: ReadContext["readFile"],
+  { readFile, files, warnings }: ReadContext,
+  variable: string,
   isSecret = false,
-  file?: SettingFile,
 ): { parsed?: unknown; problem?: string; locate?: Locate } {
+  const file = files?.get(variable);
+  const warn = (sentence: string): void => void warnings.push(`${variable}: ${sentence}`);
   // No path has several lines, so that is JSON with a mistake at its start.
-  if (/^([[{]|\/\*)|\n/.test(text)) return parseJson("\n".repeat(file?.skippedLines ?? 0) + text, file?.path);
+  if (/^([[{]|\/\*)|\n/.test(text)) return parseJson("\n".repeat(file?.skippedLines ?? 0) + text, file?.path, warn);
   try {
-    return parseJson(readFile(text), text.includes("://") ? undefined : text);
+    return parseJson(readFile(text), text.includes("://") ? undefined : text, warn);
   } catch (error) {
     // Text that does not look like a path may be the secret itself, and the error of reading it would repeat it.
     if (isSecret && (/:\/\/|["{]/.test(text) || !/^[./~]|\.json$/i.test(text)))
@@ -108,15 +113,32 @@ export function readJson(
   }
 }
 
-function parseJson(content: string, path: string | undefined): ReturnType<typeof readJson> {
+function parseJson(
+  content: string,
+  path: string | undefined,
+  warn: (sentence: string) => void,
+): ReturnType<typeof readJson> {
   const json = content.replace(STRING_OR_LAST_COMMA, (_, string?: string) => string ?? " ");
   const locate: Locate = (index, field) =>
     path === undefined ? "" : ` (${path}, line ${findPosition(json, findEntry(json, index, field)).line})`;
   try {
-    return { parsed: JSON.parse(json, trimmed), locate };
+    const parsed: unknown = JSON.parse(json, trimmed);
+    for (const sentence of describeDuplicateKeys(json, path)) warn(sentence);
+    return { parsed, locate };
   } catch {
     return { problem: `invalid JSON ${path === undefined ? "at" : `in ${path},`} ${describeSyntaxError(json)}.` };
   }
+}
+
+function describeDuplicateKeys(json: string, path: string | undefined): string[] {
+  const duplicates = findDuplicateKeys(json);
+  const sentences = duplicates.slice(0, DUPLICATE_WARNINGS_MAX).map(({ name, offset }) => {
+    const { line, column } = findPosition(json, offset);
+    const place = `${path === undefined ? "" : `${path}, `}line ${line}, column ${column}`;
+    return `${FIELD_NAME.test(name) ? `"${name}"` : "a key"} is repeated in one object, and only its last value applies. Keep one. (${place})`;
+  });
+  const others = duplicates.length - sentences.length;
+  return others > 0 ? [...sentences, `${others} more ${others === 1 ? "key is" : "keys are"} repeated.`] : sentences;
 }
 
 function trimmed(_key: string, value: unknown): unknown {

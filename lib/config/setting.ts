@@ -13,6 +13,7 @@ const MISPLACED_ADDRESS =
 export interface ReadContext {
   readonly readFile: (path: string) => string;
   readonly errors: string[];
+  readonly warnings: string[];
   /** Variables that failed as a whole rather than in single entries. */
   readonly unreadable: Set<string>;
   /** The files of `NAME_FILE` by `NAME`, for the positions in errors. */

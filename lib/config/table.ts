@@ -1,6 +1,7 @@
 // Every setting: variable, schema, default and help. The Config type, the flags, the output of `config` and the
 // table in docs/configuration.md derive from these rows.
 
+import type { Person } from "@/lib/contract";
 import { maskUrl } from "@/lib/engine/node-url";
 import { groupRoles, tokens, users } from "./access";
 import { webhooks } from "./alerts";
@@ -216,7 +217,8 @@ export const OIDC_SETTINGS = {
   roles: setting("REDLOCK_OIDC_ROLES", groupRoles, [], {
     value: "JSON|FILE",
     help: "roles by group, email address or domain",
-    show: (list) => list.map(({ group, role, match }) => `${match ? `${match} ` : ""}${group} (${role})`).join(", "),
+    show: (list) =>
+      showRoles(list.map(({ group, match, ...rights }) => ({ name: match ? `${match} ${group}` : group, ...rights }))),
   }),
   // Microsoft Entra puts the roles of an application in `roles`.
   groupClaims: setting(
@@ -233,8 +235,13 @@ export const SETTINGS: readonly Setting[] = Object.values({
   ...OIDC_SETTINGS,
 });
 
-function showRoles(grants: readonly { name: string; role: string; patterns: readonly string[] | null }[]): string {
-  return grants.map(({ name, role, patterns }) => `${name} (${[role, ...(patterns ?? [])].join(" ")})`).join(", ");
+function showRoles(grants: readonly Pick<Person, "name" | "role" | "patterns" | "clusters">[]): string {
+  return grants
+    .map(({ name, role, patterns, clusters }) => {
+      const limit = clusters === null ? "" : `; clusters: ${clusters.join(" ")}`;
+      return `${name} (${[role, ...(patterns ?? [])].join(" ")}${limit})`;
+    })
+    .join(", ");
 }
 
 /** Anything else may be the secret itself, given by mistake. */

@@ -12,14 +12,18 @@ export function accessOf(config: Config, [record]: readonly OpenRecord[], wallCl
   if (record === undefined) throw new RangeError("The configuration has no cluster.");
   let settings: AccessSettings = config;
   let reported = "";
+  // Those of the start were printed then.
+  let knownWarnings = readSettings().warnings;
   const reread = (): AccessSettings => {
-    const { config: next, errors } = readSettings();
+    const { config: next, errors, warnings } = readSettings();
     const found = errors.join("\n");
     if (found !== reported && found !== "") {
       const fields = { errors, keptUnchanged: next.unreadable ?? [] };
       log("error", "The settings have errors. Valid users, tokens and roles still take effect.", fields);
     }
     reported = found;
+    for (const warning of warnings) if (!knownWarnings.includes(warning)) log("warn", warning);
+    knownWarnings = warnings;
     settings = mergeSettings(settings, next);
     return settings;
   };

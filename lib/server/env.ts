@@ -1,6 +1,7 @@
 import {
   type Config,
   listHosts,
+  ONLY_CLUSTER,
   readSavedConnections,
   readTraceSettings,
   type SavedConnection,
@@ -23,8 +24,7 @@ export interface ClusterConfig extends Config {
   readonly clusterCount: number;
 }
 
-/** Id of the embedded nodes, or of those in `REDLOCK_NODES`. */
-export const ONLY_CLUSTER = "main";
+export { ONLY_CLUSTER };
 
 /** The settings of each cluster, in their order. @throws BootError if the saved connections cannot be read */
 export function clusterConfigsOf(config: Config): readonly ClusterConfig[] {

@@ -1,7 +1,10 @@
 import {
+  type Config,
   describeConnection,
   listIgnoredLines,
   listSettings,
+  listUnknownClusters,
+  ONLY_CLUSTER,
   readSavedConnections,
   readSettings,
   settingsLines,
@@ -14,7 +17,7 @@ export const config: LocalCommand = {
   async runLocally({ output }) {
     const settings = readSettings();
     const { errors } = settings;
-    const warnings = [...settings.warnings, ...listIgnoredLines()];
+    const warnings = [...settings.warnings, ...listIgnoredLines(), ...checkClusterIds(settings.config)];
     output.answer({ settings: listSettings(settings), errors, warnings }, () =>
       output.print(settingsLines(settings).join("\n")),
     );
@@ -31,3 +34,16 @@ export const config: LocalCommand = {
     return errors.length === 0 ? EXIT.done : EXIT.usage;
   },
 };
+
+function checkClusterIds(config: Config): string[] {
+  const { nodes, clusters, dataDir } = config;
+  try {
+    const saved = nodes === null && clusters === null ? readSavedConnections(dataDir) : [];
+    return listUnknownClusters(
+      config,
+      [...(clusters ?? [{ id: ONLY_CLUSTER }]), ...saved].map(({ id }) => id),
+    );
+  } catch {
+    return []; // The command reports unreadable connections after it has printed the settings.
+  }
+}

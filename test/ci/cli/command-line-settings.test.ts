@@ -77,6 +77,16 @@ describe("a settings error never selects other masters or another database", () 
     expect(JSON.stringify([text, json])).not.toContain("s3cr3t");
   });
 
+  test("config shows a token's clusters, and warns of an unknown one and of a repeated key", async () => {
+    const rights = '"role": "viewer",\n"role": "admin", "clusters": ["main", "prdo"]';
+    writeFileSync(path("tokens.json"), `[{ "name": "ann", "sha256": "${"a".repeat(64)}", ${rights} }]`);
+    const { code, out, err } = await commands.run(["config"], { REDLOCK_TOKENS: path("tokens.json") });
+    expect(code).toBe(0);
+    expect(out).toContain("REDLOCK_TOKENS=ann (admin; clusters: main prdo)");
+    expect(err).toMatch(/REDLOCK_TOKENS: "role" is repeated.*tokens.json, line 2,/);
+    expect(err.match(/unknown cluster.*/g)).toEqual(['unknown cluster "prdo". This console has: main.']);
+  });
+
   test("run keeps flags out of its program's environment", async () => {
     const { finished } = commands.start(["--environment", "from-flag", "run", "--lock", "job", "--", "env"]);
     const { code, out } = await finished;
