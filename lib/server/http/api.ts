@@ -11,6 +11,7 @@ import { log } from "../telemetry/log";
 import { authenticate, isFromOtherSite } from "./authenticate";
 import { fail, requestIdOf, safeError, succeed } from "./envelope";
 import { jsonBodyOf, paramsAt, queryOf } from "./input";
+import { formatLoggedPath } from "./logged-path";
 import { type HttpContext, SESSION_ENDPOINTS, type SessionContext } from "./session";
 
 /** A route handler for Next. */
@@ -143,8 +144,7 @@ async function runMatch(matches: readonly Match[], context: SessionContext): Pro
 function refuse(error: unknown, request: Request, requestId: string): Response {
   const shown = safeError(error);
   if (shown.status >= 500) {
-    const { pathname } = new URL(request.url);
-    const fields = { requestId, method: request.method, path: pathname, code: shown.code };
+    const fields = { requestId, method: request.method, path: formatLoggedPath(request), code: shown.code };
     log(shown.code === "internal" ? "error" : "warn", "A request failed.", fields, shown.cause);
   }
   return fail(shown, requestId);

@@ -1,5 +1,6 @@
 import type { AppError, Person } from "@/lib/contract";
 import { clientOf } from "../http/client";
+import { formatLoggedPath } from "../http/logged-path";
 import { log } from "./log";
 
 const EVENTS = {
@@ -43,7 +44,7 @@ export class AccessLog {
       name: person?.name ?? null,
       address: clientOf(request).address,
       method: request.method,
-      path: new URL(request.url).pathname,
+      path: formatLoggedPath(request),
       status: error.status,
       code: error.code,
       reason: error.message,

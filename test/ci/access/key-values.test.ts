@@ -118,6 +118,20 @@ test("the audit log names who asked, and hashes a name that viewers may not see"
     expect(await (await callApi(path, { headers: as("viewer") })).text()).not.toContain(SESSION);
 });
 
+test("the log has a hash of the name whose value was refused, or could not be read", async () => {
+  const logged = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => logged.mockRestore());
+  await start({ REDLOCK_LOG_LEVEL: "debug", REDLOCK_LOG_FORMAT: "json" });
+  const encoded = `~${Buffer.from(SESSION).toString("base64url")}`;
+  await ask("viewer", SESSION);
+  await ask("admin of locks", encoded);
+  vi.spyOn((await getCluster()).audit, "append").mockRejectedValue(new Error("The disk is full."));
+  await ask("admin", SESSION);
+  const log = logged.mock.calls.join();
+  expect(log.match(/(?<="path":")\/api[^"]*/g)).toEqual(Array(3).fill(`/api/v1/locks/sha256:${sha256(SESSION)}/value`));
+  for (const secret of [SESSION, encoded]) expect(log).not.toContain(secret);
+});
+
 test("only an admin may ask, within their patterns, also on a read-only console", async () => {
   await start({ REDLOCK_READ_ONLY: "1" });
   for (const name of ["viewer", "operator"])

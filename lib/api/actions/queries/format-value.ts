@@ -6,10 +6,13 @@ import { keyFromBytes } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import type { StoredValue, ValueWord } from "@/lib/masters";
 
+/** An escape can end in hexadecimal digits, which are not part of what follows: `%22`, `%2522`, `=22`, `\x22`, `\u0022`, `\f`. */
+const ESCAPE = /(?:%(?:25){0,2}|=|\\x|\\u[0-9a-fA-F]{2})[0-9a-fA-F]{2}|\\[abf]/.source;
+const HEX_START = `(?:(?<![0-9a-f])|(?<=${ESCAPE}))`;
 /** The format of the engine's tokens. Whoever knows one can release its lock, wherever it is stored. */
-const TOKEN = /(?<![0-9a-f])[0-9a-f]{40}(?![0-9a-f])/g;
+const TOKEN = new RegExp(`${HEX_START}[0-9a-f]{40}(?![0-9a-f])`, "g");
 /** What a cut may leave of a token, or of a UTF-8 character. */
-const CUT_END = /(?:(?<![0-9a-f])[0-9a-f]{1,40}|[\xc2-\xf4][\x80-\xbf]{0,2})$/;
+const CUT_END = new RegExp(`(?:${HEX_START}[0-9a-f]{1,40}|[\\xc2-\\xf4][\\x80-\\xbf]{0,2})$`);
 /** Seconds, milliseconds, microseconds or nanoseconds. */
 const UNIX_TIME = /(?<![0-9A-Za-z])\d{10}(?:\d{3}){0,3}(?![0-9A-Za-z])/g;
 const PLAUSIBLE_TIME_MS = 10 * 365 * 86_400_000;

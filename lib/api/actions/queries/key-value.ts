@@ -69,7 +69,11 @@ function checkAccess(resource: string, { console, cluster, caller }: ActionConte
 /** Every role reads the audit log, and the name of a session is a secret. */
 function nameForAuditLog(resource: string, { cluster }: ActionContext): string {
   const isPublic = cluster.inventory.names.createKeyFilter({ role: "viewer", patterns: [] }, "data");
-  if (isPublic(resource)) return resource;
+  return isPublic(resource) ? resource : hashKeyName(resource);
+}
+
+/** Stands for a name that may be a secret, in the audit log and in the console's log. */
+export function hashKeyName(resource: string): string {
   return HASHED_NAME_PREFIX + createHash("sha256").update(bytesOf(resource), "latin1").digest("hex");
 }
 

@@ -46,6 +46,14 @@ test.each([
   expect(format(value).lines).toEqual([{ field: null, text: value, comment }]);
 });
 
+test.each(["%22", "%3a", "%C3%A9", "%2522", "=22", "\\x22", "\\u0022", "\\f"])(
+  "a token after the escape %s is masked, also if it was cut",
+  (sequence) => {
+    expect(toText(`id${sequence}${TOKEN}${sequence}`)).toContain(fingerprintOf(TOKEN));
+    for (const cutBytes of [0, 1]) expect(toText(`id${sequence}${TOKEN}`, cutBytes)).not.toContain(TOKEN.slice(0, 8));
+  },
+);
+
 test("a token is masked wherever it is, also if it was cut", () => {
   expect(toText(TOKEN)).toBe(MASK);
   expect(format(TOKEN).notes.join()).toContain("token");
