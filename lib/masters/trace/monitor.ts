@@ -39,6 +39,8 @@ interface LineListener {
 const MONITOR = "*1\r\n$7\r\nMONITOR\r\n";
 /** After MONITOR, this puts the connection under the server's buffer limit for subscribers. The lines keep coming. */
 const SUBSCRIBE = `*2\r\n$9\r\nSUBSCRIBE\r\n$${LIMITING_CHANNEL.length}\r\n${LIMITING_CHANNEL}\r\n`;
+/** Starts the reply to SUBSCRIBE: an array, or a push in RESP3. */
+const SUBSCRIBED = /^[*>]3/;
 const START_TIMEOUT_MS = 3000;
 /** After reading for this time, the trace lets other work run. With less, the lines of the console's own scan would pile up. */
 const SLICE_MS = 10;
@@ -56,6 +58,7 @@ export function monitor(
   return new Promise((resolve, reject) => {
     let startedAt: number | null = null;
     let isSubscribed = limits.maySubscribe;
+    let awaitsSubscription = limits.maySubscribe;
     let bytes = 0;
     let busyMs = 0;
     const lines = new MonitorLines();
@@ -113,9 +116,12 @@ export function monitor(
       listener.started();
     }
     /**
-     * Handles a refused SUBSCRIBE. The server's buffer is then unlimited, so only a trace of limited duration goes on.
+     * After a refused SUBSCRIBE the server's buffer is unlimited, so only a trace of limited duration goes on. Any other
+     * error answers the AUTH that the socket's client sends when its `password_file` changes, and the earlier login stays.
      */
-    function noteUnlimited(): void {
+    function noteError(): void {
+      if (!awaitsSubscription) return;
+      awaitsSubscription = false;
       isSubscribed = false;
       if (!Number.isFinite(limits.durationMs))
         finish({ kind: "refused", reason: "the server cannot limit its buffer" });
@@ -142,8 +148,9 @@ export function monitor(
     function readLines(chunk: Buffer): void {
       for (const line of lines.read(chunk)) {
         if (socket.destroyed) break;
+        if (SUBSCRIBED.test(line.head)) awaitsSubscription = false;
         if (startedAt === null) start(line.head);
-        else if (line.head.startsWith("-")) noteUnlimited();
+        else if (line.head.startsWith("-")) noteError();
         else if (listener.received(line) === "full") end("byte_limit");
       }
       bytes += chunk.length;

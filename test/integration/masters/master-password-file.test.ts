@@ -124,3 +124,30 @@ test("the connection for changes of keys and a Unix socket have the password as 
   expect(events).toEqual(["armed"]);
   await feed.close();
 });
+
+test("a continuous trace goes on when the token is replaced", async () => {
+  const server = await world.server();
+  write("first");
+  await allow(server, ">first", ">second");
+  const node = world.master(`redis://locker@127.0.0.1:${server.port}?password_file=${file}#a`);
+  await untilState(node, "up");
+  const events: string[] = [];
+  const stop = new AbortController();
+  const watching = node.listTracedServers()[0]?.watch(
+    {
+      started: () => void events.push("started"),
+      called: ({ name, args }) => void (name === "set" && events.push(`set ${args[0]}`)),
+      ended: () => void events.push("ended"),
+    },
+    stop.signal,
+  );
+  await until(() => events.includes("started"), "the trace to start");
+  write("second");
+  // The trace's connection is a subscriber, which Redis does not allow to authenticate.
+  await expect.poll(() => server.client.info("commandstats")).toMatch(/cmdstat_auth:.*rejected_calls=[1-9]/);
+  await server.client.set("lock:after", "1");
+  await until(() => events.length > 1, "the next command");
+  expect(events).toEqual(["started", "set lock:after"]);
+  stop.abort();
+  await watching;
+});
