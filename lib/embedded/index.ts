@@ -5,7 +5,7 @@
 export type { ClientListeners, ClientProcess } from "./client-process";
 export type { EmbeddedNode } from "./cluster-node";
 export { closeLinks, Link, openLinks } from "./link";
-export { avoidPorts } from "./ports";
+export { acceptsConnections, avoidPorts } from "./ports";
 export { programFile } from "./program-file";
 export type { ProcessView } from "./server-process";
 export { buildServerShim, type ServerShim, type ShimBuild } from "./server-shim";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { Flow, type Valve } from "./flow";
-import { givePortBack, randomPort, takePort } from "./ports";
+import { acceptsConnections, givePortBack, randomPort, takePort } from "./ports";
 
 /** Delay of replies over a slow link, milliseconds: noticeable, but within the default time limit of a node (50). */
 const SLOW_REPLY_MS = 30;
@@ -111,6 +111,8 @@ export class Link {
     // After a refusal the port may still be in use for a moment.
     for (let attempt = 1; ; attempt += 1) {
       try {
+        if (this.port !== 0 && (await acceptsConnections("127.0.0.1", this.port)))
+          throw new Error("Another program accepts connections there.");
         const server = await listening(this.port, (client) => this.accept(client));
         this.#port = (server.address() as AddressInfo).port;
         return server;

@@ -1,4 +1,4 @@
-import { createServer } from "node:net";
+import { connect, createServer } from "node:net";
 import { releasePort, reservePort } from "./port-notes";
 
 /**
@@ -6,6 +6,8 @@ import { releasePort, reservePort } from "./port-notes";
  * node is stopped.
  */
 const PORT_MAX = 32_000;
+
+const CONNECT_TIMEOUT_MS = 1000;
 
 const RANDOM_FROM = 20_000;
 const RANDOM_SPAN = 10_000;
@@ -28,7 +30,7 @@ export async function takePort(from: number): Promise<number> {
     if (taken.has(port) || avoided.has(port)) continue;
     taken.add(port);
     if (reservePort(port)) {
-      if (await isFree(port)) return port;
+      if ((await canListen(port)) && !(await acceptsConnections("127.0.0.1", port))) return port;
       releasePort(port);
     }
     taken.delete(port);
@@ -47,7 +49,24 @@ export function givePortBack(port: number): void {
   taken.delete(port);
 }
 
-function isFree(port: number): Promise<boolean> {
+/**
+ * Whether a program answers at an address of this machine. On macOS and BSD, listening on 127.0.0.1 succeeds beside a
+ * program that listens on 0.0.0.0, and takes its local clients.
+ */
+export function acceptsConnections(host: string, port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, timeout: CONNECT_TIMEOUT_MS });
+    const end = (isAccepted: boolean): void => {
+      socket.destroy();
+      resolve(isAccepted);
+    };
+    // A socket that is given the same port for its own end connects to itself.
+    socket.on("connect", () => end(socket.localPort !== port));
+    socket.on("error", () => end(false)).on("timeout", () => end(false));
+  });
+}
+
+function canListen(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();
     server.once("error", () => resolve(false));

@@ -1,4 +1,5 @@
 import { type AddressInfo, createServer, type Server } from "node:net";
+import { acceptsConnections } from "@/lib/embedded";
 import { BootError } from "../env";
 
 interface Address {
@@ -18,7 +19,11 @@ export type StartCommand = "start" | "dev" | "npx";
 export async function requireFreePort(place: Address, verb: StartCommand): Promise<void> {
   const probe = createServer();
   await listen(probe, place, verb);
+  const { address } = probe.address() as AddressInfo;
   await new Promise((resolve) => probe.close(resolve));
+  const host = address === "0.0.0.0" || address === "::" ? "127.0.0.1" : address;
+  if (place.port !== 0 && (await acceptsConnections(host, place.port)))
+    throw new BootError(portSentence("EADDRINUSE", place, verb));
 }
 
 /**

@@ -54,7 +54,7 @@ export async function serve(config: Config, host: Host): Promise<never> {
   const command = host.installed ? "npx" : script;
   try {
     // A checkout may have to build first, so report an unusable port before that.
-    if (!host.installed) await requireFreePort(config, command);
+    await requireFreePort(config, command);
     await host.prepare(config);
   } catch (error) {
     printError(error);
