@@ -53,7 +53,7 @@ function listNotes({ type, size, elements, missingGrants, isTooLarge }: StoredVa
   if (size === null && type !== "string") notes.push(`A value of type ${type} cannot be shown.`);
   if (size !== null && elements.length < size)
     notes.push(`Showing ${elements.length} of ${size.toLocaleString("en-US")} ${ELEMENT_NAMES[type]}.`);
-  if (isTooLarge) notes.push("They are too large to read without delaying the server's other clients.");
+  if (isTooLarge) notes.push("The elements are too large to read without delaying the server's other clients.");
   if (missingGrants !== undefined) notes.push(`To read part of this key, the Redis user needs ${missingGrants}.`);
   if (elements.flat().some((word) => trimCut(word).search(TOKEN) >= 0))
     notes.push("40 hexadecimal digits may be a token that releases a lock, so only their holder ID is shown.");
