@@ -31,6 +31,9 @@ import { toRemainingMs } from "./ttl";
 /** After a refusal, scripts are tried again after this time, since an operator may have granted the right, milliseconds. */
 const SCRIPT_RETRY_MS = 60_000;
 
+/** The most keys of one call of a script. */
+const CALL_KEYS_MAX = 250;
+
 /** What the script says of a collection's elements: see lua/includes/read-key.lua. */
 const TOO_LARGE = 1;
 const UNMEASURED = 2;
@@ -151,12 +154,21 @@ export class KeyReader {
       return selectByTtl(names, new Array<number>(names.length).fill(-1), needsContent);
     const plain = this.#plainReaderInUse;
     if (plain === null && !this.#isSharded) {
-      const request = runScript(this.#connection.send, READ_TTLS, { keys: names.map(keyArgument), args: [] });
-      const reply = await withinLimit(request, this.#limits.readMs);
-      if (reply.kind === "timeout") return reply;
-      if (reply.kind === "answer")
-        return Array.isArray(reply.value) ? selectByTtl(names, reply.value, needsContent) : UNEXPECTED;
-      if (reply.kind !== "error") return faultOf(reply);
+      const requests = splitIntoCalls(names).map((batch) =>
+        withinLimit(
+          runScript(this.#connection.send, READ_TTLS, { keys: batch.map(keyArgument), args: [] }),
+          this.#limits.readMs,
+        ),
+      );
+      const replies = await Promise.all(requests);
+      const failure = replies.find((reply) => reply.kind !== "answer");
+      const pttls = replies.flatMap((reply) =>
+        reply.kind === "answer" && Array.isArray(reply.value) ? reply.value : [],
+      );
+      if (failure === undefined)
+        return pttls.length === names.length ? selectByTtl(names, pttls, needsContent) : UNEXPECTED;
+      if (failure.kind === "timeout") return failure;
+      if (failure.kind !== "error") return faultOf(failure);
     }
     const request = (plain ?? new PlainReader(this.#connection, this.#sizes)).readTtls(names);
     return this.#awaitPlain(request.then((pttls) => selectByTtl(names, pttls, needsContent)));
@@ -273,22 +285,25 @@ export class KeyReader {
     return { kind: "readings", readings, roundTripMs: 0 };
   }
 
-  /** Runs `READ` until it has handled all keys: one call stops after a number of bytes, to let the server serve others. */
+  /**
+   * Runs `READ` until it has handled all keys. The server serves nobody during a call, so each gets a limited number of
+   * keys, and stops early after a number of bytes.
+   */
   async #runScripts(
     resources: readonly string[],
     filter: Request["filter"],
     copiesUnmeasured: boolean,
   ): Promise<ScriptAnswer> {
     const answer: ScriptAnswer = { kind: "scripted", readings: [], unmeasured: new Set() };
-    for (let from = 0; from < resources.length; ) {
-      const part = await withinLimit(
-        this.#runScript(resources.slice(from), filter, copiesUnmeasured),
-        this.#limits.readMs,
-      );
+    const readBatch = async (batch: readonly string[]): Promise<ScriptAnswer[]> => {
+      const part = await withinLimit(this.#runScript(batch, filter, copiesUnmeasured), this.#limits.readMs);
+      const hasRest = part.kind === "scripted" && part.handled < batch.length;
+      return hasRest ? [part, ...(await readBatch(batch.slice(part.handled)))] : [part];
+    };
+    for (const part of (await Promise.all(splitIntoCalls(resources).map(readBatch))).flat()) {
       if (part.kind !== "scripted") return part;
       answer.readings.push(...part.readings);
       for (const resource of part.unmeasured) answer.unmeasured.add(resource);
-      from += part.handled;
     }
     return answer;
   }
@@ -366,6 +381,12 @@ function wordOf(value: unknown): Word {
   if (value instanceof Buffer) return value.toString("latin1");
   if (Array.isArray(value)) return value.map(wordOf);
   return typeof value === "number" ? value : null;
+}
+
+function splitIntoCalls(resources: readonly string[]): readonly (readonly string[])[] {
+  return Array.from({ length: Math.ceil(resources.length / CALL_KEYS_MAX) }, (_, index) =>
+    resources.slice(index * CALL_KEYS_MAX, (index + 1) * CALL_KEYS_MAX),
+  );
 }
 
 function exists({ type }: KeyReading): boolean {

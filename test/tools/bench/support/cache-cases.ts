@@ -303,10 +303,18 @@ const queues: Case = {
           await server.client.config("SET", "slowlog-log-slower-than", 100, "slowlog-max-len", SLOWLOG_ENTRIES);
           await server.client.slowlog("RESET");
           return whenReady(checkout, server, async () => {
+            // The console's start takes both cores, which can interrupt a command.
+            const slowestAtStartMs = await findSlowestMs(server);
+            await server.client.slowlog("RESET");
             const [redisCpuPercent = 0, redisAloneCpuPercent = 0] = await Promise.all(
               both.map(({ client }) => measureCpuPercent(() => serverCpuSeconds(client), forMs)),
             );
-            return { redisAloneCpuPercent, redisCpuPercent, slowestCommandMs: await findSlowestMs(server) };
+            return {
+              redisAloneCpuPercent,
+              redisCpuPercent,
+              slowestAtStartMs,
+              slowestLaterMs: await findSlowestMs(server),
+            };
           });
         });
       });
