@@ -4,7 +4,7 @@
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { lockDetailSchema, resourceIdOf } from "@/lib/contract";
-import { createMasters, type KeyReading, type MasterNode, toKeySample } from "@/lib/masters";
+import { createMasters, type KeyReading, type KeyScanner, type MasterNode, toKeySample } from "@/lib/masters";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { callApi, dataOf } from "../../support/console/api";
 import { PATIENT_MS, startConsoleForTest } from "../../support/console/api-console";
@@ -49,7 +49,7 @@ const BACKGROUND_READS: Record<string, (node: MasterNode, key: Key) => Promise<{
   tracking: (node, { key }) => node.readAvailable([key]),
   "a guessed name": (node, { key }) => node.readGuessed([key]),
   async "another database"(node, { key }) {
-    const [scanner] = await node.createKeyScanners();
+    const [scanner] = (await node.createKeyScanners()) as [KeyScanner];
     await scanner.open();
     return scanner.read(0, [key]).finally(() => scanner.close());
   },
@@ -65,7 +65,7 @@ beforeAll(async () => {
   server = await world.server();
   for (const { type, key, count, bytes } of KEYS) {
     const words = Array.from({ length: count }, (_, index) => `${index}:`.padEnd(bytes, "x"));
-    await TYPES[type](server.client, key, words);
+    await TYPES[type]?.(server.client, key, words);
   }
   monitor = await server.client.monitor();
   monitor.on("monitor", (_time: string, words: string[], source: string) => {
@@ -87,7 +87,7 @@ let marks = 0;
 async function takeCommands(): Promise<string[][][]> {
   const mark = `mark ${marks++}`;
   await server.client.echo(mark);
-  while (!commands.some(([words]) => words[1] === mark))
+  while (!commands.some(([words]) => words?.[1] === mark))
     await new Promise((resolve) => monitor.once("monitor", resolve));
   const taken = commands;
   commands = [];
@@ -100,8 +100,8 @@ async function countBytes<Result>(action: () => Promise<Result>) {
   const result = await action();
   const sizes: number[] = [];
   for (const group of await takeCommands()) {
-    const copying = group.filter(([name]) => COPYING.test(name));
-    const replies = copying.map(([name, ...args]) => server.client.callBuffer(name, ...args).catch(() => null));
+    const copying = group.filter(([name = ""]) => COPYING.test(name));
+    const replies = copying.map(([name = "", ...args]) => server.client.callBuffer(name, ...args).catch(() => null));
     sizes.push(sumBytes(await Promise.all(replies)));
   }
   return { result, total: sizes.reduce((sum, size) => sum + size, 0), largest: Math.max(...sizes) };
@@ -116,7 +116,7 @@ async function connect(user: RedisUser, more: string[] = []): Promise<MasterNode
 async function readOne(node: MasterNode, key: string, isRequested = false): Promise<KeyReading> {
   const answer = await node.read([key], { isRequested });
   if (answer.kind !== "readings") throw new Error(JSON.stringify(answer));
-  return answer.readings[0];
+  return answer.readings[0] as KeyReading;
 }
 
 function readWaiters(node: MasterNode, { type, key }: Key) {
@@ -124,10 +124,10 @@ function readWaiters(node: MasterNode, { type, key }: Key) {
 }
 
 describe.each(["Reader", "Operator"] as const)("the %s", (user) => {
-  test.each(Object.keys(BACKGROUND_READS))("copies no large data by %s", async (way) => {
+  test.each(Object.entries(BACKGROUND_READS))("copies no large data by %s", async (_way, read) => {
     const node = await connect(user);
     for (const key of KEYS) {
-      const { result, total } = await countBytes(() => BACKGROUND_READS[way](node, key));
+      const { result, total } = await countBytes(() => read(node, key));
       expect(result, key.key).toMatchObject({ readings: [{ resource: key.key, type: key.type.split(" ")[0] }] });
       expect(total, key.key).toBeLessThan(LOCK_BYTES_MAX);
     }
@@ -158,13 +158,13 @@ describe.each([
   /** The released ACL has no command that reads one member of a set. */
   const findCopiedBytes = ({ type, count, bytes }: Key) => (type === "set" && count <= 16 ? count * bytes : bytes);
 
-  test.each(Object.keys(BACKGROUND_READS))("copies one large element by %s, and only once", async (way) => {
+  test.each(Object.entries(BACKGROUND_READS))("copies one large element by %s, and only once", async (_way, read) => {
     const node = await connect("released Operator", rules);
     for (const key of KEYS) {
-      const first = await countBytes(() => BACKGROUND_READS[way](node, key));
+      const first = await countBytes(() => read(node, key));
       expect(first.result, key.key).toMatchObject({ readings: [{ resource: key.key }] });
       expect(first.total, key.key).toBeLessThan(findCopiedBytes(key) + LOCK_BYTES_MAX);
-      const again = await countBytes(() => BACKGROUND_READS[way](node, key));
+      const again = await countBytes(() => read(node, key));
       expect(again.total, key.key).toBeLessThan(LOCK_BYTES_MAX);
     }
   });
@@ -210,7 +210,9 @@ test("a script that reads many keys stops after a number of bytes, and all keys 
 });
 
 test("a declared lock with a large field is read without it", async () => {
-  const [node] = createMasters([await addRedisUser(server, "Operator")], { declaredHashes: ["import:*"] });
+  const [node] = createMasters([await addRedisUser(server, "Operator")], { declaredHashes: ["import:*"] }) as [
+    MasterNode,
+  ];
   onTestFinished(() => node.close());
   onTestFinished(async () => void (await server.client.del("import:1")));
   await server.client.hset("import:1", "pid", "4711", "data", "x".repeat(2000 * KB));
@@ -239,7 +241,7 @@ test.each(["Reader", "Operator", "released Operator"] as const)(
     );
     const detail = await dataOf(callApi(`locks/${resourceIdOf("lock:zset:several large")}`), lockDetailSchema);
     expect(detail.facts?.value.text).toBe("A sorted set with 15 members, too large to read");
-    expect(detail.verdict.kind).not.toBe("free");
+    expect(detail.verdict).not.toBe("free");
     expect(JSON.stringify(detail.nodes)).not.toMatch(/unknown|unreachable/);
   },
 );
