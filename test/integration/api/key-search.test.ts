@@ -173,12 +173,12 @@ test("the server gets a short part of a repetitive text, and the console matches
   const text = `${"a".repeat(990)}b`;
   await set(0, `x${text.toUpperCase()}`);
   await set(0, "a".repeat(8000));
-  await set(0, "cab");
+  await set(0, "caab");
   const monitor = await client.monitor();
   onTestFinished(() => monitor.disconnect());
   const glob = new Promise((resolve) =>
     monitor.on("monitor", (_time: string, words: string[]) => words[0] === "scan" && resolve(words[3])),
   );
   expect(found(await searchNodes([url], text))).toEqual([`0 x${text.toUpperCase()}`]);
-  expect(await glob).toBe("*[aA][bB]*");
+  expect(await glob).toBe("*[aA][aA][bB]*");
 });

@@ -139,14 +139,15 @@ function createMatcher(text: string): { readonly glob: string | Buffer; accepts(
 }
 
 /**
- * The part of a text that the server gets: the longest one in which the first character does not occur again. The
- * server tries a glob at each position of a name, and with such a part no character is compared more than twice.
+ * The part of a text that the server gets: the longest one that repeats its first character at most once. The server
+ * tries a glob at each position of a name, and with such a part no character is compared more than three times.
  */
 function chooseGlobText(text: string): string {
   let longest = "";
   for (let start = 0; start < text.length; start += 1) {
-    const repeat = text.indexOf(text.charAt(start), start + 1);
-    const part = text.slice(start, repeat === -1 ? undefined : repeat).slice(0, GLOB_TEXT_MAX);
+    const second = text.indexOf(text.charAt(start), start + 1);
+    const third = second === -1 ? -1 : text.indexOf(text.charAt(start), second + 1);
+    const part = text.slice(start, third === -1 ? undefined : third).slice(0, GLOB_TEXT_MAX);
     if (part.length > longest.length) longest = part;
   }
   return longest;
