@@ -8,8 +8,8 @@ import { NODE_TIMEOUT_MS, type Stage } from "./stage";
 
 const CLIENT = "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c";
 const LOCK_MS = 600_000;
-/** Beyond what a server keeps in the compact form of a hash, bytes. */
-const LONG_FIELD = 100;
+/** Long enough for its hash to be read field by field, bytes. */
+const LONG_FIELD = 5000;
 
 type Write = (client: TestServer["client"], key: string) => Promise<unknown>;
 
