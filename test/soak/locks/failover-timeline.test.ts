@@ -35,20 +35,25 @@ test.each(["sharded", "sentinel"] as const)("a lock lost in a failover is not sh
     const { timeline } = await dataOf(callApi(`locks/${resourceIdOf(name)}?cluster=${id}`), lockDetailSchema);
     return timeline.map(({ text }) => text).join(" ");
   };
+  const untilProbed = async (): Promise<void> => {
+    const monitor = await primary.client.monitor();
+    let probes = 0;
+    monitor.on("monitor", (_, [name, ...sections]: string[]) => {
+      if (/^info$/i.test(name ?? "") && sections.length > 0) probes += 1;
+    });
+    await expect.poll(() => list().then(() => probes), EVENTUALLY).toBeGreaterThan(2);
+    monitor.disconnect();
+  };
   await primary.client.set(kept, TOKEN, "EX", 600);
   await expect.poll(() => replica.client.keys("lock:*"), EVENTUALLY).toEqual([kept]);
   await primary.client.call("ACL", "SETUSER", "default", "-psync", "-sync");
   await primary.client.call("CLIENT", "KILL", "TYPE", "replica");
+  // A write is known to be lost only if it came after a probe that showed the replica's last offset.
+  await untilProbed();
   await primary.client.set(lost, TOKEN, "EX", 600);
   await expect.poll(list, EVENTUALLY).toMatchObject({ total: 2 });
   // Only a probe of the primary shows that the replica is behind.
-  const monitor = await primary.client.monitor();
-  let probes = 0;
-  monitor.on("monitor", (_, [name, ...sections]: string[]) => {
-    if (/^info$/i.test(name ?? "") && sections.length > 0) probes += 1;
-  });
-  await expect.poll(() => list().then(() => probes), EVENTUALLY).toBeGreaterThan(2);
-  monitor.disconnect();
+  await untilProbed();
 
   if (id === "sharded") await redis.call(3, "FAILOVER", "TAKEOVER");
   else await primary.kill();
