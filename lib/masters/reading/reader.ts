@@ -236,7 +236,9 @@ export class KeyReader {
    * for them, and one forbidden key must not make the others unreadable.
    */
   async #addElements(readings: readonly KeyReading[], { isRequested }: ReadOptions): Promise<readonly KeyReading[]> {
-    const unread = readings.filter(({ type, elements }) => elements === null && ["hash", "zset", "set"].includes(type));
+    const isRefused = ({ type, elements }: KeyReading): boolean =>
+      elements === null && ["hash", "zset", "set"].includes(type);
+    const unread = readings.filter((reading) => isRefused(reading) || this.#mayBeLargeLock(reading));
     if (unread.length === 0) return readings;
     const answer = await this.#readByScript(
       unread.map(({ resource }) => resource),
@@ -245,6 +247,12 @@ export class KeyReader {
     if (answer.kind !== "readings") return readings;
     const byName = new Map(answer.readings.filter(exists).map((reading) => [reading.resource, reading]));
     return readings.map((reading) => byName.get(reading.resource) ?? reading);
+  }
+
+  /** Whether a hash that was too large to read whole may be a declared lock with a large field. */
+  #mayBeLargeLock({ resource, type, elements }: KeyReading): boolean {
+    const isLargeHash = type === "hash" && elements?.isTooLarge === true && elements.size <= ELEMENTS_MAX;
+    return isLargeHash && this.#sizes.mayHaveLargeField(resource);
   }
 
   #readPlainly(reader: PlainReader, resources: readonly string[], options?: ReadOptions): Promise<ReadAnswer> {
@@ -268,12 +276,8 @@ export class KeyReader {
   async #readByScript(resources: readonly string[], { filter, isRequested }: Request = {}): Promise<ReadAnswer> {
     const first = await this.#runScripts(resources, filter, false);
     if (first.kind !== "scripted") return first;
-    const isIncomplete = ({ resource, type, elements }: KeyReading): boolean =>
-      first.unmeasured.has(resource) ||
-      (type === "hash" &&
-        elements?.isTooLarge === true &&
-        elements.size <= ELEMENTS_MAX &&
-        this.#sizes.mayHaveLargeField(resource));
+    const isIncomplete = (reading: KeyReading): boolean =>
+      first.unmeasured.has(reading.resource) || this.#mayBeLargeLock(reading);
     const wanted = first.readings
       .filter((reading) => isIncomplete(reading) && (isRequested || !this.#sizes.wasTooLarge(reading.resource)))
       .map(({ resource }) => resource);

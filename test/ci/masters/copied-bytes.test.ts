@@ -222,6 +222,18 @@ test("a declared lock with a large field is read without it", async () => {
   expect(total).toBeLessThan(KB);
 });
 
+test("a forbidden key does not hide a declared lock with a large field", async () => {
+  const url = await addRedisUser(server, "Operator", ["resetkeys", "~import:*"]);
+  const [node] = createMasters([url], { declaredHashes: ["import:*"] }) as [MasterNode];
+  onTestFinished(() => node.close());
+  onTestFinished(async () => void (await server.client.del("import:2")));
+  await server.client.hset("import:2", "pid", "4711", "data", "x".repeat(2000 * KB));
+  await until(async () => (await node.read(["import:_"])).kind === "readings", "the connection");
+  expect(await node.read(["forbidden", "import:2"])).toMatchObject({
+    readings: [{ type: "unknown" }, { elements: { words: expect.arrayContaining(["pid", "4711"]) } }],
+  });
+});
+
 test("a release does not copy a field that has become large", async () => {
   const node = await connect("Operator");
   const key = "lock:hash values:one large";
