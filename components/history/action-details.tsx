@@ -20,7 +20,7 @@ export function ActionDetails({ event: { id, action, target, actor } }: Props) {
   const request = listAuditFields(intent?.details);
   const requested = new Set(request.map((field) => JSON.stringify(field)));
   const result = listAuditFields(entry?.phase === "outcome" ? entry.details : null);
-  const isHashed = action === "lock.value_read" && target.startsWith(HASHED_NAME_PREFIX);
+  const isHashed = ["lock.value_read", "lock.traced"].includes(action) && target.startsWith(HASHED_NAME_PREFIX);
   const isLock = action.startsWith("lock.") && !isHashed && !(action === "lock.traced" && target === ALL_KEYS);
   return (
     <>

@@ -1,5 +1,6 @@
 // What the rest of the console uses of lib/locks. README.md explains the inside.
 
+export { hashKeyName } from "./common/hash-key-name";
 export { Scheduler, SLICE_MS } from "./common/scheduler";
 export { boundValidityMs } from "./diagnose/assess/actions";
 export { explainFairQueue, PAUSE_ATTEMPTS, processExited, workStopped } from "./diagnose/assess/phrases";

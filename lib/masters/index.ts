@@ -33,6 +33,7 @@ export { KeyRoles, listCompared, SECOND_COMMAND_MS } from "./trace/key-roles";
 export { copyUse, hasEffect, isOwnAction, type KeyUse, listKeyUses, mayBeToken } from "./trace/key-uses";
 export type { Mistake } from "./trace/mistakes";
 export type { CallListener } from "./trace/read-calls";
+export type { SentArgument, SentCommand, SentValue } from "./trace/sent-call";
 export type { Span } from "./trace/step-totals";
 export type { TraceAnswer, TracedKey } from "./trace/trace";
 export type { TracedServer, WatchEnd } from "./trace/traced-server";

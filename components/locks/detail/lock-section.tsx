@@ -128,7 +128,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
           <Timeline lock={lock} />
         </LockHolds>
       </div>
-      {trace != null && (hasWaiterCount(trace) || trace.steps.length > 0) && (
+      {trace != null && (hasWaiterCount(trace) || Boolean(trace.commands?.length)) && (
         <Panel title="Last trace">
           <LastTrace trace={trace} />
         </Panel>

@@ -23,6 +23,10 @@ type Props<Result> = {
   /** Null for a trace of all keys. */
   readonly resource: string | null;
   readonly suggestedMs?: number | undefined;
+  /** Further fields of the form. */
+  readonly options?: ReactNode;
+  /** Whether a result has nothing to show, so that a longer trace may help. */
+  readonly isEmpty?: (result: Result) => boolean;
   readonly run: (request: Request) => Promise<Result>;
   readonly children: (result: Result) => ReactNode;
 };
@@ -31,7 +35,7 @@ type Props<Result> = {
 export function TraceDialog<Result extends Pick<Trace, "node" | "durationMs" | "notes">>(
   props: Props<Result>,
 ): ReactNode {
-  const { title, description, hint, resource, suggestedMs = TRACE_MS_DEFAULT, run, children } = props;
+  const { title, description, hint, resource, suggestedMs = TRACE_MS_DEFAULT, options, isEmpty, run, children } = props;
   const blocked = useBlockedReason(resource, "admin");
   const [durationMs, setDurationMs] = useState(suggestedMs);
   const [startedAt, setStartedAt] = useState<number | null>(null);
@@ -49,8 +53,13 @@ export function TraceDialog<Result extends Pick<Trace, "node" | "durationMs" | "
     setStartedAt(performance.now());
     setTrace(await run({ body: { durationMs }, extraTimeoutMs: durationMs, signal: request.current.signal }));
   };
+  const offersLongest = trace !== null && isEmpty?.(trace) === true && durationMs < TRACE_MS_MAX;
+  const again = (): void => {
+    if (offersLongest) setDurationMs(TRACE_MS_MAX);
+    setTrace(null);
+  };
   return (
-    <Dialog title={title} description={description}>
+    <Dialog title={title} description={description} isWide={trace !== null && resource !== null}>
       <div className="grid grid-cols-[minmax(0,1fr)] gap-3">
         {trace === null && (
           <>
@@ -77,6 +86,7 @@ export function TraceDialog<Result extends Pick<Trace, "node" | "durationMs" | "
                   </option>
                 ))}
             </SelectField>
+            {!isBusy && options}
           </>
         )}
         <p role="status" className="font-semibold">
@@ -100,7 +110,9 @@ export function TraceDialog<Result extends Pick<Trace, "node" | "durationMs" | "
             {warnings.length > 0 ? "Start trace anyway" : "Start trace"}
           </Button>
         ) : (
-          <Button onClick={() => setTrace(null)}>Trace again…</Button>
+          <Button onClick={again}>
+            {offersLongest ? `Trace for ${formatDuration(TRACE_MS_MAX)}…` : "Trace again…"}
+          </Button>
         )}
       </DialogActions>
     </Dialog>

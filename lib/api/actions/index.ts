@@ -23,7 +23,6 @@ export { acquireForRun, releaseOwnLock } from "./own-locks/own-lock";
 export { release, releaseAnswerSchema } from "./own-locks/release";
 export type { Vote } from "./own-locks/votes";
 export { readFamilies } from "./queries/families";
-export { hashKeyName } from "./queries/key-value";
 export { type BulkBody, bulkForceExpire, bulkRevoke } from "./removal/bulk";
 export { type ForceExpireAnswer, forceExpire, forceExpireAnswerSchema } from "./removal/force-expire";
 export { formatExpiry, parseHoldId } from "./removal/hold-id";

@@ -1,11 +1,12 @@
 import {
+  formatTraceCommands,
   type LockDetail,
+  lockWord,
+  NO_COMMANDS,
   type RefusedKeys,
   readableKey,
   resourceIdOf,
-  STEPS_ARE_INFERRED,
   summarizeConnection,
-  summarizeSteps,
   TRACE_COST,
   TRACE_MS_DEFAULT,
   TRACE_MS_MAX,
@@ -23,7 +24,7 @@ const CLIENTS_SHOWN = 3;
 export const trace: Command = {
   takes: "[NAME]",
   summary:
-    "Use MONITOR on one node to see who acquires, renews, deletes or is refused a lock, or without NAME which keys clients are refused.",
+    "Use MONITOR on one node to list the commands that clients send to a lock, or without NAME the keys that they are refused.",
   options: {
     duration: { type: "string", takes: "TIME", help: "how long to trace (default: 5s, or one renewal; at most 30s)" },
     node: { type: "string", takes: "NODE", help: "without NAME, the node to trace (default: the first that responds)" },
@@ -31,6 +32,7 @@ export const trace: Command = {
       type: "boolean",
       help: "with NAME: stop once a renewal or an acquire shows the holder's connection (at most 30s)",
     },
+    value: { type: "boolean", help: "with NAME: also print the key's values, where show --value is allowed" },
     yes: { type: "boolean", help: "skip the confirmation" },
   },
   async run({ words, values, output, signal }, session) {
@@ -38,6 +40,8 @@ export const trace: Command = {
     if (resource !== null && values.node !== undefined) throw new UsageError("--node applies only without NAME.");
     const untilHolder = values["until-holder"] === true;
     if (untilHolder && resource === null) throw new UsageError("--until-holder needs a NAME.");
+    const showValues = values.value === true;
+    if (showValues && resource === null) throw new UsageError("--value needs a NAME.");
     const { traceMs = TRACE_MS_DEFAULT } = resource === null ? {} : await session.readLock(resource);
     const durationMs = durationOf("duration", values.duration, untilHolder ? TRACE_MS_MAX : traceMs);
     if (resource === null) session.check("POST /trace", []);
@@ -64,7 +68,7 @@ export const trace: Command = {
       ? session.call("POST /trace", { body: { durationMs, node }, signal })
       : session.call("POST /locks/{id}/trace", {
           params: { id: resourceIdOf(resource) },
-          body: { durationMs, untilHolder },
+          body: { durationMs, untilHolder, ...(showValues && { showValues }) },
           signal,
         }));
     const lock = untilHolder && resource !== null ? await session.readLock(resource) : null;
@@ -75,6 +79,10 @@ export const trace: Command = {
     });
     if ((await session.readCluster()).n > 1) output.note(`Traced node: ${answer.node}`);
     for (const note of answer.notes) if (!warnings.includes(note)) output.note(plain(note));
+    if (resource !== null && "clients" in answer && answer.clients.length === 0 && durationMs < TRACE_MS_MAX) {
+      const words = ["trace", lockWord(resource), "--duration", time(TRACE_MS_MAX), ...(showValues ? ["--value"] : [])];
+      output.note(`For the longest trace, run: ${session.formatCommand(words)}`);
+    }
     if (lock !== null) return connection || lock.holder?.client ? EXIT.done : EXIT.unknown;
     return answer.endedBy === "duration" ? EXIT.done : EXIT.unknown;
   },
@@ -89,15 +97,14 @@ function describeFinding({ holder, verdict }: LockDetail): string {
 }
 
 function formatTrace(trace: Trace): readonly string[] {
-  const names = new Map(trace.clients.map(({ address, name }) => [address, name]));
-  const rows = summarizeSteps(trace.steps, trace.startedAt).map(({ time, address, text }) => [
-    time,
-    address,
-    names.get(address) || "-",
-    text,
-  ]);
+  // An older console's answer has no commands.
+  const rows = Object.hasOwn(trace, "commands")
+    ? formatTraceCommands(trace, trace.startedAt)
+    : ["This console is too old to list commands. Upgrade it, or connect directly with --nodes."];
+  if (rows.length === 0) return [NO_COMMANDS];
   return [
-    ...(rows.length === 0 ? [] : [...table([["TIME", "ADDRESS", "NAME", "STEP"], ...rows]), STEPS_ARE_INFERRED, ""]),
+    ...rows.map(plain),
+    "",
     ...formatClients(trace),
     ...trace.conclusions.flatMap(({ text }) => ["", `Conclusion: ${plain(text)}`]),
   ];

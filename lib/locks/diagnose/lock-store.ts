@@ -539,7 +539,7 @@ export class LockStore {
       neighbor: this.neighbors.find(resource, fingerprint, firstSeenAt),
       deadlock: this.waits.findDeadlock(resource, fingerprint),
       trace: this.traces.find(resource, fingerprint, firstSeenAt),
-      tracedAt: this.traces.endedAt.get(resource),
+      tracedAt: this.traces.findEnd(resource),
       isData: this.conclusions.hasFoundData(resource) && states.some(({ key }) => key && key.valueKind !== "token"),
       isAccessed: this.accesses.isAccessed(resource, { fingerprint, firstSeenAt }),
       hasReturned: hasReturned(holds, fingerprint, states),

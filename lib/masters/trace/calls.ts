@@ -24,6 +24,8 @@ export interface Call extends Command {
   readonly inner: Command[];
   /** It ran more commands than `inner` has. */
   isTruncated: boolean;
+  readonly isInTransaction?: boolean;
+  readonly isFromConsole?: boolean;
 }
 
 /**
@@ -161,7 +163,18 @@ export class CallReader {
     if (command.name === "multi" && this.#transactions.size < CONNECTIONS_MAX)
       this.#transactions.set(copyText(address), unit);
     else if (command.name === "exec" || command.name === "discard") this.#transactions.delete(address);
-    const call = { name: command.name, args, address, at, serverAt, unit, inner: [], isTruncated: false };
+    const call = {
+      name: command.name,
+      args,
+      address,
+      at,
+      serverAt,
+      unit,
+      inner: [],
+      isTruncated: false,
+      isInTransaction: this.#transactions.has(address),
+      isFromConsole: this.#isConsoleCall,
+    };
     if (isScript(call)) this.#script = call;
     else this.#onCall(call);
   }

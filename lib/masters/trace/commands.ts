@@ -42,6 +42,8 @@ export interface Effect {
   readonly unless?: string;
   /** The command acts only if the key has this value (as with IFEQ); `true` if it compares a digest (IFDEQ). */
   readonly only?: string | true;
+  /** The write returns the previous value, as GETSET does, so its client can tell whether it came first. */
+  readonly isSwap?: boolean;
   /** The lock is this field of a hash. */
   readonly field?: string;
   /** What it adds to the count of a reentrant lock. */
@@ -89,10 +91,12 @@ const TABLE: Readonly<Record<string, Parse>> = {
     const has = (name: string): boolean => readOption(options, name) !== undefined;
     if (has("ifne") || has("ifdne")) return { key, kind: "unknown", unless: readOption(options, "ifne") };
     const kind = has("nx") ? "create" : has("xx") || only !== undefined ? "update" : "write";
-    return { key, kind, value, only, ttlMs: has("keepttl") ? undefined : (readTtl(options, now) ?? NO_TTL) };
+    const ttlMs = has("keepttl") ? undefined : (readTtl(options, now) ?? NO_TTL);
+    return { key, kind, value, only, ttlMs, isSwap: has("get") };
   },
   "setnx msetnx": onPairs("create"),
-  "mset getset": onPairs("write"),
+  mset: onPairs("write"),
+  getset: ([key = "", value]) => ({ key, kind: "write", value, ttlMs: NO_TTL, isSwap: true }),
   setex: ([key = "", seconds, value]) => ({ key, kind: "write", value, ttlMs: 1000 * Number(seconds) }),
   psetex: ([key = "", ms, value]) => ({ key, kind: "write", value, ttlMs: Number(ms) }),
   hsetnx: ([key = "", field, value]) => ({ key, kind: "create", field, value }),
@@ -133,7 +137,7 @@ const TABLE: Readonly<Record<string, Parse>> = {
   "msetex migrate": onEach("unknown"),
   "ttl pttl expiretime pexpiretime type strlen dump digest getbit bitcount llen lindex lrange lpos": onKey("other"),
   "hlen hkeys hvals hscan hstrlen httl hpttl scard smembers smismember srandmember sscan xlen xrange": onKey("other"),
-  "zcard zrange zrevrange zrangebyscore zrevrangebyscore zrevrank zmscore zscan": onKey("other"),
+  "zcard zrange zrevrange zrangebyscore zrevrangebyscore zrevrank zmscore zscan hrandfield": onKey("other"),
   // Shared locks drop their expired members with it, before every attempt.
   zremrangebyscore: onKey("other"),
   "auth hello client select info scan keys script memory": () => [],

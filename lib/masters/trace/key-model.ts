@@ -8,12 +8,15 @@
 
 import type { Effect } from "./commands";
 import { hasEffect, isLikeRefusedScript, type KeyUse, mayBeToken } from "./key-uses";
+import { compareHolders } from "./same-holder";
 
 /** A key as it was read. Values are as MONITOR prints them. */
 export interface Snapshot {
   /** Its value or members; none if unknown. */
   readonly values: readonly string[];
   readonly expiresAt: number;
+  /** The key may have changed between this reading and the first use. */
+  readonly mayBeStale?: boolean;
 }
 
 /** One hold as the model infers it: a period in which the key had one holder, or one group of shared holders. */
@@ -22,10 +25,12 @@ export interface ReplayedHold {
   /** Its expiry, or when it was deleted. */
   until: number;
   isDeleted: boolean;
-  /** The next hold began although this one was not deleted: it expired or was overwritten. */
+  /** The next hold began although this one was not deleted: it expired, or another holder overwrote it. */
   isLapsed: boolean;
   /** The previous hold has `isLapsed` set. */
-  readonly followsLapse: boolean;
+  followsLapse: boolean;
+  /** The connection whose write replaced or created the key, also if that did not count as an acquire. */
+  writer?: string;
   readonly values: Set<string>;
   /** The connections that acquired or renewed it. */
   readonly addresses: Set<string>;
@@ -41,6 +46,21 @@ export interface Step {
   readonly isChecked: boolean;
   /** The connection's last refusal, which an earlier `replay` returned, was part of this renewal and does not count. */
   readonly withdrawsRefusal?: boolean;
+}
+
+/** What one use did to the model. */
+export interface Change {
+  readonly use: KeyUse;
+  /** The hold before the use; undefined if the key was absent, or `isStateKnown` is false. */
+  readonly held: ReplayedHold | undefined;
+  /** The value or only member that the hold had then, if known. */
+  readonly value: string | undefined;
+  readonly isStateKnown: boolean;
+  /** The expiry that the use gave that hold; null if it did not change. */
+  readonly newExpiry: number | null;
+  /** After the use, its connection counts as the holder's. */
+  readonly isByHolder: boolean;
+  readonly steps: readonly Step[];
 }
 
 /** Totals over the holds replayed so far. */
@@ -95,7 +115,7 @@ export function findOutcomes(uses: readonly KeyUse[], last: Snapshot | null): Re
  * Whether the value begins with one of the tokens, since some libraries append metadata to the token that they compare.
  * A match is no proof, because one name may also begin with another.
  */
-function startsWithToken(value: string, tokens: readonly string[]): boolean {
+export function startsWithToken(value: string, tokens: readonly string[]): boolean {
   return tokens.some(
     (token) =>
       value.startsWith(token) && (token.length >= RANDOM_LENGTH_MIN || !/[\w-]/.test(value.charAt(token.length))),
@@ -142,17 +162,27 @@ export class KeyModel {
   /** The hold that a fair lock's release last created for the next waiter. */
   #handedOver: ReplayedHold | null = null;
   readonly #rememberedMax: number;
+  readonly #mayStartBeStale: boolean;
 
   /** @param first the key at the start; null without one */
   constructor(first: Snapshot | null, rememberedMax: number = REMEMBERED_MAX) {
     this.#rememberedMax = rememberedMax;
+    this.#mayStartBeStale = first?.mayBeStale === true;
     if (first !== null) this.#startHold(0, first.expiresAt, first.values);
   }
 
-  /** Applies the next uses to the model and returns their steps. @param outcomes the result of `findOutcomes` */
-  replay(uses: readonly KeyUse[], outcomes: ReadonlyMap<Effect, boolean>): Step[] {
+  /**
+   * Applies the next uses to the model and returns their steps.
+   *
+   * @param outcomes the result of `findOutcomes`
+   * @param changes if given, it receives the change of each use
+   */
+  replay(uses: readonly KeyUse[], outcomes: ReadonlyMap<Effect, boolean>, changes?: Map<KeyUse, Change>): Step[] {
     this.#outcomes = outcomes;
-    for (const use of uses) this.#apply(use);
+    for (const use of uses) {
+      if (changes === undefined) this.#apply(use);
+      else changes.set(use, this.#applyAndDescribe(use));
+    }
     this.#outcomes = new Map();
     this.#forgetOldest();
     return this.#steps.splice(0);
@@ -187,6 +217,17 @@ export class KeyModel {
     const ofHold = this.latest ? [this.latest.values, this.latest.addresses] : [];
     for (const entries of [this.#byValue, this.#comparing, this.#refusedIn, this.#attempts, this.#acquiring, ...ofHold])
       while (entries.size > this.#rememberedMax) entries.delete(entries.keys().next().value ?? "");
+  }
+
+  #applyAndDescribe(use: KeyUse): Change {
+    const held = this.#findHeld(use.at);
+    const [value] = held?.values.size === 1 ? held.values : [];
+    const [isStateKnown, expiry] = [!this.#isUnsure, held?.until];
+    this.#apply(use);
+    const steps = this.#steps.slice(this.#steps.findLastIndex((step) => step.use !== use) + 1);
+    const newExpiry = held !== undefined && held.until !== expiry ? held.until : null;
+    const isByHolder = this.latest?.addresses.has(use.address) === true;
+    return { use, held, value, isStateKnown, newExpiry, isByHolder, steps };
   }
 
   #apply(use: KeyUse): void {
@@ -237,12 +278,10 @@ export class KeyModel {
     if (this.#isUnsure && kind === "delete" && only === undefined) this.#isUnsure = false;
     if (this.#isUnsure && kind === "create" && !this.#outcomes.has(effect)) return;
     if (held && !meetsTtlConditions(effect, held.until - use.at)) return;
-    // A command that requires another value than the holder's has no effect. Until the model is anchored, a value that
-    // was never seen is assumed to be the holder's.
-    if (
-      typeof only === "string" &&
-      !(held && (held.values.has(only) || (!this.#isAnchored && !this.#byValue.has(only))))
-    ) {
+    // A command that requires another value than the holder's has no effect. A value that was never seen is assumed to
+    // be the holder's only if neither a reading nor an acquire shows the key's value.
+    const isValueOpen = !this.#isAnchored && (this.#mayStartBeStale || held?.values.size === 0);
+    if (typeof only === "string" && !(held && (held.values.has(only) || (isValueOpen && !this.#byValue.has(only))))) {
       const own = this.#byValue.get(only);
       if (own) note("missed", own);
       return;
@@ -283,7 +322,7 @@ export class KeyModel {
       held.values.size > 0 &&
       !held.values.has(value)
     )
-      note("acquired", this.#startHold(use.at, ttlMs === undefined ? held.until : use.at + ttlMs, [value]));
+      note("acquired", this.#startByWrite(effect, use, held));
     else if (held && (kind === "expire" || kind === "update")) {
       if (kind === "update") {
         held.values.clear();
@@ -331,11 +370,8 @@ export class KeyModel {
    * Applies a `write` or a `join`. It continues the current hold (`isKept`) if it adds a member, or is the holder's own
    * write (`isOwn`). Otherwise it starts a new hold.
    */
-  #applyWrite(
-    { kind, value = "", ttlMs }: Effect,
-    use: KeyUse,
-    note: (step: Step["kind"], tenure: ReplayedHold) => void,
-  ): void {
+  #applyWrite(effect: Effect, use: KeyUse, note: (step: Step["kind"], tenure: ReplayedHold) => void): void {
+    const { kind, value = "", ttlMs } = effect;
     // A marker such as `__write__`, which a lock may keep beside its holder's token, is no holder.
     if (kind === "join" && !mayBeToken(value) && use.script?.tokens.length) return;
     const isComparing = hasEffect(use, "compare");
@@ -349,7 +385,7 @@ export class KeyModel {
     const isHandover =
       held && !isKept && isComparing && mayBeToken(value) && !startsWithToken(value, use.script?.tokens ?? []);
     if (isHandover) held.isDeleted = true;
-    const tenure = held && isKept ? held : this.#startHold(use.at, held?.until ?? NEVER, [value]);
+    const tenure = held && isKept ? held : this.#startByWrite(effect, use, held);
     tenure.values.add(value);
     if (ttlMs !== undefined) tenure.until = use.at + ttlMs;
     if (isHandover) {
@@ -361,6 +397,18 @@ export class KeyModel {
     const isClaim = tenure === this.#handedOver && tenure.addresses.size === 0;
     // Outside a script, only the holder's `write` is a step. Any other unconditional write may just store data.
     if (use.script !== null || (isOwn && kind === "write")) note(isOwn && !isClaim ? "renewed" : "acquired", tenure);
+  }
+
+  /** Starts the hold of a written value. The previous hold has not lapsed if the write may be its heartbeat. */
+  #startByWrite({ value = "", ttlMs, isSwap }: Effect, use: KeyUse, held: ReplayedHold | undefined): ReplayedHold {
+    const tenure = this.#startHold(use.at, ttlMs === undefined ? (held?.until ?? NEVER) : use.at + ttlMs, [value]);
+    tenure.writer = use.address;
+    const [previous] = held?.values ?? [];
+    if (held && !isSwap && use.script === null && compareHolders(previous, value) !== "different") {
+      held.isLapsed = false;
+      tenure.followsLapse = held.followsLapse;
+    }
+    return tenure;
   }
 
   /**

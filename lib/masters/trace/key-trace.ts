@@ -1,14 +1,19 @@
-// Summarizes what a trace tells about one key, without any value. MONITOR shows commands but not their replies, so the
+// Summarizes what a trace tells about one key. MONITOR shows commands but not their replies, so the
 // key's *uses* (what one command or script did to it) are *replayed* on a model of the key. That gives *steps*: the
 // inferred outcomes, such as `acquired` or `refused`, each with the hold that it concerns (`tenure`). A script is
 // *opaque* if MONITOR printed none of its commands. Times are milliseconds since the start of the trace.
 
 import type { KeyReading } from "../master";
 import { escapeBytes } from "./calls";
-import { findOutcomes, KeyModel, type Snapshot, type Step } from "./key-model";
+import type { CommandLog } from "./command-log";
+import type { CommandRow } from "./command-rows";
+import { type Change, findOutcomes, KeyModel, type Snapshot, type Step } from "./key-model";
 import type { Role } from "./key-roles";
 import { estimateBytes, hasEffect, isWrite, type KeyUse, mayBeToken, shorten } from "./key-uses";
 import { findMistakes, type Mistake } from "./mistakes";
+import { type Deleter, findDeleter } from "./mutual-deletes";
+import type { FindName } from "./same-holder";
+import { estimateSentBytes, type SentCall, type SentValue, toSentValue } from "./sent-call";
 import { type Span, StepTotals } from "./step-totals";
 
 /** One connection that used the key during the trace. */
@@ -32,7 +37,13 @@ export interface KeyTraceSummary {
     readonly kind: Exclude<Step["kind"], "missed">;
     readonly until?: number;
   }[];
-  readonly stepCount: number;
+  /** Empty in a trace of all keys. Their values are secret. */
+  readonly commands: readonly CommandRow[];
+  readonly omittedCommands: number;
+  /** The string that was read before the first command, if any. It is secret. */
+  readonly valueAtStart: SentValue | null;
+  /** Two connections wrote unconditionally like two holders, even if they may belong to one client. */
+  readonly hasOverwrites: boolean;
   readonly mistakes: readonly Mistake[];
   /** Holders first, then waiters. */
   readonly clients: readonly KeyUser[];
@@ -40,8 +51,8 @@ export interface KeyTraceSummary {
   readonly isTruncated: boolean;
   /** The key existed at the end, and nothing shows that it was acquired or deleted during the trace. */
   readonly hasSameHolder: boolean;
-  /** It was deleted without a comparison, perhaps by its holder. */
-  readonly hasPlainDelete: boolean;
+  /** Who deleted it without a comparison; null if nobody did. */
+  readonly plainDeleter: Deleter | null;
   /** Holders that tried to release or renew a lock that had ended without a deletion. */
   readonly lateHolders: number;
   /** Holds that ended with their TTL. */
@@ -56,6 +67,11 @@ export interface KeyTraceSummary {
 export interface TraceContext {
   /** The key before a use at this time; undefined if it was not read. */
   readBefore(at: number): KeyReading | undefined;
+  /** Whether the key may have changed between that reading and the start of MONITOR. */
+  mayBeStale?(at: number): boolean;
+  /** Whether to keep the first bytes of the key's values. */
+  readonly keepsValues?: boolean | undefined;
+  findName?: FindName;
   /** Whether MONITOR prints the commands of scripts. If so, a script without any did not run, as after NOSCRIPT. */
   showsScripts(): boolean;
 }
@@ -80,14 +96,23 @@ interface Replay {
   /** The key at the start; null if it was absent. It comes from a reading if `wasRead`, else from `guessStart`. */
   readonly first: Snapshot | null;
   readonly wasRead: boolean;
+  readonly valueAtStart: SentValue | null;
   /** The first use, if any, with which `summarize` can repeat the guess. */
   readonly firstUses: readonly KeyUse[];
 }
 
-/** Replays the uses of one key in batches, and keeps only totals and the latest steps. */
+/** A use that awaits its replay, with its call if that is to be listed. */
+interface Pending {
+  readonly use: KeyUse;
+  readonly sent: SentCall | null;
+  readonly bytes: number;
+}
+
+/** Replays the uses of one key in batches, and keeps only totals and the latest steps and commands. */
 export class KeyTrace {
   readonly #context: TraceContext;
-  #pending: KeyUse[] = [];
+  readonly #log: CommandLog | null;
+  #pending: Pending[] = [];
   #pendingBytes = 0;
   #replayedBytes = 0;
   #replay: Replay | undefined;
@@ -95,22 +120,24 @@ export class KeyTrace {
   #isCounter = false;
   #hasOpaqueScript = false;
 
-  constructor(context: TraceContext) {
+  constructor(context: TraceContext, log: CommandLog | null) {
+    this.#log = log;
     this.#context = context;
   }
 
   /** An estimate of its memory. */
   get bytes(): number {
-    return this.#pendingBytes + this.#replayedBytes;
+    return this.#pendingBytes + this.#replayedBytes + (this.#log?.rows.bytes ?? 0);
   }
 
-  add(use: KeyUse): void {
-    this.#pending.push(use);
-    this.#pendingBytes += estimateBytes(use);
+  add(use: KeyUse, sent: SentCall | null): void {
+    const bytes = estimateBytes(use) + (sent === null ? 0 : estimateSentBytes(sent));
+    this.#pending.push({ use, sent, bytes });
+    this.#pendingBytes += bytes;
     this.#isCounter ||= hasEffect(use, "count");
     if (this.#pendingBytes < PENDING_BYTES_MAX) return;
     const { totals } = this.#replayShare(0.5, UNKNOWN_KEY, use.at);
-    this.#pendingBytes = this.#pending.reduce((sum, each) => sum + estimateBytes(each), 0);
+    this.#pendingBytes = this.#pending.reduce((sum, each) => sum + each.bytes, 0);
     this.#replayedBytes = totals.deletes.window.reduce((sum, step) => sum + estimateBytes(step.use), MODEL_BYTES);
   }
 
@@ -125,7 +152,7 @@ export class KeyTrace {
     const read = after && toSnapshot(after, durationMs);
     const last = read && isField ? { ...read, values: [] } : read;
     const wasReplayed = this.#replay !== undefined;
-    const { model, totals, first, wasRead, firstUses } = this.#replayShare(1, last, durationMs);
+    const { model, totals, first, wasRead, valueAtStart, firstUses } = this.#replayShare(1, last, durationMs);
     const steps = totals.latest.flatMap(({ kind, use: { at, address }, tenure }) => {
       if (kind === "missed") return [];
       const isHolding = (kind === "acquired" || kind === "renewed") && tenure.addresses.has(address);
@@ -148,22 +175,30 @@ export class KeyTrace {
     const value = after?.type === "string" ? last?.values[0] : undefined;
     const isReplaced =
       value !== undefined && current !== undefined && current.values.size > 0 && !current.values.has(value);
+    const [log, { findName = () => null }] = [this.#log, this.#context];
+    const mistakes = findMistakes({ model, totals, log }, after, durationMs, findName).filter(
+      ({ kind }) => !this.#isCounter || kind === "data_key",
+    );
+    // A client whose release failed is refused by its own lock, and does not wait for another holder.
+    const releasers = mistakes.flatMap((each) => (each.kind === "mismatched_release" ? each.addresses : []));
     const clients = Array.from(totals.users, ([address, { commands, refused }]): KeyUser => {
-      return { address, role: totals.roles.findRole(address, isReplaced ? undefined : current), commands, refused };
+      const role = totals.roles.findRole(address, isReplaced ? undefined : current);
+      return { address, role: role === "waiter" && releasers.includes(address) ? "other" : role, commands, refused };
     }).sort((a, b) => ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role) || b.commands - a.commands);
     // A hold that is still there has not expired, even if its last renewal was not received. So the holds are summed as
     // of its start. `displaced` counts those that ended with neither a deletion nor an expiry.
     const { expired, displaced } = model.sumHolds(current && after && !isReplaced ? current.from : durationMs);
     return {
       steps,
-      stepCount: totals.count,
-      mistakes: findMistakes(model, totals, after, durationMs).filter(
-        ({ kind }) => !this.#isCounter || kind === "data_key",
-      ),
+      commands: log?.rows.list ?? [],
+      omittedCommands: log?.rows.omitted ?? 0,
+      valueAtStart,
+      hasOverwrites: log?.writes.hasOverwrites === true,
+      mistakes,
       clients,
       isTruncated: totals.hasMoreUsers,
       hasSameHolder: isThere && isUnchanged && !totals.hasChangedHands,
-      hasPlainDelete: totals.hasPlainDelete,
+      plainDeleter: totals.hasPlainDelete ? findDeleter(totals.deletes.window, findName) : null,
       lateHolders: totals.lateHolders,
       expiries: expired,
       isUncertain: model.hasUnknownWrite || this.#hasOpaqueScript || displaced > 0,
@@ -178,23 +213,31 @@ export class KeyTrace {
    * @param last the key at the time `at`, after all pending uses
    */
   #replayShare(share: number, last: Snapshot | null, at: number): Replay {
-    const uses = this.#pending.filter(({ script }) => !(script?.isOpaque && this.#context.showsScripts()));
+    const listUses = (pending: readonly Pending[]): KeyUse[] =>
+      pending.map(({ use }) => use).filter(({ script }) => !(script?.isOpaque && this.#context.showsScripts()));
+    const uses = listUses(this.#pending);
     if (this.#replay === undefined) {
-      const before = this.#context.readBefore(uses[0]?.at ?? at);
+      const firstAt = uses[0]?.at ?? at;
+      const before = this.#context.readBefore(firstAt);
       const first = before === undefined ? guessStart(uses, last, at) : toSnapshot(before, 0);
+      const value = before?.value ?? null;
       this.#replay = {
-        model: new KeyModel(first),
+        model: new KeyModel(first && { ...first, mayBeStale: this.#context.mayBeStale?.(firstAt) }),
         totals: new StepTotals(),
         first,
         wasRead: before !== undefined,
+        valueAtStart: value === null ? null : toSentValue(escapeBytes(value), this.#context.keepsValues === true),
         firstUses: uses.slice(0, 1),
       };
     }
     const { model, totals } = this.#replay;
     const outcomes = findOutcomes(uses, last);
-    this.#pending = uses.splice(Math.ceil(share * uses.length));
-    this.#hasOpaqueScript ||= uses.some(({ script }) => script?.isOpaque);
-    totals.add(uses, model.replay(uses, outcomes), model.latest);
+    const batch = this.#pending.splice(0, Math.ceil(share * this.#pending.length));
+    const replayed = listUses(batch);
+    const changes = this.#log === null ? undefined : new Map<KeyUse, Change>();
+    this.#hasOpaqueScript ||= replayed.some(({ script }) => script?.isOpaque);
+    totals.add(replayed, model.replay(replayed, outcomes, changes), model.latest);
+    for (const { use, sent } of batch) if (sent !== null) this.#log?.add(use, sent, changes?.get(use));
     return this.#replay;
   }
 }

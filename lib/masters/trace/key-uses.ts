@@ -67,7 +67,7 @@ export function listKeyUses(call: Call): KeyUse[] {
       script: null,
     }));
   const [source = "", keyCount, ...rest] = call.args;
-  const id = /^eval(_ro)?$/.test(call.name) ? hash("sha1", Buffer.from(unescapeBytes(source), "latin1")) : source;
+  const id = /^eval(_ro)?$/.test(call.name) ? hashScript(source) : source;
   if (READING_SCRIPTS.has(id)) return [];
   const effects = inner.flatMap((command) => listEffects(command, serverAt));
   const keys = rest.slice(0, Number(keyCount));
@@ -91,6 +91,11 @@ export function listKeyUses(call: Call): KeyUse[] {
   return Array.from(byKey, ([key, effects]) => ({ key, address, at, unit, effects, script }));
 }
 
+/** The SHA-1 by which EVALSHA calls a script. @param printed its text as MONITOR prints it */
+export function hashScript(printed: string): string {
+  return hash("sha1", Buffer.from(unescapeBytes(printed), "latin1"));
+}
+
 /** Replaces the middle of a long value with a hash. Equal values stay equal, and both ends still show the format. */
 export function shorten(value: string): string {
   return value.length <= VALUE_LENGTH_MAX
@@ -107,10 +112,11 @@ export function copyUse({ key: printed, address, at, unit, effects, script }: Ke
     address: copyText(address),
     at,
     unit,
-    effects: effects.map(({ kind, value, ttlMs, ttlConditions, only, unless, field, entries }) => ({
+    effects: effects.map(({ kind, value, ttlMs, ttlConditions, only, unless, field, entries, isSwap }) => ({
       key,
       kind,
       entries,
+      isSwap,
       ttlMs,
       ttlConditions,
       field: field && keep(field),

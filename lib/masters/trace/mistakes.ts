@@ -4,18 +4,27 @@
 import { classifyValue, isDocument } from "@/lib/masters/layouts";
 import type { KeyReading } from "../master";
 import { unescapeBytes } from "./calls";
+import type { CommandLog } from "./command-log";
 import type { HoldTotals, KeyModel } from "./key-model";
 import { NUMBER } from "./key-uses";
+import type { MismatchedReleases } from "./mismatched-releases";
+import { findMutualDeletes } from "./mutual-deletes";
+import type { FindName } from "./same-holder";
 import type { StepTotals } from "./step-totals";
 import type { UncheckedDeletes } from "./unchecked-deletes";
+import type { UnconditionalWrites } from "./unconditional-writes";
 
 /**
+ * - `unconditional_write`: two clients wrote the key without a condition, one over the other's value.
+ * - `mismatched_release`: a holder's release had another value than its acquire.
  * - `unchecked_delete`: a client that probably was not the holder deleted the key without comparing the token.
  * - `separate_expire`: a client set the TTL in a separate command after its attempt to acquire.
  * - `saturated`: the lock changed hands, but was held nearly all the time and refused many attempts per hold.
  * - `data_key`: clients are refused because the key holds data.
  */
 export type Mistake =
+  | UnconditionalWrites
+  | MismatchedReleases
   | UncheckedDeletes
   | { readonly kind: "separate_expire"; readonly count: number }
   | { readonly kind: "saturated"; readonly refusals: number; readonly holds: number; readonly busyShare: number }
@@ -27,20 +36,35 @@ const SATURATED_SHARE = 0.8;
 const REFUSALS_MIN = 10;
 const REFUSALS_PER_HOLD_MIN = 5;
 
-/** @param reading the key as read after the trace; null if it could not be read */
+/**
+ * A mistake in the acquire comes first, since it causes others.
+ *
+ * @param reading the key as read after the trace; null if it could not be read
+ */
 export function findMistakes(
-  model: KeyModel,
-  totals: StepTotals,
+  { model, totals, log }: { readonly model: KeyModel; readonly totals: StepTotals; readonly log: CommandLog | null },
   reading: KeyReading | null,
   durationMs: number,
+  findName: FindName,
 ): Mistake[] {
   const data = reading && findData(totals, reading);
   if (data) return [data];
   const separate = model.lateTtls > 0 ? ({ kind: "separate_expire", count: model.lateTtls } as const) : null;
-  const unchecked = model.hasUnknownWrite ? null : totals.deletes.judge();
-  return [unchecked, separate, findSaturation(totals, model.sumHolds(durationMs), durationMs)].filter(
-    (each) => each !== null,
-  );
+  const holds = model.sumHolds(durationMs);
+  const unchecked = model.hasUnknownWrite
+    ? null
+    : (totals.deletes.judge() ?? findMutualDeletes(totals.deletes.window, findName));
+  // A longer TTL does not help a holder whose value was overwritten.
+  const isOverwritten =
+    log?.writes.hasOverwrites ||
+    (unchecked?.after === "expired" && holds.expired === 0 && log?.writes.hasReplacedToken);
+  return [
+    log?.writes.judge(findName) ?? null,
+    log?.releases.judge(durationMs) ?? null,
+    unchecked && isOverwritten ? { ...unchecked, after: "overwritten" as const } : unchecked,
+    separate,
+    findSaturation(totals, holds, durationMs),
+  ].filter((each) => each !== null);
 }
 
 function findSaturation(

@@ -27,9 +27,8 @@ const ROLE_RANKS = { holder: 2, waiter: 1, other: 0 };
 const NEVER: Span = { count: 0, from: Number.POSITIVE_INFINITY, until: Number.NEGATIVE_INFINITY };
 
 export class StepTotals {
-  /** The latest steps of any kind except `missed`. `count` also includes those that were dropped from this list. */
+  /** The latest steps of any kind except `missed`. */
   latest: Step[] = [];
-  count = 0;
   /** The totals of each connection, by address. */
   users = new Map<string, UserTotals>();
   /** Some connections were dropped from `users` because of its limit. */
@@ -82,7 +81,6 @@ export class StepTotals {
       return;
     }
     this.latest.push(step);
-    this.count += 1;
     this.hasChangedHands ||= kind === "acquired" || kind === "deleted";
     this.hasPlainDelete ||= kind === "deleted" && !isChecked;
     this.isLock ||= kind === "acquired" || (kind === "renewed" && hasEffect(use, "compare"));

@@ -1,8 +1,10 @@
 import type { Connection } from "@/lib/engine/redis/node-api";
 import type { KeyReading, Master } from "../master";
+import { CONNECTION_NAME } from "../own-connections";
 import { isRefusal } from "../refusal";
 import type { CallReader } from "./calls";
 import { ClientList } from "./client-list";
+import type { CommandRow } from "./command-rows";
 import type { KeyTraceSummary, KeyUser } from "./key-trace";
 import type { MonitorEnd, MonitorFailure, MonitorLimits } from "./monitor";
 import { checkMonitorBuffer, NOT_SUBSCRIBED } from "./monitor-buffer";
@@ -14,6 +16,8 @@ import { Traffic } from "./traffic";
 export interface TraceRequest extends MonitorLimits {
   /** The key to trace, as just read on this node. Without it, the trace covers every key that clients try to take. */
   readonly reading?: KeyReading;
+  /** Whether the answer has the first bytes of that key's values. */
+  readonly keepsValues?: boolean | undefined;
   /** Returns an additional listener for the calls on a server, if there is one. */
   listen?(serverId: string): CallListener | undefined;
 }
@@ -25,6 +29,7 @@ export interface TracedKey extends KeyTraceSummary {
   /** The key as read after the trace; null if it could not be read. Its value is secret. */
   readonly reading: KeyReading | null;
   readonly clients: readonly (KeyUser & { readonly name: string | null })[];
+  readonly commands: readonly (CommandRow & { readonly name: string | null })[];
 }
 
 export type TraceAnswer =
@@ -71,8 +76,18 @@ export async function trace(
   let early = request.reading;
   let atStart: { readonly reading: KeyReading; readonly readAt: number } | undefined;
   const readers: CallReader[] = [];
+  const lists: ClientList[] = [];
+  const findName = (address: string): string | null =>
+    [...lists.map((list) => list.find(address)?.name), ...readers.map((each) => each.names.get(address))].find(
+      Boolean,
+    ) ?? null;
+  const readBefore = (at: number): KeyReading | undefined =>
+    atStart && at > atStart.readAt + ORDER_ERROR_MS ? atStart.reading : early;
   const traffic = new Traffic(request.reading?.resource, {
-    readBefore: (at) => (atStart && at > atStart.readAt + ORDER_ERROR_MS ? atStart.reading : early),
+    readBefore,
+    mayBeStale: (at) => readBefore(at)?.value !== atStart?.reading.value,
+    keepsValues: request.keepsValues,
+    findName,
     showsScripts: () => readers.some(({ showsScripts }) => showsScripts),
   });
   const limits = { ...request, maxBytes: request.maxBytes / servers.length };
@@ -81,7 +96,7 @@ export async function trace(
   // A worker may exit before the trace ends.
   const earlyNames = listNames();
   const results = await Promise.all(
-    servers.map(async (server) => {
+    servers.map(async (server, index) => {
       const { id, createClient } = server;
       const { maySubscribe = true, risk = null } = (await checkMonitorBuffer(master, createClient)) ?? {};
       let startedAt = 0;
@@ -102,6 +117,10 @@ export async function trace(
         listeners: [{ started, called: (call) => traffic.add(call) }, request.listen?.(id) ?? {}],
         async prepare(reader) {
           readers.push(reader);
+          // Only their name shows the connections that other consoles opened before the trace.
+          const clients = (await earlyNames)[index];
+          if (clients instanceof ClientList)
+            for (const address of clients.listConsoleAddresses()) reader.names.set(address, CONNECTION_NAME);
           early = (await reread()) ?? early;
           startedAt = performance.now();
         },
@@ -129,17 +148,14 @@ export async function trace(
   if (names.includes("refused"))
     notes.push("Client names are missing: CLIENT LIST failed. It needs the ACL permission +client|list.");
   else if (names.includes(null)) notes.push("Client names may be missing: CLIENT LIST got no answer.");
-  const lists = names.filter((list) => list instanceof ClientList);
-  const nameOf = (address: string): string | null =>
-    [...lists.map((list) => list.find(address)?.name), ...readers.map((each) => each.names.get(address))].find(
-      Boolean,
-    ) ?? null;
+  lists.push(...names.filter((list) => list instanceof ClientList));
   const { endedBy, durationMs, startedAt } = shortest;
   const keys = followed.map(({ resource, field, trace: keyTrace }, index): TracedKey => {
     const reading = answer.kind === "readings" ? (answer.readings[index] ?? null) : null;
     const story = keyTrace.summarize(reading, field !== null, durationMs);
-    const clients = story.clients.map((user) => ({ ...user, name: nameOf(user.address) }));
-    return { ...story, resource, field, reading, clients };
+    const clients = story.clients.map((user) => ({ ...user, name: findName(user.address) }));
+    const commands = story.commands.map((row) => ({ ...row, name: findName(row.address) }));
+    return { ...story, resource, field, reading, clients, commands };
   });
   if (keys.some(({ clients }) => clients.some(({ address }) => address.startsWith("unix:"))))
     notes.push("Connections over a Unix socket share one address, so they cannot be told apart.");

@@ -1,10 +1,12 @@
 import { keyFromBytes } from "@/lib/engine/core";
 import { keyArgument } from "@/lib/engine/redis/node-api";
 import { isHelperKey, isNameTooLong } from "@/lib/masters/layouts";
-import { type Call, copyText, escapeBytes, unescapeBytes } from "./calls";
+import { type Call, copyText, escapeBytes, isScript, unescapeBytes } from "./calls";
+import { CommandLog } from "./command-log";
 import { affectsAllKeys } from "./commands";
 import { KeyTrace, type TraceContext } from "./key-trace";
-import { copyUse, hasEffect, isLikeRefusedScript, type KeyUse, listKeyUses, NUMBER } from "./key-uses";
+import { copyUse, hasEffect, isLikeRefusedScript, isWrite, type KeyUse, listKeyUses, NUMBER } from "./key-uses";
+import { type SentCall, toSentCall } from "./sent-call";
 
 /** The most keys that one trace follows at a time. */
 const FOLLOWED_MAX = 10_000;
@@ -36,7 +38,7 @@ interface FollowedKey {
  * Sorts the commands of a trace by key. A *use* is what one command or script did to one key, and an *attempt* is a use
  * that tries to acquire it, such as `SET NX`.
  *
- * Given a `resource`, it follows only that key. Otherwise it follows every key from its first attempt, and `list`
+ * Given a `resource`, it follows only that key, and lists its commands. Otherwise it follows every key from its first attempt, and `list`
  * returns those that may be contended locks. A lock that is one field of a hash is then followed apart from the other
  * fields.
  */
@@ -45,6 +47,7 @@ export class Traffic {
   /** By key, or by key and field with a line feed between them, which MONITOR never prints. The least recently tried comes first. */
   readonly #keys = new Map<string, Followed>();
   readonly #context: TraceContext;
+  readonly #log = new CommandLog();
   #bytes = 0;
 
   constructor(resource: string | undefined, context: TraceContext) {
@@ -58,20 +61,42 @@ export class Traffic {
   }
 
   add(call: Call): void {
+    if (this.#only !== null) {
+      this.#addForOneKey(call, this.#only);
+      return;
+    }
     for (const use of listKeyUses(call)) {
-      const field = this.#only === null ? use.effects.find((effect) => effect.field !== undefined)?.field : undefined;
+      const field = use.effects.find((effect) => effect.field !== undefined)?.field;
       const name = field === undefined ? use.key : `${use.key}\n${field}`;
-      if (this.#only === null && isAttempt(use)) this.#follow(name);
+      if (isAttempt(use)) this.#follow(name);
       const followed = this.#keys.get(name);
       if (followed !== undefined) this.#addUse(followed, use);
     }
-    if (!affectsAllKeys(call) && !call.inner.some(affectsAllKeys)) return;
-    const { address, at, unit } = call;
-    for (const [key, followed] of this.#keys)
-      this.#addUse(followed, { key, address, at, unit, effects: [{ key, kind: "unknown" }], script: null });
+    if (isFlush(call))
+      for (const [key, followed] of this.#keys) this.#addUse(followed, createUse(call, key, "unknown"));
   }
 
-  #addUse(followed: Followed, use: KeyUse): void {
+  #addForOneKey(call: Call, key: string): void {
+    const [all, { releaseScripts }] = [listKeyUses(call), this.#log];
+    releaseScripts.learn(call, all);
+    const followed = this.#keys.get(key);
+    const uses = all.filter((use) => use.key === key);
+    if (isFlush(call)) uses.push(createUse(call, key, "unknown"));
+    // `listKeyUses` returns nothing for a console's reading scripts.
+    const isConsoleRead = call.isFromConsole
+      ? !uses.some(({ effects }) => effects.some(isWrite))
+      : isScript(call) && all.length + uses.length === 0;
+    if (followed === undefined || isConsoleRead) return;
+    const sent = toSentCall(call, key, this.#context.keepsValues === true);
+    if (sent !== null && uses.length === 0) uses.push(createUse(call, key, "other"));
+    for (const [index, use] of uses.entries()) {
+      // A number among the arguments of a release is no TTL, which would make it look like a refused acquire.
+      const script = use.script && releaseScripts.has(use) ? { ...use.script, hasTtl: false } : use.script;
+      this.#addUse(followed, { ...use, script }, index === 0 ? sent : null);
+    }
+  }
+
+  #addUse(followed: Followed, use: KeyUse, sent: SentCall | null = null): void {
     if (this.isFull) return;
     followed.attempts += Number(isAttempt(use));
     followed.releases += Number(hasEffect(use, "delete"));
@@ -80,13 +105,13 @@ export class Traffic {
       (use.effects.find(({ kind }) => kind === "create") ?? use.script?.offer)?.value ?? "0",
     );
     this.#bytes -= followed.trace.bytes;
-    followed.trace.add(copyUse(use));
+    followed.trace.add(copyUse(use), sent);
     this.#bytes += followed.trace.bytes;
   }
 
   #follow(name: string): void {
     const followed = this.#keys.get(name) ?? {
-      trace: new KeyTrace(this.#context),
+      trace: new KeyTrace(this.#context, this.#only === null ? null : this.#log),
       attempts: 0,
       releases: 0,
       hasCounterCommand: false,
@@ -116,6 +141,14 @@ export class Traffic {
       .sort((a, b) => b.attempts - b.releases - (a.attempts - a.releases))
       .slice(0, READ_MAX);
   }
+}
+
+function isFlush(call: Call): boolean {
+  return affectsAllKeys(call) || call.inner.some(affectsAllKeys);
+}
+
+function createUse({ address, at, unit }: Call, key: string, kind: "unknown" | "other"): KeyUse {
+  return { key, address, at, unit, effects: [{ key, kind }], script: null };
 }
 
 function isAttempt(use: KeyUse): boolean {

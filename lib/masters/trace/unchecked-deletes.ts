@@ -15,8 +15,10 @@ import type { Step } from "./key-model";
  * - refused: it followed a refusal on the same connection
  * - other: it came from another connection, and either the holder then missed its key or other releases compare the
  *   token
+ * - mutual: two clients deleted each other's holds
+ * - overwritten: the deleter's own value had been overwritten
  */
-type Suspicion = "expired" | "refused" | "other";
+type Suspicion = "expired" | "refused" | "other" | "mutual" | "overwritten";
 
 export interface UncheckedDeletes {
   readonly kind: "unchecked_delete";
@@ -42,7 +44,7 @@ const CLEAN_UP_SHARE_MAX = 0.1;
 
 /** A deletion is judged with at least this many steps on either side, if the trace has them. */
 const CONTEXT_STEPS = 1000;
-const MOMENTS_MAX = 50;
+const MOMENTS_MAX = 1000;
 
 /** Judges the deletions in a sliding window of steps. */
 export class UncheckedDeleteFinder {
@@ -118,7 +120,8 @@ function findUncheckedDeletes(steps: readonly Step[], from: number, until: numbe
     const isMissed = missed.has(tenure);
     // The deletion came from another client if the holder missed its key. It may have if its connection is not one of
     // the hold's, which a pool also explains.
-    const isSure = isMissed || !tenure.addresses.has(use.address);
+    const isByHolder = tenure.addresses.has(use.address) || tenure.writer === use.address;
+    const isSure = isMissed || !isByHolder;
     // `expired`: a late holder deleted its successor's lock. Either this connection's previous hold had lapsed, or the
     // hold before this one had, and the holder missed its key or the connection has no earlier step.
     const hasLapsed = before !== undefined && before.kind !== "refused" && before.tenure.isLapsed;
@@ -126,7 +129,7 @@ function findUncheckedDeletes(steps: readonly Step[], from: number, until: numbe
     // `refused`: a refused client deleted the lock. Unless the holder missed its key, the timing must be that of a
     // cleanup, and the clients must not seem to use pools.
     if (before?.kind === "refused" && (isMissed || (isSure && isCleanUp(turn) && !isPooled))) return "refused";
-    return !tenure.addresses.has(use.address) && (isMissed || usuallyChecks) ? "other" : null;
+    return !isByHolder && (isMissed || usuallyChecks) ? "other" : null;
   };
   const due = deletions.filter(({ use }) => use.at > from && use.at <= until);
   const after = due.map(suspect).find((suspicion) => suspicion !== null);

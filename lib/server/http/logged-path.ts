@@ -1,10 +1,10 @@
-import { hashKeyName } from "@/lib/api/actions";
 import { resourceIdSchema } from "@/lib/contract";
+import { hashKeyName } from "@/lib/locks";
 
-const NAME_IN_VALUE_PATH = /(?<=\/api\/v1\/locks\/)[^/]+(?=\/value$)/;
+const SECRET_NAME = /(?<=\/api\/v1\/locks\/)[^/]+(?=\/(?:value|trace)$)/;
 
-/** The path of a request for the log. A value is read of any key, and the name of a session is a secret. */
+/** The path of a request for the log. Any key can be read or traced, and the name of a session is a secret. */
 export function formatLoggedPath(request: Request): string {
   const { pathname } = new URL(request.url);
-  return pathname.replace(NAME_IN_VALUE_PATH, (id) => hashKeyName(resourceIdSchema.safeParse(id).data ?? id));
+  return pathname.replace(SECRET_NAME, (id) => hashKeyName(resourceIdSchema.safeParse(id).data ?? id));
 }

@@ -80,6 +80,8 @@ test("names the holder and waiters of node-redlock, and reveals no token or data
 test("counts the waiters that share the holder's connection", async () => {
   const redlock = new Redlock([connect("web")], { retryCount: 0 });
   const lock = await redlock.acquire(["job"], 60_000);
+  // The audit log hashes the name of a key that is not listed yet.
+  await until(async () => (await api.list()).total === 1, "the lock to be listed");
   const { roles } = await traceDuring("job", async () => {
     await lock.extend(60_000);
     for (let attempt = 0; attempt < 40; attempt += 1) {
@@ -149,7 +151,7 @@ test("only a trace of the whole cure ends the advice, and it names workers that 
     await client.quit();
   });
   expect({ steps, conclusions }).toMatchObject({ steps: [{ name: "fixed" }, { name: "fixed" }], conclusions: [] });
-  expect(notes).toContain("These steps show no mistake.");
+  expect(notes.join()).toContain("recognized no mistake");
   expect((await api.detail("lock:fix")).trace?.steps).toEqual(steps);
   expect(await readAfterRestart("lock:fix", "viewer")).toMatchObject({
     advice: { action: "none" },

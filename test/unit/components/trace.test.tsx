@@ -57,7 +57,22 @@ it("a lock's page keeps its last trace, and proposes a duration that spans a ren
   const clients = [{ ...CLIENT, role: "holder" as const, commands: 1 }];
   const steps = [2000, 3500].map((at) => ({ at, ...CLIENT, kind: "renewed" as const }));
   const conclusions = [{ kind: "separate_expire" as const, text: "Set both at once.", at: 6000 }];
-  const trace = { at: 6000, durationMs: 5000, waiters: 2, waitedMs: 4000, clients, steps, conclusions };
+  const args = ["job", { letter: "A", bytes: 6 }, "XX"];
+  const flags = { argumentsVary: false, hasMoreInner: false, isInTransaction: false };
+  const commands = [
+    {
+      ...CLIENT,
+      ...flags,
+      at: 2000,
+      until: 3500,
+      count: 2,
+      command: "SET",
+      args,
+      inner: [],
+      effect: "renewed" as const,
+    },
+  ];
+  const trace = { at: 6000, durationMs: 5000, waiters: 2, waitedMs: 4000, clients, steps, commands, conclusions };
   const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }), { trace, traceMs: 12_000 });
   stubApi({
     "GET /cluster": () => [clusterOf()],
@@ -67,7 +82,13 @@ it("a lock's page keeps its last trace, and proposes a duration that spans a ren
   show(<LockSection id="job" resource="job" />);
   expect((await screen.findByRole("region", { name: "Last trace" })).textContent).toContain("holder10.0.0.7:50211 web");
   expect(screen.getByRole("region", { name: "Last trace" }).textContent).toContain("2 connections refused");
-  expect(screen.getByLabelText("Steps").textContent).toBe("+1.000s 10.0.0.7:50211 web: renewed 2 times, until +2.500s");
+  const cells = within(screen.getByRole("table", { name: "Commands" })).getAllByRole("cell");
+  expect(cells.map((cell) => cell.textContent)).toEqual([
+    "+1.000s",
+    "web 10.0.0.7:50211",
+    "SET job A, 6 bytes XX",
+    "renewed, 2 times until +2.500s",
+  ]);
   expect(screen.getByRole("article").textContent).toMatch(/Inferred from a trace.*Set both at once/);
   await userEvent.click(screen.getByRole("button", { name: "More actions" }));
   await userEvent.click(await screen.findByRole("menuitem", { name: "Trace…" }));

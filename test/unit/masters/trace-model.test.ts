@@ -215,3 +215,40 @@ test.each([
   for (const time of times) reader.add(toMonitorLine(`+${time} [0 127.0.0.1:1] "GET" "k"`), 0);
   expect(read).toEqual([0, 100, 950]);
 });
+
+function listRows(script: string, before = NONE) {
+  return tell(script, before).commands.map(({ address, sent, effect, count }) =>
+    [address, sent.name, effect?.kind, count > 1 && count].filter(Boolean).join(" "),
+  );
+}
+
+test("a reading outweighs a token that the trace has not seen acquired", () => {
+  const script = "Z DELEX k IFEQ #9; A SET k #1 IFEQ #1 EX 60; B SET k #2 NX EX 60";
+  expect(play(script, reading("0a1b2c3d-1"))).toEqual({ steps: "A renewed, B refused", found: "" });
+  expect(listRows(script, reading("0a1b2c3d-1"))).toEqual(["Z DELEX mismatch", "A SET renewed", "B SET refused"]);
+});
+
+test("the effect of a comparison is unknown without the key's value, and with a digest", () => {
+  expect(listRows("Z DELEX k IFEQ #9", reading(null))).toEqual(["Z DELEX unknown"]);
+  const byDigest = "A SET k #1 NX EX 60; A DELEX k IFDEQ 0123456789abcdef";
+  expect([listRows(byDigest), play(byDigest).found]).toEqual([["A SET acquired", "A DELEX unknown"], ""]);
+});
+
+test("a script that is called by its hash is a release once it was seen to delete any key", () => {
+  const failing = "A SET k '#1' NX EX 60; A EVALSHA s 1 k #1; lua GET k";
+  expect([listRows(failing), play(failing).found]).toEqual([["A SET acquired", "A EVALSHA mismatch"], ""]);
+  expect(play(`${failing}; B EVALSHA s 1 j #2; lua GET j; lua DEL j`).found).toBe("mismatched_release");
+});
+
+test("retries do not push the acquire out of the list, even with a new token or connection each", () => {
+  const retry = (toAddress: (index: number) => string) =>
+    `A SET k #1 NX EX 99 ${Array.from({ length: 3000 }, (_, index) => `& ${toAddress(index)} SET k #c${index} NX EX 99`).join(" ")}; A DEL k`;
+  expect(listRows(retry((index) => `C${index % 2}`))).toEqual([
+    "A SET acquired",
+    "C0 SET refused 1500",
+    "C1 SET refused 1500",
+    "A DEL deleted",
+  ]);
+  const { commands, omittedCommands } = tell(retry((index) => `C${index}`));
+  expect([commands.length, omittedCommands, commands[0]?.effect?.kind]).toEqual([1000, 2002, "acquired"]);
+});

@@ -32,7 +32,7 @@ export function formatValue(value: StoredValue, now: number): Omit<KeyValue["val
   const lines = elements.flatMap((words, index) => {
     const [name, content] = words.length === 2 ? words : [undefined, words[0]];
     if (content === undefined) return [];
-    const field = name === undefined ? (type === "list" ? String(index) : null) : formatName(name);
+    const field = name === undefined ? (type === "list" ? String(index) : null) : formatWord(name);
     const texts = formatContent(content);
     return texts.map((text, at): ValueLine => {
       const isFirst = at === 0;
@@ -77,7 +77,8 @@ function maskTokens(word: ValueWord): Buffer {
   return Buffer.from(masked, "latin1");
 }
 
-function formatName(word: ValueWord): string {
+/** One line, with the engine's tokens masked. */
+export function formatWord(word: ValueWord): string {
   return readableKey(keyFromBytes(maskTokens(word)));
 }
 
@@ -85,7 +86,7 @@ function formatName(word: ValueWord): string {
 function formatContent(word: ValueWord): string[] {
   const bytes = maskTokens(word);
   const isJson = !isCut(word) && isUtf8(bytes) && isJsonDocument(bytes.toString());
-  return isJson ? indentJson(bytes.toString()) : [formatName(word)];
+  return isJson ? indentJson(bytes.toString()) : [formatWord(word)];
 }
 
 function isJsonDocument(text: string): boolean {

@@ -1,16 +1,6 @@
-import { createHash } from "node:crypto";
-import {
-  AppError,
-  endpoint,
-  globMatcher,
-  groupedBy,
-  HASHED_NAME_PREFIX,
-  type KeyValue,
-  keyValueSchema,
-  maySeeKey,
-} from "@/lib/contract";
+import { AppError, endpoint, globMatcher, groupedBy, type KeyValue, keyValueSchema, maySeeKey } from "@/lib/contract";
+import { hashKeyName } from "@/lib/locks";
 import type { StoredValue } from "@/lib/masters";
-import { bytesOf } from "@/lib/masters/layouts";
 import { createConcurrencyLimit } from "../concurrency-limit";
 import type { ActionContext } from "../context";
 import { lockParamsSchema } from "../input";
@@ -32,7 +22,7 @@ export const readKeyValue = endpoint("POST /locks/{id}/value", {
   params: lockParamsSchema,
   answer: keyValueSchema,
   async run({ params: { resource } }, context: ActionContext) {
-    checkAccess(resource, context);
+    checkValueAccess(resource, context);
     const intent = {
       action: "lock.value_read",
       target: nameForAuditLog(resource, context),
@@ -50,7 +40,7 @@ export const readKeyValue = endpoint("POST /locks/{id}/value", {
 });
 
 /** @throws AppError forbidden */
-function checkAccess(resource: string, { console, cluster, caller }: ActionContext): void {
+export function checkValueAccess(resource: string, { console, cluster, caller }: ActionContext): void {
   const { person, isDirect } = caller;
   const { id, showValues } = cluster.config;
   if (!isDirect && (showValues !== true || console.connections.hidesValues(id)))
@@ -67,14 +57,9 @@ function checkAccess(resource: string, { console, cluster, caller }: ActionConte
 }
 
 /** Every role reads the audit log, and the name of a session is a secret. */
-function nameForAuditLog(resource: string, { cluster }: ActionContext): string {
+export function nameForAuditLog(resource: string, { cluster }: ActionContext): string {
   const isPublic = cluster.inventory.names.createKeyFilter({ role: "viewer", patterns: [] }, "data");
   return isPublic(resource) ? resource : hashKeyName(resource);
-}
-
-/** Stands for a name that may be a secret, in the audit log and in the console's log. */
-export function hashKeyName(resource: string): string {
-  return HASHED_NAME_PREFIX + createHash("sha256").update(bytesOf(resource), "latin1").digest("hex");
 }
 
 async function readNodes(resource: string, { cluster: { masters, wallClock } }: ActionContext): Promise<KeyValue> {

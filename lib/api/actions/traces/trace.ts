@@ -3,10 +3,6 @@ import {
   ALL_KEYS,
   AppError,
   type Conclusion,
-  capitalize,
-  countOf,
-  describeHolderSearch,
-  describeRefused,
   endpoint,
   groupedBy,
   lockIdsOf,
@@ -25,9 +21,12 @@ import type { KeyReading, Master, TraceAnswer, TracedKey } from "@/lib/masters";
 import { adviseOnField } from "@/lib/masters/layouts";
 import type { ActionContext, ConsoleServices } from "../context";
 import { lockParamsSchema } from "../input";
+import { checkValueAccess, nameForAuditLog } from "../queries/key-value";
 import { recorded } from "../record";
-import { conclude, markOutdated } from "./trace-conclusions";
+import { toCommandList } from "./trace-commands";
+import { conclude, interpretWrites, markOutdated } from "./trace-conclusions";
 import { mayRefuse, toFinding } from "./trace-findings";
+import { listTraceNotes } from "./trace-notes";
 
 const EARLY_END = {
   byte_limit: "The trace ended early, because the node sent more than a trace can take. Clients may be missing.",
@@ -44,13 +43,18 @@ const durationSchema = z.number().int().min(1).max(TRACE_MS_MAX);
 /** Per console, not per cluster: several clusters may be databases of one server. */
 const tracing = new WeakSet<ConsoleServices>();
 
-type Limits = { readonly durationMs: number; readonly signal: AbortSignal; readonly isDone?: () => boolean };
+type Limits = {
+  readonly durationMs: number;
+  readonly signal: AbortSignal;
+  readonly isDone?: () => boolean;
+  readonly keepsValues?: boolean;
+};
 type Target = { readonly master: Master; readonly reading?: KeyReading };
 type Traced = Extract<TraceAnswer, { kind: "traced" }> & { readonly node: string };
 type Concluded = Traced & { readonly startedAt: number; readonly conclusions: readonly StoredConclusion[] };
 
 export const trace = endpoint("POST /locks/{id}/trace", {
-  summary: "Find who acquires, renews, deletes or is refused a lock, with MONITOR",
+  summary: "List the commands that clients send to a lock, with MONITOR",
   role: "admin",
   changes: { names: ({ params }) => [params.resource] },
   errors: ["trace_busy", "trace_unavailable", "quorum_unreachable"],
@@ -65,22 +69,28 @@ export const trace = endpoint("POST /locks/{id}/trace", {
       .describe(
         "The trace ends as soon as the holder's connection is known, and by default takes up to the longest duration.",
       ),
+    showValues: z
+      .boolean()
+      .optional()
+      .describe("This answer includes the key's values. It is allowed and audited like `POST /locks/{id}/value`."),
   }),
   answer: traceSchema,
   async run({ params: { resource }, body, signal }, context: ActionContext): Promise<Trace> {
     const { inventory, masters } = context.cluster;
     const durationMs = body.durationMs ?? (body.untilHolder ? TRACE_MS_MAX : inventory.lookup.suggestTraceMs(resource));
     const isDone = (): boolean => body.untilHolder === true && inventory.lookup.findConnection(resource) !== null;
-    const traced = await runTrace(context, { resource, durationMs, signal, isDone }, () =>
-      selectNodes(masters, resource),
-    );
+    const keepsValues = body.showValues === true;
+    const run = (): Promise<Concluded> =>
+      runTrace(context, { resource, durationMs, signal, isDone, keepsValues }, () => selectNodes(masters, resource));
+    const traced = await (keepsValues ? asValueReading(resource, context, run) : run());
     const { node, endedBy, notes, startedAt } = traced;
     const [key] = traced.keys as [TracedKey];
     return {
       steps: toSteps(key, startedAt),
+      ...toCommandList(key, startedAt, keepsValues),
       conclusions: selectConclusions(traced, resource),
       ...{ clients: toClients(key), node, startedAt, durationMs: traced.durationMs, endedBy },
-      notes: [...notes, ...describeLimits(key)],
+      notes: [...notes, ...listTraceNotes(key)],
     };
   },
 });
@@ -152,29 +162,43 @@ function describeRisk(nodes: string, risk: string): string {
   return `Warning: on node ${nodes}, ${risk}. If the console stalls during a trace, the server may evict locks or refuse writes.`;
 }
 
+/** Checks and records a trace whose answer has values. */
+function asValueReading(resource: string, context: ActionContext, run: () => Promise<Concluded>): Promise<Concluded> {
+  checkValueAccess(resource, context);
+  const intent = { action: "lock.value_read", target: nameForAuditLog(resource, context), details: {} } as const;
+  return recorded(context, intent, async () => {
+    const answer = await run();
+    // Values may have been turned off during the trace.
+    checkValueAccess(resource, context);
+    return { answer, outcome: "read", details: {} };
+  });
+}
+
 /** Runs and records a trace. Its findings reach every console through the audit log. @param resource null = every key that is refused */
 async function runTrace(
   context: ActionContext,
-  { resource, durationMs, signal, isDone }: Limits & { readonly resource: string | null },
+  { resource, ...limits }: Limits & { readonly resource: string | null },
   selectTargets: () => Promise<readonly Target[]>,
 ): Promise<Concluded> {
   const { inventory, layouts, wallClock } = context.cluster;
   if (tracing.has(context.console))
     throw new AppError("trace_busy", `Another trace is running. It takes at most ${TRACE_MS_MAX / 1000}s.`);
+  const target = resource === null ? ALL_KEYS : nameForAuditLog(resource, context);
+  const intent = { action: "lock.traced", target, details: { durationMs: limits.durationMs } } as const;
   tracing.add(context.console);
-  const intent = { action: "lock.traced", target: resource ?? ALL_KEYS, details: { durationMs } } as const;
   const { traced, findings } = await recorded(context, intent, async () => {
-    const cancelled = AbortSignal.any([signal, context.console.stopping]);
-    const all = await traceFirst(await selectTargets(), { durationMs, signal: cancelled, isDone }, inventory);
+    const cancelled = AbortSignal.any([limits.signal, context.console.stopping]);
+    const all = await traceFirst(await selectTargets(), { ...limits, signal: cancelled }, inventory);
     const startedAt = Math.round(wallClock() - all.elapsedMs);
     const refused = all.keys.filter((key) => key.refused.count > 1 && mayRefuse(key, layouts));
     refused.sort((a, b) => b.refused.count - a.refused.count);
-    const keys = resource === null ? refused.slice(0, REFUSED_MAX) : all.keys;
+    const selected = resource === null ? refused.slice(0, REFUSED_MAX) : all.keys;
     const { node, endedBy } = all;
     const isComplete = resource === null && endedBy === "duration";
     const earlier = isComplete ? inventory.traces.listBlocking(node, all.durationMs) : [];
     const givenUp = earlier.filter((finding) => !all.keys.some((key) => key.resource === finding.resource));
-    const locks = await inventory.lookup.readLocks([...keys, ...givenUp].map((each) => each.resource));
+    const locks = await inventory.lookup.readLocks([...selected, ...givenUp].map((each) => each.resource));
+    const keys = selected.map((key) => interpretWrites(key, locks.get(key.resource)));
     const findings = [
       ...keys.flatMap((key) => toFinding(key, locks.get(key.resource), all.durationMs, context.cluster) ?? []),
       ...givenUp.map((finding) => ({ ...finding, waiters: 0, waitedMs: 0, isBlocking: false })),
@@ -185,14 +209,16 @@ async function runTrace(
     ]);
     // Viewers can read the audit log, so it gets no addresses, and no names of keys that may not be locks.
     const isPublic = (each: { readonly resource: string; readonly confirms?: boolean }): boolean =>
-      resource !== null || each.confirms === true || locks.get(each.resource)?.certainty === "confirmed";
+      target === resource || each.confirms === true || locks.get(each.resource)?.certainty === "confirmed";
     const connections = new Set(keys.flatMap(({ clients }) => clients.map(({ address }) => address))).size;
     const details = {
       node,
       endedBy,
       durationMs: all.durationMs,
       connections,
-      findings: findings.filter(isPublic),
+      findings: findings.flatMap((each) =>
+        isPublic(each) ? each : resource === null ? [] : { ...each, resource: target },
+      ),
       conclusions: conclusions.map((each) => (isPublic(each) ? each : concealName(each))),
     };
     const outcome = endedBy === "cancelled" ? "cancelled" : "traced";
@@ -201,7 +227,11 @@ async function runTrace(
   inventory.conclusions.add(traced.conclusions);
   const run = { at: traced.startedAt + traced.durationMs, durationMs: traced.durationMs };
   for (const key of traced.keys)
-    inventory.conclusions.runs.set(key.resource, { ...run, steps: toSteps(key, traced.startedAt) });
+    inventory.conclusions.runs.set(key.resource, {
+      ...run,
+      steps: toSteps(key, traced.startedAt),
+      commandList: resource === null ? null : toCommandList(key, traced.startedAt, false),
+    });
   for (const finding of findings) {
     const key = traced.keys.find((each) => each.resource === finding.resource);
     inventory.record.noteTrace({
@@ -258,48 +288,6 @@ function toSteps({ steps, clients }: TracedKey, startedAt: number): Trace["steps
 
 function selectConclusions({ conclusions }: Concluded, resource: string): Conclusion[] {
   return conclusions.filter((each) => each.resource === resource && !each.isOutdated).map(toConclusion);
-}
-
-function describeLimits(key: TracedKey): string[] {
-  const { reading, hasSameHolder, clients, isTruncated, steps, stepCount, hasPlainDelete, lateHolders } = key;
-  const found = key.mistakes.map(({ kind }) => kind);
-  const notes: string[] = [];
-  const holders = clients.filter(({ role }) => role === "holder").length;
-  if (lateHolders > 0)
-    notes.push(
-      `${countOf(lateHolders, "holder")} tried to release or renew the lock after losing it, so two clients could work at once. Usually the work has outlasted the TTL: renew the lock or raise its TTL.`,
-    );
-  else if (key.expiries > 0)
-    notes.push(
-      `The lock expired under its holder ${countOf(key.expiries, "time")}. Unless it is meant to expire, the holder stopped or its work outlasted the TTL. In the second case two clients could work at once: renew the lock or raise its TTL.`,
-    );
-  else if (
-    found.length === 0 &&
-    holders <= 1 &&
-    !key.isUncertain &&
-    !hasPlainDelete &&
-    steps.some(({ kind }) => kind === "deleted")
-  )
-    notes.push("These steps show no mistake.");
-  if (key.isUncertain)
-    notes.push(
-      "The key was overwritten, or changed in a way that the trace cannot follow, so it cannot tell who held the lock at all times.",
-    );
-  if (reading === null) notes.push("The key could not be read again. Roles refer to the start of the trace.");
-  else if (reading.type === "none") notes.push("The key did not exist on this node when the trace ended.");
-  else if (!hasSameHolder) notes.push("The holder changed during the trace. Roles refer to its end.");
-  if (hasSameHolder && holders === 0 && !found.includes("data_key"))
-    notes.push("No renewal by the holder was recognized. It may still be running: it may renew less often, or never.");
-  const search = describeHolderSearch(toClients(key));
-  if (search !== null && !found.includes("data_key")) notes.unshift(search);
-  if (hasSameHolder && key.refused.count === 0) notes.push(`${capitalize(describeRefused(0))}.`);
-  if (hasPlainDelete && !found.includes("unchecked_delete"))
-    notes.push(
-      "The key was deleted with a plain command, which removes it whoever holds it. It may have come from the holder each time, since pools release over any connection.",
-    );
-  if (stepCount > steps.length) notes.push(`Only the latest ${steps.length} of ${stepCount} steps are listed.`);
-  if (isTruncated) notes.push(`Only the first ${clients.length} connections are listed.`);
-  return notes;
 }
 
 /** The nodes that have the key, those with the most common content first. Without a key: all nodes that respond. */

@@ -1,12 +1,13 @@
 import * as z from "zod";
 import { LOCK_IDS } from "../../logic/names/resource-id";
+import { commandListSchema, conclusionKindSchema } from "./trace-commands";
 
 export const TRACE_MS_MAX = 30_000;
 export const TRACE_MS_DEFAULT = 5000;
 export const TRACE_BYTES_MAX = 64 * 2 ** 20;
 
 /** Shown before a trace starts. */
-export const TRACE_COST = `A trace runs MONITOR on one node. This raises its CPU load and can halve the throughput of a busy server. The node sends every command, including its data, to the console until the trace ends or reaches ${TRACE_BYTES_MAX / 2 ** 20} MiB. Only addresses, client names, times and counts are kept.`;
+export const TRACE_COST = `A trace runs MONITOR on one node. This raises its CPU load and can halve the throughput of a busy server. The node sends every command, including its data, to the console until the trace ends or reaches ${TRACE_BYTES_MAX / 2 ** 20} MiB. The console keeps no values.`;
 
 /** The target of a trace without a lock, in the audit log. */
 export const ALL_KEYS = "*";
@@ -32,8 +33,7 @@ const clientsSchema = z
   )
   .describe("Connections that used the lock's key: holders first, then waiters.");
 
-/** Shown with the steps of a trace. */
-export const STEPS_ARE_INFERRED = "MONITOR shows commands without their replies, so outcomes are inferred.";
+export const NO_COMMANDS = "The trace saw no command on this key.";
 
 const stepsSchema = z
   .array(
@@ -57,9 +57,7 @@ const stepsSchema = z
 
 export const conclusionSchema = z
   .strictObject({
-    kind: z
-      .enum(["unchecked_delete", "separate_expire", "saturated", "data_key"])
-      .describe("Type of mistake or problem."),
+    kind: conclusionKindSchema.describe("Type of mistake or problem."),
     text: z.string().describe("What was seen, and how to fix it."),
     at: count.describe("When the trace ended (Unix time in ms)."),
     isOutdated: z.boolean().optional().describe("A later trace saw the lock used without this mistake."),
@@ -72,6 +70,8 @@ export const CONCLUSION_LABELS: Readonly<Record<Conclusion["kind"], string>> = {
   separate_expire: "TTL set in a second step",
   saturated: "saturated",
   data_key: "blocked by a data key",
+  unconditional_write: "written without NX",
+  mismatched_release: "release does not match",
 };
 
 export const CONCLUSION_IS_OUTDATED = "A later trace saw the lock used without this mistake.";
@@ -103,6 +103,7 @@ export const traceSchema = z
   .strictObject({
     clients: clientsSchema,
     steps: stepsSchema,
+    ...commandListSchema.shape,
     conclusions: z.array(conclusionSchema),
     startedAt: count.describe("When the trace began (Unix time in ms)."),
     ...runFields,
@@ -170,7 +171,10 @@ export const traceFindingSchema = z.object({
 });
 export type TraceFinding = z.infer<typeof traceFindingSchema>;
 
-/** The latest trace of a lock's current hold, or else the latest of a lock that has a conclusion. Only the former has waiters and clients. */
+/**
+ * The latest trace of a lock's current hold, or else the latest that has a conclusion or commands. Only the former has
+ * waiters and clients. The commands are absent wherever the steps are withheld.
+ */
 export const lastTraceSchema = z
   .strictObject({
     at: count.describe("When the trace ended (Unix time in ms)."),
@@ -182,6 +186,7 @@ export const lastTraceSchema = z
     steps: stepsSchema.describe(
       "The latest operations on the key; empty for viewers, and on a console that did not run the trace.",
     ),
+    ...commandListSchema.partial().shape,
     conclusions: z
       .array(conclusionSchema)
       .describe("The latest conclusion of each kind, from the traces of the last week."),
@@ -192,7 +197,7 @@ export function toConclusion({ kind, text, at, isOutdated }: StoredConclusion): 
   return { kind, text, at, ...(isOutdated && { isOutdated }) };
 }
 
-/** A trace that is shown only for its conclusions says nothing about the waiters of the current hold. */
-export function hasWaiterCount({ waiters, conclusions }: z.infer<typeof lastTraceSchema>): boolean {
-  return waiters > 0 || conclusions.length === 0;
+/** A trace that is shown only for its conclusions or commands says nothing about the waiters of the current hold. */
+export function hasWaiterCount({ waiters, conclusions, commands = [] }: z.infer<typeof lastTraceSchema>): boolean {
+  return waiters > 0 || conclusions.length + commands.length === 0;
 }

@@ -7,6 +7,7 @@ import { hash } from "node:crypto";
 import * as z from "zod";
 import {
   type AuditEntry,
+  type CommandList,
   type HoldList,
   type StoredConclusion,
   storedConclusionSchema,
@@ -18,6 +19,8 @@ import { RecentMap } from "../../common/recent-map";
 const RESOURCES_MAX = 1000;
 const PER_RESOURCE_MAX = 20;
 const RUNS_MAX = 50;
+/** This many rows of commands count as one more run toward that limit. */
+const ROWS_PER_RUN = 200;
 const KEPT_MS = 7 * 24 * 3_600_000;
 /**
  * The tolerance for matching a traced end with a recorded one. The console dates the end of a hold by a notification,
@@ -32,6 +35,8 @@ const detailsSchema = z.object({ conclusions: z.array(storedConclusionSchema) })
 interface Run extends Pick<Trace, "steps" | "durationMs"> {
   /** Its end. */
   readonly at: number;
+  /** With letters in place of all values. Null for a trace of all keys. */
+  readonly commandList: CommandList | null;
 }
 
 /** Replaces a conclusion's lock name with its hash, for a name that not every reader of the audit log may see. */
@@ -44,7 +49,10 @@ export class Conclusions {
   /** The conclusions of each lock, oldest first. */
   readonly #byNameHash = new RecentMap<readonly StoredConclusion[]>(RESOURCES_MAX);
   /** The latest trace of each lock that this process ran. It is kept here because the audit log stores no addresses. */
-  readonly runs = new RecentMap<Run>(RUNS_MAX);
+  readonly runs = new RecentMap<Run>(
+    RUNS_MAX,
+    ({ commandList }) => 1 + (commandList?.commands.length ?? 0) / ROWS_PER_RUN,
+  );
   /** Whether any trace has found a data key. Until then, `hasFoundData` need not hash the name of each assessed key. */
   #hasAnyData = false;
 

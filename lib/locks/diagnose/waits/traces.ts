@@ -1,5 +1,6 @@
 import * as z from "zod";
-import { type AuditEntry, type Trace, type TraceFinding, traceFindingSchema } from "@/lib/contract";
+import { type AuditEntry, HASHED_NAME_PREFIX, type Trace, type TraceFinding, traceFindingSchema } from "@/lib/contract";
+import { hashKeyName } from "../../common/hash-key-name";
 import { RecentMap } from "../../common/recent-map";
 
 const RESOURCES_MAX = 1000;
@@ -7,6 +8,9 @@ const RESOURCES_MAX = 1000;
 const LISTED_WITHIN_MS = 10_000;
 /** The tolerance for comparing durations: two traces that were meant to be equally long differ by a smaller factor. */
 const DURATION_TOLERANCE_FACTOR = 1.1;
+
+/** The audit log rounds the end of a trace, so it can seem later than this process's own record of it. */
+const SAME_END_MS = 5;
 
 const detailsSchema = z.object({ node: z.string(), durationMs: z.number(), findings: z.array(traceFindingSchema) });
 
@@ -23,21 +27,37 @@ export interface TracedFinding extends TraceFinding {
 /** What the latest trace found about each lock, according to the audit log. */
 export class Traces {
   /** The end of each lock's latest trace, also of one that found nothing. Monotonic milliseconds. */
-  readonly endedAt = new RecentMap<number>(RESOURCES_MAX);
+  readonly #endedAt = new RecentMap<number>(RESOURCES_MAX);
   readonly #byResource = new RecentMap<TracedFinding>(RESOURCES_MAX);
+  /** The audit log has the hash of a name that viewers may not see. Until it has one, a lookup need not hash. */
+  #hasHashedNames = false;
 
   /** @param epochOffsetMs see `ViewContext` @returns the locks that the entry is about */
   note({ action, phase, at, target, outcome, details }: AuditEntry, epochOffsetMs: number): readonly string[] {
     const trace = action === "lock.traced" && phase === "outcome" ? detailsSchema.safeParse(details).data : undefined;
     if (trace === undefined) return [];
+    this.#hasHashedNames ||= target.startsWith(HASHED_NAME_PREFIX);
     if (outcome === "traced")
-      this.endedAt.set(target, Math.max(at - epochOffsetMs, this.endedAt.get(target) ?? Number.NEGATIVE_INFINITY));
+      this.#endedAt.set(target, Math.max(at - epochOffsetMs, this.#endedAt.get(target) ?? Number.NEGATIVE_INFINITY));
     const { findings, ...run } = trace;
     for (const finding of findings) {
       const traced = { ...finding, ...run, at: at - epochOffsetMs, clients: null };
       if (traced.at > (this.#byResource.get(finding.resource)?.at ?? Number.NEGATIVE_INFINITY)) this.add(traced);
     }
     return findings.map(({ resource }) => resource);
+  }
+
+  /** When the lock's latest trace ended, in monotonic milliseconds. */
+  findEnd(resource: string): number | undefined {
+    return this.#findLatest(this.#endedAt, resource, (at) => at);
+  }
+
+  #findLatest<Value>(byName: RecentMap<Value>, resource: string, timeOf: (value: Value) => number): Value | undefined {
+    const plain = byName.get(resource);
+    const hashed = this.#hasHashedNames ? byName.get(hashKeyName(resource)) : undefined;
+    return hashed === undefined || (plain !== undefined && timeOf(plain) + SAME_END_MS >= timeOf(hashed))
+      ? plain
+      : hashed;
   }
 
   /** Adds what this process has traced, which includes more than the audit log. */
@@ -68,7 +88,7 @@ export class Traces {
    * the hold must also have been seen by about the end of the trace.
    */
   find(resource: string, fingerprint: string | null, firstSeenAt: number | null): TracedFinding | null {
-    const traced = this.#byResource.get(resource);
+    const traced = this.#findLatest(this.#byResource, resource, ({ at }) => at);
     if (traced?.fingerprint !== fingerprint) return null;
     return traced.isUnique || (firstSeenAt ?? Number.POSITIVE_INFINITY) <= traced.at + LISTED_WITHIN_MS ? traced : null;
   }

@@ -36,8 +36,8 @@ export function needsLongestTrace(facts: LockFacts): boolean {
  * The trace that a lock's detail shows; null if there is none. There are three candidates:
  * - `trace`: the latest trace that found something about the current hold. It takes precedence.
  * - `concluded`: the latest trace that reached a conclusion about the lock
- * - `own`: the latest trace of the lock that this process ran. It replaces an older `concluded`, but is not shown
- *   alone.
+ * - `own`: the latest trace of the lock that this process ran. It replaces an older `concluded`, and is shown alone if
+ *   it has commands that the reader may see.
  */
 export function describeTrace(
   { resource, trace }: LockFacts,
@@ -49,18 +49,20 @@ export function describeTrace(
   const [latest] = conclusions;
   const own = found.runs.get(resource);
   const concluded = latest && { at: latest.at, durationMs: latest.at - latest.from };
-  const later = concluded && own && own.at > concluded.at ? own : concluded;
+  const isOwnShown = concluded ? own && own.at > concluded.at : maySeeAddresses && own?.commandList?.commands.length;
+  const later = isOwnShown ? own : concluded;
   const run = trace ? { at: toEpoch(trace.at, context), durationMs: trace.durationMs } : later;
   if (run === undefined) return null;
-  // Only `own` has the steps, with their addresses. They are shown if it is the same trace as the chosen one.
+  // Only `own` has the steps and commands, with their addresses. They are shown if it is the same trace as the chosen one.
   const hasSteps = maySeeAddresses && own !== undefined && Math.abs(own.at - run.at) <= MARGIN_MS;
   return {
-    at: run.at,
-    durationMs: run.durationMs,
+    at: (hasSteps ? own : run).at,
+    durationMs: (hasSteps ? own : run).durationMs,
     waiters: trace?.waiters ?? 0,
     waitedMs: trace?.waitedMs ?? 0,
     clients: maySeeAddresses ? (trace?.clients ?? null) : null,
     steps: hasSteps ? own.steps : [],
+    ...(hasSteps && own.commandList),
     conclusions: conclusions.map(toConclusion),
   };
 }

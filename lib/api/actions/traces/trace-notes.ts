@@ -1,0 +1,54 @@
+// The notes below the trace of one key: what it saw without reaching a conclusion, and what it may have missed.
+
+import { capitalize, countOf, describeHolderSearch, describeRefused } from "@/lib/contract";
+import type { TracedKey } from "@/lib/masters";
+
+const PLAIN_DELETE = "The key was deleted with a plain command, which removes it whoever holds it.";
+const LIKE_A_POOL =
+  "One client with a connection pool would look the same. To tell, give each process its own connection name, and trace again.";
+const DELETERS: Readonly<Record<NonNullable<TracedKey["plainDeleter"]>, string>> = {
+  other_client: `${PLAIN_DELETE} It came from another host or connection name than the acquire. That is normal for a job that one process queues and another runs, or behind several proxies. Otherwise two clients could work at once.`,
+  other_connection: `${PLAIN_DELETE} It came from another connection than the acquire. ${LIKE_A_POOL}`,
+  holder_or_unknown: PLAIN_DELETE,
+};
+
+export function listTraceNotes(key: TracedKey): string[] {
+  const { reading, hasSameHolder, clients, isTruncated, plainDeleter } = key;
+  const found = key.mistakes.map(({ kind }) => kind);
+  const isData = found.includes("data_key");
+  const notes = [isData ? null : describeHolderSearch([...clients]), describeHolds(key)];
+  if (key.isUncertain && !key.hasOverwrites)
+    notes.push(
+      "The key was overwritten, or changed in a way that the trace cannot follow, so it cannot tell who held the lock at all times.",
+    );
+  if (reading === null) notes.push("The key could not be read again. Roles refer to the start of the trace.");
+  else if (reading.type === "none") notes.push("The key did not exist on this node when the trace ended.");
+  else if (!hasSameHolder) notes.push("The holder changed during the trace. Roles refer to its end.");
+  if (hasSameHolder && !isData && clients.every(({ role }) => role !== "holder"))
+    notes.push("No renewal by the holder was recognized. It may still be running: it may renew less often, or never.");
+  if (hasSameHolder && key.refused.count === 0) notes.push(`${capitalize(describeRefused(0))}.`);
+  if (key.hasOverwrites && !found.includes("unconditional_write"))
+    notes.push(`Several connections wrote the key without NX, one over the other's value. ${LIKE_A_POOL}`);
+  else if (plainDeleter !== null && !found.includes("unchecked_delete")) notes.push(DELETERS[plainDeleter]);
+  if (isTruncated) notes.push(`Only the first ${clients.length} connections are listed.`);
+  return notes.filter((note) => note !== null);
+}
+
+/** How the holds ended; null if there is nothing to say, or a longer TTL would be the wrong advice. */
+function describeHolds(key: TracedKey): string | null {
+  const { mistakes, commands, lateHolders, expiries } = key;
+  if (key.hasOverwrites || mistakes.some(({ kind }) => kind === "mismatched_release")) return null;
+  if (lateHolders > 0) {
+    const late = `${countOf(lateHolders, "holder")} tried to release or renew the lock after losing it, so two clients could work at once.`;
+    return expiries === 0 ? late : `${late} Usually the work has outlasted the TTL: renew the lock or raise its TTL.`;
+  }
+  if (expiries > 0)
+    return `The lock expired under its holder ${countOf(expiries, "time")}. Unless it is meant to expire, the holder stopped, its release failed, or its work outlasted the TTL. In the last case two clients could work at once: renew the lock or raise its TTL.`;
+  const isClean =
+    mistakes.length === 0 &&
+    !key.isUncertain &&
+    key.plainDeleter === null &&
+    key.clients.filter(({ role }) => role === "holder").length <= 1 &&
+    commands.some(({ effect }) => effect?.kind === "deleted");
+  return isClean ? "The trace recognized no mistake. It knows only a few, so read the commands too." : null;
+}

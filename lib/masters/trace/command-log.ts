@@ -1,0 +1,32 @@
+// What a trace of one key has beyond a trace of all keys: the list of commands, and the mistakes that only it shows.
+
+import { inferEffect } from "./command-effect";
+import { CommandRows } from "./command-rows";
+import type { Change } from "./key-model";
+import type { KeyUse } from "./key-uses";
+import { MismatchedReleaseFinder } from "./mismatched-releases";
+import { ReleaseScripts } from "./release-scripts";
+import type { SentCall } from "./sent-call";
+import { UnconditionalWriteFinder } from "./unconditional-writes";
+
+export class CommandLog {
+  readonly rows = new CommandRows();
+  readonly releaseScripts = new ReleaseScripts();
+  readonly writes = new UnconditionalWriteFinder();
+  readonly releases = new MismatchedReleaseFinder();
+
+  /** @param change undefined for a script that did not run */
+  add(use: KeyUse, sent: SentCall, change: Change | undefined): void {
+    if (change === undefined) {
+      this.rows.add({ use, sent, effect: null, value: undefined });
+      return;
+    }
+    const isRelease =
+      this.releaseScripts.has(use) ||
+      use.effects.some(({ kind, only }) => kind === "delete" && typeof only === "string");
+    const command = { ...change, sent, isRelease, effect: inferEffect(change, sent, isRelease) };
+    this.rows.add(command);
+    this.writes.add(command);
+    this.releases.add(command);
+  }
+}

@@ -1,0 +1,139 @@
+// Reduces a call to what a trace may list about one key, in bounded memory. It drops scripts' texts, and the names and
+// values of other keys wherever the syntax identifies them.
+
+import type { Bytes } from "../layouts";
+import { type Call, type Command, copyText, isScript, unescapeBytes } from "./calls";
+import { type ArgumentRole, findRoles } from "./command-syntax";
+import { affectsAllKeys } from "./commands";
+import { shorten } from "./key-uses";
+
+/** An argument that may be a secret. */
+export interface SentValue {
+  readonly kind: "value";
+  /** Equal for equal arguments, and equal to the model's form of the value. It contains the secret. */
+  readonly id: string;
+  /** Null for an argument that was too large to keep. */
+  readonly bytes: number | null;
+  /** Its first bytes. They are kept only on request, and only if the argument is known to belong to the traced key. */
+  readonly start?: Bytes;
+}
+
+export type SentArgument =
+  | SentValue
+  | { readonly kind: "key" | "script" }
+  | { readonly kind: "keyword" | "ttl"; readonly text: string }
+  | { readonly kind: "other_keys" | "omitted"; readonly count: number };
+
+export interface SentCommand {
+  /** In capitals. */
+  readonly name: string;
+  readonly args: readonly SentArgument[];
+}
+
+export interface SentCall extends SentCommand {
+  /** A script's commands on the key. */
+  readonly inner: readonly SentCommand[];
+  /** The script may have run more commands on the key than `inner` has. */
+  readonly hasMoreInner: boolean;
+  readonly isInTransaction: boolean;
+}
+
+const SHOWN_BYTES_MAX = 100;
+/** MONITOR prints a byte as up to four characters. */
+const PRINTED_BYTE_LENGTH_MAX = 4;
+const ARGUMENTS_MAX = 16;
+/** The most arguments of all inner commands of one script. */
+const INNER_ARGUMENTS_MAX = 48;
+const KEY: SentArgument = { kind: "key" };
+const SCRIPT: SentArgument = { kind: "script" };
+
+/** @param key as MONITOR prints it @returns null unless the call names the key, or affects all keys */
+export function toSentCall(call: Call, key: string, keepsValues: boolean): SentCall | null {
+  const isOnKey = (command: Command): boolean => affectsAllKeys(command) || namesKey(command, key);
+  const { name, isInTransaction = false } = call;
+  if (!isScript(call)) {
+    if (!isOnKey(call)) return null;
+    return { ...reduce(call, findRoles(call), key, keepsValues), inner: [], hasMoreInner: false, isInTransaction };
+  }
+  const [, keyCount, ...args] = call.args;
+  const declared = args.slice(0, Math.max(0, Number(keyCount)));
+  const onKey = call.inner.filter(isOnKey);
+  if (onKey.length === 0 && !declared.includes(key)) return null;
+  // A script can pass its arguments to any key that it uses, and copy that key's data to this one.
+  const mayShow =
+    keepsValues &&
+    !call.isTruncated &&
+    onKey.length > 0 &&
+    declared.every((each) => each === key) &&
+    !call.inner.some((command) => mayUseOtherKey(command, key));
+  const roles = args.map((_, index): ArgumentRole => (index < declared.length ? "key" : mayShow ? "value" : "unknown"));
+  const outer = reduce({ name, args }, roles, key, mayShow);
+  const inner: SentCommand[] = [];
+  let room = INNER_ARGUMENTS_MAX;
+  for (const command of onKey) {
+    const reduced = reduce(command, findRoles(command), key, mayShow);
+    room -= Math.max(1, reduced.args.length);
+    if (room < 0) break;
+    inner.push(reduced);
+  }
+  const hasMoreInner = call.isTruncated || inner.length < onKey.length;
+  return { name: outer.name, args: [SCRIPT, ...outer.args], inner, hasMoreInner, isInTransaction };
+}
+
+export function toSentValue(printed: string, keepsStart: boolean): SentValue {
+  const id = copyText(shorten(printed));
+  // `MonitorLines` marks a shortened word with a null byte.
+  const bytes = printed.includes("\0") ? null : unescapeBytes(printed).length;
+  if (!keepsStart) return { kind: "value", id, bytes };
+  const start = unescapeBytes(printed.slice(0, PRINTED_BYTE_LENGTH_MAX * SHOWN_BYTES_MAX)).slice(0, SHOWN_BYTES_MAX);
+  return { kind: "value", id, bytes, start: copyText(start) };
+}
+
+/** The IDs of a command's values. */
+export function listValues({ args }: SentCommand): string[] {
+  return args.filter((each) => each.kind === "value").map(({ id }) => id);
+}
+
+/** An estimate of the memory that a call takes. */
+export function estimateSentBytes(call: SentCall): number {
+  let bytes = 0;
+  for (const { args } of [call, ...call.inner]) {
+    bytes += 100;
+    for (const each of args) bytes += each.kind === "value" ? 70 + each.id.length + (each.start?.length ?? 0) : 40;
+  }
+  return bytes;
+}
+
+/** Any argument of an unknown command may be a key. */
+function namesKey(command: Command, key: string): boolean {
+  if (!command.args.includes(key)) return false;
+  return findRoles(command)?.some((role, index) => role === "key" && command.args[index] === key) ?? true;
+}
+
+function mayUseOtherKey(command: Command, key: string): boolean {
+  // The trace does not receive the commands that follow in another database.
+  if (["select", "scan", "keys"].includes(command.name)) return true;
+  return findRoles(command)?.some((role, index) => role === "key" && command.args[index] !== key) ?? true;
+}
+
+function reduce(command: Command, roles: readonly ArgumentRole[] | null, key: string, mayShow: boolean): SentCommand {
+  const args: SentArgument[] = [];
+  const count = (kind: "other_keys" | "omitted"): void => {
+    const last = args.at(-1);
+    if (last?.kind === kind) args[args.length - 1] = { kind, count: last.count + 1 };
+    else args.push({ kind, count: 1 });
+  };
+  let followsOtherKey = false;
+  for (const [index, word] of command.args.entries()) {
+    const role = roles?.[index] ?? (word === key ? "key" : "unknown");
+    if (role === "key") followsOtherKey = word !== key;
+    if (role === "value" && followsOtherKey) continue;
+    const isKey = role === "key" && word === key;
+    if (args.length >= ARGUMENTS_MAX && !(isKey && !args.includes(KEY))) count("omitted");
+    else if (isKey) args.push(KEY);
+    else if (role === "key") count("other_keys");
+    else if (role === "keyword" || role === "ttl") args.push({ kind: role, text: copyText(word.toUpperCase()) });
+    else args.push(toSentValue(word, mayShow && role === "value"));
+  }
+  return { name: copyText(command.name.toUpperCase()), args };
+}
