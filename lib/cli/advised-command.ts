@@ -3,22 +3,28 @@ import {
   type AdviceButton,
   type CommandWord,
   DRY_RUN,
+  findKeyReading,
+  globMatcher,
   hasSignOfRunning,
   type LockDetail,
   lockWord,
+  maySeeKey,
+  redisCliCommand,
 } from "@/lib/contract";
+import { findChangeRefusal, findPermissionRefusal } from "./command-refusal";
 import type { Session } from "./session";
 
 interface AdvisedCommand {
   /** What it is for, and when to run it. */
   readonly label: string;
-  readonly command: string;
+  readonly verb: "force-expire" | "request-release" | "trace";
+  readonly options: readonly CommandWord[];
 }
 
 const NOT_IDENTIFIED = "This command does not identify the hold, so it can also remove a later one with the same value";
 
 /** The commands for the page's buttons. Each asks before it acts. */
-const COMMANDS: Partial<Record<AdviceButton, { label: string; verb: string; options: readonly CommandWord[] }>> = {
+const COMMANDS: Partial<Record<AdviceButton, AdvisedCommand>> = {
   force_expire: {
     label: "Only after the check above, preview and confirm the force-expire",
     verb: "force-expire",
@@ -33,28 +39,41 @@ const COMMANDS: Partial<Record<AdviceButton, { label: string; verb: string; opti
   trace: { label: "To trace the lock", verb: "trace", options: [] },
 };
 
-/** The command for the first step of a lock's advice that has one. */
-export async function findAdvisedCommand(lock: LockDetail, session: Session): Promise<AdvisedCommand | null> {
+/** The lines with the command for the first step of a lock's advice that has one, or with why it would be refused. */
+export async function describeAdvisedCommand(lock: LockDetail, session: Session): Promise<string[]> {
   const { command, buttons = [] } = lock.advice;
-  if (command !== undefined) return { label: "To find the process, run this on its host", command };
+  if (command !== undefined) return ["To find the process, run this on its host:", `  ${command}`];
   const mayBeRunning = lock.holderState === undefined || hasSignOfRunning(lock.holderState);
   const [button] = buttons;
   const row = button && COMMANDS[button];
   // The steps for a running holder begin with stopping it.
   if (row === undefined || (button === "force_expire" && lock.advice.action !== "force_expire" && mayBeRunning))
-    return null;
+    return [];
+  const refusal = await findChangeRefusal(session, `POST /locks/{id}/${row.verb}`, [lock.resource]);
+  if (refusal !== null) return [`You cannot run ${row.verb} here. ${refusal}`];
   const holder = row.verb === "trace" || lock.holder === null ? [] : ["--holder", lock.holder.fingerprint];
   const hold = row.verb === "force-expire" ? await identifyHold(lock, session) : null;
-  return {
-    label: hold?.isIdentified === false ? `${row.label}. ${NOT_IDENTIFIED}` : row.label,
-    command: session.formatCommand([
-      row.verb,
-      lockWord(lock.resource),
-      ...holder,
-      ...(hold?.words ?? []),
-      ...row.options,
-    ]),
-  };
+  const label = hold?.isIdentified === false ? `${row.label}. ${NOT_IDENTIFIED}` : row.label;
+  const words = [row.verb, lockWord(lock.resource), ...holder, ...(hold?.words ?? []), ...row.options];
+  return [`${label}:`, `  ${session.formatCommand(words)}`];
+}
+
+/** The line with the command that reads the value, if the advice asks for that: ours if it is allowed, or redis-cli. */
+export async function describeValueCommand(lock: LockDetail, session: Session): Promise<string[]> {
+  if (!lock.advice.needsValue) return [];
+  const { resource } = lock;
+  const cluster = await session.readCluster().catch(() => null);
+  const isShown =
+    session.direct === null
+      ? cluster?.showsValues
+      : session.direct.cluster.patternsRead.some((pattern) => globMatcher(pattern)(resource));
+  const isPermitted =
+    findPermissionRefusal(session, "POST /locks/{id}/value", []) === null && maySeeKey(session.rights, resource);
+  if (isShown && isPermitted)
+    return [`To read its value: ${session.formatCommand(["show", lockWord(resource), "--value"])}`];
+  const reading = findKeyReading(lock);
+  const node = cluster?.nodes.find(({ id }) => id === reading?.node);
+  return reading && node ? [`To read its value: ${redisCliCommand(node, resource, reading.type)}`] : [];
 }
 
 /** The option that spares a later hold with the same value, since the operator checks this one before pasting the command. */
@@ -65,7 +84,7 @@ async function identifyHold(
   if (holder === null) return { words: [], isIdentified: false };
   const preview = await session
     .call("POST /locks/{id}/force-expire", { params: { id }, body: { fingerprint: holder.fingerprint, ...DRY_RUN } })
-    // A viewer may not preview, and no failure may cost the diagnosis.
+    // No failure may cost the diagnosis.
     .catch(() => null);
   if (preview?.holdId === undefined) return { words: [], isIdentified: false };
   const { holdId, mayRepeat } = preview;

@@ -11,6 +11,7 @@ import {
   suggestPattern,
 } from "@/lib/contract";
 import type { Output } from "./command";
+import { findChangeRefusal } from "./command-refusal";
 import { printHolds } from "./commands/holds";
 import { formatName } from "./resource";
 import type { Session } from "./session";
@@ -89,23 +90,28 @@ export function printPast({ locks, otherNames, notes }: Past, asked: string, out
 }
 
 /** Names the rule that would record a name's holds, or let it alert. */
-export function printRuleOffer(
+export async function describeRuleOffer(
   { resource, family, confirmedBy, rule }: LockDetail,
   { locks }: Past,
-  { direct, formatCommand }: Session,
-  output: Output,
-): void {
+  session: Session,
+): Promise<string[]> {
+  const { direct, formatCommand } = session;
   const isCycled =
     confirmedBy === "cycles" || (confirmedBy === null && direct?.cluster.inventory.names.isConfirmedByCycles(resource));
   const isRecorded = confirmedBy !== null || locks.some(({ holds }) => holds.length > 0);
-  if (rule != null || (isRecorded && !isCycled)) return;
+  if (rule != null || (isRecorded && !isCycled)) return [];
+  const state = isCycled
+    ? "Only its behavior confirms this lock."
+    : "Holds are not recorded until a lock is confirmed.";
+  const refusal = await findChangeRefusal(session, "POST /rules", []);
+  if (refusal !== null) return [`${state} You cannot add a rule for it here. ${refusal}`];
   const pattern = suggestPattern(resource, family ?? locks[0]?.pattern ?? resource);
   const command = formatCommand(["rules", "add", pattern]);
-  output.print(
+  return [
     isCycled
-      ? `Only its behavior confirms this lock. To enable alerts, run this, or add --not-locks if it is no lock: ${plain(command)}`
-      : `Holds are not recorded until a lock is confirmed. If this is a lock's full name, an admin can confirm it with: ${plain(command)}`,
-  );
+      ? `${state} To enable alerts, run this, or add --not-locks if it is no lock: ${command}`
+      : `${state} If this is a lock's full name, an admin can confirm it with: ${command}`,
+  ];
 }
 
 function describeOverlaps(overlaps: readonly OverlapAnswer[]): string[] {

@@ -2,6 +2,7 @@
 
 import { AppError, type FoundKey, type KeySearchGap, lockIdsOf, nameInSearch, readableKey } from "@/lib/contract";
 import type { Arguments, Output } from "./command";
+import { findChangeRefusal } from "./command-refusal";
 import { containsText, formatName, quoteName } from "./resource";
 import type { Session } from "./session";
 import { plain, table } from "./text";
@@ -122,14 +123,15 @@ export async function noteSimilarKeys(
 }
 
 /** For a list search without a match. */
-export function offerKeySearch(search: string, output: Output, session: Session): void {
+export async function offerKeySearch(search: string, output: Output, session: Session): Promise<void> {
   const name = nameInSearch(search);
   if (name !== "") output.note(`To scan all key names, in other databases too, run: ${formatFind(name, session)}`);
-  output.note(offerTrace(session));
+  await offerTrace(output, session);
 }
 
-export function offerTrace(session: Session): string {
-  return `To see which keys clients are refused right now, run: ${session.formatCommand(["trace"])}`;
+export async function offerTrace(output: Output, session: Session): Promise<void> {
+  if ((await findChangeRefusal(session, "POST /trace", [])) !== null) return;
+  output.note(`To see which keys clients are refused right now, run: ${session.formatCommand(["trace"])}`);
 }
 
 export function formatFind(text: string, session: Session): string {

@@ -38,6 +38,7 @@ export * from "./logic/search/state-filter";
 export * from "./logic/visibility";
 export * from "./logic/wording/action-results";
 export * from "./logic/wording/explain-overlaps";
+export { findKeyReading, redisCliCommand } from "./logic/wording/redis-cli";
 export { describeShardOutage } from "./logic/wording/shard-outage";
 export { type CommandWord, formatCommand, lockWord } from "./logic/wording/shell-command";
 export * from "./logic/wording/trace-clients";

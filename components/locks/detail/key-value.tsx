@@ -1,5 +1,5 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import { type KeyValue, type LockDetail, listValueGaps } from "@/lib/contract";
+import { findKeyReading, type KeyValue, type LockDetail, listValueGaps, redisCliCommand } from "@/lib/contract";
 import {
   endsHold,
   findHoldChange,
@@ -18,7 +18,6 @@ import { Problem } from "../../ui/states";
 import { useAct } from "../../ui/use-act";
 import { HOLD_CHANGES, OutdatedValue } from "../outdated-value";
 import { isBusyLock } from "./keep-height";
-import { redisCliCommand } from "./redis-cli";
 
 type Props = { readonly lock: LockDetail };
 
@@ -29,7 +28,7 @@ export function ShowValue({ lock }: Props): ReactNode {
   const isPermitted = useForbiddenReason("admin", lock.resource) === null;
   if (cluster === undefined || me === undefined) return null;
   if (isPermitted && cluster.showsValues) return <ValueButton lock={lock} />;
-  const reading = findKey(lock);
+  const reading = findKeyReading(lock);
   const node = cluster.nodes.find(({ id }) => id === reading?.node);
   if (reading === undefined || node === undefined) return null;
   return (
@@ -42,12 +41,6 @@ export function ShowValue({ lock }: Props): ReactNode {
       }
     />
   );
-}
-
-/** Prefers a node that has the holder's value. */
-function findKey({ nodes, holder }: LockDetail): LockDetail["nodes"][number] | undefined {
-  const present = nodes.filter(({ reading }) => reading === "token" || reading === "foreign");
-  return present.find(({ fingerprint }) => fingerprint === holder?.fingerprint) ?? present[0];
 }
 
 function ValueButton({ lock }: Props): ReactNode {
@@ -75,7 +68,7 @@ function ValueButton({ lock }: Props): ReactNode {
   };
   return (
     <>
-      {(answer !== null || findKey(lock) !== undefined || isBusyLock(lock)) && (
+      {(answer !== null || findKeyReading(lock) !== undefined || isBusyLock(lock)) && (
         <Button
           size="small"
           disabledReason={isBusy ? "in progress" : null}

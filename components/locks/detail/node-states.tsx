@@ -1,12 +1,11 @@
 import type { ReactNode } from "react";
-import { groupedBy, type LockDetail, type Reading } from "@/lib/contract";
+import { groupedBy, type LockDetail, type Reading, redisCliCommand } from "@/lib/contract";
 import { type Timed, useCluster, useForbiddenReason } from "@/lib/web";
 import { CopyButton } from "../../ui/copy-button";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";
 import { getPipFill, Pip, tokensOf } from "../pips";
 import { ValidityBar } from "../validity-bar";
 import { getLockLook } from "../verdicts";
-import { redisCliCommand } from "./redis-cli";
 
 type Props = { readonly lock: Timed<LockDetail> };
 

@@ -67,7 +67,7 @@ export const list: Command = {
     if (exactKey !== undefined) noteExactKey(exactKey, session, output);
     else if (hasToken)
       output.note("For the recorded holds of a token or client ID, use the holder command. For key names, use find.");
-    else if (found.total === 0) offerKeySearch(query.q, output, session);
+    else if (found.total === 0) await offerKeySearch(query.q, output, session);
     for (const note of listClientNotes(session)) output.note(plain(note));
     if (terms.length > 0) output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
     return (await reportGaps(session, output, mayLackLocks(read.scan))) || terms.length > 0 ? EXIT.unknown : EXIT.done;

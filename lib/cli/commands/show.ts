@@ -8,6 +8,7 @@ import {
   type LockDetail,
 } from "@/lib/contract";
 import { isUnknownName, printSearch, searchElsewhere } from "../absent-name";
+import { describeValueCommand } from "../advised-command";
 import { describeClients, describeConnections } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import {
@@ -37,11 +38,12 @@ export const show: Command = {
     const value = values.value === true ? await readValue(lock, session) : undefined;
     const { scope, similarKeys, lines } = await searchElsewhere(lock, isUnknownName(lock), { values, signal }, session);
     printSearch(lines, { values, output });
+    const valueLines = value === undefined ? await describeValueCommand(lock, session) : describeValue(value);
     output.answer({ ...lock, similarKeys, value }, () => {
       printLock(lock, scope, output);
-      if (value !== undefined) for (const line of describeValue(value)) output.print(plain(line));
+      for (const line of valueLines) output.print(plain(line));
     });
-    noteLimits(lock, output, session);
+    await noteLimits(lock, output, session);
     const isValueUnread = value?.values.length === 0 && value.unread.length > 0 && lock.verdict !== "free";
     return isValueUnread ? EXIT.unknown : exitOf(lock);
   },
@@ -70,8 +72,8 @@ export async function readLock(
   return lock;
 }
 
-export function noteLimits({ verdict }: LockDetail, output: Output, session: Session): void {
-  if (verdict === "free") output.note(offerTrace(session));
+export async function noteLimits({ verdict }: LockDetail, output: Output, session: Session): Promise<void> {
+  if (verdict === "free") await offerTrace(output, session);
   else if (session.direct !== null) output.note(READING_LIMITS);
 }
 

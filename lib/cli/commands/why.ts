@@ -1,6 +1,6 @@
 import { countOf, groupedBy, type HoldList, type LockDetail } from "@/lib/contract";
 import { type AbsentName, isUnknownName, printSearch, searchElsewhere } from "../absent-name";
-import { findAdvisedCommand } from "../advised-command";
+import { describeAdvisedCommand, describeValueCommand } from "../advised-command";
 import { describeClients, describeConnections, describeHolderProcess } from "../client-text";
 import type { Arguments, Command } from "../command";
 import {
@@ -14,7 +14,7 @@ import {
 } from "../lock-text";
 import { describeHolderMatches, describeMatch, findMatches, type Matches } from "../meant-lock";
 import { observeLock, readRecordedSaturation } from "../observation";
-import { endsUnfinished, hasRecords, type Past, printPast, printRuleOffer, readPast } from "../ran-twice";
+import { describeRuleOffer, endsUnfinished, hasRecords, type Past, printPast, readPast } from "../ran-twice";
 import { formatName } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION } from "../similar-keys";
@@ -60,7 +60,7 @@ export const why: Command = {
     const [match, ...others] = matches;
     if (match === undefined || others.length > 0) {
       printSearch([...elsewhere.lines, ...describeHolderMatches(matches).map(plain)], given);
-      noteLimits(lock, output, session);
+      await noteLimits(lock, output, session);
       output.answer(fields, typed.print);
       return exitOf(lock);
     }
@@ -68,7 +68,7 @@ export const why: Command = {
     const meant = await observeLock(match.resource, session, given);
     const answer = await explain(meant, await readPast(match.resource, range, false, session), MEANT, given, session);
     printSearch([plain(describeMatch(resource, match, complete, session))], given);
-    noteLimits(meant, output, session);
+    await noteLimits(meant, output, session);
     output.answer({ ...fields, explained: { ...match, complete, ...answer.fields } }, answer.print);
     return exitOf(lock);
   },
@@ -104,7 +104,9 @@ async function explain(
   const overlaps = own?.overlaps ?? [];
   const mayBeSaturated = !lock.stuck && lock.advice.action !== "investigate";
   const saturation = mayBeSaturated ? (own?.saturation ?? (await readRecordedSaturation(lock, session))) : undefined;
-  const next = values.json === true ? null : await findAdvisedCommand(lock, session);
+  const next = values.json === true ? [] : await describeAdvisedCommand(lock, session);
+  const valueCommand = values.json === true ? [] : await describeValueCommand(lock, session);
+  const ruleOffer = values.json === true ? [] : await describeRuleOffer(lock, past, session);
   const isRedisCluster = lock.n === 1 && (await session.readCluster()).nodes[0]?.shards !== undefined;
   const isVerbose = values.verbose === true;
   const hasIssue = lock.diagnosis.headline !== null;
@@ -130,15 +132,15 @@ async function explain(
       if (isVerbose || (!hasIssue && (lock.verdict !== "held" || lock.rule))) print(describeState(lock));
       print(isVerbose ? [...describeClients(lock), ...describeConnections(lock)] : describeHolderProcess(lock));
       print([...describeSaturation(saturation), ...describeFindings(lock)]);
-      if (asksAboutPast || (overlaps.length > 0 && (!hasIssue || next === null))) {
+      if (asksAboutPast || (overlaps.length > 0 && (!hasIssue || next.length === 0))) {
         printPast(past, lock.resource, output);
         print([""]);
       } else if (overlaps.length > 0) print(["A job under this lock may have run twice: --verbose explains why."]);
       else if (isFree && own.holds.length > 0) print(["For its recorded holds, add --verbose."]);
       print(hasMatches && lock.advice.action === "none" ? [CHECK_MATCHES] : describeAdvice(lock, scope));
       const mayOfferRule = isVerbose || lock.advice.steps === undefined || lock.confirmedBy !== null;
-      if (!lock.looksLikeData && !mayMeanOther && mayOfferRule) printRuleOffer(lock, past, session, output);
-      if (next !== null) print([`${next.label}:`, `  ${next.command}`]);
+      if (!lock.looksLikeData && !mayMeanOther && mayOfferRule) print(ruleOffer);
+      print([...valueCommand, ...next]);
     },
   };
 }

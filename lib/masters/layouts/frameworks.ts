@@ -106,7 +106,7 @@ export const frameworkLocks: readonly Layout[] = [
     usage: {
       ...MUTEX_WITHOUT_TTL,
       howToClear: describeForceRelease("laravel-queue-overlap:"),
-      tip: "`expireAfter()` gives such locks a TTL.",
+      ttlOption: "`expireAfter()`",
     },
   }),
   // No separator follows the prefix, so the name has no lock word.
@@ -115,7 +115,7 @@ export const frameworkLocks: readonly Layout[] = [
     id: "dogpile",
     label: "dogpile.cache lock",
     key: /^_lock./,
-    usage: { ...MUTEX_WITHOUT_TTL, tip: "`lock_timeout` gives such locks a TTL." },
+    usage: { ...MUTEX_WITHOUT_TTL, ttlOption: "`lock_timeout`" },
   }),
   // The process that queues the task acquires it, and the worker deletes it.
   frameworkLock({

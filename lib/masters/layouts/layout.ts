@@ -30,10 +30,12 @@ export type Confidence = "certain" | "probable" | "possible";
 
 /** How a library uses its locks. One constant object for each layout, since recognitions are compared field by field. */
 export interface Usage {
-  /** A row of `PURPOSES` in lib/contract. */
-  readonly purpose: "mutex" | "job" | "schedule" | "unique" | "leader" | "expire" | "shared";
+  /** A row of `PURPOSES` in lib/contract. Left out where the layout does not tell. */
+  readonly purpose?: "mutex" | "job" | "schedule" | "unique" | "leader" | "expire" | "shared";
   /** Its clients set no TTL by default. */
   readonly setsNoTtl?: true;
+  /** The library's option that sets a TTL, as a noun phrase. */
+  readonly ttlOption?: string;
   /** It is held only for a moment, so without a TTL it is stuck after this time. */
   readonly stuckMs?: number;
   /** Its clients may keep the key for this time after the work has ended. */

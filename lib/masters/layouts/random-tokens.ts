@@ -46,7 +46,7 @@ export const hexTokens: readonly Layout[] = [
     locksOn: "one_server",
     label: "redis-py Lock",
     confidence: "probable",
-    usage: MUTEX_WITHOUT_TTL,
+    usage: { ...MUTEX_WITHOUT_TTL, ttlOption: "the `timeout` of redis-py's lock" },
     ...REDIS_PY_TOKEN,
   }),
   randomToken({
@@ -69,6 +69,8 @@ export const hexTokens: readonly Layout[] = [
     label: "node-redlock, redis-py or compatible",
     confidence: "probable",
     value: /^[0-9a-f]{32}$/,
+    // Recent versions of redis-py write this format, and node-redlock always sets a TTL.
+    usage: { ttlOption: "the library's option (`timeout` in redis-py)" },
     waiters: (key) => ({
       sources: [engineQueue(key)],
       isComplete: false,

@@ -135,7 +135,11 @@ export const wellKnownKeys: readonly Layout[] = [
     id: "python-redis-lock",
     locksOn: "one_server",
     label: "python-redis-lock",
-    usage: { ...MUTEX_WITHOUT_TTL, howToClear: "call `reset()` on a `redis_lock.Lock` of that name" },
+    usage: {
+      ...MUTEX_WITHOUT_TTL,
+      howToClear: "call `redis_lock.Lock(client, NAME).reset()`, where NAME is the key without the leading `lock:`",
+      ttlOption: "the lock's `expire`",
+    },
     confidence: "probable",
     key: /^lock:/,
     value: /^[A-Za-z0-9+/]{24}$/,

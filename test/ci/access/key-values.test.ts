@@ -231,14 +231,19 @@ test("show --value needs no setting when it connects directly, and is recorded",
   expect(await cli.run(["show", "lock:report", "--value"], operator)).toMatchObject({ code: 2, out: "" });
 });
 
-test("show --value through a console prints the value, or exits with 2 and says how to allow it", async () => {
+/** Serves the current console over HTTP, and returns its URL. */
+async function serveConsole(): Promise<string> {
   const http = createServer(async ({ url = "", method, headers: { authorization = "" } }, reply) => {
     const response = await callApi(url.replace("/api/v1/", ""), { method, headers: { authorization } });
     reply.writeHead(response.status, { "content-type": "application/json" }).end(await response.text());
   }).listen(0, "127.0.0.1");
   onTestFinished(() => void http.close());
   await once(http, "listening");
-  const url = `http://127.0.0.1:${(http.address() as AddressInfo).port}`;
+  return `http://127.0.0.1:${(http.address() as AddressInfo).port}`;
+}
+
+test("show --value through a console prints the value, or exits with 2 and says how to allow it", async () => {
+  const url = await serveConsole();
   const run = () =>
     cli.run(["show", "lock:report", "--value", "--json", "--url", url], {
       REDLOCK_NODES: undefined,
@@ -248,4 +253,27 @@ test("show --value through a console prints the value, or exits with 2 and says 
   expect(await run()).toEqual({ code: 2, out: "", err: expect.stringContaining("REDLOCK_SHOW_VALUES=1") });
   await start();
   expect(JSON.parse((await run()).out).value.values).toMatchObject([{ lines: [{ text: PLANTED }] }]);
+});
+
+test.each([
+  ["admin", {}, "show lock:report --value", true],
+  ["admin", { REDLOCK_SHOW_VALUES: undefined }, "GET 'lock:report'", true],
+  ["admin", { REDLOCK_READ_ONLY: "1" }, "show lock:report --value", false],
+  ["operator", {}, "GET 'lock:report'", false],
+])("why suggests only the commands that an %s can run with %j", async (role, settings, read, mayTrace) => {
+  const url = await serveConsole();
+  await start(settings);
+  const why = async (name: string): Promise<string> => {
+    const { out, err } = await cli.run(["why", name, "--url", url], {
+      REDLOCK_NODES: undefined,
+      REDLOCK_TOKEN: tokenOf(role),
+    });
+    return out + err;
+  };
+  const held = await why("lock:report");
+  expect(held).toContain(read);
+  expect(held.includes("--value"), held).toBe(read.includes("--value"));
+  expect(held).toContain(mayTrace ? "trace lock:report" : "You cannot run trace here");
+  const free = await why("lock:absent");
+  expect([free.includes("trace --url"), free.includes("rules add")], free).toEqual([mayTrace, mayTrace]);
 });

@@ -69,7 +69,7 @@ test.each(["1", "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b"])(
     await expect.poll(why).toContain("expected at most 100ms");
     expect(await cli.run(["trace", "lock:constant", "--duration", "1s", "--yes"])).toMatchObject({ code: 0 });
     await expect.poll(why).toContain("force-expire lock:constant");
-    expect((await cli.run(["why", "lock:constant"], as("wall"))).out).toContain("does not identify the hold");
+    expect((await cli.run(["why", "lock:constant"], as("wall"))).out).toContain("You cannot run force-expire here");
     const command = readLastCommand(await why());
     await Promise.all(cli.servers.map(({ client }) => client.del("lock:constant")));
     await set("lock:constant", value);

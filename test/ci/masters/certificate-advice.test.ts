@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { afterAll, afterEach, expect, test } from "vitest";
-import { redisCliCommand } from "@/components/locks/detail/redis-cli";
+import { redisCliCommand } from "@/lib/contract";
 import { listCliArguments } from "@/lib/masters/cli-arguments";
 import { probeServer } from "@/lib/masters/probe-server";
 import { judgeProbes } from "@/lib/server/connections/findings";

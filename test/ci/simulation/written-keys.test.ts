@@ -130,8 +130,22 @@ test("a free lock whose holds followed each other is told how a job can run twic
     });
   }
   const { pages } = await script.play(48, { identifiesHolders: false, read: ["send-reminders", 48] });
-  expect(pages[0]?.advice.reason).toMatch(/If a job ran twice.*time slot/s);
+  expect(pages[0]?.advice.reason).toMatch(/If a job ran twice.*in a row.*late DEL.*Trace the lock.*time slot/s);
+  expect(pages[0]?.advice.buttons).toEqual(["trace"]);
   expect(pages[0]?.advice.reason).not.toMatch(/prefix|another database/);
+});
+
+test("workers that delete each other's holds are told of the expiry that began it", async () => {
+  const script = new Script("task_lock_3");
+  for (const host of [1, 2]) {
+    const client = script.connect(host);
+    every(29, host === 1 ? 1 : 17, 65, (at) => {
+      client.send(at, ["set", "task_lock_3", "locked", "NX", "EX", "15"]);
+      client.send(at + 25, ["del", "task_lock_3"]);
+    });
+  }
+  const { pages } = await script.play(75, { identifiesHolders: false, read: ["task_lock_3", 74] });
+  expect(pages[0]?.advice.reason).toMatch(/If a job ran twice: a recent hold expired.*late DEL/);
 });
 
 test("the list and the page agree that a token is renewed", async () => {

@@ -1,10 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { redisCliCommand } from "@/components/locks/detail/redis-cli";
 import { lockWord } from "@/components/ui/command-line";
 import { createLocalCall } from "@/lib/api/run-endpoint";
 import { readEnvironment } from "@/lib/config";
-import { type CommandWord, formatCommand, resourceIdOf } from "@/lib/contract";
+import { type CommandWord, formatCommand, redisCliCommand, resourceIdOf } from "@/lib/contract";
 import { openAsAdmin } from "../../support/console/admin-context";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
 import { MasterWorld } from "../../support/engine/test-master";

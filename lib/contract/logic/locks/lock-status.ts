@@ -47,7 +47,8 @@ export const LOCK_STATUS_TABLE = {
   expiring: {
     label: "expires unreleased",
     meaning: "Its holds keep expiring without a release.",
-    action: "If the work outlasts the TTL, raise the TTL or renew the lock. If it is meant to expire, add a rule.",
+    action:
+      "If the work outlasts the TTL, raise the TTL or renew the lock. Otherwise check that its release works, or add a rule if it is meant to expire.",
   },
   no_expiry: {
     label: "no TTL",

@@ -103,20 +103,20 @@ export function explainSuccession(
     first.purpose === "job"
       ? {
           kind: "retried",
-          text: "The queue retried the job, or a job with the same ID was added again.",
+          text: "The queue retried the job, or a job with the same ID was added again. Or another client deleted the lock while the job ran.",
           nextStep: "Check the job's attempts and its failure reason in the queue, and make the job safe to repeat.",
         }
       : {
           kind: "successive",
-          text: "A lock does not remember that the work was done, so a client that comes after the release does it again.",
+          text: "Either the holds came in a row, since a lock does not remember that the work was done. Or a late DEL from an earlier holder removed the lock while its work ran.",
           nextStep:
-            "Record that the work is done, and check that under the lock. For a scheduled task, you can instead keep the lock until its time slot is over.",
+            "Trace the lock to see who deletes it (admin role). If its holder does, record under the lock that the work is done, or keep the lock until its time slot is over. Otherwise raise the TTL, and release by comparing a unique token.",
         };
   const removal = `The first hold's key was removed ${second.isStartExact ? `${formatDuration(measureGap(pair))} ` : ""}before the second began.`;
   const replacement = "The key got another value without being seen free: one long hold, or two in a row.";
   const summary = first.overwrite
     ? replacement
-    : `${removal} If its holder released it, the runs did not overlap. But it may have been deleted by someone else, which looks the same; a trace shows who deletes it.`;
+    : `${removal} If its holder released it, the runs did not overlap. But it may have been deleted by someone else, which looks the same.`;
   return { ...answer, certainty: "successive", summary, cause };
 }
 

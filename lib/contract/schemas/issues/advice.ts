@@ -66,6 +66,7 @@ export const adviceSchema = z
         "The shell command that a step names, to be run on the holder's host. " +
           "Viewers get none that has an address or a port.",
       ),
+    needsValue: z.literal(true).optional().describe("Present if the advice is to look at the key's value."),
   })
   .meta({ title: "Advice" });
 

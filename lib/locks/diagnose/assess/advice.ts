@@ -52,7 +52,12 @@ const ADVICE_FOR_DATA: Readonly<Record<DataSign, SafeAdvice>> = {
     "If clients mean to lock it, give the lock another name. Deleting the key would lose that data.",
   ),
   helper: none("A lock library keeps this key beside its locks. It is not a lock, so leave it alone."),
-  value: investigate("This looks like data. If it is, lock another name: deleting the key loses its content."),
+  value: {
+    ...investigate(
+      "This looks like data. Look at its value first: some applications keep a lock inside it, with a field such as `pid`. If it has none, lock another name. Deleting the key loses its content.",
+    ),
+    needsValue: true,
+  },
   name: none(
     "Its name suggests data, such as a session or a cache entry, so leave it alone. If your application does use this name as a lock, an admin can mark it as one.",
   ),
@@ -286,7 +291,14 @@ export function advise(facts: LockFacts, assessment: Assessment): Advice {
   const allowed = refusal === undefined ? advice : investigate("", advice.check ?? "", refusal);
   const rules =
     assessment.issue !== null && facts.areRulesLoaded && !facts.isRevoked ? offerRules(facts, situation.raised) : null;
-  return rules === null ? allowed : addStep(allowed, rules);
+  return addTtlOption(rules === null ? allowed : addStep(allowed, rules), situation);
+}
+
+/** Ends the steps for a lock without a TTL with the library's option that sets one. */
+function addTtlOption(advice: SafeAdvice, { facts, dataSign }: Situation): SafeAdvice {
+  const option = facts.layout?.usage?.ttlOption;
+  if (option === undefined || !facts.verdict.noExpiry || dataSign !== null || advice.steps === undefined) return advice;
+  return addStep(advice, `To give later locks a TTL, set ${option} to more than the longest work takes.`);
 }
 
 function only(applies: AdviceRow["when"], rows: readonly AdviceRow[]): AdviceRow[] {

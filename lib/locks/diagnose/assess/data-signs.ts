@@ -1,7 +1,7 @@
 // Decides whether a key may be application data, such as a session or a cache entry, instead of a lock. The facts and
 // advice about a key depend on that, and an operator is warned before removing it.
 
-import { confirmKey, isHelperKey, NO_FORM, suggestsData } from "@/lib/masters/layouts";
+import { confirmKey, hasLockWord, isHelperKey, NO_FORM, suggestsData } from "@/lib/masters/layouts";
 import { HIDDEN_TYPE } from "../../observe/mirror/key-state";
 import type { LockFacts } from "./facts";
 
@@ -13,7 +13,7 @@ import type { LockFacts } from "./facts";
  * - trace: a trace of its commands found data under this name
  * - helper: a lock library keeps it in addition to its locks
  * - value: it is JSON, a string too long to read, or a collection that matches no layout
- * - name: its name has a word such as `session` or `cache`
+ * - name: its name has a word such as `session` or `cache`, and is not that of a session's lock
  */
 export type DataSign = "hidden" | "rule" | "trace" | "helper" | "value" | "name";
 
@@ -38,7 +38,12 @@ export function findDataSign({
   if (certainty === "confirmed") return null;
   const isUnknownCollection = key.type !== "string" && key.recognition === null;
   if (key.valueShape === "json" || key.valueShape === "long" || isUnknownCollection) return "value";
-  return suggestsData(resource, layout?.id) ? "name" : null;
+  return suggestsData(resource, layout?.id) && !isSessionLockName(resource) ? "name" : null;
+}
+
+/** Session handlers lock a session under its own name with a suffix, as in CodeIgniter's `ci_session:ID:lock`. */
+function isSessionLockName(resource: string): boolean {
+  return /sess/i.test(resource) && /[:.]lock$/i.test(resource) && hasLockWord(resource);
 }
 
 const MAY_BE_DATA =

@@ -99,6 +99,8 @@ export interface LockFacts {
   readonly countChangedAt?: number | undefined;
   /** Texts may name the connection's host and the neighbor's job. Only set for one lock's detail or alert. */
   readonly showsAddresses?: boolean;
+  /** The holder's name in the key's value. Only set in one lock's detail, for a reader who may see it. */
+  readonly holderName?: string | null;
   /** What the library's key beside the lock says about the job. Only for display. */
   readonly neighbor?: NeighborFacts | undefined;
   readonly deadlock: Deadlock | null;

@@ -13,18 +13,20 @@ import { isRandomTokenLayout } from "@/lib/masters/layouts";
 import { findRefusal, listActions } from "./actions";
 import { type LockFacts, wasTraced } from "./facts";
 import { findHolderState } from "./holder-state";
-import { describeRemoval, nameHolder, nameHost, processExited, type Step } from "./phrases";
+import { describeRemoval, escapeClientText, nameHolder, nameHost, processExited, type Step } from "./phrases";
 
 /** Above this TTL, the advice adds a force-expire after the holder is stopped, since the expiry would take too long. */
 const SHORT_TTL_MS = 60_000;
 const JAVA_LAYOUT = /^(redisson|shedlock|spring)/;
+/** The layouts whose label for a holder is its host and PID. */
+const PROCESS_LAYOUT = /^(distributed-lock-net|phpredis-session)$/;
 const JAVA_CLIENT = /lettuce|jedis|redisson/i;
 /**
  * The step that stops a holder. The process may be a whole server, and a surviving child would work without the lock.
  */
 const STOP = "stop the whole process with its children, which interrupts all its other work.";
-const LOOK_AT_VALUE =
-  "look at the key's value, which may name it (under Value on the lock's page, or with show --value).";
+const LOOK_AT_VALUE = "look at the key's value, which may name it.";
+const TRACE_RENEWAL = "trace the lock to see who renews it (admin role)";
 const NOT_FOUND = "Finding nothing does not prove that it has exited";
 
 /** The command for a JVM's thread dump. It prefers jcmd, because jstack omits virtual threads. */
@@ -90,13 +92,31 @@ export function listHolderSteps(facts: LockFacts): (string | Step)[] {
 export function describeExitCheck(facts: LockFacts): string {
   if (facts.holder !== null) return processExited(nameHolder(facts));
   const holder = facts.showsAddresses ? `the holder's process on ${nameHost(facts)}` : "the holder's process";
+  const name = findStatedHolder(facts);
+  if (name !== null) return `${processExited(holder)} The lock names ${name}.`;
   return `${processExited(holder)} To identify it, look in your logs for the job that began and never finished.`;
 }
 
 /**
+ * The process that the lock's value names, or the library's key beside it. Null in an issue's advice, which may be
+ * about the locks of several processes.
+ */
+export function findStatedHolder({
+  showsAddresses,
+  certainty,
+  neighbor,
+  holderName,
+  layout,
+}: LockFacts): string | null {
+  if (!showsAddresses || certainty !== "confirmed") return null;
+  const name = neighbor?.holder ?? (PROCESS_LAYOUT.test(layout?.id ?? "") ? layout?.holderLabel : holderName);
+  return name ? escapeClientText(name) : null;
+}
+
+/**
  * How to find the holder's process, from the first source that is available: its client's PID, a comparison of several
- * traced holders, its connection, one traced address, and last the key's value, a new trace or the logs. Commands take
- * only numbers, so no text that a client chose reaches a shell.
+ * traced holders, its connection, one traced address, the process that the lock names, and last the key's value, a new
+ * trace or the logs. Commands take only numbers, so no text that a client chose reaches a shell.
  */
 export function describeSearch(facts: LockFacts): string | Step {
   const { holder, trace, connection } = facts;
@@ -115,13 +135,21 @@ export function describeSearch(facts: LockFacts): string | Step {
   const traced = holders[0]?.address;
   if (traced !== undefined)
     return describeSearchByPort(facts, facts.showsAddresses ? hostOf(traced) : nameHost(facts), traced);
+  const mayTrace = trace?.clients !== null && !wasTraced(facts) && mayRenewSoon(facts);
+  const buttons = mayTrace ? (["find_holder"] as const) : [];
+  const name = findStatedHolder(facts);
+  if (name !== null) {
+    const fallback = mayTrace ? TRACE_RENEWAL : "check its logs too";
+    return { text: `Find the process: the lock names ${name}. ${NOT_FOUND}: ${fallback}.`, buttons };
+  }
   const inLogs = "search your application's logs for the lock or its job.";
-  const find = mayNameHolder(facts) ? `Find the process: ${LOOK_AT_VALUE} Otherwise` : "Find the process:";
   // `clients` is null if a trace has run, but is known only from the audit log, which stores no addresses.
   if (trace?.clients === null)
     return `Find the process by its address, if the last trace showed a holder. Otherwise ${inLogs}`;
-  if (wasTraced(facts) || !mayRenewSoon(facts)) return `${find} ${inLogs}`;
-  return { text: `${find} trace the lock to see who renews it (admin role), or ${inLogs}`, buttons: ["find_holder"] };
+  const search = mayTrace ? `${TRACE_RENEWAL}, or ${inLogs}` : inLogs;
+  return mayNameHolder(facts)
+    ? { text: `Find the process: ${LOOK_AT_VALUE} Otherwise ${search}`, buttons, needsValue: true }
+    : { text: `Find the process: ${search}`, buttons };
 }
 
 /**

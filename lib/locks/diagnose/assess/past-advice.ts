@@ -5,7 +5,11 @@ import { suggestsData } from "@/lib/masters/layouts";
 import type { LockFacts } from "./facts";
 import { none, type SafeAdvice } from "./phrases";
 
-const COMPARE_TTL = "Compare the TTL with the time that the work takes, and look for crashes in the logs.";
+export const COMPARE_TTL =
+  "Compare the TTL with the time that the work takes, and look for crashes and failed releases in the logs.";
+
+/** An expiry is recent if it came at most this long before the latest hold began. */
+const RECENT_EXPIRY_MS = 60 * 60_000;
 
 /** The holds that have ended, oldest first. Empty for a name that suggests data, whose expiry means nothing. */
 function listEndedHolds({ recentHolds, holds, resource, rule }: LockFacts): readonly HoldRecord[] {
@@ -35,18 +39,42 @@ export function listExpirySteps(facts: LockFacts): string[] {
   return [`Its ${holds} expired without a release, so the work may outlast the TTL. ${COMPARE_TTL}`];
 }
 
+/** The latest hold that recently ran into its TTL without being meant to, also if others were released since. */
+function findRecentExpiry(facts: LockFacts): HoldRecord | undefined {
+  if (facts.purpose === "expire") return undefined;
+  const holds = listEndedHolds(facts);
+  const since = (holds.at(-1)?.startedAt ?? 0) - RECENT_EXPIRY_MS;
+  return holds.findLast(
+    ({ end, endedAt, purpose, isExcused }) =>
+      end === "expired" && purpose !== "expire" && !isExcused && (endedAt ?? 0) >= since,
+  );
+}
+
 /**
  * Advice for a free lock with recorded holds. Those show that the name is right, so the advice does not question it.
+ * An expiry was observed, so it comes before the causes that a deletion only leaves room for.
  */
 export function adviseOnEndedHolds(facts: LockFacts): SafeAdvice {
+  const free = "No client holds the lock now.";
+  const expired = findRecentExpiry(facts);
+  if (expired !== undefined) {
+    const cause =
+      expired.releasedAt === null
+        ? "so its work may have outlasted the TTL"
+        : "and its holder sent the release only afterward";
+    const lateDelete = "A late DEL would also remove the next holder's lock, which a trace shows (admin role).";
+    return {
+      ...none(`${free} If a job ran twice: a recent hold expired, ${cause}. ${COMPARE_TTL} ${lateDelete}`),
+      buttons: ["trace"],
+    };
+  }
   const newestFirst = listEndedHolds(facts)
     .map((hold) => toApiHold(hold, false))
     .toReversed();
   const succession = explainSuccession({ holds: newestFirst, gaps: [] });
-  const free = "No client holds the lock now.";
   if (succession?.certainty !== "successive") return none(free);
   const { text, nextStep } = succession.cause;
-  return none(`${free} If a job ran twice, its holds may have followed each other. ${text} ${nextStep}`);
+  return { ...none(`${free} If a job ran twice, the keys do not show why. ${text} ${nextStep}`), buttons: ["trace"] };
 }
 
 /**

@@ -31,6 +31,7 @@ interface HarmlessStep {
   readonly text: string;
   readonly buttons: readonly Exclude<AdviceButton, DestructiveButton>[];
   readonly command?: string;
+  readonly needsValue?: true;
 }
 
 /**
@@ -80,6 +81,7 @@ export function addStep(advice: SafeAdvice, step: string | Step): SafeAdvice {
     steps: [...steps, toText(step)],
     buttons: typeof step === "string" ? buttons : [...buttons, ...(step.buttons ?? [])],
     ...(typeof step !== "string" && "command" in step && { command: step.command }),
+    ...(typeof step !== "string" && "needsValue" in step && { needsValue: step.needsValue }),
   };
 }
 

@@ -151,11 +151,13 @@ export class LockLookup {
       .listLatest(resource, context.readAt)
       .map(toConclusion)
       .some(({ isOutdated }) => !isOutdated);
+    const shownHolder = addHolderDetails(lock, states, undefined, shownTo).holder;
     const facts = {
       ...this.#addHistory(assessed, holds, context, reader),
       hasSleepers,
       hasTracedMistake,
       showsAddresses,
+      holderName: shownHolder?.isValue ? shownHolder.label : null,
     };
     const wasForced = (token: string): boolean => findForceExpire(listForced(facts.holds), token) !== undefined;
     const detail = await detailOf({ ...assessed, facts }, holds, context, options);

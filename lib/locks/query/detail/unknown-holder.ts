@@ -1,7 +1,7 @@
 import { type Identification, type LockDetail, TRACE_MS_MAX } from "@/lib/contract";
 import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
 import { findHolderState } from "../../diagnose/assess/holder-state";
-import { mayRenewSoon } from "../../diagnose/assess/holder-steps";
+import { findStatedHolder, mayRenewSoon } from "../../diagnose/assess/holder-steps";
 
 /**
  * Explains how to find the holder of a lock whose client and connection are unknown; undefined for any other lock.
@@ -29,10 +29,11 @@ export function describeUnknownHolder(
   const isOn = nodes.some((node) => node?.state === "on") || (!isOff && stopped === undefined);
   if (!isOn && stopped)
     sentences.push(`Identify holders is ${stopped.state === "paused" ? "paused" : "unavailable"}: ${stopped.reason}.`);
+  const name = findStatedHolder(facts);
   if (!mayRenewSoon(facts))
     sentences.push(
       `${state?.renewal === "stopped" ? "Its renewals have stopped" : "It was not seen to renew lately"}, so ${isOff ? "Identify holders helps" : "tracing helps"} only with later holds.`,
-      "Search your application's logs for its name.",
+      name !== null ? `The lock names ${name}.` : "Search your application's logs for its name.",
     );
   else if (isOn) sentences.push("A renewal can name its connection.");
   else {

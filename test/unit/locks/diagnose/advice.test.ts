@@ -337,3 +337,14 @@ test("a lock that is also held elsewhere gets that hint and the steps for its ho
   const facts = { ...factsOf(expand(HELD)), isAlsoHeld: true };
   expect(advise(facts, assess(facts)).reason).toMatch(/Find the process.*also held elsewhere/s);
 });
+
+test.each<[string, FactChanges]>([
+  ["its value", { holderName: "web-1, PID 7" }],
+  ["the key beside it", { neighbor: { holder: "web-1, PID 7", job: null, startedAt: null } }],
+])("the steps for a leader lead to the process that %s names, but not in public advice", (_, changes) => {
+  const leader = { ...changes, purpose: "leader" } as const;
+  const { reason } = adviceFor(HELD, { ...leader, showsAddresses: true });
+  expect(reason).toContain("Find the process: the lock names web-1, PID 7.");
+  expect(reason).not.toContain("search your");
+  expect(adviceFor(HELD, leader).reason).not.toContain("web-1");
+});

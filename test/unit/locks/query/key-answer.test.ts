@@ -76,6 +76,7 @@ test("an unconfirmed orphan gets the steps up to its removal from the first seco
   const lock = await ask("tasks.sync", 61);
   expect(lock).toMatchObject({ certainty: "possible", advice: { action: "investigate", buttons: ["force_expire"] } });
   expect(formatSteps(lock.advice)).toMatch(/idempotency key.*\(1\) Check that your application.*exited.*force-expire/);
+  expect(lock.advice.steps?.at(-1)).toContain("`timeout` in redis-py");
   expect(lock.facts?.renewed.text).toBe("No TTL");
 });
 
@@ -85,7 +86,7 @@ test("the Overview and the lock's page suspect the same TTL, while it is held an
       at(start, () => worker("app").acquire("report", { ttl: 14, releaseAfter: 15 }));
   });
   for (const at of [50, 64]) {
-    expect((await ask("report", at)).advice.reason).toMatch(/keeps expiring.*TTL is too short/);
+    expect((await ask("report", at)).advice.reason).toMatch(/keeps expiring.*TTL is too short.*release fails/);
     expect((await inventory.review(OPERATOR, false)).groups[0]?.examples[0]?.sign).toBe("expiring");
   }
 });
@@ -94,6 +95,13 @@ test.each([
   ["user:42", '{"name":"x"}', "JSON", "This looks like data"],
   ["cart:7", new Hash(Object.entries({ apples: 2, pears: 3 })), "A hash with 2 fields", "This looks like data"],
   ["session:abc", TOKEN, "A token", "Its name suggests data"],
+  ["session:yarn.lock", TOKEN, "A token", "Its name suggests data"],
+  [
+    "sess_abc",
+    new Hash(Object.entries({ pid: 7, req: 1, wait: 0 })),
+    "A hash with 3 fields",
+    "Look at its value first",
+  ],
   ["bull:mail:stalled-check", "1893456000000", "A number", "It is not a lock"],
 ])("%s is called data, and no step removes it", async (name, value, description, reason) => {
   const { ask } = await play((_, server) => server.set(name, value, NO_TTL), 5);
@@ -179,4 +187,41 @@ test.each([
   await ask("flag", 1);
   for (let index = 0; index < others; index += 1) await ask(`other:${index}`, 2);
   expect((await ask("flag", at)).facts?.held.text).toContain("for 0s");
+});
+
+test.each(["ci_session:abc:lock", "sess_abc.lock"])(
+  "%s is a possible lock, which viewers cannot open",
+  async (name) => {
+    const { ask } = await play((_, server) => server.set(name, "1893456000", 300_000));
+    const { certainty, looksLikeData, advice, dataWarning } = await ask(name, 1);
+    expect([certainty, looksLikeData]).toEqual(["possible", undefined]);
+    expect(formatSteps(advice)).toMatch(/Check that your application.*Once it has exited.*force-expire/);
+    expect(dataWarning).toContain("may not be a lock");
+    expect((await ask(name, 2, VIEWER)).facts?.value.isKnown).toBe(false);
+  },
+);
+
+test("a recent expiry is the first cause of a second run, also after later releases", async () => {
+  const { ask } = await play(({ worker, at }) => {
+    worker("slow").acquire("lock:report", { ttl: 10 });
+    for (const start of [12, 20, 30])
+      at(start, () => worker("app").acquire("lock:report", { ttl: 10, releaseAfter: 2 }));
+  });
+  expect((await ask("lock:report", 70)).advice.reason).toContain("If a job ran twice: a recent hold expired");
+});
+
+test("the steps for python-redis-lock say which name to reset", async () => {
+  const { ask } = await play((_, server) => server.set("lock:export", "q83vEjRWeJCrze8SNFZ4kKvN", NO_TTL), 5);
+  expect((await ask("lock:export", 6)).advice.reason).toMatch(/reset\(\).*without the leading `lock:`/);
+});
+
+test.each([
+  [NO_TTL, true],
+  [60_000, false],
+])("redis-py's lock with a TTL of %d ends with its timeout option: %s", async (ttlMs, isNamed) => {
+  const { ask, server } = await play(() => {});
+  // A version 1 UUID counts units of 100 ns since 1582.
+  const time = (BigInt(Date.now() + 12_219_292_800_000) * 10_000n).toString(16);
+  server.set("lock:export", `${time.slice(7)}${time.slice(3, 7)}1${time.slice(0, 3)}80010242ac110002`, ttlMs);
+  expect((await ask("lock:export", 3)).advice.steps?.at(-1)?.includes("`timeout` of redis-py")).toBe(isNamed);
 });

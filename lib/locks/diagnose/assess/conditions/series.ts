@@ -14,6 +14,7 @@ import {
 } from "@/lib/contract";
 import { SHORTENED_TTL } from "../../incidents/report";
 import { hasUnexplained, type LockFacts, type Rating } from "../facts";
+import { COMPARE_TTL } from "../past-advice";
 import { investigate, prefixReason } from "../phrases";
 import type { ConditionRow } from "./row";
 import { ABANDONED } from "./stuck";
@@ -27,7 +28,7 @@ const NO_LEADER_MS = 60_000;
 const NO_LEADER_LONG_MS = 15 * 60_000;
 
 const LEADER_ENDS: Readonly<Record<NonNullable<HoldRecord["end"]>, string>> = {
-  released: "was released",
+  released: "was released or deleted",
   expired: "expired",
   force_expired: "was force-expired",
   revoked: "was revoked",
@@ -121,8 +122,8 @@ export const EXPIRING: ConditionRow = {
         "Raise it, or renew the lock while the work runs.",
       );
     return investigate(
-      "Either the TTL is too short for the work, so that two holders can overlap, or the holders crash before they release, or the lock is left to expire on purpose.",
-      "Compare the TTL with the time that the work takes, and look for crashes in the logs.",
+      "Either the TTL is too short for the work, so that two holders can overlap, or the holders crash before they release, or their release fails, or the lock is left to expire on purpose.",
+      `${COMPARE_TTL} A trace shows whether a release is sent, and whether its value matches.`,
     );
   },
 };

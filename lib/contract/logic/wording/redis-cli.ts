@@ -1,5 +1,7 @@
-import { type ClusterNode, readableKey } from "@/lib/contract";
 import { bytesOfKey } from "@/lib/engine/core";
+import type { ClusterNode } from "../../schemas/cluster/cluster-answer";
+import type { LockDetail } from "../../schemas/locks/answers";
+import { readableKey } from "../names/readable-key";
 
 /** Quotes a text for a POSIX shell. */
 function quoted(text: string): string {
@@ -68,4 +70,10 @@ function targetOf(address: string): string {
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
   const port = `-p ${quoteIfNeeded(address.slice(colon + 1))}`;
   return host === "127.0.0.1" || host === "localhost" ? port : `-h ${quoteIfNeeded(host)} ${port}`;
+}
+
+/** The reading of a node that has the key, preferably with the holder's value. */
+export function findKeyReading({ nodes, holder }: LockDetail): LockDetail["nodes"][number] | undefined {
+  const present = nodes.filter(({ reading }) => reading === "token" || reading === "foreign");
+  return present.find(({ fingerprint }) => fingerprint === holder?.fingerprint) ?? present[0];
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { redisCliCommand } from "@/components/locks/detail/redis-cli";
+import { redisCliCommand } from "@/lib/contract";
 
 it.each([
   ["127.0.0.1:7001", "orders:42", "string", "redis-cli -p 7001 GET 'orders:42'; redis-cli -p 7001 PTTL 'orders:42'"],
