@@ -260,11 +260,11 @@ test.each([
   ["admin", { REDLOCK_SHOW_VALUES: undefined }, "GET 'lock:report'", true],
   ["admin", { REDLOCK_READ_ONLY: "1" }, "show lock:report --value", false],
   ["operator", {}, "GET 'lock:report'", false],
-])("why suggests only the commands that an %s can run with %j", async (role, settings, read, mayTrace) => {
+])("why suggests only the commands that an %s can run with %o", async (role, settings, read, mayTrace) => {
   const url = await serveConsole();
   await start(settings);
   const why = async (name: string): Promise<string> => {
-    const { out, err } = await cli.run(["why", name, "--url", url], {
+    const { out, err } = await cli.run(["why", name, "--exact", "--url", url], {
       REDLOCK_NODES: undefined,
       REDLOCK_TOKEN: tokenOf(role),
     });
@@ -275,5 +275,6 @@ test.each([
   expect(held.includes("--value"), held).toBe(read.includes("--value"));
   expect(held).toContain(mayTrace ? "trace lock:report" : "You cannot run trace here");
   const free = await why("lock:absent");
+  expect(free).toContain("Advice:");
   expect([free.includes("trace --url"), free.includes("rules add")], free).toEqual([mayTrace, mayTrace]);
 });

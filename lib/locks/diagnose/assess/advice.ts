@@ -296,7 +296,7 @@ export function advise(facts: LockFacts, assessment: Assessment): Advice {
 
 /** Ends the steps for a lock without a TTL with the library's option that sets one. */
 function addTtlOption(advice: SafeAdvice, { facts, dataSign }: Situation): SafeAdvice {
-  const option = facts.layout?.usage?.ttlOption;
+  const option = (facts.layout ?? facts.key?.recognition)?.usage?.ttlOption;
   if (option === undefined || !facts.verdict.noExpiry || dataSign !== null || advice.steps === undefined) return advice;
   return addStep(advice, `To give later locks a TTL, set ${option} to more than the longest work takes.`);
 }
