@@ -75,7 +75,8 @@ export function unescapeBytes(printed: string): Bytes {
 
 /** Copies a string that will be stored. A substring would keep its whole chunk of input in memory. */
 export function copyText(text: Bytes): Bytes {
-  return Buffer.from(text, "latin1").toString("latin1");
+  // V8 always copies a substring of under 13 characters.
+  return text.length < 13 ? text : Buffer.from(text, "latin1").toString("latin1");
 }
 
 export function isScript({ name }: Command): boolean {

@@ -24,7 +24,7 @@ export class CommandLog {
     const isRelease =
       this.releaseScripts.has(use) ||
       use.effects.some(({ kind, only }) => kind === "delete" && typeof only === "string");
-    const command = { ...change, sent, isRelease, effect: inferEffect(change, sent, isRelease) };
+    const command = Object.assign(change, { sent, isRelease, effect: inferEffect(change, sent, isRelease) });
     this.rows.add(command);
     this.writes.add(command);
     this.releases.add(command);

@@ -19,8 +19,8 @@ export interface CommandRow {
 }
 
 interface KeptRow extends CommandRow {
-  /** Equal for commands that count as repeats. */
-  readonly signature: string;
+  /** Equal for commands that count as repeats. It is emptied when no more can follow. */
+  signature: string;
   /** It is a refusal or a read. */
   readonly isRetry: boolean;
   /** Shared by the rows between two changes of the key. */
@@ -61,6 +61,7 @@ export class CommandRows {
     }
     const isRead = effect === null && !use.effects.some(isWrite);
     if (changesHands || effect?.kind === "overwrote" || (effect === null && !isRead)) {
+      for (const row of this.#open.values()) row.signature = "";
       this.#open.clear();
       this.#period = { retries: 0 };
     }
@@ -75,7 +76,8 @@ export class CommandRows {
 
   #dropOne(): void {
     const hasManyRetries = (this.#rows[0]?.period.retries ?? 0) > RETRY_ROWS_KEPT;
-    const [row] = this.#rows.splice(hasManyRetries ? this.#rows.findIndex(({ isRetry }) => isRetry) : 0, 1);
+    const index = hasManyRetries ? this.#rows.findIndex(({ isRetry }) => isRetry) : 0;
+    const row = index === 0 ? this.#rows.shift() : this.#rows.splice(index, 1)[0];
     if (row === undefined) return;
     row.period.retries -= Number(row.isRetry);
     if (this.#open.get(row.signature) === row) this.#open.delete(row.signature);

@@ -45,15 +45,17 @@ const ARGUMENTS_MAX = 16;
 /** The most arguments of all inner commands of one script. */
 const INNER_ARGUMENTS_MAX = 48;
 const KEY: SentArgument = { kind: "key" };
+const NO_COMMANDS: readonly SentCommand[] = [];
 const SCRIPT: SentArgument = { kind: "script" };
 
 /** @param key as MONITOR prints it @returns null unless the call names the key, or affects all keys */
 export function toSentCall(call: Call, key: string, keepsValues: boolean): SentCall | null {
   const isOnKey = (command: Command): boolean => affectsAllKeys(command) || namesKey(command, key);
-  const { name, isInTransaction = false } = call;
+  const { isInTransaction = false } = call;
   if (!isScript(call)) {
     if (!isOnKey(call)) return null;
-    return { ...reduce(call, findRoles(call), key, keepsValues), inner: [], hasMoreInner: false, isInTransaction };
+    const { name, args } = reduce(call, findRoles(call), key, keepsValues);
+    return { name, args, inner: NO_COMMANDS, hasMoreInner: false, isInTransaction };
   }
   const [, keyCount, ...args] = call.args;
   const declared = args.slice(0, Math.max(0, Number(keyCount)));
@@ -67,7 +69,7 @@ export function toSentCall(call: Call, key: string, keepsValues: boolean): SentC
     declared.every((each) => each === key) &&
     !call.inner.some((command) => mayUseOtherKey(command, key));
   const roles = args.map((_, index): ArgumentRole => (index < declared.length ? "key" : mayShow ? "value" : "unknown"));
-  const outer = reduce({ name, args }, roles, key, mayShow);
+  const outer = reduce({ name: call.name, args }, roles, key, mayShow);
   const inner: SentCommand[] = [];
   let room = INNER_ARGUMENTS_MAX;
   for (const command of onKey) {
@@ -77,7 +79,13 @@ export function toSentCall(call: Call, key: string, keepsValues: boolean): SentC
     inner.push(reduced);
   }
   const hasMoreInner = call.isTruncated || inner.length < onKey.length;
-  return { name: outer.name, args: [SCRIPT, ...outer.args], inner, hasMoreInner, isInTransaction };
+  return {
+    name: outer.name,
+    args: outer.args.toSpliced(0, 0, SCRIPT),
+    inner: inner.slice(),
+    hasMoreInner,
+    isInTransaction,
+  };
 }
 
 export function toSentValue(printed: string, keepsStart: boolean): SentValue {
@@ -135,5 +143,6 @@ function reduce(command: Command, roles: readonly ArgumentRole[] | null, key: st
     else if (role === "keyword" || role === "ttl") args.push({ kind: role, text: copyText(word.toUpperCase()) });
     else args.push(toSentValue(word, mayShow && role === "value"));
   }
-  return { name: copyText(command.name.toUpperCase()), args };
+  // An array that was filled by `push` has spare capacity, which its copy lacks.
+  return { name: copyText(command.name.toUpperCase()), args: args.slice() };
 }

@@ -91,8 +91,9 @@ export class Traffic {
     if (sent !== null && uses.length === 0) uses.push(createUse(call, key, "other"));
     for (const [index, use] of uses.entries()) {
       // A number among the arguments of a release is no TTL, which would make it look like a refused acquire.
-      const script = use.script && releaseScripts.has(use) ? { ...use.script, hasTtl: false } : use.script;
-      this.#addUse(followed, { ...use, script }, index === 0 ? sent : null);
+      const { script } = use;
+      const exact = script?.hasTtl && releaseScripts.has(use) ? { ...use, script: { ...script, hasTtl: false } } : use;
+      this.#addUse(followed, exact, index === 0 ? sent : null);
     }
   }
 
