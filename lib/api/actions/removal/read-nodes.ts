@@ -9,6 +9,7 @@ import type { Identity } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
 
 const KEY_DENIED = "the console's Redis user has no permission to read this key (NOPERM)";
+const REWRITTEN = `The key is still there, but its value has changed. Nothing was changed by the console. If the value keeps changing, check that the holder's work has stopped, ${PAUSE_ATTEMPTS}, and preview again.`;
 
 /** One node as it was read for this action. */
 export interface NodeRead {
@@ -70,13 +71,13 @@ export function createNotHeldError(resource: string, nodes: readonly NodeRead[],
     );
     return new AppError("quorum_unreachable", [message, ...refusals].join(" "), { details: { votes } });
   }
-  if (isRewritten) return createRewrittenError({ votes });
-  const message = "No node holds this token anymore. Nothing was changed.";
-  return new AppError("lock_changed", message, { details: { votes } });
+  // The ID may be mistyped, so this does not say that a node ever had it.
+  const notHeld = `No node${answered < nodes.length ? " that responded" : ""} has this lock with that holder ID.`;
+  const details = { votes, ...(isRewritten && { isRewritten }) };
+  return new AppError("lock_changed", `${notHeld} ${isRewritten ? REWRITTEN : "Nothing was changed."}`, { details });
 }
 
 /** The refusal for a key that has had another value since the preview, but was not seen free. */
-export function createRewrittenError(details: object = {}): AppError {
-  const message = `The key is still there, but its value has changed. Nothing was changed by the console. If the value keeps changing, check that the holder's work has stopped, ${PAUSE_ATTEMPTS}, and preview again.`;
-  return new AppError("lock_changed", message, { details: { ...details, isRewritten: true } });
+export function createRewrittenError(): AppError {
+  return new AppError("lock_changed", REWRITTEN, { details: { isRewritten: true } });
 }
