@@ -9,6 +9,7 @@ import type { MasterNode } from "./master-node";
 
 const STEP_MS_MAX = 5000;
 const PATTERNS_MAX = 20;
+const ADDRESS = /^([\w.-]{1,253}|\[[\da-f:.]{2,45}\]):\d{1,5}$/i;
 
 export interface IntendedUse {
   readonly keyPatterns: readonly string[] | null;
@@ -21,6 +22,8 @@ export interface IntendedUse {
 export interface Abilities {
   /** False for a Redis Cluster with a shard that cannot be read. */
   readonly reachesShards: boolean;
+  /** The announced addresses of the shards to which no connection could be opened. */
+  readonly unreachableShards?: readonly string[];
   readonly canList: boolean | null;
   /** Whether it may read the keys that the patterns match. */
   readonly canRead: boolean | null;
@@ -38,7 +41,14 @@ export async function checkAbilities(url: string, send: Send, use: IntendedUse):
   try {
     await withinLimit(master.whenTried(), STEP_MS_MAX);
     if (master.listGaps()?.length)
-      return { reachesShards: false, canList: null, canRead: null, canTrack: null, canFree: null };
+      return {
+        reachesShards: false,
+        unreachableShards: listUnreachableShards(master),
+        canList: null,
+        canRead: null,
+        canTrack: null,
+        canFree: null,
+      };
     const keys = listAbsentKeys(use.keyPatterns ?? ["*"]);
     const [page, reading, tracking] = await Promise.all([
       master.scan({ cursor: "0", match: randomUUID(), count: 1 }),
@@ -53,6 +63,12 @@ export async function checkAbilities(url: string, send: Send, use: IntendedUse):
   } finally {
     await master.close();
   }
+}
+
+/** The peer may be any service, so only text in the form of an address is passed on. */
+function listUnreachableShards(master: MasterNode): string[] {
+  const addresses = master.listGaps()?.flatMap(({ unreachableAddress }) => unreachableAddress ?? []) ?? [];
+  return addresses.filter((address) => ADDRESS.test(address)).sort();
 }
 
 /**

@@ -149,6 +149,8 @@ export interface ChangeListener {
 
 /** Hash slots of a Redis Cluster that cannot be read. */
 export interface ShardGap {
+  /** The address that the shard announces, if nothing answers there. */
+  readonly unreachableAddress?: string;
   /** Stays the same as long as the gap covers the same slots. */
   readonly id: string;
   readonly reason: string;

@@ -1,5 +1,6 @@
 import { nodeId } from "@/lib/engine/core";
 import {
+  type CauseCode,
   type ClientFactory,
   type Connection,
   type Guard,
@@ -12,6 +13,7 @@ import { NoTouch } from "../reading/no-touch";
 import type { MemberInfo } from "./topology";
 
 const CLUSTER_DOWN = "CLUSTERDOWN The cluster is down";
+const NETWORK_CAUSES: readonly CauseCode[] = ["host_name", "not_listening", "silent", "other"];
 
 /** The connections to one server of a cluster, and its health. */
 export class Member extends VotingNode {
@@ -52,6 +54,11 @@ export class Member extends VotingNode {
     // they must change.
     if (isDown) return isCertificateCause(cause) ? withNextStep(cause) : reason;
     return this.info.hasFailed ? "the cluster reports it as failed" : null;
+  }
+
+  /** Whether nothing answers at its announced address, although the cluster does not report it as failed. */
+  get isUnreachable(): boolean {
+    return this.reads.isDown && !this.info.hasFailed && NETWORK_CAUSES.includes(this.reads.cause.code);
   }
 
   /** Whether this member runs, but refuses keys because the cluster as a whole is down. */

@@ -86,11 +86,13 @@ export class Members {
   /** The hash slots that cannot be read: those of a primary with a problem, the `unreadSlots`, and unassigned ones. */
   listGaps(primaries: readonly Member[] = this.primaries): readonly ShardGap[] {
     const { topology } = this;
-    const gaps = primaries.flatMap(({ info, problem, isClusterDown }): ShardGap[] => {
+    const gaps = primaries.flatMap(({ info, problem, isClusterDown, isUnreachable }): ShardGap[] => {
       if (problem === null) return [];
       const covers = (resource: string): boolean => servesSlot(info, hashSlot(keyArgument(resource)));
       const reason = isClusterDown ? this.#describeClusterDown() : `shard ${info.address} cannot be read: ${problem}`;
-      return [{ id: `${info.id} ${info.ranges}`, reason, covers }];
+      return [
+        { id: `${info.id} ${info.ranges}`, reason, covers, ...(isUnreachable && { unreachableAddress: info.address }) },
+      ];
     });
     if (this.unreadSlots.size > 0) {
       const slots = new Set(this.unreadSlots.keys());

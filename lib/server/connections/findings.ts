@@ -9,6 +9,7 @@ type Server = Extract<ServerProbe, ServerFacts>;
 
 /** From this size on, a scan of all keys is worth a warning. */
 const MANY_KEYS = 10_000;
+const ADDRESSES_SHOWN = 6;
 
 const NOT_REDIS = "It does not respond like a Redis server. Check the port, and use rediss:// if it needs TLS.";
 const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
@@ -49,9 +50,7 @@ const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
 const UNREACHABLE: readonly ProbeFailure["code"][] = ["not_listening", "other", "silent", "busy"];
 
 const WARNINGS: readonly ((server: Server) => string | false)[] = [
-  ({ reachesShards }) =>
-    !reachesShards &&
-    "Some shards cannot be read. Check that the addresses in CLUSTER NODES are reachable, and that this user may run it.",
+  ({ reachesShards, unreachableShards = [] }) => !reachesShards && describeUnreadShards(unreachableShards),
   ({ canList }) => canList === false && "SCAN is not allowed, so locks cannot be listed.",
   ({ canRead }) =>
     canRead === false &&
@@ -102,6 +101,16 @@ export function judgeProbes(
   if (servers.length >= quorumOf(probes.length)) return { findings, outcome: "minority_unreachable" };
   const text = `The console reaches ${servers.length} of ${probes.length} nodes, which is no quorum. Clients may reach more.`;
   return { findings: [{ level: "error", text }, ...findings], outcome: "quorum_unreachable" };
+}
+
+function describeUnreadShards(unreachable: readonly string[]): string {
+  if (unreachable.length === 0)
+    return "Some shards cannot be read. Check that the cluster is up, that every member accepts these credentials and TLS settings, and that this user may run CLUSTER NODES.";
+  const more = unreachable.length > ADDRESSES_SHOWN ? ` and ${unreachable.length - ADDRESSES_SHOWN} more` : "";
+  return (
+    `Some shards cannot be read. The Redis Cluster announces ${unreachable.slice(0, ADDRESSES_SHOWN).join(", ")}${more}, which the console cannot reach. ` +
+    "Run the console in the members' network: a tunnel or a published port to one member is not enough."
+  );
 }
 
 function describeServers(servers: readonly Server[], count: number): string[] {
