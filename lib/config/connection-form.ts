@@ -120,7 +120,7 @@ export function describeConnection(connection: SavedConnection): Connection {
 
 /** Where each URL keeps its locks, regardless of label, login and TLS. Sorted. */
 export function listDatabases(urls: readonly string[]): string[] {
-  const fields = ["place", "host", "port", "sentinels", "name", "database"];
+  const fields = ["place", "host", "port", "path", "sentinels", "name", "database"];
   return urls.map((url) => JSON.stringify(readUrl(url), fields)).sort();
 }
 
@@ -140,6 +140,16 @@ export function withDatabase(url: string, database: number): string {
   return withOptions(`${server}/${database}${label}`, options);
 }
 
+/** A URL with `USER` and `PASSWORD` in place of its secrets. A username without a password may be a misplaced password. */
+export function hideLogin(url: string): string {
+  const { username, password, sentinelPassword } = readLogin(url);
+  return replaceLogin(url, {
+    username: username && (password ? username : "USER"),
+    password: password && "PASSWORD",
+    sentinelPassword: sentinelPassword && "SENTINEL_PASSWORD",
+  });
+}
+
 function inDoubleQuotes(text: string): string {
   return `"${text.replaceAll('"', '\\"')}"`;
 }
@@ -149,7 +159,12 @@ function readAddresses(text: string, hasPassword: boolean): readonly string[] {
   const urls = parseNodes(text, { errors, hasPassword });
   if (errors[0] !== undefined) refuse("nodes", errors[0].replace("REDLOCK_NODES", "Addresses"));
   if (urls.length > NODES_MAX) refuse("nodes", `A connection can have up to ${NODES_MAX} addresses.`);
-  if (urls.map(readUrl).some(({ place, files }) => "path" in place || Object.keys(files).length > 0))
+  if (urls.some((url) => "path" in readUrl(url).place))
+    refuse(
+      "nodes",
+      "A Unix socket needs a setting: start the console with its path in --nodes or REDLOCK_NODES. This form cannot name a file or socket.",
+    );
+  if (urls.some((url) => Object.keys(readUrl(url).files).length > 0))
     refuse("nodes", "An address cannot name a file or socket. Paste passwords and certificates, or use REDLOCK_NODES.");
   return urls;
 }

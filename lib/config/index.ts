@@ -2,7 +2,7 @@ export { listUnknownClusters } from "./access";
 export { consoleUrl, isLoopback } from "./address";
 export { ONLY_CLUSTER } from "./clusters";
 export { type Config, readEnvironment } from "./config";
-export { describeConnection, listDatabases, readConnectionForm, withDatabase } from "./connection-form";
+export { describeConnection, hideLogin, listDatabases, readConnectionForm, withDatabase } from "./connection-form";
 export { listSettings, maskedLines, settingsLines } from "./listing";
 export { FLAGS, nearest } from "./names";
 export {

@@ -60,7 +60,7 @@ function problemOf(url: string, labels: Set<string>, places: Set<string>): strin
   if (/\s#/.test(url))
     return "a # after a space starts a comment; use redis://host:port#label, and put comments on separate lines.";
   if (!/^[a-z][a-z0-9+.-]*:\//i.test(url))
-    return "must start with redis:// or rediss://, as in redis://host:port#label, or be host:port, a redis-cli line or a connection string.";
+    return "must start with redis:// or rediss://, as in redis://host:port#label, or be host:port, the absolute path of a socket, a redis-cli line or a connection string.";
   if (/\s/.test(url)) {
     const rule = "separate nodes with commas or spaces, and start each with redis:// or rediss://.";
     return url.includes("@") ? `${rule} In a password, encode a space as %20.` : rule;

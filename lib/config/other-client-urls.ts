@@ -26,7 +26,9 @@ export const KEY_PREFIX_REFUSED =
 
 /** Replaces aliases, and removes the options that tune another client or ask for what the console does anyway. Unknown ones stay, and are refused. */
 export function normalizeUrl(url: string): string {
-  const renamed = url.replace(/^(valkeys?|tcp|tls)(?=:\/\/)/i, (scheme) => SCHEMES[scheme.toLowerCase()] ?? scheme);
+  const renamed = url
+    .replace(/^(valkeys?|tcp|tls)(?=:\/\/)/i, (scheme) => SCHEMES[scheme.toLowerCase()] ?? scheme)
+    .replace(/^unix:(\/\/|(?=\/))/i, "redis+unix://");
   const options = listOptions(renamed);
   const wantsTls = options.some(({ name, value }) => TLS_OPTION.test(name) && readTlsOption(value));
   const secured = wantsTls ? renamed.replace(/^(redis|sentinel):/i, "$1s:") : renamed;

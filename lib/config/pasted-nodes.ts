@@ -1,4 +1,4 @@
-// Turns the addresses that providers show for copying into URLs: a host, lines of a `.env` file, a redis-cli line, or a connection string of StackExchange.Redis.
+// Turns the addresses that providers show for copying into URLs: a host, the path of a socket, lines of a `.env` file, a redis-cli line, or a connection string of StackExchange.Redis.
 
 import { parseArgs } from "node:util";
 import { ALWAYS_VERIFIED, normalizeUrl } from "./other-client-urls";
@@ -11,6 +11,8 @@ const ENDPOINT = new RegExp(`^${HOST}(:\\d+)?$`);
 const BARE_HOST = /^(localhost|redis|valkey|([a-z\d-]+\.)+[a-z]{2,}|\d{1,3}(\.\d{1,3}){3}|\[[\da-f]*:[\da-f:.]+\])$/;
 const VARIABLE = /^[ \t]*(?:export +)?[A-Z\d_]*(?:URL|URI|DSN|HOST|NODES) *(?:=|: ) */gm;
 const BARE_ADDRESS = new RegExp(`^${HOST}:\\d+(/\\d+)?(#[\\w.-]+)?$`);
+/** It needs a folder or an extension, because a password may begin with a slash too. */
+const SOCKET_PATH = /^\/[\p{L}\d_-]*[/.][\p{L}\d_./@ -]+(\?[^\s#]+)?(#[\w.-]+)?$/u;
 const CLI = "(?:\\$ +)?(?:REDISCLI_AUTH=\\S+ +)?(?:[\\w./-]*/)?(?:redis6?|valkey|keydb)-cli(?:\\.exe)?(?=\\s|$)";
 const CONNECTION_STRING = new RegExp(`^(?:${HOST}(?::\\d+)?\\s*[,;]\\s*)+\\w+\\s*=`);
 const NEXT_ENTRY = new RegExp(
@@ -80,9 +82,18 @@ function convertEntry(entry: string, hasPassword: boolean): Converted {
   if (CONNECTION_STRING.test(entry)) return convertConnectionString(entry, hasPassword);
   const items = listItems(entry);
   const words = items.every((item) => BARE_HOST.test(item)) ? items.map(addDefaultPort) : items;
-  if (!BARE_ADDRESS.test(words[0] ?? "")) return { urls: entry };
-  const toUrl = (address: string): string => `${defaultsToTls(address, hasPassword) ? "rediss" : "redis"}://${address}`;
-  return { urls: words.map((word) => (BARE_ADDRESS.test(word) ? toUrl(word) : word)).join(" ") };
+  const isSocket = (word: string): boolean => SOCKET_PATH.test(word);
+  // Other text is not split here, since a password or a Sentinel URL may contain commas.
+  const isList =
+    BARE_ADDRESS.test(words[0] ?? "") ||
+    isSocket(words[0] ?? "") ||
+    (words.some(isSocket) && words.every((word) => word.includes("://") || (isSocket(word) && !word.includes("@"))));
+  if (!isList) return { urls: entry };
+  const toUrl = (word: string): string => {
+    if (isSocket(word)) return `redis+unix://${word.replace(/[ @]/g, encodeURIComponent)}`;
+    return BARE_ADDRESS.test(word) ? `${defaultsToTls(word, hasPassword) ? "rediss" : "redis"}://${word}` : word;
+  };
+  return { urls: words.map(toUrl).join(" ") };
 }
 
 function addDefaultPort(host: string): string {

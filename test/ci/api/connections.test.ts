@@ -153,6 +153,7 @@ test("an address names no file or socket", async () => {
     `${tlsUrl}?cacert=${ca.cert}`,
   ])
     await expectRefusal({ nodes }, /file or socket/);
+  for (const nodes of [`${dataDir}/s`, `unix://${dataDir}/s`]) await expectRefusal({ nodes }, /socket needs a setting/);
   await expectRefusal({ nodes: tlsUrl, tlsCa: ca.cert }, /not valid PEM/);
 });
 

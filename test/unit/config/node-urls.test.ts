@@ -57,9 +57,12 @@ test.each(["p@ss", "pa,ss", "p:ss", "a+b", "$x", "a|b'c"])(
   },
 );
 
-test.each(["hunter2", "S3cret.Word"])("%s is refused: without a port it may be any word", (text) => {
-  expect(read(text).errors[0]).toContain("must start with redis:// or rediss://");
-});
+test.each(["hunter2", "S3cret.Word", "/S3cret", "/S3c/ret+=="])(
+  "%s is refused: without a port it may be any word",
+  (text) => {
+    expect(read(text).errors[0]).toContain("must start with redis:// or rediss://");
+  },
+);
 
 test.each(["redis://a and redis://b", '"redis://a" and "redis://b"'])("%s does not name a master `and`", (text) => {
   expect(read(text).errors[0]).toContain("start each with redis://");
@@ -71,6 +74,12 @@ test("the same master is found again in other letter case", () => {
 
 test.each([
   ["a:6379", "redis://a:6379"],
+  ["/run/redis.sock", "redis+unix:///run/redis.sock"],
+  ["unix:///run/redis.sock", "redis+unix:///run/redis.sock"],
+  ["unix:/run/redis.sock", "redis+unix:///run/redis.sock"],
+  ["unix://:Wc9@/run/redis.sock?db=1", "redis+unix://:Wc9@/run/redis.sock?db=1"],
+  ["/run/a.sock?db=1#a,/run/b.sock,c:1", "redis+unix:///run/a.sock?db=1#a redis+unix:///run/b.sock redis://c:1"],
+  ["unix:///run/a.sock,/run/b.sock", "redis+unix:///run/a.sock redis+unix:///run/b.sock"],
   ["localhost", "redis://localhost:6379"],
   ["10.0.0.1, cache.example.com", "redis://10.0.0.1:6379 redis://cache.example.com:6379"],
   ["x.redis.cache.windows.net", "rediss://x.redis.cache.windows.net:6380"],
