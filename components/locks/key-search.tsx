@@ -1,7 +1,19 @@
-import { type ReactNode, useEffect, useEffectEvent } from "react";
-import { countOf, type FoundKey, getLockPath, type KeySearchResult, readableKey } from "@/lib/contract";
+import { type ReactNode, useContext, useEffect, useEffectEvent } from "react";
+import {
+  AUTOMATIC_SCAN_KEY_LIMIT,
+  countOf,
+  type FoundKey,
+  formatDirectCommand,
+  getLockPath,
+  type KeySearchResult,
+  lockWord,
+  readableKey,
+} from "@/lib/contract";
 import { useForbiddenReason, useKeySearch } from "@/lib/web";
+import { DatabaseOffer } from "../overview/other-databases";
 import { Button } from "../ui/button";
+import { CliProgram } from "../ui/command-line";
+import { CopyButton } from "../ui/copy-button";
 import { Dialog } from "../ui/dialog";
 import { Link } from "../ui/link";
 import { closeOverlay } from "../ui/overlay";
@@ -10,7 +22,11 @@ import { WrappingName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
 import { RefusedKeysButton } from "./trace/refused-keys";
 
-type Props = { readonly text: string; readonly autoStart?: boolean };
+type Props = {
+  readonly text: string;
+  /** What to scan without a click. */
+  readonly autoScan?: "all" | "small_servers";
+};
 
 /** Offers a scan of all key names for a text that matches no listed lock. */
 export function KeySearch(props: Props) {
@@ -21,20 +37,22 @@ export function KeySearchDialog({ text }: Pick<Props, "text">): ReactNode {
   return (
     <Dialog title="Key search" description="A matching key is not necessarily a lock.">
       <div className="-mx-4 -mt-4">
-        <KeySearch autoStart text={text} />
+        <KeySearch autoScan="all" text={text} />
       </div>
     </Dialog>
   );
 }
 
-function Search({ text, autoStart = false }: Props) {
+function Search({ text, autoScan }: Props) {
   const { result, isRunning, problem, start, cancel } = useKeySearch(text);
-  const startScan = useEffectEvent(start);
-  useEffect(() => {
-    if (autoStart) void startScan();
-  }, [autoStart]);
   const forbidden = useForbiddenReason("operator");
-  const startLabel = result === null ? "Scan key names" : result.nextCursor === null ? "Scan again" : "Continue scan";
+  const startScan = useEffectEvent((keyLimit?: number) => {
+    if (forbidden === null && result === null && !isRunning) void start(keyLimit);
+  });
+  useEffect(() => {
+    if (autoScan !== undefined) startScan(autoScan === "all" ? undefined : AUTOMATIC_SCAN_KEY_LIMIT);
+  }, [autoScan]);
+  const startLabel = result?.nextCursor ? "Continue scan" : result?.complete ? "Scan again" : "Scan key names";
   return (
     <section aria-label="Key search" className="wrap-anywhere grid grid-cols-[minmax(0,1fr)] gap-3 p-4 text-left">
       <p>
@@ -42,7 +60,7 @@ function Search({ text, autoStart = false }: Props) {
         values are read. If a client is blocked right now, a trace can find the key that it is refused.
       </p>
       <div className="flex flex-wrap items-center gap-3">
-        <Button disabledReason={forbidden} onClick={isRunning ? cancel : start}>
+        <Button disabledReason={forbidden} onClick={isRunning ? cancel : () => start()}>
           {isRunning ? "Cancel scan" : startLabel}
         </Button>
         <RefusedKeysButton />
@@ -66,10 +84,11 @@ function Search({ text, autoStart = false }: Props) {
 }
 
 function FoundKeys({ keys }: { readonly keys: readonly FoundKey[] }) {
+  const withoutButton = keys.filter(({ otherDatabase }) => !otherDatabase || otherDatabase.offer.kind === "setting");
   return (
     <>
       <ul className="grid gap-2">
-        {keys.map(({ id, resource, database, nodes, howToOpen }) => (
+        {keys.map(({ id, resource, database, nodes, howToOpen, otherDatabase }) => (
           <li key={`${database} ${howToOpen === null} ${id}`}>
             {howToOpen === null ? (
               <Link
@@ -88,14 +107,36 @@ function FoundKeys({ keys }: { readonly keys: readonly FoundKey[] }) {
             <span className="text-mute">
               in database {database} on {nodes.join(", ")}
             </span>
+            {otherDatabase && (
+              <div className="mt-1.5 grid justify-items-start gap-1.5">
+                {otherDatabase.offer.kind === "setting" ? (
+                  <DirectCommand resource={resource} urls={otherDatabase.urls} />
+                ) : (
+                  <DatabaseOffer database={database} offer={otherDatabase.offer} path={getLockPath(id)} />
+                )}
+              </div>
+            )}
           </li>
         ))}
       </ul>
-      {[...new Set(keys.flatMap(({ howToOpen }) => howToOpen ?? []))].map((step) => (
+      {[...new Set(withoutButton.flatMap(({ howToOpen }) => howToOpen ?? []))].map((step) => (
         <p key={step} className="text-mute">
           {step}
         </p>
       ))}
+    </>
+  );
+}
+
+function DirectCommand({ resource, urls }: { readonly resource: string; readonly urls: readonly string[] }): ReactNode {
+  const command = formatDirectCommand(useContext(CliProgram), ["why", lockWord(resource)], urls);
+  return (
+    <>
+      <p className="text-mute">To explain it now, run this on the console's host:</p>
+      <div className="flex items-center gap-2 rounded-lg bg-track px-3 py-2">
+        <code>{command}</code>
+        <CopyButton text={command} what="command" />
+      </div>
     </>
   );
 }

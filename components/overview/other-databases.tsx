@@ -67,14 +67,20 @@ function SampledDatabase({ database, keys, complete, groups, offer }: Database):
         </p>
       ))}
       {groups.length > GROUPS_SHOWN && <p className="text-mute">and {groups.length - GROUPS_SHOWN} more</p>}
-      <Offer database={database} offer={offer} />
+      <DatabaseOffer path="/" database={database} offer={offer} />
     </div>
   );
 }
 
-function Offer({ database, offer }: Pick<Database, "database" | "offer">): ReactNode {
+type OfferProps = Pick<Database, "database" | "offer"> & {
+  /** The page to open in that database. */
+  readonly path: string;
+};
+
+/** The button or setting with which the console reads another database. */
+export function DatabaseOffer({ database, offer, path }: OfferProps): ReactNode {
   const { isBusy, problem, act } = useAct();
-  const open = (cluster: string): void => window.location.assign(belowProxy(withCluster("/", cluster)));
+  const open = (cluster: string): void => window.location.assign(belowProxy(withCluster(path, cluster)));
   if (offer.kind === "monitored") return <Button onClick={() => open(offer.cluster)}>Open {offer.cluster}</Button>;
   if (offer.kind === "setting")
     return (

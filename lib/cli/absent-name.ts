@@ -23,14 +23,15 @@ export async function searchElsewhere(
   isUnknown: boolean,
   given: Pick<Arguments, "values" | "signal">,
   session: Session,
+  findKeys: typeof findSimilarKeys = findSimilarKeys,
 ): Promise<AbsentName> {
   if (lock.verdict !== "free" || lock.waiters.count || lock.formerHolder) return { scope: null, lines: [] };
   if (!isUnknown) {
     // Scripts get the similar keys of a name with earlier holds too.
-    const search = given.values.json === true ? await findSimilarKeys(lock.resource, given, session) : undefined;
+    const search = given.values.json === true ? await findKeys(lock.resource, given, session) : undefined;
     return { similarKeys: search?.similarKeys, scope: null, lines: [] };
   }
-  const search = await findSimilarKeys(lock.resource, given, session);
+  const search = await findKeys(lock.resource, given, session);
   const { lines, similarKeys } = search;
   const { defaultCluster } = session;
   if (lines.length === 0 && defaultCluster === null) return { ...search, scope: null };

@@ -125,7 +125,7 @@ export function sessionOf(
       return { names: [...new Set(holds.map(({ resource }) => resource))], notes: gaps };
     },
     follow: (search, listener, signal) => follow(context, search, listener, signal),
-    formatCommand: (words) => formatNextCommand(words, { url: null, cluster: clusterId }),
+    formatCommand: (words, other) => formatNextCommand(words, { url: null, cluster: other ?? clusterId }),
   };
 }
 

@@ -37,7 +37,7 @@ export async function findMatches(text: string, keys: KeySearch, past: Past, ses
   ].filter((name) => name !== text && containsText(name, text));
   const holding = (held?.locks ?? []).filter((lock) => isHeldBy(lock, text) && !names.includes(lock.resource));
   const isScanned =
-    session.direct === null || (similarKeys?.complete === true && labeled.every(({ label }) => label !== "not read"));
+    (session.direct === null || similarKeys?.complete === true) && labeled.every(({ label }) => label !== "not read");
   return {
     matches: [
       ...Array.from(new Set(names), (resource): Match => ({ resource, matchedBy: "name" })),

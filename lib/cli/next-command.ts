@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import { FLAGS, getCliProgram, getInvocation, listTargetFlags, readSettings } from "@/lib/config";
-import { type CommandWord, formatCommand } from "@/lib/contract";
+import { type CommandWord, formatCommand, formatNodesFlag } from "@/lib/contract";
 import { NODE_FLAGS, REMOTE_FLAGS } from "./select-console";
 
 interface Target {
@@ -20,6 +20,21 @@ export function formatNextCommand(words: readonly CommandWord[], { url, cluster 
   const flags = url === null ? listDirectFlags() : listRemoteFlags(url);
   const overridesVariable = url !== null || flags.some(({ name }) => NODE_FLAGS.includes(name));
   const program = `${overridesVariable ? "" : "env -u REDLOCK_CONSOLE_URL "}${getCliProgram()}`;
+  return formatWithFlags(program, words, flags, cluster);
+}
+
+/** A direct command with the flags of this process, for other nodes. */
+export function formatCommandForNodes(words: readonly CommandWord[], urls: readonly string[]): string {
+  const flags = listDirectFlags().filter(({ name }) => !NODE_FLAGS.includes(name));
+  return `${formatWithFlags(getCliProgram(), words, flags, null)} ${formatNodesFlag(urls)}`;
+}
+
+function formatWithFlags(
+  program: string,
+  words: readonly CommandWord[],
+  flags: readonly Flag[],
+  cluster: string | null,
+): string {
   const secrets = flags.filter(({ value }) => value === null).map(formatPlaceholder);
   return [formatCommand(program, [...words, ...flags.flatMap(formatFlag)], cluster), ...secrets].join(" ");
 }

@@ -45,8 +45,8 @@ export interface Session {
   findRecordedNames(text: string, range: Range): Promise<{ names: readonly string[]; notes: readonly string[] }>;
   /** Reports the changes of the matching locks until the signal aborts. */
   follow(search: Search, listener: LockListener, signal: AbortSignal): Promise<void>;
-  /** A command line that reaches the same cluster in the same way. */
-  formatCommand(words: readonly CommandWord[]): string;
+  /** A command line that reaches the same cluster in the same way, or else another cluster of the same console. */
+  formatCommand(words: readonly CommandWord[], otherCluster?: string): string;
 }
 
 /** For the commands that `selectConsole` never sends to a running console. */

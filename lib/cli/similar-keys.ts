@@ -1,7 +1,20 @@
 // A name from an application's log often lacks the prefix or the database of its key, so "free" alone would mislead.
 
-import { AppError, type FoundKey, type KeySearchGap, lockIdsOf, nameInSearch, readableKey } from "@/lib/contract";
+import {
+  AppError,
+  AUTOMATIC_SCAN_KEY_LIMIT,
+  type FoundKey,
+  hasRole,
+  type KeySearchGap,
+  type KeySearchResult,
+  lockIdsOf,
+  nameInSearch,
+  rankFoundKeys,
+  readableKey,
+} from "@/lib/contract";
 import type { Arguments, Output } from "./command";
+import { offerOtherDatabases } from "./other-databases";
+import { ConsoleError } from "./remote/failures";
 import { containsText, formatName, quoteName } from "./resource";
 import type { Session } from "./session";
 import { plain, table } from "./text";
@@ -35,7 +48,7 @@ export async function labelFoundKeys(keys: readonly FoundKey[], session: Session
     .sort((a, b) => KEY_LABELS.indexOf(a.label) - KEY_LABELS.indexOf(b.label));
 }
 
-export function formatFoundKeys(keys: readonly LabeledKey[]): readonly string[] {
+export function formatFoundKeys(keys: readonly LabeledKey[], session: Session): readonly string[] {
   if (keys.length === 0) return [];
   const rows = keys.map(({ resource, database, nodes, shard, label }) => [
     formatName(resource),
@@ -43,8 +56,16 @@ export function formatFoundKeys(keys: readonly LabeledKey[]): readonly string[] 
     shard === undefined || nodes.length > 1 ? nodes.join() : `Redis Cluster, shard ${plain(shard)}`,
     label,
   ]);
-  const steps = new Set(keys.flatMap(({ howToOpen }) => howToOpen ?? []));
-  return [...table([["KEY", "LOCATION", "NODES", ""], ...rows]), ...Array.from(steps, plain)];
+  const steps = new Set(
+    keys.flatMap(({ howToOpen, otherDatabase }) =>
+      otherDatabase?.offer.kind === "monitored" ? [] : (howToOpen ?? []),
+    ),
+  );
+  return [
+    ...table([["KEY", "LOCATION", "NODES", ""], ...rows]),
+    ...Array.from(steps, plain),
+    ...offerOtherDatabases(keys, session),
+  ];
 }
 
 interface SimilarKeys {
@@ -72,7 +93,7 @@ export async function findSimilarKeys(
     const result = await session.call("GET /keys", { query: { contains: resource, timeoutMs: TIMEOUT_MS }, signal });
     const keys = result.keys.filter((key) => key.resource !== resource || key.howToOpen !== null);
     const labeled = await labelFoundKeys(keys, session);
-    const lines = [...formatFoundKeys(labeled.slice(0, SHOWN_KEYS_MAX))];
+    const lines = [...formatFoundKeys(labeled.slice(0, SHOWN_KEYS_MAX), session)];
     if (keys.length > 0) lines.unshift(OTHER_KEYS);
     for (const { kind, message } of result.gaps)
       if (kind !== "result_limit") lines.push(`Search for similar keys incomplete: ${plain(message)}`);
@@ -88,18 +109,60 @@ export async function findSimilarKeys(
   }
 }
 
-/** A running console answers from its list, without a scan. */
-async function findListedLocks(text: string, session: Session): Promise<KeySearch> {
+/** As `findSimilarKeys`, but for a person, a running console also scans its small servers. */
+export async function scanForSimilarKeys(
+  resource: string,
+  given: Pick<Arguments, "values" | "signal">,
+  session: Session,
+): Promise<KeySearch> {
+  const { exact, json } = given.values;
+  const mayScan = session.direct === null && exact !== true && json !== true && hasRole(session.rights, "operator");
+  const scan = mayScan ? await scanSmallServers(resource, given.signal, session) : null;
+  if (scan === null) return findSimilarKeys(resource, given, session);
+  const scanned = scan.keys.filter((key) => key.resource !== resource || key.howToOpen !== null);
+  // The list also has the locks of large servers, and those that the person may see but not search.
+  const listed = await readListedKeys(resource, session);
+  // Each label costs a request.
+  const keys = rankFoundKeys([...scanned.slice(0, SHOWN_KEYS_MAX), ...listed], resource);
+  const labeled = await labelFoundKeys(keys, session);
+  const lines = keys.length === 0 ? [] : [OTHER_KEYS, ...formatFoundKeys(labeled, session)];
+  const find = formatFind(resource, session);
+  if (scanned.length > SHOWN_KEYS_MAX) lines.push(`For more, run: ${find}`);
+  else if (!scan.complete) lines.push(`Not all keys were searched for similar names. To scan all keys, run: ${find}`);
+  return { similarKeys: { keys, complete: scan.complete, gaps: scan.gaps }, labeled, lines };
+}
+
+/** Null if the console refuses, as a busy or older one does. That must not cost the answer about the typed name. */
+async function scanSmallServers(
+  contains: string,
+  signal: AbortSignal,
+  session: Session,
+): Promise<KeySearchResult | null> {
+  try {
+    const query = { contains, timeoutMs: TIMEOUT_MS, keyLimit: AUTOMATIC_SCAN_KEY_LIMIT };
+    return await session.call("GET /keys", { query, signal });
+  } catch (error) {
+    if (!signal.aborted && (AppError.is(error) || error instanceof ConsoleError)) return null;
+    throw error;
+  }
+}
+
+async function readListedKeys(text: string, session: Session): Promise<FoundKey[]> {
   const { locks } = await session.call("GET /locks", { query: { q: quoteName(text), limit: SHOWN_KEYS_MAX } });
   const { nodes: all } = await session.readCluster();
-  const keys = locks
+  return locks
     .filter(({ resource }) => resource !== text && containsText(resource, text))
     .map(({ resource, nodes: readings }): FoundKey => {
       const nodes = readings.flatMap(({ node, type }) => (type === null ? [] : node));
       const database = all.find((node) => node.id === nodes[0])?.database ?? 0;
       return { ...lockIdsOf(resource), resource, nodes, database, howToOpen: null };
     });
-  const found = keys.length === 0 ? [] : [OTHER_KEYS, ...formatFoundKeys(await labelFoundKeys(keys, session))];
+}
+
+/** A running console answers from its list, without a scan. */
+async function findListedLocks(text: string, session: Session): Promise<KeySearch> {
+  const keys = await readListedKeys(text, session);
+  const found = keys.length === 0 ? [] : [OTHER_KEYS, ...formatFoundKeys(await labelFoundKeys(keys, session), session)];
   const message = `Only listed locks were searched for similar names. To scan all keys, run: ${formatFind(text, session)}`;
   return {
     similarKeys: { keys, complete: false, gaps: [{ kind: "not_searched", message }] },

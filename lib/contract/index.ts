@@ -39,7 +39,13 @@ export * from "./logic/visibility";
 export * from "./logic/wording/action-results";
 export * from "./logic/wording/explain-overlaps";
 export { describeShardOutage } from "./logic/wording/shard-outage";
-export { type CommandWord, formatCommand, lockWord } from "./logic/wording/shell-command";
+export {
+  type CommandWord,
+  formatCommand,
+  formatDirectCommand,
+  formatNodesFlag,
+  lockWord,
+} from "./logic/wording/shell-command";
 export * from "./logic/wording/trace-clients";
 export * from "./logic/wording/trace-steps";
 export * from "./schemas/access/emergency";

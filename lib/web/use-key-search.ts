@@ -10,8 +10,8 @@ interface KeySearchState {
   readonly result: KeySearchResult | null;
   readonly isRunning: boolean;
   readonly problem: string | null;
-  /** Continues an unfinished search, or starts a new one. */
-  start(): Promise<void>;
+  /** Continues an unfinished search, or starts a new one. @param keyLimit skips servers with this many keys */
+  start(keyLimit?: number): Promise<void>;
   cancel(): void;
 }
 
@@ -23,11 +23,11 @@ export function useKeySearch(text: string): KeySearchState {
   const controller = useRef<AbortController | null>(null);
   useEffect(() => () => controller.current?.abort(), []);
 
-  async function start(): Promise<void> {
+  async function start(keyLimit?: number): Promise<void> {
     controller.current = new AbortController();
     const { signal } = controller.current;
     const request = (query: KeySearchQuery): Promise<KeySearchResult> =>
-      call("GET /keys", { query, signal, extraTimeoutMs: KEY_SEARCH_MS_MAX });
+      call("GET /keys", { query: { ...query, keyLimit }, signal, extraTimeoutMs: KEY_SEARCH_MS_MAX });
     const previous = result?.nextCursor ? result : null;
     setResult(previous);
     setProblem(null);

@@ -11,9 +11,13 @@ import { isTyping } from "./use-row-keys";
 /** Below the limit of the API, because the preset adds a word. */
 export const SEARCH_MAX = 400;
 
-type SearchProps = { readonly value: string; readonly onChange: (value: string) => void };
+type SearchProps = {
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+  readonly onEnter?: () => void;
+};
 
-export function SearchBox({ value, onChange }: SearchProps) {
+export function SearchBox({ value, onChange, onEnter }: SearchProps) {
   const input = useRef<HTMLInputElement>(null);
   useDocumentEvent("keydown", (event) => {
     if (event.key !== "/" || isTyping(event)) return;
@@ -31,6 +35,9 @@ export function SearchBox({ value, onChange }: SearchProps) {
         list="search-words"
         value={value}
         onChange={(event) => onChange(event.target.value)}
+        onKeyDown={({ key, nativeEvent }) => {
+          if (key === "Enter" && !nativeEvent.isComposing) onEnter?.();
+        }}
         placeholder="Search: lock:import:* -test is:stuck"
         maxLength={SEARCH_MAX}
         autoComplete="off"

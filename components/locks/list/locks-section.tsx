@@ -1,7 +1,7 @@
 "use client";
 
 import { parseAsString, parseAsStringLiteral, useQueryStates } from "nuqs";
-import { useEffect, useEffectEvent } from "react";
+import { useEffect, useEffectEvent, useState } from "react";
 import {
   DEFAULT_SORT,
   isNameSearch,
@@ -66,6 +66,9 @@ export function LocksSection() {
   );
   // Text that may contain a token stays out of the URL, unless it turns out to be part of a name.
   const { text, secret, onChange, publish } = useSearchText(q, (next) => void setFilter({ q: next || null }));
+  // Only Enter starts a scan of key names, since each pause in typing would cost one.
+  const [entered, setEntered] = useState<string | null>(null);
+  if (entered !== null && entered !== text) setEntered(null);
   const found = useHolderSearch(secret);
   const isName = secret !== null && found.kind === "ready" && isNameSearch(secret, found.data);
   const onName = useEffectEvent(publish);
@@ -84,7 +87,7 @@ export function LocksSection() {
         </AcquireButton>
       </LocksHeader>
       <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
-        <SearchBox value={text} onChange={onChange} />
+        <SearchBox value={text} onChange={onChange} onEnter={() => setEntered(text)} />
         {page !== undefined && <ScanStatus scan={page.scan} />}
       </div>
       {secret !== null && (
@@ -122,7 +125,9 @@ export function LocksSection() {
                 {page.total === 0 && !state.isPending && (
                   <ProcessOffer filter={filter} onSearch={(next) => void setFilter({ q: next })} />
                 )}
-                {page.total === 0 && exactKey === undefined && <KeySearch text={name} />}
+                {page.total === 0 && exactKey === undefined && (
+                  <KeySearch text={name} autoScan={entered === q && !state.isPending ? "small_servers" : undefined} />
+                )}
                 {name !== "" && <RecordedHoldsSection key={named} q={named} family={search.family} />}
               </>
             }

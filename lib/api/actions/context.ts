@@ -91,6 +91,8 @@ export interface ConnectionServices {
   hidesValues(clusterId: string): boolean;
   /** How this person can monitor another database of a cluster's servers. */
   offerDatabase(clusterId: string, database: number, person: Person): DatabaseOffer;
+  /** The URLs of a cluster's nodes with another database, and with placeholders for their secrets. */
+  listDatabaseUrls(clusterId: string, database: number): string[];
   draft(form: ConnectionBody): ConnectionDraft;
   remove(id: string): Promise<void>;
 }

@@ -22,7 +22,7 @@ export const find: Command = {
     if (result === undefined) return EXIT.unknown;
     const { keys, complete, gaps, nextCursor } = result;
     const labeled = await labelFoundKeys(keys, session);
-    output.answer(result, () => formatFoundKeys(labeled).forEach(output.print));
+    output.answer(result, () => formatFoundKeys(labeled, session).forEach(output.print));
     for (const { message } of gaps) output.note(`Incomplete: ${plain(message)}`);
     if (nextCursor !== null && !signal.aborted) output.note("Use a longer --timeout to scan all keys.");
     const { patterns } = session.rights;

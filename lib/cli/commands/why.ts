@@ -14,10 +14,11 @@ import {
 } from "../lock-text";
 import { describeHolderMatches, describeMatch, findMatches, type Matches } from "../meant-lock";
 import { observeLock, readRecordedSaturation } from "../observation";
+import { offerOtherDatabases } from "../other-databases";
 import { endsUnfinished, hasRecords, type Past, printPast, printRuleOffer, readPast } from "../ran-twice";
 import { formatName } from "../resource";
 import type { Session } from "../session";
-import { EXACT_OPTION } from "../similar-keys";
+import { EXACT_OPTION, scanForSimilarKeys } from "../similar-keys";
 import { plain, time } from "../text";
 import { rangeOptions, readRange } from "../time-range";
 import { exitOf, noteLimits, readLock } from "./show";
@@ -41,7 +42,7 @@ export const why: Command = {
     const past = await readPast(resource, range, lock.verdict === "free" && maySearch, session);
     const own = findOwnHolds(lock, past);
     const isUnknown = isUnknownName(lock) && !(own && hasRecords(own));
-    const elsewhere = await searchElsewhere(lock, isUnknown, given, session);
+    const elsewhere = await searchElsewhere(lock, isUnknown, given, session, scanForSimilarKeys);
     // A key may have this name in another database, or remain after its holders.
     const hasKey =
       lock.nodes.some(({ type }) => type !== null) ||
@@ -67,7 +68,8 @@ export const why: Command = {
 
     const meant = await observeLock(match.resource, session, given);
     const answer = await explain(meant, await readPast(match.resource, range, false, session), MEANT, given, session);
-    printSearch([plain(describeMatch(resource, match, complete, session))], given);
+    const offers = offerOtherDatabases(elsewhere.similarKeys?.keys ?? [], session);
+    printSearch([plain(describeMatch(resource, match, complete, session)), ...offers], given);
     noteLimits(meant, output, session);
     output.answer({ ...fields, explained: { ...match, complete, ...answer.fields } }, answer.print);
     return exitOf(lock);

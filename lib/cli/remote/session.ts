@@ -82,7 +82,7 @@ export async function openRemoteSession(
     },
     follow: (search, listener, signal) =>
       followLocks(client, { ...search, sort: "resource", cluster: id }, listener, signal),
-    formatCommand: (words) => formatNextCommand(words, { url: suggestedUrl, cluster }),
+    formatCommand: (words, other) => formatNextCommand(words, { url: suggestedUrl, cluster: other ?? cluster }),
   };
 }
 

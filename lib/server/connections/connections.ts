@@ -6,6 +6,7 @@ import type { ConnectionDraft, ConnectionServices } from "@/lib/api/actions";
 import {
   CONNECTIONS_FILE,
   describeConnection,
+  hideLogin,
   isLoopback,
   listDatabases,
   listHosts,
@@ -81,10 +82,13 @@ export class Connections implements ConnectionServices {
     return isSaved && !this.#read().some(({ id, showValues }) => id === clusterId && showValues === true);
   }
 
+  listDatabaseUrls(clusterId: string, database: number): string[] {
+    return this.#listUrls(clusterId).map((url) => hideLogin(withDatabase(url, database)));
+  }
+
   offerDatabase(clusterId: string, database: number, person: Person): DatabaseOffer {
-    const cluster = this.#clusters.find(({ config }) => config.id === clusterId);
     const move = (urls: readonly string[]): string[] => urls.map((url) => withDatabase(url, database));
-    const nodes = move(cluster?.config.nodes ?? cluster?.embedded?.nodes.map(({ url }) => url) ?? []);
+    const nodes = move(this.#listUrls(clusterId));
     const monitoring = this.#clusters.find(
       ({ config }) => listDatabases(config.nodes ?? []).join() === listDatabases(nodes).join(),
     );
@@ -134,6 +138,11 @@ export class Connections implements ConnectionServices {
 
   remove(id: string): Promise<void> {
     return this.#change(id, null);
+  }
+
+  #listUrls(clusterId: string): readonly string[] {
+    const cluster = this.#clusters.find(({ config }) => config.id === clusterId);
+    return cluster?.config.nodes ?? cluster?.embedded?.nodes.map(({ url }) => url) ?? [];
   }
 
   #listReleases(id: string, next: SavedConnection | null): string[] {

@@ -87,6 +87,16 @@ test("a lock that was acquired through the console is not taken for the console'
   expect((await cli.run(["why", "migration"])).out).toContain("migration: free");
 });
 
+test.each(["force-expire", "revoke"])("%s does not say that a mistyped holder ever had the lock", async (verb) => {
+  const name = `lock:mistyped:${verb}`;
+  await set(name);
+  expect(await cli.run([verb, name, "--holder", "0123abcd", "--reason", "orphan", "--yes"])).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("No node has this lock with that holder ID. Nothing was changed."),
+  });
+  expect(await exists(name)).toBe(true);
+});
+
 test("the token's role and patterns apply", async () => {
   for (const env of [as("wall"), as("billing"), { REDLOCK_READ_ONLY: "1" }])
     expect(await cli.run(["acquire", "orders:1"], env)).toMatchObject({ code: 1, out: "" });
@@ -108,17 +118,18 @@ test.each(["/api/v1", "/locks/orders"])("a URL that ends in %s names the right o
   expect([code, err]).toEqual([2, expect.stringContaining("the console's Overview page")]);
 });
 
-test("a name without its prefix is found among the listed locks, and only find scans for it", async () => {
+test("a name without its prefix is found among the listed locks, without a scan for scripts, viewers or show", async () => {
   await set("shop:lock:4711");
   await expect.poll(async () => (await cli.run(["list"])).out).toContain("shop:lock:4711");
   const monitor = await cli.servers[0]?.client.monitor();
   onTestFinished(() => monitor?.disconnect());
   const patterns: string[] = [];
   monitor?.on("monitor", (_, words: string[]) => /^scan$/i.test(words[0] ?? "") && patterns.push(words.join(" ")));
-  expect(await cli.run(["why", "lock:4711"])).toMatchObject({
-    code: 1,
-    out: expect.stringContaining("shop:lock:4711"),
-  });
+  const found = { code: 1, out: expect.stringContaining("shop:lock:4711") };
+  expect(await cli.run(["why", "lock:4711", "--json"])).toMatchObject(found);
+  expect(await cli.run(["show", "lock:4711"])).toMatchObject(found);
+  expect(await cli.run(["why", "lock:4711", "--exact"])).toMatchObject({ code: 1 });
+  expect(await cli.run(["why", "lock:4711"], as("wall"))).toMatchObject({ code: 1 });
   await cli.run(["find", "9944"]);
   await expect.poll(() => patterns.join()).toContain("9944");
   expect(patterns.join()).not.toContain("4711");

@@ -57,13 +57,12 @@ describe.each(["directly", "through a console"] as const)("%s", (route) => {
     expect(JSON.parse(await why("export", "--json")).explained).toBeUndefined();
   });
 
-  if (route === "directly")
-    test("a match is not called the only one beside a key that was not read", async () => {
-      await set("lock:payroll");
-      const { client } = cli.servers[0] as TestServer;
-      await client.multi().select(1).set("app:payroll", randomUUID(), "EX", 600).select(0).exec();
-      expect(await why("payroll")).toMatch(/^No key .* lock:payroll, which contains it. The search was incomplete/);
-    });
+  test("a match is not called the only one beside a key that was not read", async () => {
+    await set("lock:payroll");
+    const { client } = cli.servers[0] as TestServer;
+    await client.multi().select(1).set("app:payroll", randomUUID(), "EX", 600).select(0).exec();
+    expect(await why("payroll")).toMatch(/^No key .* lock:payroll, which contains it. The search was incomplete/);
+  });
 
   if (route !== "directly")
     test("a viewer cannot find a lock by the name in its value", async () => {

@@ -80,6 +80,13 @@ test("finds prefixed keys and other databases without values, and an unlisted ma
   });
 });
 
+test("a key limit skips a server with that many keys in all its databases", async () => {
+  await set(0, "app:job");
+  await set(1, "job");
+  expect(found(await search("job", "&keyLimit=3"))).toEqual(["1 job", "0 app:job"]);
+  expect(await search("job", "&keyLimit=2")).toMatchObject({ keys: [], complete: false, nextCursor: null });
+});
+
 test("the text is literal, in either Unicode normalization, and binary names are found", async () => {
   for (const key of ["a*", "a?", "a[b]", "a\\", "a ", "ab", "cafe\u0301", "cafe", Buffer.from("raw\xff", "latin1")])
     await set(0, key);

@@ -110,6 +110,25 @@ describe("the list of locks", () => {
     expect(await screen.findByRole("link", { name: "orders:42" })).toBeTruthy();
   });
 
+  it("scans small servers after Enter but not after typing, and does not let a match be selected", async () => {
+    const match = { id: "app%3Ajob", resource: "app:job", database: 0, nodes: ["a"], howToOpen: null };
+    const seen = stubApi({
+      "GET /cluster": () => [clusterOf()],
+      "GET /locks": list(lockList([])),
+      "GET /keys": () => [{ keys: [match], complete: true, gaps: [], nextCursor: null, progress: 1 }],
+    });
+    const listScans = (): unknown[] =>
+      seen.filter(({ path }) => path === "/keys").map(({ query }) => [query.get("contains"), query.get("keyLimit")]);
+    show(<LocksSection />);
+    await userEvent.type(screen.getByLabelText("Search locks"), "jo");
+    await screen.findByRole("button", { name: "Scan key names" });
+    expect(listScans()).toEqual([]);
+    await userEvent.keyboard("b{Enter}");
+    await screen.findByRole("link", { name: "app:job" });
+    expect(listScans()).toEqual([["job", "100000"]]);
+    expect(screen.queryByRole("checkbox")).toBeNull();
+  });
+
   it("shows the key with the searched name and its TTL, and does not let it be selected", async () => {
     const exactKey = { id: "mylock", pathId: "~bXlsb2Nr", resource: "mylock", nodes: ["a"], remainingMs: 600_000 };
     open(list(lockList([], { exactKey })), "?q=mylock");

@@ -1,4 +1,4 @@
-import { endpoint, keySearchQuerySchema, keySearchSchema, mayChange } from "@/lib/contract";
+import { endpoint, groupedBy, keySearchQuerySchema, keySearchSchema, mayChange } from "@/lib/contract";
 import { searchKeys } from "@/lib/locks";
 import { createConcurrencyLimit } from "../concurrency-limit";
 import type { ActionContext } from "../context";
@@ -13,7 +13,7 @@ export const findKeys = endpoint("GET /keys", {
   query: keySearchQuerySchema,
   answer: keySearchSchema,
   async run({ query, signal }, { console, cluster, caller: { person } }: ActionContext) {
-    return limitSearches(console, () =>
+    const result = await limitSearches(console, () =>
       searchKeys(cluster.masters, {
         ...query,
         signal: AbortSignal.any([signal, console.stopping]),
@@ -22,5 +22,14 @@ export const findKeys = endpoint("GET /keys", {
         isPermitted: (resource) => mayChange(person, resource),
       }),
     );
+    const { connections } = console;
+    const elsewhere = result.keys.filter(({ howToOpen }) => howToOpen !== null);
+    for (const [database, keys] of groupedBy(elsewhere, (key) => key.database)) {
+      const urls = connections.listDatabaseUrls(cluster.config.id, database);
+      if (urls.length === 0) continue;
+      const offer = connections.offerDatabase(cluster.config.id, database, person);
+      for (const key of keys) key.otherDatabase = { urls, offer };
+    }
+    return result;
   },
 });

@@ -25,3 +25,19 @@ export function formatCommand(program: string, words: readonly CommandWord[], cl
 export function lockWord(resource: string): string {
   return /^[~-]/.test(resource) || readableKey(resource) !== resource ? codedIdOf(resource) : resource;
 }
+
+const LOGIN_PLACEHOLDER = /((?<=\/\/)USER(?=@)|(?<=:)PASSWORD(?=@)|(?<==)SENTINEL_PASSWORD)/;
+
+/** `--nodes` for URLs with placeholders. Each becomes a variable, which the shell refuses until it is set. */
+export function formatNodesFlag(urls: readonly string[]): string {
+  const parts = urls.join().split(LOGIN_PLACEHOLDER);
+  const words = parts.map((part, index) =>
+    index % 2 === 0 ? part && quote(part) : `"\${NODE_${part}:?set it, percent-encoded}"`,
+  );
+  return `--nodes ${words.join("")}`;
+}
+
+/** A command that connects to the nodes itself, for a user of a console. It would refuse that console's token. */
+export function formatDirectCommand(program: string, words: readonly CommandWord[], urls: readonly string[]): string {
+  return `env -u REDLOCK_TOKEN ${formatCommand(program, words, null)} ${formatNodesFlag(urls)}`;
+}

@@ -1,9 +1,12 @@
 import * as z from "zod";
 import { LOCK_IDS } from "../../logic/names/resource-id";
 import { isFilterWord, searchWords } from "../../logic/search/search-words";
+import { databaseOfferSchema } from "../recognition/discovery";
 
 export const KEY_SEARCH_RESULTS_MAX = 200;
 export const KEY_SEARCH_MS_MAX = 10_000;
+/** A search that nobody asked to scan skips a server with this many keys. */
+export const AUTOMATIC_SCAN_KEY_LIMIT = 100_000;
 /** Duration of one request of a search that shows progress. */
 const STEP_MS = 1000;
 
@@ -16,6 +19,12 @@ export const keySearchQuerySchema = z.strictObject({
     .max(KEY_SEARCH_MS_MAX)
     .default(KEY_SEARCH_MS_MAX)
     .describe("How long this request may scan (ms)."),
+  keyLimit: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .optional()
+    .describe("Skips a server that has at least this many keys in all its databases, or does not report its size."),
   cursor: z.string().min(1).max(16_000).optional(),
 });
 export type KeySearchQuery = z.output<typeof keySearchQuerySchema>;
@@ -34,6 +43,17 @@ const foundKeySchema = z
         "How to reach a key in another database, for which `/locks/{id}` would read a different key; " +
           "null in the console's database.",
       ),
+    otherDatabase: z
+      .strictObject({
+        urls: z
+          .array(z.string())
+          .describe(
+            "URLs of the nodes with that database. `USER`, `PASSWORD` and `SENTINEL_PASSWORD` are placeholders.",
+          ),
+        offer: databaseOfferSchema.describe("How to monitor the database."),
+      })
+      .optional()
+      .describe("For a key in another database: the ways to read that database."),
   })
   .meta({ title: "FoundKey" });
 export type FoundKey = z.infer<typeof foundKeySchema>;

@@ -74,7 +74,7 @@ const databaseSampleSchema = z.strictObject({
 });
 
 /** How to monitor another database. */
-const databaseOfferSchema = z.discriminatedUnion("kind", [
+export const databaseOfferSchema = z.discriminatedUnion("kind", [
   z.strictObject({
     kind: z.literal("monitored").describe("The console already monitors the database."),
     cluster: z.string().describe("ID of the cluster that reads the database."),

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { KeySearchGap } from "@/lib/contract";
+import { countOf, type KeySearchGap } from "@/lib/contract";
 import type { KeyScanner, ServerKeyspace } from "@/lib/masters";
 import { type ScanPosition, shortHash } from "./cursor";
 
@@ -14,6 +14,8 @@ interface ServerScan {
   /** The database that the console reads on this server. */
   readonly database: number;
   readonly mayReadOtherDatabases: boolean;
+  /** A server with this many keys, or of unknown size, is skipped. */
+  readonly keyLimit?: number;
   isOver(): boolean;
   onNames(database: number, names: readonly string[]): void;
   onGap(kind: KeySearchGap["kind"], message: string): void;
@@ -38,6 +40,11 @@ export async function scanServer(
   const keyspace = await scanner.open();
   if (keyspace.kind === "failed") {
     scan.onGap("node", `not searched (${keyspace.reason})`);
+    return null;
+  }
+  const tooLarge = checkSize(keyspace, scan.keyLimit);
+  if (tooLarge !== null) {
+    scan.onGap("node", `not searched automatically (${tooLarge})`);
     return null;
   }
   if (keyspace.isClusterMember && scanner.shard === null)
@@ -77,6 +84,14 @@ export async function scanServer(
       busyMs = 0;
     }
   }
+}
+
+/** Why a server may be too large to scan; null if it is not. */
+function checkSize({ databases }: ServerKeyspace, keyLimit: number | undefined): string | null {
+  if (keyLimit === undefined) return null;
+  if (databases === null) return "its size is unknown";
+  const keys = [...databases.values()].reduce((sum, size) => sum + size, 0);
+  return keys < keyLimit ? null : `it has at least ${countOf(keyLimit, "key")}`;
 }
 
 /** Small databases come first, so that a large cache does not delay a match beside it. */

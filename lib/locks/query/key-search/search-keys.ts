@@ -78,6 +78,7 @@ export async function searchKeys(masters: readonly Master[], request: KeySearchR
                 match: matcher.glob,
                 database: master.database,
                 mayReadOtherDatabases: request.mayReadOtherDatabases,
+                keyLimit: request.keyLimit,
                 isOver: () => signal.aborted || performance.now() >= deadline,
                 onNames: (database, names) => addNames(master, scanner.shard, database, names),
                 onGap: (kind, message) => addGap({ kind, message: `${subject}: ${message}.` }),
