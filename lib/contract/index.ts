@@ -40,7 +40,13 @@ export * from "./logic/wording/action-results";
 export * from "./logic/wording/explain-overlaps";
 export { findKeyReading, redisCliCommand } from "./logic/wording/redis-cli";
 export { describeShardOutage } from "./logic/wording/shard-outage";
-export { type CommandWord, formatCommand, lockWord } from "./logic/wording/shell-command";
+export {
+  type CommandWord,
+  formatCommand,
+  formatDirectCommand,
+  formatNodesFlag,
+  lockWord,
+} from "./logic/wording/shell-command";
 export * from "./logic/wording/trace-clients";
 export * from "./logic/wording/trace-commands";
 export * from "./schemas/access/emergency";
