@@ -31,7 +31,7 @@ export function HoldFindings({ id }: Props): ReactNode {
         <p className="border-line border-t px-4 py-3">
           <b className="font-semibold text-risk">Saturated:</b> held about {formatShare(saturation.busyShare, 1)} of the
           last {formatDuration(saturation.observedMs)}, in {countOf(saturation.holds, "hold")}. More workers would only
-          wait longer. Shorten the work under the lock, or split the resource.
+          wait longer. Check that it is released, shorten the work under it, or split it.
         </p>
       )}
       {overlaps.some(hasEvidence) && <OverlapAnswers overlaps={overlaps} />}

@@ -21,6 +21,7 @@ export interface CommandEffect {
     | "overwrote"
     | "set_ttl"
     | "removed_ttl"
+    | "shortened_ttl"
     | "mismatch"
     | "no_key"
     | "unknown";
@@ -38,7 +39,7 @@ export interface InferredCommand extends Change {
 
 /** Null for a read, and for a command that the model does not know. */
 export function inferEffect(change: Change, sent: SentCall, isRelease: boolean): CommandEffect | null {
-  const { use, held, value, steps, isStateKnown, newExpiry } = change;
+  const { use, held, value, steps, isStateKnown, ttlChange } = change;
   const hasStep = (kind: string): boolean => steps.some((step) => step.kind === kind);
   const only = use.effects.find((effect) => effect.only !== undefined)?.only;
   const write = use.effects.find(({ kind }) => kind === "write" || kind === "update");
@@ -48,14 +49,16 @@ export function inferEffect(change: Change, sent: SentCall, isRelease: boolean):
     return only === true || value === undefined || hasStep("deleted") || hasStep("renewed")
       ? { kind: "unknown" }
       : { kind: "mismatch", value };
-  if (held && write && only === undefined && use.script === null)
-    return compareHolders(value, write.value) === "same" ? { kind: "renewed" } : { kind: "overwrote", value };
+  const isPlainWrite = held !== undefined && write !== undefined && only === undefined && use.script === null;
+  // The same token keeps the hold. Any other value, or a constant, may be another client's.
+  if (isPlainWrite && (value !== write.value || compareHolders(value, value) !== "same"))
+    return { kind: "overwrote", value };
   if (hasStep("acquired")) return { kind: "acquired" };
   if (hasStep("deleted")) return { kind: "deleted", value };
   if (hasStep("refused")) return { kind: "refused" };
-  if (newExpiry === Number.POSITIVE_INFINITY) return { kind: "removed_ttl" };
+  if (ttlChange === "removed" || ttlChange === "shortened") return { kind: `${ttlChange}_ttl` };
   if (hasStep("renewed") && change.isByHolder) return { kind: "renewed" };
-  if (newExpiry !== null) return { kind: "set_ttl" };
+  if (ttlChange !== null) return { kind: "set_ttl" };
   if (held) return isMismatch(change, sent, isRelease) ? { kind: "mismatch", value } : null;
   if (hasEffect(use, "write", "join")) return { kind: "created" };
   return isRelease || hasStep("missed") || use.effects.some(isWrite) ? { kind: "no_key" } : null;

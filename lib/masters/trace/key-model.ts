@@ -56,8 +56,8 @@ export interface Change {
   /** The value or only member that the hold had then, if known. */
   readonly value: string | undefined;
   readonly isStateKnown: boolean;
-  /** The expiry that the use gave that hold; null if it did not change. */
-  readonly newExpiry: number | null;
+  /** How the use changed that hold's TTL; null if it did not. */
+  readonly ttlChange: "set" | "shortened" | "removed" | null;
   /** After the use, its connection counts as the holder's. */
   readonly isByHolder: boolean;
   readonly steps: readonly Step[];
@@ -130,6 +130,13 @@ function meetsTtlConditions({ ttlConditions = [], ttlMs = NEVER }: Effect, remai
     lt: ttlMs < remainingMs,
   };
   return ttlConditions.every((name) => isMet[name]);
+}
+
+/** A TTL counts as shortened if it loses over half, since renewals can vary a little. */
+function compareTtls(beforeMs: number, afterMs: number): Change["ttlChange"] {
+  if (afterMs === beforeMs) return null;
+  if (afterMs === NEVER) return "removed";
+  return beforeMs !== NEVER && afterMs < beforeMs / 2 ? "shortened" : "set";
 }
 
 export class KeyModel {
@@ -225,9 +232,9 @@ export class KeyModel {
     const [isStateKnown, expiry] = [!this.#isUnsure, held?.until];
     this.#apply(use);
     const steps = this.#steps.slice(this.#steps.findLastIndex((step) => step.use !== use) + 1);
-    const newExpiry = held !== undefined && held.until !== expiry ? held.until : null;
+    const ttlChange = held === undefined ? null : compareTtls((expiry ?? NEVER) - use.at, held.until - use.at);
     const isByHolder = this.latest?.addresses.has(use.address) === true;
-    return { use, held, value, isStateKnown, newExpiry, isByHolder, steps };
+    return { use, held, value, isStateKnown, ttlChange, isByHolder, steps };
   }
 
   #apply(use: KeyUse): void {

@@ -96,6 +96,8 @@ interface Replay {
   /** The key at the start; null if it was absent. It comes from a reading if `wasRead`, else from `guessStart`. */
   readonly first: Snapshot | null;
   readonly wasRead: boolean;
+  /** A reading after the start of MONITOR agrees with `first`. */
+  readonly isStartCertain: boolean;
   readonly valueAtStart: SentValue | null;
   /** The first use, if any, with which `summarize` can repeat the guess. */
   readonly firstUses: readonly KeyUse[];
@@ -221,17 +223,21 @@ export class KeyTrace {
       const before = this.#context.readBefore(firstAt);
       const first = before === undefined ? guessStart(uses, last, at) : toSnapshot(before, 0);
       const value = before?.value ?? null;
+      const mayBeStale = this.#context.mayBeStale?.(firstAt);
       this.#replay = {
-        model: new KeyModel(first && { ...first, mayBeStale: this.#context.mayBeStale?.(firstAt) }),
+        model: new KeyModel(first && { ...first, mayBeStale }),
         totals: new StepTotals(),
         first,
         wasRead: before !== undefined,
+        isStartCertain: before !== undefined && mayBeStale === false,
         valueAtStart: value === null ? null : toSentValue(escapeBytes(value), this.#context.keepsValues === true),
         firstUses: uses.slice(0, 1),
       };
     }
     const { model, totals } = this.#replay;
-    const outcomes = findOutcomes(uses, last);
+    // If the start is certain, a final value that no use has sent may be from after the trace, and refutes no attempt.
+    const isSent = uses.some(({ effects }) => effects.some(({ value = "" }) => last?.values.includes(value)));
+    const outcomes = findOutcomes(uses, this.#replay.isStartCertain && !isSent ? null : last);
     const batch = this.#pending.splice(0, Math.ceil(share * this.#pending.length));
     const replayed = listUses(batch);
     const changes = this.#log === null ? undefined : new Map<KeyUse, Change>();

@@ -145,13 +145,12 @@ test("only a trace of the whole cure ends the advice, and it names workers that 
   await traceDuring("lock:fix", () => old.get("lock:fix"));
   expect((await api.detail("lock:fix")).advice.action).toBe("investigate");
 
-  const { steps, conclusions, notes } = await traceDuring("lock:fix", async () => {
+  const { steps, conclusions } = await traceDuring("lock:fix", async () => {
     const client = connect("fixed");
     await (await new Redlock([client]).acquire(["lock:fix"], 60_000)).release();
     await client.quit();
   });
   expect({ steps, conclusions }).toMatchObject({ steps: [{ name: "fixed" }, { name: "fixed" }], conclusions: [] });
-  expect(notes.join()).toContain("recognized no mistake");
   expect((await api.detail("lock:fix")).trace?.steps).toEqual(steps);
   expect(await readAfterRestart("lock:fix", "viewer")).toMatchObject({
     advice: { action: "none" },
@@ -234,7 +233,7 @@ test("names the permission when MONITOR is denied", async () => {
 });
 
 test.each([
-  ["PEXPIRE job 1", "expired under its holder"],
+  ["PEXPIRE job 1", "shortened the TTL, and the lock expired"],
   ["RENAME job elsewhere", "cannot tell"],
   ["FLUSHDB", "cannot tell"],
 ])("gives no all-clear after %s", async (command, note) => {
@@ -249,7 +248,6 @@ test.each([
     await lock.release();
   });
   expect(notes.join()).toContain(note);
-  expect(notes.join()).not.toContain("no mistake");
   expect(conclusions).toEqual([]);
 });
 

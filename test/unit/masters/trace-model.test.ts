@@ -10,8 +10,8 @@ const reading = (value: string | null, remainingMs: number | null = 60_000, type
 const NONE = reading(null, null, "none");
 
 /** @param script commands 100 ms apart, each after its connection. `#1` stands for a token, and `&` for 1 ms in place of `;`. */
-function tell(script: string, before = NONE, after = before) {
-  const traffic = new Traffic("k", { readBefore: () => before, showsScripts: () => reader.showsScripts });
+function tell(script: string, before = NONE, after = before, mayBeStale?: () => boolean) {
+  const traffic = new Traffic("k", { readBefore: () => before, mayBeStale, showsScripts: () => reader.showsScripts });
   const reader: CallReader = new CallReader(0, (call) => traffic.add(call));
   const lines = script.replaceAll("#", "0a1b2c3d-").split(/; | (?=& )/);
   let seconds = 1000;
@@ -251,4 +251,17 @@ test("retries do not push the acquire out of the list, even with a new token or 
   ]);
   const { commands, omittedCommands } = tell(retry((index) => `C${index}`));
   expect([commands.length, omittedCommands, commands[0]?.effect?.kind]).toEqual([1000, 2002, "acquired"]);
+});
+
+test("an acquire just after the trace does not turn the traced ones into refusals", () => {
+  const { steps } = tell("A SET k #1 NX PX 50; A SET k #2 NX PX 50", NONE, reading("0a1b2c3d-3"), () => false);
+  expect(steps.map(({ kind }) => kind)).toEqual(["acquired", "acquired"]);
+});
+
+test.each([
+  ["PEXPIRE k 30", "PEXPIRE shortened_ttl"],
+  ["SET k #1 XX", "SET removed_ttl"],
+  ["SET k #1 XX EX 30", "SET renewed"],
+])("the row of %s says what became of the TTL", (command, row) => {
+  expect(listRows(`A SET k #1 NX EX 30; A ${command}`)).toEqual(["A SET acquired", `A ${row}`]);
 });

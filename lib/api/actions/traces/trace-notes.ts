@@ -38,17 +38,13 @@ export function listTraceNotes(key: TracedKey): string[] {
 function describeHolds(key: TracedKey): string | null {
   const { mistakes, commands, lateHolders, expiries } = key;
   if (key.hasOverwrites || mistakes.some(({ kind }) => kind === "mismatched_release")) return null;
+  if (expiries > 0 && commands.some(({ effect }) => effect?.kind === "shortened_ttl"))
+    return `A command shortened the TTL, and the lock expired ${countOf(expiries, "time")}. If that command is meant as a renewal, check its unit: two clients could work at once.`;
   if (lateHolders > 0) {
     const late = `${countOf(lateHolders, "holder")} tried to release or renew the lock after losing it, so two clients could work at once.`;
     return expiries === 0 ? late : `${late} Usually the work has outlasted the TTL: renew the lock or raise its TTL.`;
   }
   if (expiries > 0)
     return `The lock expired under its holder ${countOf(expiries, "time")}. Unless it is meant to expire, the holder stopped, its release failed, or its work outlasted the TTL. In the last case two clients could work at once: renew the lock or raise its TTL.`;
-  const isClean =
-    mistakes.length === 0 &&
-    !key.isUncertain &&
-    key.plainDeleter === null &&
-    key.clients.filter(({ role }) => role === "holder").length <= 1 &&
-    commands.some(({ effect }) => effect?.kind === "deleted");
-  return isClean ? "The trace recognized no mistake. It knows only a few, so read the commands too." : null;
+  return null;
 }

@@ -12,13 +12,14 @@ const EFFECTS: Readonly<Record<NonNullable<TraceCommand["effect"]>, string>> = {
   overwrote: "overwrote",
   set_ttl: "set the TTL",
   removed_ttl: "removed the TTL",
+  shortened_ttl: "shortened the TTL",
   mismatch: "did not match",
   no_key: "no key",
   unknown: "unknown",
 };
 
 /** A longer cell does not widen its column. */
-const COLUMN_WIDTH_MAX = 70;
+const COLUMN_WIDTH_MAX = 100;
 
 export function formatTraceTime(at: number, startedAt: number): string {
   return `+${(Math.max(0, at - startedAt) / 1000).toFixed(3)}s`;

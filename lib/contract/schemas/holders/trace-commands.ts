@@ -55,6 +55,7 @@ const commandSchema = z
         "overwrote",
         "set_ttl",
         "removed_ttl",
+        "shortened_ttl",
         "mismatch",
         "no_key",
         "unknown",

@@ -1,5 +1,6 @@
 import type {
   Certainty,
+  Conclusion,
   Evidence,
   HolderClient,
   HolderSummary,
@@ -115,8 +116,8 @@ export interface LockFacts {
   readonly recentHolds?: readonly HoldRecord[];
   /** The key is unconfirmed and keeps expiring: the review of possible locks gives it the sign `expiring`. */
   readonly keepsExpiring?: boolean;
-  /** A trace has concluded that the application uses the lock wrongly, and no later one says otherwise. */
-  readonly hasTracedMistake?: boolean;
+  /** The mistakes that traces have found in how the lock is used, unless a later one says otherwise. */
+  readonly tracedMistakes?: readonly Conclusion["kind"][];
   /** A lock with this name is held in another database, or with another prefix. */
   readonly isAlsoHeld?: boolean;
   /** For a CLI command: the evidence of the issue that a console has recorded for the current hold. */

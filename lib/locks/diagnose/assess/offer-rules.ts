@@ -3,6 +3,7 @@
 
 import { findConditionRow } from "./assess";
 import { type Condition, type ConditionKind, hasUnexplained, type LockFacts } from "./facts";
+import { hasFailingRelease } from "./past-advice";
 import type { Step } from "./phrases";
 
 const MAY_BE_NORMAL: readonly ConditionKind[] = [
@@ -25,7 +26,9 @@ export function offerRules(facts: LockFacts, raised: readonly Condition[]): Step
   // Late releases and jobs that were run again suggest that the expiry is unintended, so no rule is offered. A holder
   // that had shortened its TTL is an exception, since that may be a cooldown.
   if (hasUnexplained(raised, "expiring"))
-    return (series?.expiries?.releasedLate && !series.hasShortenedTtl) || series?.expiries?.reruns
+    return (series?.expiries?.releasedLate && !series.hasShortenedTtl) ||
+      series?.expiries?.reruns ||
+      hasFailingRelease(facts)
       ? null
       : { text: "If the lock is left to expire on purpose, add a rule that says so.", buttons: ["expire"] };
   const own = raised.filter(

@@ -18,6 +18,11 @@ function listEndedHolds({ recentHolds, holds, resource, rule }: LockFacts): read
   return (recentHolds ?? holds.map(({ record }) => record)).filter(({ kind, end }) => kind === "hold" && end !== null);
 }
 
+/** A trace found that the release does not match. That explains the expiries, and a longer TTL would make them worse. */
+export function hasFailingRelease({ tracedMistakes = [] }: LockFacts): boolean {
+  return tracedMistakes.includes("mismatched_release");
+}
+
 export function hasEndedHolds(facts: LockFacts): boolean {
   return listEndedHolds(facts).length > 0;
 }
@@ -34,7 +39,7 @@ export function countExpiries(facts: LockFacts): number {
 /** The step that precedes those for a hung job, since stopping a holder does not cure a TTL that is too short. */
 export function listExpirySteps(facts: LockFacts): string[] {
   const count = facts.hold.renewals > 0 || facts.verdict.noExpiry ? 0 : countExpiries(facts);
-  if (count === 0) return [];
+  if (count === 0 || hasFailingRelease(facts)) return [];
   const holds = count === 1 ? "previous hold" : "recent holds";
   return [`Its ${holds} expired without a release, so the work may outlast the TTL. ${COMPARE_TTL}`];
 }
@@ -80,12 +85,13 @@ export function adviseOnEndedHolds(facts: LockFacts): SafeAdvice {
 /**
  * What to change in the application although the lock is fine now. Any such step rules out the advice to do nothing.
  */
-export function listApplicationSteps({ hasTracedMistake, isAlsoHeld }: LockFacts): string[] {
+export function listApplicationSteps({ tracedMistakes = [], isAlsoHeld }: LockFacts): string[] {
   const steps: string[] = [];
   if (isAlsoHeld)
     steps.push(
       "A lock with this name is also held elsewhere. If both protect the same resource, make all clients use one database and one key prefix.",
     );
-  if (hasTracedMistake) steps.push("Change the application as the trace concludes, then trace again to check the fix.");
+  if (tracedMistakes.length > 0)
+    steps.push("Change the application as the trace concludes, then trace again to check the fix.");
   return steps;
 }

@@ -246,7 +246,7 @@ function describePreviousHold({ recentHolds, readAt, isSampled }: LockFacts): Ke
   const end = `${capitalize(describeHoldEnd(hold))} ${when}, ${ago}`;
   // A release and another client's deletion look the same. Only a client of this engine would report the difference.
   if (hold.end === "released" && hold.client === null && hold.mayBeLostBy === null)
-    return known(`${end}, or deleted by another client`);
+    return known(`${end}, or deleted or overwritten by another client`);
   if (hold.end !== "expired") return known(end);
   return known(`${end}; ${hold.releasedAt === null ? "no release was seen" : "its holder has released it since"}`);
 }

@@ -11,7 +11,6 @@ import {
   selectConnection,
   TRACE_MS_MAX,
   toApiConnection,
-  toConclusion,
 } from "@/lib/contract";
 import { waitAtMost } from "@/lib/engine/core";
 import { findNeighbor } from "@/lib/masters/layouts";
@@ -147,15 +146,14 @@ export class LockLookup {
     // Sleepers are waiters that a force-expire failed to wake.
     const hasSleepers = outcomes.some(({ stillBlocked }) => stillBlocked.includes("waiters_not_woken"));
     const showsAddresses = shownTo !== undefined && maySeeKey(shownTo, resource);
-    const hasTracedMistake = store.conclusions
+    const tracedMistakes = store.conclusions
       .listLatest(resource, context.readAt)
-      .map(toConclusion)
-      .some(({ isOutdated }) => !isOutdated);
+      .flatMap(({ kind, isOutdated }) => (isOutdated ? [] : kind));
     const shownHolder = addHolderDetails(lock, states, undefined, shownTo).holder;
     const facts = {
       ...this.#addHistory(assessed, holds, context, reader),
       hasSleepers,
-      hasTracedMistake,
+      tracedMistakes,
       showsAddresses,
       holderName: shownHolder?.isValue ? shownHolder.label : null,
     };

@@ -14,7 +14,7 @@ import {
 } from "@/lib/contract";
 import { SHORTENED_TTL } from "../../incidents/report";
 import { hasUnexplained, type LockFacts, type Rating } from "../facts";
-import { COMPARE_TTL } from "../past-advice";
+import { COMPARE_TTL, hasFailingRelease } from "../past-advice";
 import { investigate, prefixReason } from "../phrases";
 import type { ConditionRow } from "./row";
 import { ABANDONED } from "./stuck";
@@ -112,7 +112,13 @@ export const EXPIRING: ConditionRow = {
     ];
     return { kind: "expiring", text: text.flat().join(" "), numbers: { expired, holds, releasedLate } };
   },
-  advice({ series }) {
+  advice(facts) {
+    if (hasFailingRelease(facts))
+      return investigate(
+        "A longer TTL would only block other clients for longer.",
+        "Make the release send the value that the acquire wrote, then trace again.",
+      );
+    const { series } = facts;
     const { reruns, releasedLate, hasOverlap } = series?.expiries ?? {};
     if (reruns) return investigate("", STALLED_JOB_CURE);
     if (series?.hasShortenedTtl && !hasOverlap) return investigate(SHORTENED_TTL.text, SHORTENED_TTL.nextStep);
