@@ -73,7 +73,7 @@ it.each([
     {
       "GET /trace": () => [{ warnings }],
       "POST /locks/job/trace": () => [
-        { node: "a", startedAt: 0, durationMs: 12_000, clients: [], steps: [], notes: ["No renewal."] },
+        { node: "a", startedAt: 0, durationMs: 12_000, clients: [], steps: [], commands: [], notes: ["No renewal."] },
       ],
     },
   );
