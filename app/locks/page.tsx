@@ -6,7 +6,8 @@ export const generateMetadata = titled("Locks");
 
 export default async function LocksPage({ searchParams }: PageProps) {
   const call = await pageApi({ searchParams });
-  const locks = await firstList(call, { ...(await searchParams), include: "free" });
+  const asked = await searchParams;
+  const locks = await firstList(call, { ...asked, include: "free", mayFoldData: asked.data !== "show" });
   return (
     <FirstValues cluster={await call("GET /cluster", {})} locks={locks}>
       <LocksSection />

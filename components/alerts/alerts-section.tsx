@@ -1,40 +1,52 @@
 "use client";
 
-import { CircleCheck } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Alert, type AlertCause, describeSuccessor, type HistoryKind, resourceIdOf } from "@/lib/contract";
-import { useAlerts } from "@/lib/web";
+import { formatDuration, useAlerts, useServerTime, useStableOrder } from "@/lib/web";
 import { LockLink } from "../clients/client-identity";
 import { rangeAround, withRange } from "../history/use-range";
 import { AdviceText } from "../locks/detail/lock-advice";
+import { useBlockedReason } from "../locks/use-blocked-reason";
 import { RunbookLink } from "../rules/runbook-link";
 import { Badge } from "../ui/badge";
-import { ClockTime, TimeAgo } from "../ui/clock-time";
-import { Link } from "../ui/link";
-import { Panel, PanelLink } from "../ui/panel";
-import { EmptyState, Loaded } from "../ui/states";
-import { Duration, TextWithDurations } from "../ui/time-left";
+import { Button } from "../ui/button";
+import { ClockTime } from "../ui/clock-time";
+import { openOverlay } from "../ui/overlay";
+import { PanelLink } from "../ui/panel";
+import { Loaded } from "../ui/states";
+import { Hint } from "../ui/tooltip";
 import { Messages } from "./messages";
 import { Receivers } from "./receivers";
-import { SilenceButton } from "./silence-button";
+import { SilenceDialog } from "./silence-dialog";
 import { Silences } from "./silences";
 
 /** Alerts, silences, notification channels and recent deliveries. */
 export function AlertsSection() {
   const state = useAlerts();
+  const blocked = useBlockedReason();
   return (
     <div className="grid gap-4">
-      <h1 className="font-semibold text-[20px]">Alerts</h1>
+      <div className="flex items-center gap-1.5">
+        <h1 className="font-semibold text-[20px]">Alerts</h1>
+        <Hint
+          label="About alerts"
+          text="Current alerts and those of the last hour. Minor issues are on the Overview."
+        />
+        <Button
+          size="small"
+          className="ml-auto"
+          disabledReason={blocked}
+          onClick={() => openOverlay(<SilenceDialog />)}
+        >
+          New silence…
+        </Button>
+      </div>
       <Loaded state={state} what="alerts">
         {(list) => (
           <>
-            <Panel title="Current and recent">
-              <AlertRows alerts={list.alerts} />
-            </Panel>
-            <div className="grid items-start gap-4 lg:grid-cols-2">
-              <Silences list={list} />
-              <Receivers webhooks={list.webhooks} />
-            </div>
+            <AlertRows alerts={list.alerts} />
+            <Silences list={list} />
+            <Receivers webhooks={list.webhooks} />
             <Messages deliveries={list.deliveries} />
           </>
         )}
@@ -43,49 +55,26 @@ export function AlertsSection() {
   );
 }
 
-function AlertRows({ alerts }: { readonly alerts: readonly Alert[] }) {
-  if (alerts.length === 0) {
-    return (
-      <EmptyState icon={<CircleCheck />} title="No alerts">
-        Minor issues appear only on the Overview.
-      </EmptyState>
-    );
-  }
+const CARD = "rounded-xl border border-line bg-panel px-4";
+const LOCKS_MAX = 12;
+
+function AlertRows({ alerts }: { readonly alerts: readonly Alert[] }): ReactNode {
+  const { ordered, listeners } = useStableOrder(alerts);
+  if (alerts.length === 0) return <p className={`${CARD} py-3 font-semibold`}>No alerts</p>;
   return (
-    <ul className="divide-y divide-line">
-      {alerts.map((alert) => (
+    <ul aria-label="Alerts" className={`${CARD} divide-y divide-line`} {...listeners}>
+      {ordered.map((alert) => (
         <AlertRow key={alert.id} alert={alert} />
       ))}
     </ul>
   );
 }
 
-function AlertState({ alert: { endedAt, isUnconfirmed, isSilenced } }: { readonly alert: Alert }): ReactNode {
-  if (endedAt !== null) return <Badge tone="ok">Resolved</Badge>;
-  return (
-    <>
-      {isUnconfirmed ? (
-        <Badge tone="unk">Unconfirmed</Badge>
-      ) : (
-        <Badge tone={isSilenced ? "bad" : "alarm"}>Firing</Badge>
-      )}
-      {isSilenced && <Badge>Silenced</Badge>}
-    </>
-  );
-}
-
-const LOCKS_MAX = 12;
-
-/** The issue of a resolved alert is gone, so only these links lead to its locks. */
-function AlertLocks({ resources }: { readonly resources: readonly string[] }): ReactNode {
-  return (
-    <div className="flex flex-wrap items-baseline gap-x-4 empty:hidden">
-      {resources.slice(0, LOCKS_MAX).map((resource) => (
-        <LockLink key={resource} lock={{ id: resourceIdOf(resource), resource }} />
-      ))}
-      {resources.length > LOCKS_MAX && <span className="text-mute">and others</span>}
-    </div>
-  );
+function Severity({ alert: { cause, endedAt, isUnconfirmed } }: { readonly alert: Alert }): ReactNode {
+  if (endedAt !== null) return <Badge>Resolved</Badge>;
+  if (isUnconfirmed) return <Badge tone="unk">Unconfirmed</Badge>;
+  const isWarning = cause === "one_failure_away" || cause === "quarantined";
+  return isWarning ? <Badge tone="risk">Warning</Badge> : <Badge tone="bad">Critical</Badge>;
 }
 
 const EVENT_KINDS: Readonly<Record<AlertCause, HistoryKind>> = {
@@ -105,57 +94,53 @@ function EarlierLink({ alert: { cause, firstSince, since } }: { readonly alert: 
 }
 
 function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
-  const { title, text, nextStep, page, since, endedAt, runbookUrl, successor, ending } = alert;
+  const { id, title, page, since, endedAt, family, resources = [] } = alert;
+  const blocked = useBlockedReason(resources.length > 1 ? undefined : (resources[0] ?? null));
+  const seconds = useServerTime((now) => Math.max(1, Math.round(((endedAt ?? now ?? since) - since) / 1000)));
+  const silence = (): void => openOverlay(<SilenceDialog resources={resources} family={family} alertId={id} />);
   return (
-    <li className="grid grid-cols-[minmax(0,1fr)_auto] items-start gap-x-3 gap-y-1 py-2 text-[13px] md:grid-cols-[6.25rem_minmax(0,1fr)_auto_6.5rem]">
-      <p className="flex flex-wrap gap-1">
-        <AlertState alert={alert} />
-      </p>
-      <div className="wrap-anywhere grid gap-0.5 max-md:order-1 max-md:col-span-2">
-        <p className="flex flex-wrap items-center gap-x-2.5">
-          <Link href={page} className="min-w-0 font-semibold text-[14px] leading-6 underline-offset-4 hover:underline">
-            {title}
-          </Link>
-          <RunbookLink url={runbookUrl} />
-          <EarlierLink alert={alert} />
-        </p>
-        {successor && (
-          <Link href={successor.page} className="underline-offset-4 hover:underline">
-            {describeSuccessor(successor)}
-          </Link>
-        )}
-        {endedAt !== null ? (
-          <>
-            {ending && <p className="text-mute">{[ending.text, ending.nextStep ?? []].flat().join(" ")}</p>}
-            <AlertLocks resources={alert.resources ?? []} />
-          </>
-        ) : (
-          <>
-            <p className="text-mute">
-              <TextWithDurations>{text}</TextWithDurations>
-            </p>
-            <p>
-              <AdviceText text={nextStep} />
-            </p>
-          </>
-        )}
-      </div>
-      <p className="text-mute leading-6">
-        {endedAt === null ? (
-          <>
-            since <ClockTime at={since} />
-          </>
-        ) : (
-          <>
-            lasted <Duration ms={Math.max(0, endedAt - since)} />, ended <TimeAgo at={endedAt} />
-          </>
-        )}
-      </p>
+    <li className="grid grid-cols-[minmax(0,1fr)_auto_auto_auto] items-baseline justify-items-start gap-x-3 gap-y-1 py-2 text-[13px] md:grid-cols-[6.5rem_minmax(0,1fr)_auto_auto_5.25rem]">
+      <Severity alert={alert} />
+      <details className="wrap-anywhere w-full max-md:-order-1 max-md:col-span-4">
+        <summary className="cursor-pointer text-[14px] leading-7 marker:text-[11px] marker:text-mute">
+          <b className="mr-1 font-semibold">{title}</b> {alert.isSilenced && <Badge isSmall>Silenced</Badge>}
+        </summary>
+        <AlertDetails alert={alert} />
+      </details>
+      <span className="text-mute tabular-nums">
+        {endedAt !== null && "lasted "}
+        {formatDuration(seconds * 1000)}
+      </span>
+      <PanelLink href={page}>
+        Open <span className="sr-only">{title}</span>
+      </PanelLink>
       {endedAt === null && (
-        <div className="order-2">
-          <SilenceButton alert={alert} size="small" />
-        </div>
+        <Button size="small" disabledReason={blocked} onClick={silence}>
+          Silence…
+        </Button>
       )}
     </li>
+  );
+}
+
+/** The issue of a resolved alert is gone, so only these links lead to its locks. */
+function AlertDetails({ alert }: { readonly alert: Alert }): ReactNode {
+  const { cause, since, endedAt, successor, resources = [] } = alert;
+  const words = endedAt === null ? alert : alert.ending;
+  const isAdvisedOnLock = endedAt === null && (cause === "stuck" || cause === "no_expiry");
+  return (
+    <div className="flex flex-wrap items-baseline gap-x-4 gap-y-1">
+      <p className="w-full text-mute">
+        {endedAt === null ? "Since" : "Ended"} <ClockTime at={endedAt ?? since} />. {words?.text}{" "}
+        {words?.nextStep && !isAdvisedOnLock && <AdviceText text={words.nextStep} />}
+      </p>
+      {resources.slice(0, LOCKS_MAX).map((resource) => (
+        <LockLink key={resource} lock={{ id: resourceIdOf(resource), resource }} />
+      ))}
+      {resources.length > LOCKS_MAX && <span className="text-mute">and others</span>}
+      {successor && <PanelLink href={successor.page}>{describeSuccessor(successor)}</PanelLink>}
+      <RunbookLink url={alert.runbookUrl} />
+      <EarlierLink alert={alert} />
+    </div>
   );
 }

@@ -5,15 +5,15 @@ import { Panel } from "../ui/panel";
 
 type Delivery = AlertList["deliveries"][number];
 
-const TONES = { delivered: "ok", waiting: "unk", failed: "alarm" } as const;
+const TONES = { delivered: "plain", waiting: "unk", failed: "alarm" } as const;
 const LABELS = { delivered: "Delivered", waiting: "Pending", failed: "Failed" } as const;
 const BEGINNINGS = { began: "", ended: "Resolved: ", test: "Test: " } as const;
 
 /** The last messages to webhooks, with their failures. */
 export function Messages({ deliveries }: { readonly deliveries: readonly Delivery[] }) {
+  if (deliveries.length === 0) return <p className="px-4 text-mute">No deliveries yet</p>;
   return (
     <Panel title="Recent deliveries">
-      {deliveries.length === 0 && <p className="text-mute">No deliveries yet</p>}
       <ul className="divide-y divide-line">
         {deliveries.map(({ id, at, webhook, event, title, state, tries, failure }) => (
           <li key={id} className="flex flex-wrap items-baseline gap-x-3 gap-y-0.5 py-1.5">

@@ -79,10 +79,8 @@ function BrowserRow() {
   const canChoose = state === "on" || state === "off";
   return (
     <li className="flex flex-wrap items-center gap-x-3 gap-y-1 py-2">
-      <div className="min-w-0 flex-1">
-        <p className="font-semibold">This browser</p>
-        <p className="text-[13px] text-mute">{BROWSER_WORDS[state]}</p>
-      </div>
+      <p className="font-semibold">This browser</p>
+      <p className="min-w-0 flex-1 text-[13px] text-mute">{BROWSER_WORDS[state]}</p>
       {canChoose && (
         <Button size="small" onClick={() => void notificationChoice.choose(state === "off")}>
           {state === "off" ? "Enable" : "Disable"}

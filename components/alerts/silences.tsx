@@ -4,29 +4,23 @@ import { unmuteAlerts } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
-import { openOverlay } from "../ui/overlay";
 import { Panel } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
 import { CAUSE_WORDS } from "./cause-words";
-import { SilenceDialog } from "./silence-dialog";
 
 type RowProps = { readonly silence: AlertList["mutes"][number]; readonly alerts: AlertList["alerts"] };
 
 export function Silences({ list: { mutes, alerts } }: { readonly list: AlertList }): ReactNode {
-  const blocked = useBlockedReason();
+  if (mutes.length === 0) return <p className="px-4 text-mute">No active silences</p>;
   return (
     <Panel title="Silences">
-      {mutes.length === 0 && <p className="py-2 text-mute">No active silences</p>}
-      <ul className="mb-2 divide-y divide-line">
+      <ul className="divide-y divide-line">
         {mutes.map((silence) => (
           <SilenceRow key={silence.id} silence={silence} alerts={alerts} />
         ))}
       </ul>
-      <Button size="small" disabledReason={blocked} onClick={() => openOverlay(<SilenceDialog />)}>
-        New silence…
-      </Button>
     </Panel>
   );
 }

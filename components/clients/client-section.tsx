@@ -19,6 +19,7 @@ import { Paged } from "../ui/paged";
 import { Panel, PanelLink } from "../ui/panel";
 import { EmptyState, Loaded, Problem } from "../ui/states";
 import { TimeSince } from "../ui/time-left";
+import { Hint, Unknown } from "../ui/tooltip";
 import { IdentityNote, LockLink } from "./client-identity";
 import { countUnreleased } from "./client-list";
 import { STATUS_LOOKS, StatusBadge, StatusSince } from "./client-status";
@@ -51,8 +52,8 @@ export function ClientSection() {
           {(client) => (
             <>
               <Summary client={client} />
-              <HeldLocks client={client} />
-              <AwaitedLocks client={client} />
+              {client.holds > 0 && <HeldLocks client={client} />}
+              {client.waits > 0 && <AwaitedLocks client={client} />}
             </>
           )}
         </Loaded>
@@ -72,6 +73,7 @@ function BulkActions({ client: { held, holds } }: Props) {
         (["revoke", "force-expire"] as const).map((verb) => (
           <Button
             key={verb}
+            look={verb === "force-expire" ? "danger" : "plain"}
             disabledReason={blocked}
             onClick={() => openOverlay(<ActionDialog verb={verb} items={items} />)}
           >
@@ -83,9 +85,13 @@ function BulkActions({ client: { held, holds } }: Props) {
 }
 
 function Summary({ client }: Props) {
+  const meaning = client.statusReason ?? STATUS_LOOKS[client.status].meaning;
+  const areWaitsKnown = client.status === "responsive" || client.waits > 0;
   const facts = {
     Host: client.host,
     PID: client.pid,
+    Held: client.holds.toLocaleString("en-US"),
+    Waiting: areWaitsKnown ? client.waits.toLocaleString("en-US") : <Unknown reason="No response from the client" />,
     Started: <ClockTime at={client.startedAt} />,
     "Protocol version": client.version,
     "Client ID": <code>{client.id}</code>,
@@ -94,12 +100,12 @@ function Summary({ client }: Props) {
     <section aria-label="Status" className="grid gap-2 rounded-xl border border-line bg-panel px-4 py-3.5">
       <p className="flex flex-wrap items-center gap-2">
         <StatusBadge status={client.status} holds={countUnreleased(client)} /> <StatusSince at={client.statusSince} />
+        {client.status === "responsive" ? <Hint label="About this status" text={meaning} /> : <span>{meaning}</span>}
       </p>
-      <p>{client.statusReason ?? STATUS_LOOKS[client.status].meaning}</p>
       {client.notes.map((note) => (
         <IdentityNote key={note} text={note} />
       ))}
-      <dl className="mt-1 grid grid-cols-2 gap-3 border-line border-t pt-3 md:grid-cols-6">
+      <dl className="mt-1 grid grid-cols-2 gap-3 border-line border-t pt-3 md:grid-cols-4 xl:grid-cols-8">
         {Object.entries(facts).map(([name, value]) => (
           <div key={name} className="first:col-span-2">
             <dt className="text-[13px] text-mute">{name}</dt>
@@ -117,9 +123,8 @@ function HeldLocks({ client }: Props) {
   return (
     <Panel
       title={`Held locks (${client.holds.toLocaleString("en-US")})`}
-      aside={client.holds > 0 && <PanelLink href={`/locks?q=${search}`}>Show in Locks</PanelLink>}
+      aside={<PanelLink href={`/locks?q=${search}`}>Show in Locks</PanelLink>}
     >
-      {client.held.length === 0 && <p className="text-mute">No held locks found.</p>}
       <Paged items={client.held} what="held locks">
         {(page) => (
           <ul>
@@ -161,11 +166,8 @@ function HeldLocks({ client }: Props) {
 
 function AwaitedLocks({ client: { awaited, waits, status, takenAt } }: Props) {
   return (
-    <Panel
-      title={status !== "responsive" && waits === 0 ? "Waiting for" : `Waiting for (${waits.toLocaleString("en-US")})`}
-    >
-      {status !== "responsive" && <p className="pb-1 text-mute">Unknown: no response from the client</p>}
-      {status === "responsive" && awaited.length === 0 && <p className="text-mute">No waits reported.</p>}
+    <Panel title={`Waiting for (${waits.toLocaleString("en-US")})`}>
+      {status !== "responsive" && <p className="pb-1 text-mute">May be incomplete: no response from the client</p>}
       <Paged items={awaited} what="awaited locks">
         {(page) => (
           <ul>

@@ -10,11 +10,7 @@ interface StatusLook {
 }
 
 export const STATUS_LOOKS: Readonly<Record<ClientStatus, StatusLook>> = {
-  responsive: {
-    icon: CircleCheck,
-    tone: "ok",
-    meaning: "The process responds. Its work may still be stalled.",
-  },
+  responsive: { icon: CircleCheck, tone: "plain", meaning: "The process responds. Its work may still be stalled." },
   unresponsive: {
     icon: CirclePause,
     tone: "risk",

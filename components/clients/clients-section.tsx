@@ -12,6 +12,7 @@ import { ButtonLink } from "../ui/link";
 import { Paged } from "../ui/paged";
 import { EmptyState, Loaded, Problem } from "../ui/states";
 import { SortableColumnHead, Table } from "../ui/table";
+import { Hint } from "../ui/tooltip";
 import { IdentityNote } from "./client-identity";
 import { COLUMNS, type Column, hasLeftNothing, listServices, STATUSES, searchClients } from "./client-list";
 import { ServiceRows } from "./service-rows";
@@ -27,9 +28,9 @@ export function ClientsSection() {
   const state = useClients();
   return (
     <div className="grid gap-4">
-      <div>
+      <div className="flex items-center gap-1.5">
         <h1 className="font-semibold text-[20px]">Clients</h1>
-        <p className="text-mute">Processes that use the Redlock Console engine, and the locks they hold or wait for.</p>
+        <Hint label="About clients" text="Processes that use the redlock-console library or redlock-console run." />
       </div>
       {state.kind === "ready" && state.staleBecause !== null && <Problem text={`Stale data: ${state.staleBecause}`} />}
       <Loaded state={state} what="clients">
@@ -106,8 +107,7 @@ function Clients({ list: { clients, notes } }: { readonly list: ClientList }) {
             title="No clients use the redlock-console library"
             actions={<ButtonLink href="/locks">Show holders in Locks</ButtonLink>}
           >
-            Holders that use other libraries are listed in Locks, once a trace or Identify holders has found them. This
-            page lists only processes that use that library or <code>redlock-console run</code>.
+            Other holders appear in Locks, once a trace or Identify holders has found them.
           </EmptyState>
         ) : matching.length === 0 ? (
           <EmptyState title="No matching clients" actions={<Button onClick={clearFilters}>Clear filters</Button>}>

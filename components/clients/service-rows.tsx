@@ -2,6 +2,7 @@ import { type ReactNode, useState } from "react";
 import { type ClientSummary, isImpliedIntent } from "@/lib/contract";
 import { Button } from "../ui/button";
 import { Cell } from "../ui/table";
+import { Hint, Unknown } from "../ui/tooltip";
 import { ClientIdentity, ProcessLink } from "./client-identity";
 import { countUnreleased, type Service, STATUSES, sumOf } from "./client-list";
 import { StatusBadge, StatusSince } from "./client-status";
@@ -54,9 +55,8 @@ function ProcessStatus({ client }: { readonly client: ClientSummary }) {
   const unreleased = countUnreleased(client);
   return (
     <>
-      <span title={client.statusReason ?? undefined} className="flex">
-        <StatusBadge status={client.status} holds={unreleased} />
-      </span>{" "}
+      <StatusBadge status={client.status} holds={unreleased} />{" "}
+      {client.statusReason !== null && <Hint label="About this status" text={client.statusReason} />}
       {client.holds > 0 && unreleased === 0 && !isImpliedIntent("expire", client) ? (
         <span className="text-[13px] text-mute">left to expire on purpose</span>
       ) : (
@@ -93,7 +93,9 @@ function Row({ clients, status, isNested = false, children }: RowProps) {
         {badges}
       </Cell>
       <Cell className={countLook(holds)}>{holds.toLocaleString("en-US")}</Cell>
-      <Cell className={countLook(waits)}>{areWaitsKnown ? waits.toLocaleString("en-US") : "unknown"}</Cell>
+      <Cell className={countLook(waits)}>
+        {areWaitsKnown ? waits.toLocaleString("en-US") : <Unknown reason="No response from the client" />}
+      </Cell>
     </tr>
   );
 }

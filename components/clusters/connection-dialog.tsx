@@ -33,6 +33,7 @@ function ConnectionDialog({ id }: { readonly id: string | undefined }): ReactNod
   const state = useConnections();
   return (
     <Dialog
+      isWide
       title={id === undefined ? "Connect your Redis" : `Edit ${id}`}
       description="Use the servers and database in which your applications lock. The test touches none of your keys."
     >
@@ -67,7 +68,7 @@ function Form({ saved, taken }: FormProps): ReactNode {
   useEffect(() => {
     // The password field takes the focus instead.
     if (test?.loginRefused) return;
-    if (test ?? problem) result.current?.scrollIntoView({ block: test?.certificates ? "start" : "center" });
+    if (test ?? problem) result.current?.scrollIntoView({ block: "start" });
   }, [test, problem]);
   const nameError = taken.includes(form.id)
     ? "another connection has this name"
@@ -96,22 +97,18 @@ function Form({ saved, taken }: FormProps): ReactNode {
         if (blocked === null) submit(false);
       }}
     >
-      <div className="grid grid-cols-1 gap-3">
-        <ConnectionFields
-          form={form}
-          saved={saved}
-          isLoginRefused={test?.loginRefused === true}
-          nameError={nameError && `${capitalize(nameError)}.`}
-          onChange={(change) => {
-            // A pin would override a fingerprint in the address, and outlast the CA that is meant to replace it.
-            const pins = "nodes" in change || "tlsCa" in change ? undefined : form.pins;
-            setForm({ ...form, ...change, pins });
-            setTest(null);
-          }}
-        />
-        {saved && <Settings lines={saved.settings} />}
-        <div ref={result} tabIndex={-1} className="scroll-mt-32 outline-none">
-          <div role="status">{isBusy ? <p className="text-mute">Testing…</p> : test && <Findings test={test} />}</div>
+      <div className="grid grid-cols-1 gap-3 lg:grid-cols-[minmax(0,3fr)_minmax(0,2fr)] lg:gap-5">
+        <div
+          ref={result}
+          tabIndex={-1}
+          className="scroll-mt-32 outline-none lg:order-last lg:rounded-lg lg:bg-bg lg:p-3"
+        >
+          <div role="status">
+            {isBusy ? <p className="text-mute">Testing…</p> : test ? <Findings test={test} /> : null}
+          </div>
+          {!isBusy && test === null && problem === null && (
+            <p className="text-mute max-lg:hidden">The result of Test appears here.</p>
+          )}
           <PinCertificates
             certificates={test?.certificates ?? []}
             pins={form.pins ?? []}
@@ -126,6 +123,21 @@ function Form({ saved, taken }: FormProps): ReactNode {
           />
           <Releases action="Saving" resources={releases} />
           <Problem text={problem} />
+        </div>
+        <div className="grid grid-cols-1 content-start gap-3">
+          <ConnectionFields
+            form={form}
+            saved={saved}
+            isLoginRefused={test?.loginRefused === true}
+            nameError={nameError && `${capitalize(nameError)}.`}
+            onChange={(change) => {
+              // A pin would override a fingerprint in the address, and outlast the CA that is meant to replace it.
+              const pins = "nodes" in change || "tlsCa" in change ? undefined : form.pins;
+              setForm({ ...form, ...change, pins });
+              setTest(null);
+            }}
+          />
+          {saved && <Settings lines={saved.settings} />}
         </div>
       </div>
       <DialogActions>

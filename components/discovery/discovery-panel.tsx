@@ -10,8 +10,12 @@ import { TimeAgo } from "../ui/clock-time";
 import { Panel, PanelWaiting } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { FailedState } from "../ui/states";
+import { Hint } from "../ui/tooltip";
 import { PatternList } from "./pattern-list";
 import { listPatternRows } from "./pattern-rows";
+
+const MISSING_LOCKS =
+  "Briefly held locks appear once they are seen. If a lock is missing, sample the keys. That only reads, and shows no values.";
 
 /** The possible locks by name pattern. A sample adds the other keys to the same list. */
 export function DiscoveryPanel(): ReactNode {
@@ -22,7 +26,8 @@ export function DiscoveryPanel(): ReactNode {
   const isLimited = useForbiddenReason("operator", null) !== null;
   const rows = listPatternRows(review.data?.groups ?? [], answer?.groups ?? [], rules);
   const tools = (
-    <div className="flex flex-wrap gap-2">
+    <div className="flex flex-wrap items-center gap-2">
+      <Hint label="About missing locks" text={MISSING_LOCKS} />
       <SampleButton state={sampling} />
       <RefusedKeysButton size="small" />
     </div>
@@ -32,10 +37,7 @@ export function DiscoveryPanel(): ReactNode {
       <div className="grid grid-cols-1 gap-1.5">
         {review.kind === "ready" ? (
           <p className="text-mute">
-            {rows.length === 0
-              ? "Nothing to review. Locks that are held briefly appear once they are seen."
-              : "Possible locks raise no issues or alerts until you confirm them."}
-            {answer === null && " If a lock is missing, sample the keys."}
+            {rows.length === 0 ? "Nothing to review." : "Possible locks raise no issues or alerts until confirmed."}
             {isLimited && " You see only listed locks and the keys that you have permission to search."}
           </p>
         ) : (
@@ -94,12 +96,7 @@ function describeCoverage({ sampled, of, complete, reason }: DiscoveryAnswer["no
 
 function SampleButton({ state: { answer, isRunning, sample } }: { readonly state: DiscoveryState }): ReactNode {
   return (
-    <Button
-      size="small"
-      title="Read-only. Values are not shown."
-      disabledReason={isRunning ? "sampling" : null}
-      onClick={sample}
-    >
+    <Button size="small" disabledReason={isRunning ? "sampling" : null} onClick={sample}>
       <RefreshCw aria-hidden className={isRunning ? "size-4 motion-safe:animate-spin" : "size-4"} />
       {answer === null ? "Sample keys" : "Sample again"}
     </Button>

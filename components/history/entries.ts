@@ -1,6 +1,6 @@
-import type { HistoryEvent } from "@/lib/contract";
+import { groupedBy, type HistoryEvent } from "@/lib/contract";
 
-/** Events with one cause, newest first. */
+/** Events with one cause, newest first. An outage comes before the events of its nodes. */
 export type Entry = readonly [HistoryEvent, ...HistoryEvent[]];
 
 /** The locks that one event took went within this time of one another. Evictions are a period. */
@@ -30,14 +30,29 @@ function findOrigin(event: HistoryEvent): Origin | null {
   return { key: cause.kind, at: first.heldUntil ?? at, withinMs };
 }
 
-/** Joins the overlaps of one server event, and the reruns of one stall. @param events newest first */
+/** The last nodes of an outage return shortly after the quorum. */
+const RECOVERY_MS = 15_000;
+
+/** A restart that lost locks keeps its own row, as does a node that is still down after the outage. */
+function isPartOf(event: HistoryEvent, outage: Extract<HistoryEvent, { readonly kind: "outage" }>): boolean {
+  if (event.kind !== "node" && (event.kind !== "restart" || event.lost > 0)) return false;
+  const nodes = event.kind === "node" ? [event.node] : event.nodes;
+  if (!nodes.every((node) => outage.nodes.includes(node))) return false;
+  if (event.until === null) return outage.until === null;
+  return event.until >= outage.at && (outage.until === null || event.at <= outage.until + RECOVERY_MS);
+}
+
+/** Joins the events of one outage, one server event's overlaps, and one stall's reruns. @param events newest first */
 export function groupEvents(events: readonly HistoryEvent[]): Entry[] {
   const entries: { readonly events: [HistoryEvent, ...HistoryEvent[]]; readonly origins: Origin[] }[] = [];
-  for (const event of events) {
+  const outages = events.filter((event) => event.kind === "outage");
+  const byOutage = groupedBy(events, (event) => outages.find((outage) => isPartOf(event, outage)) ?? event);
+  for (const event of events.filter((each) => byOutage.has(each))) {
+    const parts = byOutage.get(event)?.filter((each) => each !== event) ?? [];
     const origin = findOrigin(event);
     const isNear = ({ key, at }: Origin): boolean => key === origin?.key && Math.abs(at - origin.at) <= origin.withinMs;
     const entry = origin === null ? undefined : entries.findLast(({ origins }) => origins.some(isNear));
-    if (entry === undefined) entries.push({ events: [event], origins: origin === null ? [] : [origin] });
+    if (entry === undefined) entries.push({ events: [event, ...parts], origins: origin === null ? [] : [origin] });
     else if (origin !== null) {
       entry.events.push(event);
       entry.origins.push(origin);

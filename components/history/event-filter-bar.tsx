@@ -28,7 +28,7 @@ export function EventFilterBar() {
   const { filter, setFilter } = useEventFilter();
   const search = useSearchText(filter.q, (q) => setFilter({ q }));
   const chosen = [
-    { name: "resource", value: filter.resource, drop: () => setFilter({ resource: null }) },
+    { name: "lock", value: filter.resource, drop: () => setFilter({ resource: null }) },
     { name: "user", value: filter.actor, drop: () => setFilter({ actor: null }) },
   ].filter(({ value }) => value !== null);
   return (

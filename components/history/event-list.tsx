@@ -1,10 +1,9 @@
-import { Download, SearchX } from "lucide-react";
+import { Download } from "lucide-react";
 import { useState } from "react";
 import type { History } from "@/lib/contract";
 import { type EventFilter, exportHistory } from "@/lib/web";
 import { Button } from "../ui/button";
 import { useDownload } from "../ui/download";
-import { EmptyState } from "../ui/states";
 import { groupEvents } from "./entries";
 import { EventFilterBar } from "./event-filter-bar";
 import { EventRow, keyOf } from "./event-row";
@@ -26,11 +25,7 @@ export function EventList({ history: { from, to, events } }: { readonly history:
         <ExportButtons range={{ from, to }} filter={filter} isEmpty={events.length === 0} />
       </div>
       {events.length === 0 ? (
-        <EmptyState icon={<SearchX />} title="No events">
-          {isFiltered
-            ? "Remove a filter or widen the time range."
-            : "Outages, restarts, stuck locks and the audit log appear here."}
-        </EmptyState>
+        <p className="text-mute">{isFiltered ? "No events match. Remove a filter or widen the range." : "No events"}</p>
       ) : (
         <ol aria-label="Events" className="divide-y divide-line rounded-xl border border-line bg-panel px-3">
           {entries.slice(0, shown).map((entry) => (

@@ -15,7 +15,6 @@ import {
   UsersRound,
 } from "lucide-react";
 import {
-  atLeast,
   countOf,
   type DoubleHolder,
   describeClient,
@@ -31,6 +30,7 @@ import {
 } from "@/lib/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { LOCK_STATUS_LOOKS, SEVERITY_COLORS } from "../locks/verdicts";
+import { markLowerBound } from "../ui/time-left";
 import { describeAction, describeTarget } from "./action-words";
 import type { Entry } from "./entries";
 
@@ -163,7 +163,7 @@ export function findLeadingEvent(entry: Entry): HistoryEvent {
 /** As `eventWords`, for several events with one cause. */
 export function entryWords(entry: Entry): ReturnType<typeof eventWords> {
   const leading = findLeadingEvent(entry);
-  if (entry.length === 1) return eventWords(leading);
+  if (entry.length === 1 || leading.kind === "outage") return eventWords(leading);
   if (leading.kind === "rerun")
     return {
       subject: readableKey(leading.family),
@@ -191,6 +191,6 @@ export function lengthWords(event: HistoryEvent, to: number): string | null {
   const length = formatDuration(event.until - event.at);
   // Problem locks are sampled, so the event ends at the last sample that showed it.
   if (event.kind === "stuck" || event.kind === "ttl")
-    return event.until === event.at ? "1 sample" : `${atLeast(length)} (sampled)`;
-  return atLeast(length, "isEndKnown" in event && !event.isEndKnown);
+    return event.until === event.at ? "1 sample" : markLowerBound(length, true);
+  return markLowerBound(length, "isEndKnown" in event && !event.isEndKnown);
 }

@@ -3,6 +3,7 @@ import { type ReactNode, useState } from "react";
 import { type HistoryEvent, isServerEvent, STALLED_JOB_CURE } from "@/lib/contract";
 import { useServerTime } from "@/lib/web";
 import { Badge } from "../ui/badge";
+import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { WrappingName } from "../ui/resource-name";
@@ -62,7 +63,7 @@ export function EventRow({ entry, to }: Props) {
       <Opened line={line}>
         {entry.length > 1 ? (
           <ol className="divide-y divide-line">
-            {entry.map((each) => (
+            {entry.slice(event.kind === "outage" ? 1 : 0).map((each) => (
               <EventRow key={keyOf(each)} entry={[each]} to={to} />
             ))}
           </ol>
@@ -99,18 +100,15 @@ function Details({ event }: { readonly event: HistoryEvent }): ReactNode {
 
 function MomentButton({ at }: { readonly at: number }) {
   const { chooseMoment } = useRange();
+  const show = (): void => {
+    chooseMoment(at);
+    // The snapshot opens under the timeline, which may be far above this row.
+    window.scrollTo({ top: 0 });
+  };
   return (
-    <button
-      type="button"
-      onClick={() => {
-        chooseMoment(at);
-        // The snapshot opens under the timeline, which may be far above this row.
-        window.scrollTo({ top: 0 });
-      }}
-      className="min-h-6 w-fit font-semibold text-[13px] text-accent underline-offset-4 hover:underline"
-    >
+    <Button look="link" size="small" className="w-fit" onClick={show}>
       Show snapshot
-    </button>
+    </Button>
   );
 }
 
@@ -122,9 +120,9 @@ function Opened({ line, children }: { readonly line: ReactNode; readonly childre
       <summary className="grid cursor-pointer list-none grid-cols-[1rem_minmax(0,1fr)] items-start gap-x-2 rounded py-1.5 hover:bg-hover [&::-webkit-details-marker]:hidden">
         <ChevronRight
           aria-hidden
-          className="mt-0.5 size-4 text-mute transition-transform group-open:rotate-90 motion-reduce:transition-none"
+          className="mt-0.5 size-4 text-mute transition-transform [[open]>summary>&]:rotate-90 motion-reduce:transition-none"
         />
-        <span className="flex flex-wrap items-start gap-x-3 gap-y-0.5 md:grid md:grid-cols-[minmax(8.5rem,max-content)_8.5rem_minmax(0,1fr)_auto]">
+        <span className="flex flex-wrap items-start gap-x-3 gap-y-0.5 md:grid md:grid-cols-[minmax(6.75rem,max-content)_8.5rem_minmax(0,1fr)_auto]">
           {line}
         </span>
       </summary>

@@ -33,8 +33,8 @@ export function HistorySection() {
           {(history) => (
             <>
               <div className="rounded-xl border border-line bg-panel">
-                <Summary history={history} />
                 <Timeline history={history} />
+                <Summary history={history} />
               </div>
               <EventList history={history} />
             </>

@@ -1,6 +1,5 @@
 import { scaleLinear } from "@visx/scale";
 import { AreaStack } from "@visx/shape";
-import type { ReactNode } from "react";
 import type { History } from "@/lib/contract";
 import { VERDICT_LOOKS } from "../locks/verdicts";
 import { Lane } from "./lane";
@@ -11,11 +10,11 @@ type CountName = Exclude<keyof Counts, "at">;
 
 /** From bottom to top: what needs attention stands on the axis, where a few locks among thousands can be seen. */
 export const LAYERS = [
-  { name: "split", look: VERDICT_LOOKS.split, fill: "fill-bad" },
-  { name: "atRisk", look: VERDICT_LOOKS.at_risk, fill: "fill-risk" },
-  { name: "possiblyHeld", look: VERDICT_LOOKS.possibly_held, fill: "fill-unk" },
-  { name: "leftover", look: VERDICT_LOOKS.leftover, fill: "fill-stray" },
-  { name: "held", look: VERDICT_LOOKS.held, fill: "fill-ok/35" },
+  { name: "split", look: VERDICT_LOOKS.split, fill: "fill-bad bg-bad" },
+  { name: "atRisk", look: VERDICT_LOOKS.at_risk, fill: "fill-risk bg-risk" },
+  { name: "possiblyHeld", look: VERDICT_LOOKS.possibly_held, fill: "fill-unk bg-unk" },
+  { name: "leftover", look: VERDICT_LOOKS.leftover, fill: "fill-stray bg-stray" },
+  { name: "held", look: VERDICT_LOOKS.held, fill: "fill-bar/50 bg-bar/50" },
 ] as const satisfies readonly { readonly name: CountName; readonly look: object; readonly fill: string }[];
 
 const HEIGHT = 100;
@@ -63,18 +62,6 @@ export function LocksLane({ history: { locks, stepMs }, scale }: Props) {
       </svg>
     </Lane>
   );
-}
-
-export function LocksLegend({ locks }: Pick<History, "locks">): ReactNode {
-  const seen = LAYERS.filter(({ name }) => locks.some((counts) => counts[name] > 0)).toReversed();
-  return seen.map(({ name, look, fill }) => (
-    <span key={name} className="flex items-center gap-1">
-      <svg aria-hidden className="size-2">
-        <rect width="100%" height="100%" className={fill} />
-      </svg>
-      {look.word}
-    </span>
-  ));
 }
 
 /** Times that were measured without a gap. A single step is left out now and then, since timers are late. */

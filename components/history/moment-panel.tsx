@@ -7,6 +7,7 @@ import { Link } from "../ui/link";
 import { PanelWaiting } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Duration } from "../ui/time-left";
+import { Unknown } from "../ui/tooltip";
 import { getIncidentLook, STATE_WORDS } from "./event-looks";
 import { getLockPathAt } from "./use-range";
 
@@ -64,8 +65,7 @@ function Moment({ moment }: { readonly moment: HistoryMoment }) {
       </div>
       <div className="min-w-0">
         <h2 className="font-semibold">
-          Locks with issues{" "}
-          <span className="font-normal text-mute">{problems?.toLocaleString("en-US") ?? "unknown"}</span>
+          Locks with issues {problems?.toLocaleString("en-US") ?? <Unknown reason="Not recorded" />}
         </h2>
         <ProblemLocks moment={moment} />
       </div>

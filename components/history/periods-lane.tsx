@@ -1,8 +1,7 @@
 import clsx from "clsx";
-import type { ReactNode } from "react";
 import type { HistoryEvent } from "@/lib/contract";
 import { useIsNarrow } from "../ui/use-media";
-import { eventWords, getEventLook } from "./event-looks";
+import { eventWords } from "./event-looks";
 import { Bar, Lane } from "./lane";
 import type { TimeScale } from "./time-axis";
 import { useEventFilter } from "./use-event-filter";
@@ -13,6 +12,8 @@ type Period = Extract<HistoryEvent, { readonly kind: "stuck" | "ttl" }>;
 const CAPTION = { wide: 45, narrow: 100 };
 /** Periods that do not fit in these rows share one more, without captions. */
 const ROWS_MAX = 3;
+/** Hollow, unlike the solid bars of failed nodes. */
+const OUTLINES = { warning: "border-risk bg-risk-soft", critical: "border-bad bg-bad-soft" } as const;
 
 interface Placed {
   readonly period: Period;
@@ -40,7 +41,7 @@ function placePeriods(periods: readonly Period[], scale: TimeScale, caption: num
   return { rows: rows.filter((row) => row.length > 0), rest };
 }
 
-type Props = { readonly label: ReactNode; readonly periods: readonly Period[]; readonly scale: TimeScale };
+type Props = { readonly label: string; readonly periods: readonly Period[]; readonly scale: TimeScale };
 
 /** Periods in which locks had a problem, as bars that name the lock and its holder. Nothing without any. */
 export function PeriodsLane({ label, periods, scale }: Props) {
@@ -53,7 +54,7 @@ export function PeriodsLane({ label, periods, scale }: Props) {
       key={keyOf(period)}
       scale={scale}
       span={{ from: period.at, until: period.until ?? scale.to }}
-      className={clsx("bottom-0.5 h-1.5 rounded-sm bg-current", getEventLook(period).color)}
+      className={clsx("bottom-0 h-2 rounded-full border-2", OUTLINES[period.severity])}
     />
   );
   return (

@@ -4,7 +4,7 @@ import { Button } from "../ui/button";
 import { CopyButton } from "../ui/copy-button";
 import { TextWithDurations } from "../ui/time-left";
 
-/** More would push the chart below the fold. */
+/** More would push the events below the fold. */
 const FIRST_ITEMS = 3;
 
 /** What happened, as a list. It is copied as text for a ticket. */
@@ -22,7 +22,7 @@ export function Summary({ history }: { readonly history: History }): ReactNode {
   return (
     <section
       aria-label="Summary"
-      className="flex flex-wrap items-end justify-end gap-x-2 gap-y-1 border-line border-b px-4 py-2"
+      className="flex flex-wrap items-end justify-end gap-x-2 gap-y-1 border-line border-t px-4 py-2"
     >
       <ul className="wrap-anywhere min-w-64 flex-1 list-disc self-center pl-4 text-[13px] leading-5 marker:text-mute">
         {(isExpanded ? items : items.slice(0, FIRST_ITEMS)).map((item, index) => (

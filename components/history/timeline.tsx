@@ -5,7 +5,6 @@ import { Lanes } from "./lanes";
 import { LAYERS } from "./locks-lane";
 import { MomentPanel } from "./moment-panel";
 import { timeScaleOf } from "./time-axis";
-import { TimeCursor } from "./time-cursor";
 import { useRange } from "./use-range";
 
 /** The chart, and the state at the chosen moment. */
@@ -14,9 +13,7 @@ export function Timeline({ history }: { readonly history: History }) {
   const scale = timeScaleOf(history, useZone());
   return (
     <section aria-label="Timeline" className="relative">
-      <Lanes history={history} scale={scale}>
-        <TimeCursor scale={scale} label="Snapshot time" />
-      </Lanes>
+      <Lanes history={history} scale={scale} />
       <div className="sr-only">
         <CountsTable locks={history.locks} />
       </div>

@@ -1,6 +1,7 @@
 import clsx from "clsx";
 import type { ReactNode } from "react";
 import { formatDuration, type PatternStats } from "@/lib/contract";
+import { Unknown } from "../ui/tooltip";
 
 /** A range of durations ends this factor above its start. */
 const GROWTH = 2 ** (1 / 8);
@@ -38,17 +39,13 @@ function describeBin({ fromMs, toMs, holds }: Bin): string {
   return `${times}: ${holds.toLocaleString("en-US")}`;
 }
 
+type Props = { readonly stats: PatternStats; readonly isLarge?: boolean };
+
 /** A histogram of hold times, with a line at the TTL. */
-export function HoldTimes({
-  stats,
-  isLarge = false,
-}: {
-  readonly stats: PatternStats;
-  readonly isLarge?: boolean;
-}): ReactNode {
+export function HoldTimes({ stats, isLarge = false }: Props): ReactNode {
   const bins = binDurations(stats);
   const most = Math.max(...bins.map(({ holds }) => holds));
-  if (most === 0) return <span className="text-mute">{stats.holds === 0 ? "no hold has ended" : "unknown"}</span>;
+  if (most === 0) return <Unknown reason={stats.holds === 0 ? "No hold has ended" : "No hold was timed"} />;
   const ttlAt = `${(100 * BINS) / bins.length}%`;
   const fullMs = bins[BINS - 1]?.toMs ?? 0;
   return (
@@ -67,7 +64,7 @@ export function HoldTimes({
         <span key={bin.fromMs} title={describeBin(bin)} className="flex h-full flex-1 items-end">
           {bin.holds > 0 && (
             <i
-              className={clsx("min-h-0.5 w-full", index === BINS - 1 && stats.expired > 0 ? "bg-risk" : "bg-accent/70")}
+              className={clsx("min-h-0.5 w-full", index === BINS - 1 && stats.expired > 0 ? "bg-risk" : "bg-bar")}
               style={{ height: `${(100 * bin.holds) / most}%` }}
             />
           )}

@@ -6,12 +6,14 @@ import type { ReactNode } from "react";
 import { OTHER_PATTERNS, type Stats } from "@/lib/contract";
 import { useStats } from "@/lib/web";
 import { useRange, useRangeRequest } from "../history/use-range";
+import { Fold } from "../locks/detail/fold";
 import { BackLink } from "../ui/back-link";
 import { ButtonLink } from "../ui/link";
 import { RangePicker } from "../ui/range-picker";
 import { WrappingName } from "../ui/resource-name";
 import { Segments } from "../ui/segments";
 import { EmptyState, Loaded } from "../ui/states";
+import { Hint } from "../ui/tooltip";
 import { LoadChart } from "./load-chart";
 import { formatPattern, METRIC_NAMES, METRICS, type MetricName } from "./metrics";
 import { getInsightsPath, INSIGHTS_PARAMETERS } from "./paths";
@@ -42,7 +44,7 @@ function Insights({ pattern }: { readonly pattern: string | null }): ReactNode {
   return (
     <>
       <div className="flex flex-wrap items-center gap-2">
-        <h1 className="wrap-anywhere mr-auto line-clamp-3 font-semibold text-[20px]">
+        <h1 className="wrap-anywhere line-clamp-3 font-semibold text-[20px]">
           <span className={isName ? "font-mono" : undefined}>
             {pattern === null ? (
               "Insights"
@@ -51,18 +53,18 @@ function Insights({ pattern }: { readonly pattern: string | null }): ReactNode {
             )}
           </span>
         </h1>
+        <span className="mr-auto flex">
+          <Hint label="About the figures" text="~ marks an estimate. ≥ marks a figure that lacks some short holds." />
+        </span>
         <RangePicker range={state.data ? { from: state.data.from, to: state.data.to } : null} />
       </div>
       <Loaded state={state} what="statistics" className="grid grid-cols-1 gap-3">
         {(stats) => (
           <>
             {stats.patterns.length === 0 ? <Empty stats={stats} /> : <Figures stats={stats} isOne={pattern !== null} />}
-            <details className="text-[13px] text-mute">
-              <summary className="w-fit cursor-pointer py-0.5">What these figures leave out</summary>
-              {stats.notes.map((note) => (
-                <p key={note}>{note}</p>
-              ))}
-            </details>
+            <Fold label="What these figures leave out">
+              <p className="max-w-prose text-[13px] text-mute">{stats.notes.join(" ")}</p>
+            </Fold>
           </>
         )}
       </Loaded>
@@ -78,16 +80,6 @@ function Figures({ stats, isOne }: { readonly stats: Stats; readonly isOne: bool
   const choose = (name: MetricName): void => void setParameters({ by: name });
   return (
     <>
-      <section aria-label="Trend" className={`${CARD} grid grid-cols-1 gap-3 px-4 py-3`}>
-        <div className="flex items-center justify-between gap-3">
-          <Segments legend="Metric" labels={METRIC_LABELS} chosen={metric} onChoose={choose} />
-          <span aria-hidden className="text-[12px] text-mute max-md:hidden">
-            Drag to zoom, click for values
-          </span>
-        </div>
-        <LoadChart stats={stats} metric={metric} />
-        {isOne && patterns[0] !== undefined && <PercentileChart stats={stats} pattern={patterns[0]} />}
-      </section>
       {isOne && patterns[0] !== undefined ? (
         <PatternDetails stats={patterns[0]} />
       ) : (
@@ -100,9 +92,14 @@ function Figures({ stats, isOne }: { readonly stats: Stats; readonly isOne: bool
           />
         </div>
       )}
-      {patterns.some(({ partial }) => partial) && (
-        <p className="text-[13px] text-mute">≥ marks a partial figure: some short holds could not be counted.</p>
-      )}
+      <section aria-label="Trend" className={`${CARD} grid grid-cols-1 gap-3 px-4 py-3`}>
+        <div className="flex items-center justify-between gap-3">
+          <Segments legend="Metric" labels={METRIC_LABELS} chosen={metric} onChoose={choose} />
+          <Hint label="About the chart" text="Drag to zoom, or click for values." />
+        </div>
+        <LoadChart stats={stats} metric={metric} />
+        {isOne && patterns[0] !== undefined && <PercentileChart stats={stats} pattern={patterns[0]} />}
+      </section>
     </>
   );
 }
@@ -121,8 +118,7 @@ function Empty({ stats }: { readonly stats: Stats }): ReactNode {
         }
         actions={<ButtonLink href="/discovery">Open Discovery</ButtonLink>}
       >
-        Insights counts the holds of confirmed locks while a console runs. If your locks are listed as possible locks,
-        confirm their family under Discovery.
+        Insights counts only the holds of confirmed locks, while a console runs.
       </EmptyState>
     </div>
   );

@@ -9,6 +9,7 @@ import { TimeCursor } from "../history/time-cursor";
 import { useRange } from "../history/use-range";
 import { ClockTime } from "../ui/clock-time";
 import { Duration } from "../ui/time-left";
+import { Unknown } from "../ui/tooltip";
 import { useIsNarrow } from "../ui/use-media";
 import { buildChart, type Column, formatValue, METRICS, type MetricName, type Series, sum } from "./metrics";
 
@@ -125,7 +126,9 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
                 <span title={each.name} className={each.pattern === null ? "truncate" : "truncate font-mono"}>
                   {each.name}
                 </span>{" "}
-                <span className="ml-auto tabular-nums">{value === undefined ? "unknown" : formatValue(value)}</span>
+                <span className="ml-auto tabular-nums">
+                  {value === undefined ? <Unknown reason="Not measured in this step" /> : formatValue(value)}
+                </span>
               </li>
             );
           })}

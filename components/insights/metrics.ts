@@ -21,9 +21,9 @@ export const METRICS: Readonly<Record<MetricName, Metric>> = {
     none: "No known waiters",
   },
   holds: {
-    label: "Holds per second",
+    label: "Holds a minute",
     amount: ({ holds }) => holds,
-    value: (holds, observedMs) => (1000 * holds) / observedMs,
+    value: (holds, observedMs) => (60_000 * holds) / observedMs,
     none: "No hold ended",
   },
   expired: { label: "Expired", amount: ({ expired }) => expired, value: (expired) => expired, none: "No hold expired" },

@@ -10,19 +10,20 @@ import { Link } from "../ui/link";
 import { Panel, PanelLink, PanelWaiting } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Duration } from "../ui/time-left";
+import { Unknown } from "../ui/tooltip";
 import { HoldTimes } from "./hold-times";
 import { type Example, getHoldPath } from "./paths";
 import { getPatternFacts, HolderTime } from "./pattern-facts";
 
 /** One pattern: its hold times, holders, rule, and holds worth opening. */
 export function PatternDetails({ stats }: { readonly stats: PatternStats }): ReactNode {
-  const { "Top holder": _, ...facts } = getPatternFacts(stats);
+  const { "Most time held by": _, ...facts } = getPatternFacts(stats);
   const { pattern, holders, expired, examples } = stats;
   const locksPath = `/locks?${new URLSearchParams({ family: pattern })}`;
   return (
     <div className="grid grid-cols-1 gap-3 md:grid-cols-2">
       <Panel title="Hold time against TTL">
-        <div className="grid gap-x-6 gap-y-2 sm:grid-cols-[minmax(0,1fr)_12rem]">
+        <div className="grid gap-x-6 gap-y-2 sm:grid-cols-[minmax(0,1fr)_15rem]">
           <HoldTimes stats={stats} isLarge />
           <Facts facts={facts} />
         </div>
@@ -32,7 +33,7 @@ export function PatternDetails({ stats }: { readonly stats: PatternStats }): Rea
           title="Holders by time held"
           aside={pattern !== OTHER_PATTERNS && <PanelLink href={locksPath}>Current locks</PanelLink>}
         >
-          {holders.length === 0 && <p className="text-mute">No holder has given its name.</p>}
+          {holders.length === 0 && <Unknown reason="No holder has given its name" />}
           <ol>
             {holders.map((holder) => (
               <li key={holder.name}>

@@ -1,59 +1,46 @@
 import type { ReactNode } from "react";
-import { escapeInvisible, type PatternStats } from "@/lib/contract";
-import { Duration } from "../ui/time-left";
+import { escapeInvisible, formatDuration, type PatternStats } from "@/lib/contract";
+import { markLowerBound } from "../ui/time-left";
 import { formatShare } from "./metrics";
 
-const UNKNOWN = <span className="text-mute">unknown</span>;
-const NO_HOLDS = <span className="text-mute">–</span>;
-
-export function isKnown(fact: ReactNode): boolean {
-  return fact !== UNKNOWN && fact !== NO_HOLDS;
+function formatTime(ms: number | null): string | null {
+  if (ms === null) return null;
+  return ms === 0 ? "0s" : formatDuration(ms);
 }
 
-function formatTime(ms: number | null): ReactNode {
-  if (ms === null) return UNKNOWN;
-  return ms === 0 ? "0s" : <Duration ms={ms} />;
+export function formatHoldTime(ms: number | null, { estimated }: PatternStats): string | null {
+  return estimated && ms !== null ? `~${formatTime(ms)}` : formatTime(ms);
 }
 
-export function formatHoldTime(ms: number | null, { estimated }: PatternStats): ReactNode {
-  return estimated && ms !== null ? <span title="Estimated">~{formatTime(ms)}</span> : formatTime(ms);
+function markInexact(text: string, { estimated, partial }: PatternStats): string {
+  return estimated && !partial ? `~${text}` : markLowerBound(text, partial);
 }
 
-function formatBusy({ busyShare, saturated, estimated, partial }: PatternStats): ReactNode {
-  if (busyShare === null || (partial && busyShare < 0.01)) return UNKNOWN;
-  const share = `${partial ? "≥" : estimated && busyShare >= 0.01 ? "~" : ""}${formatShare(busyShare, 1)}`;
-  return (
-    <span title="Share of the observed time for which the busiest lock was held">
-      {saturated ? <b className="font-semibold text-risk">{share} saturated</b> : share}
-    </span>
-  );
+function formatBusy(stats: PatternStats): ReactNode {
+  const { busyShare, saturated, partial } = stats;
+  if (busyShare === null || (partial && busyShare < 0.01)) return null;
+  const share = busyShare < 0.01 ? formatShare(busyShare, 1) : markInexact(formatShare(busyShare, 1), stats);
+  return saturated ? <b className="font-semibold text-risk">{share} saturated</b> : `${share} of the time`;
 }
 
-/** A pattern's figures by their labels, for its row, its card and its page. */
+function formatExpired({ expired, holds }: PatternStats): ReactNode {
+  if (expired === 0) return <span className="text-mute">0%</span>;
+  return <b className="font-semibold">{`${formatShare(expired, holds)} (${expired.toLocaleString("en-US")})`}</b>;
+}
+
+/** A pattern's figures by their labels, for its row, its card and its page. An unknown figure is null. */
 export function getPatternFacts(stats: PatternStats) {
-  const { holds, expired, holdMs, ttlMs, waitMs, estimated, partial, holders } = stats;
-  const [top] = holders;
-  const count = holds.toLocaleString("en-US");
-  // Not unknown: without an ended hold, there is nothing to measure.
-  const ofHolds = (figure: ReactNode): ReactNode => (holds === 0 ? NO_HOLDS : figure);
+  const { holds, holdMs, ttlMs, waitMs, busyShare, holders } = stats;
+  const ofHolds = (figure: ReactNode): ReactNode => (holds === 0 ? null : figure);
   return {
-    Holds: `${partial ? "≥" : estimated ? "~" : ""}${count}`,
+    Holds: holds === 0 && busyShare ? "still held" : ofHolds(markInexact(holds.toLocaleString("en-US"), stats)),
     p50: ofHolds(formatHoldTime(holdMs.p50, stats)),
     p99: ofHolds(formatHoldTime(holdMs.p99, stats)),
-    // Tracking messages do not show a TTL, and a late reading shows only a bound.
-    TTL: ofHolds(ttlMs === null && !estimated && expired === 0 ? "none or unknown" : formatTime(ttlMs)),
-    Expired:
-      expired === 0 ? (
-        ofHolds(<span className="text-mute">0%</span>)
-      ) : (
-        <>
-          <b className="font-semibold text-risk">{formatShare(expired, holds)}</b>{" "}
-          <span className="text-mute">({expired.toLocaleString("en-US")})</span>
-        </>
-      ),
-    Waiting: formatTime(waitMs),
-    Busy: formatBusy(stats),
-    "Top holder": top === undefined ? ofHolds(UNKNOWN) : <HolderTime holder={top} />,
+    TTL: ofHolds(formatTime(ttlMs)),
+    Expired: ofHolds(formatExpired(stats)),
+    "Total wait": formatTime(waitMs),
+    "Busiest lock held": formatBusy(stats),
+    "Most time held by": holders[0] === undefined ? null : <HolderTime holder={holders[0]} />,
   } satisfies Record<string, ReactNode>;
 }
 

@@ -5,10 +5,11 @@ import { Link } from "../ui/link";
 import { Paged } from "../ui/paged";
 import { WrappingName } from "../ui/resource-name";
 import { Cell, ColumnHead, SortableColumnHead, Table } from "../ui/table";
+import { Unknown } from "../ui/tooltip";
 import { useIsNarrow } from "../ui/use-media";
 import { HoldTimes } from "./hold-times";
 import { formatPattern, type MetricName, rankPatterns } from "./metrics";
-import { getPatternFacts, isKnown } from "./pattern-facts";
+import { getPatternFacts } from "./pattern-facts";
 
 type Props = {
   readonly patterns: readonly PatternStats[];
@@ -21,6 +22,7 @@ type Column = {
   readonly label: keyof ReturnType<typeof getPatternFacts> | typeof HISTOGRAM;
   readonly look: string;
   readonly ranks?: MetricName;
+  readonly unknownReason?: string;
 };
 
 const HISTOGRAM = "Hold time against TTL";
@@ -29,11 +31,11 @@ const COLUMNS: readonly Column[] = [
   { label: HISTOGRAM, look: "w-41 max-lg:hidden" },
   { label: "p50", look: "w-21 whitespace-nowrap" },
   { label: "p99", look: "w-21 whitespace-nowrap" },
-  { label: "TTL", look: "w-21 whitespace-nowrap max-lg:hidden" },
+  { label: "TTL", look: "w-21 whitespace-nowrap max-lg:hidden", unknownReason: "No TTL was seen on an ended hold" },
   { label: "Expired", look: "w-22 xl:w-26", ranks: "expired" },
-  { label: "Waiting", look: "w-24 whitespace-nowrap", ranks: "waiting" },
-  { label: "Busy", look: "w-22 xl:w-34" },
-  { label: "Top holder", look: "w-44 normal-nums max-xl:hidden" },
+  { label: "Total wait", look: "w-26 whitespace-nowrap", ranks: "waiting", unknownReason: "Waits are not reported" },
+  { label: "Busiest lock held", look: "w-32 xl:w-37", unknownReason: "Not measured" },
+  { label: "Most time held by", look: "w-44 normal-nums max-xl:hidden", unknownReason: "No holder has given its name" },
 ];
 
 /** Families ranked by a metric: a table, or cards on a narrow screen. A figure that no family has is left out. */
@@ -41,7 +43,7 @@ export function PatternTable({ patterns, metric, onRank, getPath }: Props): Reac
   const isNarrow = useIsNarrow();
   const rows = rankPatterns(patterns, metric).map((stats) => ({ stats, facts: getPatternFacts(stats) }));
   const columns = COLUMNS.filter(({ label }) =>
-    rows.some(({ stats, facts }) => (label === HISTOGRAM ? stats.durations.length > 0 : isKnown(facts[label]))),
+    rows.some(({ stats, facts }) => (label === HISTOGRAM ? stats.durations.length > 0 : facts[label] !== null)),
   );
   const renderName = ({ pattern }: PatternStats): ReactNode => (
     <Link
@@ -74,7 +76,7 @@ export function PatternTable({ patterns, metric, onRank, getPath }: Props): Reac
         {renderName(stats)}
         {stats.durations.length > 0 && <HoldTimes stats={stats} />}
       </div>
-      <Facts facts={Object.fromEntries(columns.map(({ label }) => [label, label !== HISTOGRAM && facts[label]]))} />
+      <Facts facts={facts} />
     </li>
   );
   const renderRow = ({ stats, facts }: (typeof rows)[number]): ReactNode => (
@@ -82,9 +84,9 @@ export function PatternTable({ patterns, metric, onRank, getPath }: Props): Reac
       <th scope="row" className="px-2.5 py-1.5 text-left">
         {renderName(stats)}
       </th>
-      {columns.map(({ label, look }) => (
+      {columns.map(({ label, look, unknownReason = "No hold was timed to its end" }) => (
         <Cell key={label} isWrapping className={look}>
-          {label === HISTOGRAM ? <HoldTimes stats={stats} /> : facts[label]}
+          {label === HISTOGRAM ? <HoldTimes stats={stats} /> : (facts[label] ?? <Unknown reason={unknownReason} />)}
         </Cell>
       ))}
     </tr>

@@ -5,6 +5,7 @@ import { useZone } from "@/lib/web";
 import { TimeAxis, timeScaleOf } from "../history/time-axis";
 import { TimeCursor } from "../history/time-cursor";
 import { useRange } from "../history/use-range";
+import { Unknown } from "../ui/tooltip";
 import { useIsNarrow } from "../ui/use-media";
 import { formatHoldTime } from "./pattern-facts";
 
@@ -14,14 +15,10 @@ const MARKS = [
 ] as const;
 const TICKS_MS = [1, 10, 100, 1000, 10_000, 60_000, 600_000, 3_600_000, 86_400_000];
 
+type Props = { readonly stats: Stats; readonly pattern: PatternStats };
+
 /** The p50 and p99 of each step on a logarithmic scale, aligned with `LoadChart`. */
-export function PercentileChart({
-  stats,
-  pattern,
-}: {
-  readonly stats: Stats;
-  readonly pattern: PatternStats;
-}): ReactNode {
+export function PercentileChart({ stats, pattern }: Props): ReactNode {
   const { at } = useRange();
   const isNarrow = useIsNarrow();
   const { stepMs, to } = stats;
@@ -78,7 +75,9 @@ export function PercentileChart({
             <li key={name} className="flex items-center gap-1.5">
               <i aria-hidden className={`w-2.5 ${look}`} />
               {name}{" "}
-              <span className="ml-auto tabular-nums">{formatHoldTime(shown?.holdMs?.[name] ?? null, pattern)}</span>
+              <span className="ml-auto tabular-nums">
+                {formatHoldTime(shown?.holdMs?.[name] ?? null, pattern) ?? <Unknown reason="No hold was timed" />}
+              </span>
             </li>
           ))}
         </ul>

@@ -5,13 +5,17 @@ import type { Lab, LabRun } from "@/lib/contract";
 import { useForbiddenReason, useKeptRun, useLab, useLabRun } from "@/lib/web";
 import { Button } from "../ui/button";
 import { ButtonLink } from "../ui/link";
+import { Panel } from "../ui/panel";
 import { FailedState, LoadingState } from "../ui/states";
+import { Hint } from "../ui/tooltip";
 import { KeptRuns } from "./controls/kept-runs";
 import { NextScenario } from "./controls/next-scenario";
 import { RunButtons } from "./controls/run-buttons";
 import { RunControls } from "./controls/run-controls";
 import { ScenarioList } from "./controls/scenario-list";
-import { formatChoice, runQuery, useChoice } from "./controls/use-choice";
+import { choiceOf, formatChoice, runQuery, useChoice } from "./controls/use-choice";
+import { QuorumDiagram } from "./diagram/quorum-diagram";
+import { buildIdleDiagram } from "./diagram/run-diagram";
 import { RunView } from "./run-view";
 
 /** The Quorum Lab page. */
@@ -29,13 +33,10 @@ export function LabSection() {
 function Heading({ presentPath = "/stage" }: { readonly presentPath?: string }) {
   return (
     <div className="flex flex-wrap items-center gap-2">
-      <h1 className="mr-auto font-semibold text-[20px]">Quorum Lab</h1>
-      <ButtonLink href="/stage">Free play</ButtonLink>
+      <h1 className="font-semibold text-[20px]">Quorum Lab</h1>
+      <Hint label="About the lab" text="Scenarios inject real faults into temporary Redis servers and clients." />
+      <p className="mr-auto text-mute max-sm:order-last max-sm:basis-full">Your nodes and locks are not affected.</p>
       <ButtonLink href={presentPath}>Present</ButtonLink>
-      <p className="basis-full text-mute">
-        Scenarios inject real faults into temporary Redis servers and clients, and do not affect your nodes or locks.
-        Free play acquires one lock on your nodes.
-      </p>
     </div>
   );
 }
@@ -56,14 +57,7 @@ function Scenarios({ lab, staleBecause }: { readonly lab: Lab; readonly staleBec
     setBegunId(started.id);
     await setQuery(runQuery(started));
   };
-  const buttons = (
-    <RunButtons
-      scenario={scenario}
-      seen={seen}
-      blocked={lab.unavailableBecause ?? forbidden ?? staleBecause}
-      onStart={showStarted}
-    />
-  );
+  const blocked = lab.unavailableBecause ?? forbidden ?? staleBecause;
   return (
     <div className="grid gap-4">
       <Heading presentPath={formatChoice("/stage", { ...query, run: played === scenario ? query.run : null })} />
@@ -72,40 +66,45 @@ function Scenarios({ lab, staleBecause }: { readonly lab: Lab; readonly staleBec
           {lab.unavailableBecause}
         </p>
       )}
-      <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,1fr)_minmax(0,2fr)] xl:grid-cols-2">
+      <div className="grid grid-cols-1 items-start gap-4 lg:grid-cols-[18.5rem_minmax(0,1fr)]">
         <ScenarioList scenarios={lab.scenarios} />
-        <div className="grid min-w-0 gap-4">
+        <div className="grid grid-cols-1 gap-3">
           <RunControls key={scenario.id} scenario={scenario}>
-            {buttons}
+            <RunButtons scenario={scenario} seen={seen} blocked={blocked} onStart={showStarted} />
           </RunControls>
+          {run === null && query.run === null && (
+            <Panel title="Not started">
+              <QuorumDiagram diagram={buildIdleDiagram(choiceOf(query, scenario).n)} />
+            </Panel>
+          )}
+          {kept.kind === "loading" && <LoadingState what="the run" />}
+          {kept.kind === "failed" && <FailedState error={kept.error} />}
+          {query.run !== null && query.run !== seen.run?.id && kept.kind !== "loading" && (
+            <p className="flex flex-wrap items-center gap-2">
+              Showing an earlier run.
+              <Button size="small" onClick={() => void setQuery({ run: null })}>
+                Show latest run
+              </Button>
+            </p>
+          )}
+          {run !== null && played !== undefined && (
+            // At least as high as the screen, so that a new run can be scrolled to the top.
+            <div
+              key={run.id}
+              ref={run.id === begunId ? comeIntoView : null}
+              className="scroll-mt-2 min-h-dvh xl:-scroll-mt-4"
+            >
+              <RunView
+                run={run}
+                scenario={played}
+                seen={seen}
+                next={<NextScenario scenarios={lab.scenarios} after={played} />}
+              />
+            </div>
+          )}
           <KeptRuns lab={lab} shown={run?.id} />
         </div>
       </div>
-      {kept.kind === "loading" && <LoadingState what="the run" />}
-      {kept.kind === "failed" && <FailedState error={kept.error} />}
-      {query.run !== null && query.run !== seen.run?.id && kept.kind !== "loading" && (
-        <p className="flex flex-wrap items-center gap-2">
-          Showing an earlier run.
-          <Button size="small" onClick={() => void setQuery({ run: null })}>
-            Show latest run
-          </Button>
-        </p>
-      )}
-      {run !== null && played !== undefined && (
-        // At least as high as the screen, so that a new run can be scrolled to the top.
-        <div
-          key={run.id}
-          ref={run.id === begunId ? comeIntoView : null}
-          className="scroll-mt-2 min-h-dvh xl:-scroll-mt-4"
-        >
-          <RunView
-            run={run}
-            scenario={played}
-            seen={seen}
-            next={<NextScenario scenarios={lab.scenarios} after={played} />}
-          />
-        </div>
-      )}
     </div>
   );
 }

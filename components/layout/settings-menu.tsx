@@ -1,7 +1,8 @@
 import { Check, type LucideIcon, Monitor, Moon, SlidersHorizontal, Sun } from "lucide-react";
 import { useTheme } from "next-themes";
 import { DropdownMenu } from "radix-ui";
-import { announcementChoice, useIsMuted, useServerTime, useZone, type Zone, zoneChoice, zoneName } from "@/lib/web";
+import { announcementChoice, useIsMuted, useZone, type Zone, zoneChoice, zoneName } from "@/lib/web";
+import { useZoneName } from "../ui/clock-time";
 import { MENU_ITEM, MenuContent, MenuLabel, MenuSeparator } from "../ui/menu";
 
 const THEMES: readonly { readonly name: string; readonly label: string; readonly icon: LucideIcon }[] = [
@@ -12,14 +13,16 @@ const THEMES: readonly { readonly name: string; readonly label: string; readonly
 
 /** Theme, time zone and announcements. They are stored in this browser. */
 export function SettingsMenu() {
+  const zone = useZoneName();
   return (
     <DropdownMenu.Root modal={false}>
       <DropdownMenu.Trigger
-        aria-label="Settings: theme, time zone, announcements"
+        aria-label={`Settings: theme, time zone ${zone}, announcements`}
         title="Settings"
-        className="grid size-8 place-items-center rounded-lg text-mute hover:bg-hover hover:text-ink"
+        className="flex h-8 min-w-8 items-center justify-center gap-x-1.5 whitespace-nowrap rounded-lg text-[10px] leading-3 max-xl:flex-col xl:px-1.5 xl:text-[12px] text-mute hover:bg-hover hover:text-ink"
       >
         <SlidersHorizontal aria-hidden className="size-4" />
+        {zone}
       </DropdownMenu.Trigger>
       <MenuContent className="w-60">
         <Themes />
@@ -48,11 +51,7 @@ function Themes() {
   );
 }
 
-const HOUR_MS = 3_600_000;
-
 function Zones() {
-  // The zone's name changes with daylight saving time.
-  const hourMs = useServerTime((now) => Math.floor((now ?? 0) / HOUR_MS) * HOUR_MS);
   return (
     <DropdownMenu.RadioGroup
       aria-label="Time zone"
@@ -61,7 +60,7 @@ function Zones() {
     >
       <MenuLabel>Time zone</MenuLabel>
       <DropdownMenu.RadioItem value="local" className={MENU_ITEM}>
-        Local time <span className="text-mute">({zoneName("local", hourMs)})</span>
+        Local time <span className="text-mute">({zoneName("local")})</span>
         <Chosen />
       </DropdownMenu.RadioItem>
       <DropdownMenu.RadioItem value="utc" className={MENU_ITEM}>

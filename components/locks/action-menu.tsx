@@ -1,10 +1,14 @@
-import { Ellipsis } from "lucide-react";
+import { ChevronDown, Ellipsis } from "lucide-react";
 import { DropdownMenu } from "radix-ui";
 import { type FocusEvent, type ReactNode, useRef, useState } from "react";
+import { Button } from "../ui/button";
 import { MENU_ITEM, MenuContent } from "../ui/menu";
 import type { QuickAction } from "./quick-actions";
 
-export type MenuAction = Omit<QuickAction, "kind">;
+export type MenuAction = Omit<QuickAction, "kind"> & {
+  /** What it does. Such an entry has its label as given, since it may open no dialog. */
+  readonly hint?: string;
+};
 
 /** Radix would do this itself, but it was not yet mounted when the key that opened the menu was pressed. */
 function focusFirstItem({ target, currentTarget, relatedTarget }: FocusEvent): void {
@@ -16,11 +20,14 @@ function focusFirstItem({ target, currentTarget, relatedTarget }: FocusEvent): v
 export function ActionMenu({
   label,
   actions,
+  showsLabel = false,
 }: {
+  readonly showsLabel?: boolean;
   readonly label: string;
   readonly actions: readonly MenuAction[];
 }): ReactNode {
   const [isOpen, setIsOpen] = useState(false);
+  const Icon = showsLabel ? ChevronDown : Ellipsis;
   const button = useRef<HTMLButtonElement>(null);
   const chosen = useRef<MenuAction | null>(null);
   // The dialog opens after the focus is back on the button, so that it returns the focus there.
@@ -32,17 +39,19 @@ export function ActionMenu({
   };
   return (
     <span className="relative flex">
-      <button
+      <Button
         ref={button}
-        type="button"
+        look={showsLabel ? "plain" : "quiet"}
+        size={showsLabel ? "medium" : "small"}
         aria-label={label}
         aria-haspopup="menu"
         aria-expanded={isOpen}
         onClick={() => setIsOpen(true)}
-        className="grid size-7 place-items-center rounded-lg text-mute hover:bg-track hover:text-ink"
+        className={showsLabel ? undefined : "w-7 px-0!"}
       >
-        <Ellipsis aria-hidden className="size-4" />
-      </button>
+        {showsLabel && label}
+        <Icon aria-hidden className="size-4" />
+      </Button>
       {isOpen && (
         <DropdownMenu.Root open modal={false} onOpenChange={setIsOpen}>
           <DropdownMenu.Trigger asChild>
@@ -64,9 +73,10 @@ export function ActionMenu({
                 }}
                 className={MENU_ITEM}
               >
-                <span>
-                  {action.label}…
-                  {action.disabledReason !== null && <span className="block text-[12px]">{action.disabledReason}</span>}
+                <span className="wrap-anywhere">
+                  {action.label}
+                  {action.hint === undefined && "…"}
+                  <span className="block text-[12px] text-mute">{action.disabledReason ?? action.hint}</span>
                 </span>
               </DropdownMenu.Item>
             ))}

@@ -20,6 +20,7 @@ import { closeOverlay } from "../ui/overlay";
 import { Paged } from "../ui/paged";
 import { WrappingName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
+import { Hint } from "../ui/tooltip";
 import { RefusedKeysButton } from "./trace/refused-keys";
 
 type Props = {
@@ -56,8 +57,11 @@ function Search({ text, autoScan }: Props) {
   return (
     <section aria-label="Key search" className="wrap-anywhere grid grid-cols-[minmax(0,1fr)] gap-3 p-4 text-left">
       <p>
-        The key may have a prefix or be in another database. Scan all key names for <code>{readableKey(text)}</code>. No
-        values are read. If a client is blocked right now, a trace can find the key that it is refused.
+        The key may have a prefix or be in another database.
+        <Hint
+          label="About the search"
+          text={`A scan looks for ${readableKey(text)} in all key names, and reads no values. If a client is blocked right now, a trace can find the key that it is refused.`}
+        />
       </p>
       <div className="flex flex-wrap items-center gap-3">
         <Button disabledReason={forbidden} onClick={isRunning ? cancel : () => start()}>

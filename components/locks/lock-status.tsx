@@ -1,41 +1,70 @@
-import clsx from "clsx";
 import { memo, type ReactNode } from "react";
 import type { LockState } from "@/lib/contract";
-import { useLockPage, useWatchedLock } from "@/lib/web";
-import { useVerdictTooltip } from "./verdict-tooltip";
-import { getLockLook } from "./verdicts";
+import { useCluster, useIsSingleNode, useLockPage, useWatchedLock } from "@/lib/web";
+import { isNodeDown } from "../nodes/node-looks";
+import { badgeLook } from "../ui/badge";
+import { useTooltip } from "../ui/tooltip";
+import { arithmeticOf, describeUnreadNodes, getLockLook, marginSentence, meaningOf } from "./verdicts";
 
-type Props = { readonly lock: LockState; readonly isLarge?: boolean };
+type Props = { readonly lock: LockState; readonly isPill?: boolean };
 
 /** A lock's status, with an explanation on hover and focus. */
 export function LockStatus(props: Props): ReactNode {
   const { listeners, tooltip } = useVerdictTooltip(() => props.lock);
   return (
     <span {...listeners} className="inline-flex">
-      <StatusLabel {...props} />
+      <StatusLabel isPill {...props} />
       {tooltip}
     </span>
   );
 }
 
-/** The same without a tooltip: in a long list, one tooltip serves all rows. */
-export const StatusLabel = memo(function StatusLabel({ lock, isLarge = false }: Props): ReactNode {
-  const { icon: Icon, text, word } = getLockLook(lock);
+/** The same without a tooltip, since one serves all rows of a list. There, only an exception is a pill. */
+export const StatusLabel = memo(function StatusLabel({ lock, isPill = false }: Props): ReactNode {
+  const { tone, word } = getLockLook(lock);
+  const look = tone === null && !isPill ? "text-mute" : badgeLook(tone ?? "unk", "px-2.5 font-semibold");
   return (
     <button
       type="button"
       data-verdict={lock.verdict}
-      className={clsx(
-        "flex min-h-6 cursor-help items-center gap-1.5 whitespace-nowrap font-semibold",
-        text,
-        isLarge && "text-[18px]",
-      )}
+      className={`min-h-6 shrink-0 cursor-help whitespace-nowrap text-[13px] ${look}`}
     >
-      <Icon aria-hidden strokeWidth={2.2} className={clsx("shrink-0", isLarge ? "size-5" : "size-4")} />
       {word}
     </button>
   );
 });
+
+/** @param findLock the lock of a `StatusLabel` */
+export function useVerdictTooltip(findLock: (label: Element) => LockState | undefined): ReturnType<typeof useTooltip> {
+  return useTooltip("[data-verdict]", (label) => {
+    const lock = findLock(label);
+    return lock && <VerdictSum lock={lock} />;
+  });
+}
+
+/** What the verdict means, and the votes behind it. */
+function VerdictSum({ lock }: { readonly lock: LockState }) {
+  const isSingleNode = useIsSingleNode();
+  const down =
+    useCluster()
+      .data?.nodes.filter(isNodeDown)
+      .map(({ id }) => id) ?? [];
+  const unread = isSingleNode ? [] : describeUnreadNodes(lock, down);
+  const margin = marginSentence(lock);
+  return (
+    <>
+      <span className="block">{meaningOf(lock, isSingleNode)}</span>
+      <span className="mt-1 block font-mono text-[12.5px]">
+        {[arithmeticOf(lock, isSingleNode), ...unread].join("; ")}
+      </span>
+      {margin !== null && (
+        <span className="mt-1 block text-mute">
+          Margin {lock.margin}: {margin}
+        </span>
+      )}
+    </>
+  );
+}
 
 /** The live status of a lock that is known only by its ID. Empty while the lock is not listed. */
 export function WatchedLockStatus({ id }: { readonly id: string }): ReactNode {

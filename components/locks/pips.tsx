@@ -2,7 +2,6 @@ import clsx from "clsx";
 import { type CSSProperties, memo, type ReactNode } from "react";
 import type { LockState, Reading } from "@/lib/contract";
 import { abbreviateNodes } from "./abbreviate-nodes";
-import { isPossibleLock, LOCK_STATUS_LOOKS } from "./verdicts";
 
 /** OKLCH hues of competing tokens. None is green, amber or red, which mean state. */
 const OTHER_TOKEN_HUES = [305, 225, 345, 265] as const;
@@ -21,8 +20,6 @@ type Props = {
   readonly readings: readonly PipReading[];
   /** Token shown without a mark. Other tokens of the lock have a dot or a bar, and another hue. */
   readonly holder: string | null;
-  /** Background class of the leading token. */
-  readonly fill?: string;
   /** By default, the masters that have the leading token. */
   readonly votes?: number;
 };
@@ -32,8 +29,8 @@ export function measurePips(nodeCount: number): number {
   return STEP_PX * (nodeCount <= ONE_LINE_MAX ? nodeCount : Math.ceil(nodeCount / 2));
 }
 
-/** One square for each node, in the order of the nodes, and a count such as "3/5". */
-export function Pips({ readings, holder, fill, votes }: Props): ReactNode {
+/** One square for each node, in the order of the nodes, and a count such as "3/5" if a vote is missing. */
+export function Pips({ readings, holder, votes }: Props): ReactNode {
   if (readings.length === 0) return null;
   const tokens = tokensOf(readings, holder);
   const isVote = ({ reading, fingerprint, notCounted }: PipReading): boolean =>
@@ -47,11 +44,13 @@ export function Pips({ readings, holder, fill, votes }: Props): ReactNode {
         className={`${SQUARES} pr-0.5`}
       >
         {readings.map((reading) => (
-          <Pip key={reading.node} reading={reading} fill={fill} rank={tokens.indexOf(reading.fingerprint ?? "")} />
+          <Pip key={reading.node} reading={reading} rank={tokens.indexOf(reading.fingerprint ?? "")} />
         ))}
       </span>
       {readings.length > 1 && (
-        <span className="text-[12px] text-mute tabular-nums">{`${votes ?? readings.filter(isVote).length}/${readings.length}`}</span>
+        <span
+          className={readings.every(isVote) ? "sr-only" : "text-[12px] text-mute tabular-nums"}
+        >{`${votes ?? readings.filter(isVote).length}/${readings.length}`}</span>
       )}
     </span>
   );
@@ -78,25 +77,17 @@ export function PipNames({ nodes }: { readonly nodes: readonly string[] }): Reac
   );
 }
 
-/** The leading token has the color of the verdict. */
-export function getPipFill(lock: LockState): string {
-  return LOCK_STATUS_LOOKS[isPossibleLock(lock) ? "possible" : lock.verdict].bar;
-}
-
 export const LockPips = memo(function LockPips({ lock }: { readonly lock: LockState }) {
-  return (
-    <Pips readings={lock.nodes} holder={lock.holder?.fingerprint ?? null} fill={getPipFill(lock)} votes={lock.votes} />
-  );
+  return <Pips readings={lock.nodes} holder={lock.holder?.fingerprint ?? null} votes={lock.votes} />;
 });
 
 type PipProps = {
   readonly reading: PipReading;
   readonly rank: number;
-  readonly fill?: string;
 };
 
-/** Filled = has a token, empty = free, hatched = unknown, cross = foreign key, ring = quarantined. */
-export function Pip({ reading, rank, fill = "bg-ok" }: PipProps) {
+/** Filled = has a token, empty = free, dashed = not read, cross = foreign key, ring = quarantined. */
+export function Pip({ reading, rank }: PipProps) {
   const { reading: kind, quarantined } = reading;
   const isFilled = kind === "token";
   const hue = isFilled && rank > 0 ? OTHER_TOKEN_HUES[(rank - 1) % OTHER_TOKEN_HUES.length] : undefined;
@@ -107,9 +98,9 @@ export function Pip({ reading, rank, fill = "bg-ok" }: PipProps) {
       style={hue !== undefined ? ({ "--token-hue": hue } as CSSProperties) : undefined}
       className={clsx(
         "relative inline-grid size-[13px] shrink-0 place-items-center rounded-[4px] border-[1.5px]",
-        isFilled && (hue === undefined ? `border-transparent ${fill}` : "token-fill"),
+        isFilled && (hue === undefined ? "border-transparent bg-node" : "token-fill"),
         kind === "free" && "border-edge",
-        kind === "unknown" && "hatch border-edge border-dashed",
+        kind === "unknown" && "border-bad border-dashed",
         kind === "foreign" && "border-mute",
         quarantined && "ring-2 ring-unk ring-offset-2 ring-offset-panel",
       )}

@@ -1,4 +1,6 @@
+import type { ComponentProps, ReactNode } from "react";
 import type { Advice, LockDetail, LockState } from "@/lib/contract";
+import { Button } from "../ui/button";
 import { openOverlay } from "../ui/overlay";
 import { ActionDialog } from "./actions/action-dialog";
 import { ACTIONS } from "./actions/outcomes";
@@ -18,6 +20,25 @@ export const ADVISED_ACTIONS: Readonly<Partial<Record<Advice["action"], QuickAct
   revoke: "revoke",
   force_expire: "force-expire",
 };
+
+/** The button that opens an action's dialog. Force-expire looks the same everywhere. */
+export function ActionButton({
+  action,
+  children,
+  ...props
+}: ComponentProps<typeof Button> & { readonly action: QuickAction }): ReactNode {
+  const { kind, label, disabledReason, open } = action;
+  return (
+    <Button
+      {...props}
+      look={kind === "force-expire" ? "danger" : "plain"}
+      disabledReason={props.disabledReason ?? disabledReason}
+      onClick={open}
+    >
+      {children ?? `${label}…`}
+    </Button>
+  );
+}
 
 /** What can be done about a lock's holder, for a row, the palette or the lock's page. */
 export function listQuickActions(lock: LockState & Pick<LockDetail, "holding">): readonly QuickAction[] {

@@ -61,7 +61,7 @@ export function RequestReleaseDialog({ id, resource, fingerprint, label, client 
       {result === null ? (
         <ReasonedForm
           hint="Sent to the holder and recorded in the audit log."
-          confirmation={isProduction ? { expected: resource, what: "the resource name" } : null}
+          confirmation={isProduction ? { expected: resource, what: "the lock's name" } : null}
           blocked={blocked ?? (isBusy ? "in progress" : null)}
           problem={problem}
           action={{ label: "Request release", look: "primary" }}

@@ -30,15 +30,17 @@ export interface VerdictLook {
   readonly icon: LucideIcon;
   readonly text: string;
   readonly bar: string;
+  /** Of its badge; null for a status that is no exception. */
+  readonly tone: "risk" | "bad" | "unk" | null;
   readonly meaning: string;
 }
 
 const COLORS = {
-  healthy: { text: "text-ok", bar: "bg-ok" },
-  warning: { text: "text-risk", bar: "bg-risk" },
-  failure: { text: "text-bad", bar: "bg-bad" },
-  unknown: { text: "text-unk", bar: "bg-unk" },
-  neutral: { text: "text-mute", bar: "bg-edge" },
+  healthy: { text: "text-mute", bar: "bg-node", tone: null },
+  warning: { text: "text-risk", bar: "bg-risk", tone: "risk" },
+  failure: { text: "text-bad", bar: "bg-bad", tone: "bad" },
+  unknown: { text: "text-unk", bar: "bg-unk", tone: "unk" },
+  neutral: { text: "text-mute", bar: "bg-edge", tone: null },
 } as const;
 
 export const SEVERITY_COLORS = { warning: COLORS.warning, critical: COLORS.failure } as const;
@@ -74,10 +76,7 @@ export const LOCK_STATUS_LOOKS: Readonly<Record<LockStatusKind, VerdictLook>> = 
 };
 
 /** Why a possible lock is listed. */
-export const RESEMBLANCES = {
-  token: { label: "token-like value", reason: "Only its value suggests a lock." },
-  lock_word: { label: "lock-like name", reason: "Only its name suggests a lock." },
-} as const;
+const RESEMBLANCES = { token: "Only its value suggests a lock.", lock_word: "Only its name suggests a lock." } as const;
 
 /** A free name has no key whose nature could be in doubt. */
 export function isPossibleLock({ certainty, verdict }: LockState): boolean {
@@ -109,7 +108,7 @@ export function meaningOf(lock: LockState, isSingleNode: boolean): string {
   if (status === lock.verdict) return explainVerdict(lock, isSingleNode);
   const { meaning } = LOCK_STATUS_LOOKS[status];
   if (status === "possible")
-    return lock.resemblance === undefined ? meaning : `${RESEMBLANCES[lock.resemblance].reason} ${meaning}`;
+    return lock.resemblance === undefined ? meaning : `${RESEMBLANCES[lock.resemblance]} ${meaning}`;
   return lock.verdict === "held" || status === "leftover" || status === "lost"
     ? meaning
     : `${meaning} ${explainVerdict(lock, isSingleNode)}`;
@@ -154,6 +153,8 @@ export function describeUnreadNodes(lock: LockState, down: readonly string[]): r
 /** What the safety margin means; null if there is none. */
 export function marginSentence({ margin, verdict, nodes }: LockState): string | null {
   if (margin === null || nodes.length === 1 || !(verdict === "held" || verdict === "at_risk")) return null;
+  if (margin <= 1 && silentNodes({ nodes }).length > 0)
+    return "another client can acquire it if one more node loses the key, and the unread nodes return without it.";
   if (margin <= 1) return "another client can acquire it if one more node loses the key.";
   return `another client can acquire it only if ${margin} nodes lose the key.`;
 }

@@ -1,7 +1,8 @@
-import { ShieldAlert, ShieldOff } from "lucide-react";
+import { ShieldAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Cluster, readableKey } from "@/lib/contract";
 import { change, type Timed, useLocksNamed } from "@/lib/web";
+import { Fold } from "../locks/detail/fold";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { Dialog } from "../ui/dialog";
@@ -20,14 +21,13 @@ export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
   if (cluster.guard.mode === "off") {
     if (cluster.readOnly) return null;
     return (
-      <p className="flex gap-2 text-[13.5px] text-mute">
-        <ShieldOff aria-hidden className="mt-0.5 size-4 shrink-0" />
-        <span>
-          The restart guard is off: a node that restarts without its data may grant a lock that is still held. With{" "}
+      <Fold label="The restart guard is off">
+        <p className="max-w-3xl text-[13.5px] text-mute">
+          A node that restarts without its data may grant a lock that is still held. With{" "}
           <code>REDLOCK_GUARD=full</code>, this console takes no locks on it until its lost locks have expired. The
           guard protects only clients that enable it, and requires <code>maxmemory-policy noeviction</code>.
-        </span>
-      </p>
+        </p>
+      </Fold>
     );
   }
   if (barred.length === 0) return null;

@@ -30,9 +30,9 @@ const SINGLE_LINE = {
   row: "",
   name: "w-[22%] xl:w-[27%] shrink-0 pr-2 pl-4",
   node: "min-w-0 flex-1 px-0.5 text-center xl:in-data-row:text-left",
-  votes: "w-20 shrink-0 pl-4",
-  validity: "w-24 shrink-0 px-2",
-  actions: "w-52 shrink-0 pr-3",
+  votes: "w-16 shrink-0 pl-2",
+  validity: "w-40 shrink-0 px-1",
+  actions: "w-50 shrink-0 pr-3",
 };
 
 const STACKED = {
@@ -41,14 +41,14 @@ const STACKED = {
   row: "flex-wrap content-evenly px-2",
   name: "basis-full px-1",
   node: "min-w-0 basis-[calc(100%/var(--columns))] px-0.5 text-center",
-  votes: "flex-1 px-1",
-  validity: "w-22 px-1",
+  votes: "whitespace-nowrap px-1",
+  validity: "min-w-0 max-w-44 flex-1 px-1",
   actions: "ml-auto",
 };
 
 /** Chooses one line for each lock if the screen has room for a column for each node. */
 export function useMatrixLayout(nodeCount: number): MatrixLayout {
-  const isStacked = useMedia(`not all and (min-width: ${Math.max(64, 42.5 + 4.25 * nodeCount)}rem)`);
+  const isStacked = useMedia(`not all and (min-width: ${Math.max(64, 45 + 4.25 * nodeCount)}rem)`);
   return useMemo(() => {
     const lines = Math.ceil(nodeCount / STACKED_COLUMNS_MAX);
     const variables = { "--columns": Math.min(nodeCount, STACKED_COLUMNS_MAX) } as CSSProperties;

@@ -5,7 +5,7 @@ import { RowActions } from "../locks/list/row-actions";
 import { GONE_WORDS } from "../locks/list/rows";
 import { HeldFor, ResourceLink } from "../locks/lock-cells";
 import { StatusLabel } from "../locks/lock-status";
-import { getPipFill, Pip, tokensOf } from "../locks/pips";
+import { Pip, tokensOf } from "../locks/pips";
 import { useKeyTtls, useRowTimes } from "../locks/row-times";
 import type { MatrixLayout } from "./matrix-layout";
 
@@ -72,7 +72,7 @@ function LockCells({
           >
             {reading !== undefined && (
               <>
-                <Pip reading={reading} fill={getPipFill(lock)} rank={tokens.indexOf(reading.fingerprint ?? "")} />
+                <Pip reading={reading} rank={tokens.indexOf(reading.fingerprint ?? "")} />
                 {reading.reading === "token" ? (
                   <span role="timer" aria-live="off" className={KEY_TEXT}>
                     {ttls[at]}

@@ -75,13 +75,9 @@ export function NodeCard({ node, cluster, onHide }: Props) {
   );
 }
 
-export function Fault({
-  fault,
-  nodes,
-}: {
-  readonly fault: string;
-  readonly nodes?: readonly ClusterNode[];
-}): ReactNode {
+type FaultProps = { readonly fault: string; readonly nodes?: readonly ClusterNode[] };
+
+export function Fault({ fault, nodes }: FaultProps): ReactNode {
   return (
     <li className="flex gap-2 rounded-lg bg-risk-soft px-3 py-1.5 text-[13.5px]">
       <TriangleAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-risk" />
@@ -107,7 +103,7 @@ function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt
   ].filter((setting) => setting !== null);
   return (
     <>
-      <dl className="mt-2 flex flex-wrap gap-x-4 gap-y-2">
+      <dl className="mt-2 flex flex-wrap gap-x-8 gap-y-2">
         <Fact name="Latency">{node.roundTripMs === null ? null : formatRoundTrip(node.roundTripMs)}</Fact>
         <Fact name="Keys">{node.keys?.toLocaleString("en-US") ?? null}</Fact>
         <Fact name="Clock offset">
@@ -158,7 +154,7 @@ function Fact({ name, children }: { readonly name: string; readonly children: Re
   return (
     <div className="min-w-16">
       <dt className="text-[12.5px] text-mute">{name}</dt>
-      <dd className="truncate font-semibold">{children}</dd>
+      <dd className="truncate font-semibold text-[20px] tabular-nums">{children}</dd>
     </div>
   );
 }

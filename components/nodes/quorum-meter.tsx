@@ -4,8 +4,6 @@ import { assessAvailability, type Cluster } from "@/lib/contract";
 import { clusterStatus } from "./cluster-status";
 import { type NodeLook, nodeLook } from "./node-looks";
 
-const BAR_COLORS = { ok: "bg-ok", risk: "bg-risk", bad: "bg-bad" } as const;
-
 /** A bar that fills with the share of voting nodes, and a line at the quorum. It has no squares, which stand for single nodes. */
 export function QuorumMeter({ cluster }: { readonly cluster: Cluster }): ReactNode {
   const { nodes, n, quorum } = cluster;
@@ -19,7 +17,7 @@ export function QuorumMeter({ cluster }: { readonly cluster: Cluster }): ReactNo
       title={label}
       className="relative flex h-3 w-28 shrink-0 rounded-sm border border-edge bg-panel"
     >
-      <span style={{ width: `${(100 * filled) / n}%` }} className={BAR_COLORS[clusterStatus(cluster).tone]} />
+      <span style={{ width: `${(100 * filled) / n}%` }} className="bg-bar" />
       <span style={{ left: `${(100 * quorum) / n}%` }} className="-inset-y-1.5 -ml-px absolute w-0.5 bg-ink" />
     </span>
   );
@@ -29,24 +27,16 @@ function isFilled({ tone, isVoting }: NodeLook): boolean {
   return isVoting || tone === "ok";
 }
 
-const PIP_COLORS: Partial<Record<NodeLook["tone"], string>> = { ok: "text-ok", risk: "text-risk", bad: "text-bad" };
+const PIP_FILLS: Partial<Record<NodeLook["tone"], string>> = { risk: "bg-risk", bad: "bg-bad" };
+const PIP_BORDERS: typeof PIP_FILLS = { risk: "border-risk", bad: "border-bad" };
 
 type PipProps = { readonly look: NodeLook; readonly className: string };
 
-/** Filled for a healthy or voting node and hatched otherwise, so that colour is not the only cue. */
+/** Filled for a healthy or voting node and dashed otherwise, so that color is not the only cue. */
 export function NodePip({ look, className }: PipProps): ReactNode {
-  const fill = isFilled(look) ? "bg-current" : "hatch border-dashed";
-  return (
-    <span
-      aria-hidden
-      className={clsx(
-        "shrink-0 rounded-[30%] border-[1.5px] border-current",
-        PIP_COLORS[look.tone] ?? "text-unk",
-        fill,
-        className,
-      )}
-    />
-  );
+  const outline = ["border-[1.5px] border-dashed", PIP_BORDERS[look.tone] ?? "border-edge"];
+  const fill = PIP_FILLS[look.tone] ?? (look.tone === "ok" ? "bg-ok" : "bg-node");
+  return <span aria-hidden className={clsx("shrink-0 rounded-[30%]", isFilled(look) ? fill : outline, className)} />;
 }
 
 const TITLE_COLORS = { ok: "", risk: "text-risk", bad: "text-bad" } as const;

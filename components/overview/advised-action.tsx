@@ -4,9 +4,8 @@ import { readCause, type TakeAwayVerb } from "@/lib/web";
 import { ActionDialog } from "../locks/actions/action-dialog";
 import { openMatchesDialog } from "../locks/actions/matches-dialog";
 import { ACTIONS } from "../locks/actions/outcomes";
-import { ADVISED_ACTIONS, listQuickActions } from "../locks/quick-actions";
+import { ActionButton, ADVISED_ACTIONS, listQuickActions } from "../locks/quick-actions";
 import { useBlockedReason } from "../locks/use-blocked-reason";
-import { Button } from "../ui/button";
 import { openOverlay } from "../ui/overlay";
 import { WrappingName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
@@ -43,18 +42,17 @@ export function AdvisedAction({ cause, lock }: Props): ReactNode {
   const named = lock.advice.buttons?.find((button) => button === "force_expire" || button === "request_release");
   const kind = advised ?? ADVISED_ACTIONS[named ?? "none"];
   if (kind === undefined) return null;
-  // A revoke is the last resort.
-  const look = advised === undefined || kind === "revoke" ? "plain" : "primary";
   if (isForAll && kind !== "request-release")
     return (
       <>
-        <Button
-          look={look}
-          disabledReason={blocked ?? (isBusy ? "in progress" : null)}
-          onClick={() => act(() => openBulkAction(cause, kind))}
-        >
-          {ACTIONS[kind].label} {countOf(locks, "lock")}…
-        </Button>
+        <ActionButton
+          action={{
+            kind,
+            label: `${ACTIONS[kind].label} ${countOf(locks, "lock")}`,
+            disabledReason: blocked ?? (isBusy ? "in progress" : null),
+            open: () => act(() => openBulkAction(cause, kind)),
+          }}
+        />
         <Problem text={problem} />
       </>
     );
@@ -64,11 +62,11 @@ export function AdvisedAction({ cause, lock }: Props): ReactNode {
   const hasChanged = fingerprint !== null && fingerprint !== lock.holder?.fingerprint;
   if (action === undefined || lock.verdict === "free" || hasChanged) return null;
   return (
-    <Button look={look} isLong disabledReason={blocked ?? action.disabledReason} onClick={action.open}>
+    <ActionButton isLong action={action} disabledReason={blocked}>
       <span className="wrap-anywhere line-clamp-2">
         {action.label}
         {locks > 1 && <WrappingName text={` ${readableKey(lock.resource)}`} />}…
       </span>
-    </Button>
+    </ActionButton>
   );
 }

@@ -30,7 +30,7 @@ const KIND_LOOKS: Readonly<Record<Cause["kind"], KindLook>> = {
   nodes: { word: "nodes", icon: ServerCrash },
 };
 
-/** Stuck locks are labeled with the state of their holder, which decides what to do. */
+/** An issue is named after the status of its locks, unless their holder is gone or does not respond. */
 export function getCauseLook(cause: Cause): KindLook & { readonly color: string } {
   const { kind, client, unconfirmed, severity, holderState } = cause;
   const { word, icon } = cause.suspect
@@ -42,7 +42,7 @@ export function getCauseLook(cause: Cause): KindLook & { readonly color: string 
   const color = SEVERITY_COLORS[severity].text;
   if (kind === "client" && client !== undefined)
     return { word: `holder ${client.status}`, icon: STATUS_LOOKS[client.status].icon, color };
-  if (holderState === "disconnected" || (holderState !== undefined && kind !== "no_expiry" && !cause.blocking))
+  if (holderState === "disconnected" || (holderState === "unresponsive" && kind !== "no_expiry" && !cause.blocking))
     return { word: HOLDER_STATE_LABELS[holderState], icon: holderState === "disconnected" ? Unplug : icon, color };
   return { word: unconfirmed ? "possible outage" : word, icon, color };
 }

@@ -1,7 +1,6 @@
 import { ChevronRight } from "lucide-react";
 import type { ComponentProps, ReactNode } from "react";
 import {
-  atLeast,
   describeLibrary,
   type FamilyList,
   type FamilySummary,
@@ -18,7 +17,8 @@ import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { WrappingName } from "../ui/resource-name";
-import { Timer } from "../ui/time-left";
+import { markLowerBound, Timer } from "../ui/time-left";
+import { Hint } from "../ui/tooltip";
 import { VotesAndValidity } from "./votes-and-validity";
 
 /** The columns have fixed widths, so that no figure moves another. Narrow screens get several lines. */
@@ -55,7 +55,7 @@ export function FamilyRow({ family, list, missesLocks, lone, isExpanded, onToggl
         ) : (
           <ExpandButton name={name} isExpanded={isExpanded} onToggle={onToggle} />
         )}
-        <span className="flex min-w-0 font-semibold text-[13.5px]">
+        <span className="flex min-w-0 text-[14px]">
           {isOneName ? (
             <Link
               href={getLockPath((lone ?? family).id)}
@@ -79,7 +79,7 @@ export function FamilyRow({ family, list, missesLocks, lone, isExpanded, onToggl
           {word === null && <span className="text-mute lg:hidden"> held</span>}
         </span>{" "}
         {severity !== null && (
-          <Badge isSmall tone={severity === "critical" ? "bad" : "risk"}>
+          <Badge isSmall tone={getLockLook(family).tone ?? "unk"}>
             {worst !== held && !isOneName && `${worst.toLocaleString("en-US")} `}
             {getLockLook(family).word}
           </Badge>
@@ -115,8 +115,8 @@ export function FamilyRow({ family, list, missesLocks, lone, isExpanded, onToggl
 export function HoldHead({ nodes }: { readonly nodes: readonly string[] }): ReactNode {
   return (
     <th scope="col" className="flex items-center gap-2 whitespace-nowrap font-medium">
-      <span className="w-22 shrink-0">Oldest lock</span> {nodes.length > 1 && <PipNames nodes={nodes} />}{" "}
-      <span className="ml-6">Validity</span>
+      <span className="w-22 shrink-0">Oldest</span> {nodes.length > 1 && <PipNames nodes={nodes} />}{" "}
+      <span className={nodes.length > 1 ? undefined : "ml-6"}>Validity</span>
     </th>
   );
 }
@@ -176,13 +176,24 @@ export function ExpandButton({ name, isExpanded, onToggle }: ExpandProps): React
 
 function Activity({ family: { perSecond, averagedOverMs, minutes, partial } }: Pick<Props, "family">): ReactNode {
   const top = Math.max(0, ...minutes.map((rate) => rate ?? 0));
-  const rate = scaleRate(perSecond ?? 0);
-  if (scaleRate(top) === null && rate === null) return perSecond && !partial ? "< 1/min" : NO_FIGURE;
+  const observed = minutes.filter((each) => each !== null);
+  // A family that is idle now shows its average, so that the figure agrees with the bars.
+  const perMinute = 60 * (perSecond || observed.reduce((sum, each) => sum + each, 0) / (observed.length || 1));
+  if (perMinute === 0) return NO_FIGURE;
+  const periodMs = perSecond ? averagedOverMs : 60_000 * observed.length;
+  const caveats = [
+    periodMs && `The average over ${formatDuration(periodMs)}.`,
+    partial && "Short holds could not be counted.",
+  ].filter(Boolean);
+  const figure = markLowerBound(
+    perMinute.toLocaleString("en-US", perMinute < 1 ? { maximumSignificantDigits: 1 } : { maximumFractionDigits: 0 }),
+    Boolean(partial),
+  );
   return (
     <>
       <span
         aria-hidden
-        title="Holds that ended in each minute"
+        title="Holds that ended in each of the last 15 minutes"
         className="relative flex h-5 w-16 max-sm:hidden shrink-0 items-end gap-px border-line border-b xl:w-24"
       >
         {minutes.map((each, minute) => (
@@ -190,30 +201,16 @@ function Activity({ family: { perSecond, averagedOverMs, minutes, partial } }: P
             // biome-ignore lint/suspicious/noArrayIndexKey: a bar stands for its place among the minutes
             key={minute}
             style={{ scale: `1 ${(each ?? 0) / (top || 1)}` }}
-            className="h-full flex-1 origin-bottom bg-accent/55"
+            className="h-full flex-1 origin-bottom bg-bar"
           />
         ))}
       </span>
-      <span title={partial ? "Short holds could not be counted" : undefined} className="relative min-w-14">
-        {partial && rate && "≥ "}
-        {rate
-          ? `${rate.count.toLocaleString("en-US")}/${rate.unit === "second" ? "s" : "min"}`
-          : perSecond === 0 && !partial && "0/s"}
-        {rate && averagedOverMs !== undefined && (
-          <span className="absolute top-4 left-0 text-[11px] text-mute leading-4">
-            {" "}
-            over {formatDuration(averagedOverMs)}
-          </span>
-        )}
+      <span className="min-w-14">
+        {caveats.length > 0 ? <Hint text={caveats.join(" ")}>{figure}</Hint> : figure}
+        <span className="text-mute lg:hidden">/min</span>
       </span>
     </>
   );
-}
-
-/** Null below about one a minute: a rate per hour would be a guess from a few holds. */
-export function scaleRate(perSecond: number): { readonly count: number; readonly unit: "second" | "minute" } | null {
-  if (perSecond >= 0.95) return { count: Math.round(perSecond), unit: "second" };
-  return perSecond >= 0.95 / 60 ? { count: Math.round(60 * perSecond), unit: "minute" } : null;
 }
 
 /** In whole seconds and then minutes, so that a row rarely changes. @param since epoch milliseconds of the server */
@@ -225,8 +222,10 @@ export function Age({
   readonly isLowerBound?: boolean | undefined;
 }): ReactNode {
   const seconds = useServerTime((now) => Math.floor(((now ?? since) - since) / 1000));
-  if (seconds < 1) return <Timer text={isLowerBound ? "unknown" : "< 1s"} />;
+  if (seconds < 1) return <Timer text={isLowerBound ? "–" : "< 1s"} />;
   return (
-    <Timer text={atLeast(formatDuration(1000 * (seconds < 60 ? seconds : seconds - (seconds % 60))), isLowerBound)} />
+    <Timer
+      text={markLowerBound(formatDuration(1000 * (seconds < 60 ? seconds : seconds - (seconds % 60))), isLowerBound)}
+    />
   );
 }

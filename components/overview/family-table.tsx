@@ -24,7 +24,7 @@ import { ExpandButton, FamilyRow, HoldHead, hasManyNames, ROW } from "./family-r
 
 /** The server takes no more. */
 const EXPANDED_MAX = 50;
-const COLUMNS = ["Family (* stands for an ID)", "Held now", "Holds, last 15 minutes", "Typical hold"] as const;
+const COLUMNS = ["Family", "Held now", "Holds a minute", "Typical hold"] as const;
 
 /** One row for each family of confirmed locks. A family with many names expands to its first locks. */
 export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNode {

@@ -1,9 +1,9 @@
-import { Gavel } from "lucide-react";
 import { type Followed, formatDuration, RESTART_WAITERS, resourceIdOf, STILL_BLOCKED_LABELS } from "@/lib/contract";
 import { useLock } from "@/lib/web";
 import { OldHolderWarning } from "../locks/detail/holder-facts";
 import { TimeAgo } from "../ui/clock-time";
 import { ResourceName } from "../ui/resource-name";
+import { Hint } from "../ui/tooltip";
 
 const OLD_HOLDERS = "A holder may consider its revoked lock valid until it expires.";
 
@@ -17,17 +17,18 @@ export function FollowedList({ followed, label = "Follow-up", isInline = false }
       {followed.map((action) => (
         <div
           key={action.id}
-          className={`grid gap-0.5 ${isInline ? "" : "rounded-xl border border-line bg-panel px-4 py-3"}`}
+          className={`grid gap-0.5 ${isInline ? "" : "rounded-xl border border-line bg-panel px-4 py-2"}`}
         >
-          <p className="flex flex-wrap items-center gap-x-1.5 font-semibold">
-            <Gavel aria-hidden className="size-4 shrink-0 text-mute" />
-            <span className="line-clamp-2">
-              <ResourceName name={action.resource} />
-            </span>
-            {action.locks > 1 && `and ${(action.locks - 1).toLocaleString("en-US")} more`}{" "}
-            {action.action === "lock.revoked" ? "revoked" : "force-expired"}
+          <p>
+            <ResourceName name={action.resource} />
+            {action.locks > 1 && ` and ${(action.locks - 1).toLocaleString("en-US")} more`}{" "}
+            <b className="font-semibold">{action.action === "lock.revoked" ? "revoked" : "force-expired"}</b>{" "}
+            <span className="text-mute">
+              <TimeAgo at={action.at} /> by {action.actor} ·
+            </span>{" "}
+            {followedWords(action)}
+            {action.reason !== null && <Hint label="Why" text={action.reason} />}
           </p>
-          <p>{followedWords(action)}</p>
           {action.stillBlocked !== undefined && (
             <p className="font-semibold text-risk">
               Clients may still be blocked: {action.stillBlocked.map((kind) => STILL_BLOCKED_LABELS[kind]).join("; ")}.
@@ -36,10 +37,6 @@ export function FollowedList({ followed, label = "Follow-up", isInline = false }
           )}
           {action.action === "lock.revoked" &&
             (action.locks === 1 ? <RevokedLock resource={action.resource} /> : <p>{OLD_HOLDERS}</p>)}
-          <p className="text-[13px] text-mute">
-            <TimeAgo at={action.at} /> by {action.actor}
-            {action.reason !== null && `: “${action.reason}”`}
-          </p>
         </div>
       ))}
     </section>

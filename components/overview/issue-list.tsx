@@ -18,7 +18,7 @@ type Props = {
 const STEPS: Readonly<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1 };
 
 /** One entry per issue. Arrow keys select one, Enter opens it. */
-export function IssueList({ list: { causes, total }, selectedId, onSelect, onOpen }: Props): ReactNode {
+export function IssueList({ list: { causes, total, readAt }, selectedId, onSelect, onOpen }: Props): ReactNode {
   const { ordered, listeners } = useStableOrder(causes);
   const move = (event: KeyboardEvent<HTMLUListElement>) => {
     const step = STEPS[event.key];
@@ -38,7 +38,13 @@ export function IssueList({ list: { causes, total }, selectedId, onSelect, onOpe
       {...listeners}
     >
       {ordered.map((cause) => (
-        <Entry key={cause.id} cause={cause} isSelected={cause.id === selectedId} onOpen={() => onOpen(cause.id)} />
+        <Entry
+          key={cause.id}
+          cause={cause}
+          readAt={readAt}
+          isSelected={cause.id === selectedId}
+          onOpen={() => onOpen(cause.id)}
+        />
       ))}
       {total > causes.length && (
         <li className="px-4 py-2 text-[13px] text-mute">
@@ -49,11 +55,17 @@ export function IssueList({ list: { causes, total }, selectedId, onSelect, onOpe
   );
 }
 
-type EntryProps = { readonly cause: Cause; readonly isSelected: boolean; readonly onOpen: () => void };
+type EntryProps = {
+  readonly readAt: number;
+  readonly cause: Cause;
+  readonly isSelected: boolean;
+  readonly onOpen: () => void;
+};
 
-function Entry({ cause, isSelected, onOpen }: EntryProps): ReactNode {
-  const { id, trouble, severity, note, since } = cause;
-  const { icon: Icon, word, color } = getCauseLook(cause);
+function Entry({ cause, readAt, isSelected, onOpen }: EntryProps): ReactNode {
+  const { id, trouble, severity, note } = cause;
+  const since = Math.min(cause.since, readAt - (cause.waiting?.longestMs ?? 0));
+  const { word } = getCauseLook(cause);
   return (
     <li>
       <button
@@ -62,17 +74,16 @@ function Entry({ cause, isSelected, onOpen }: EntryProps): ReactNode {
         aria-current={isSelected ? "true" : undefined}
         onClick={onOpen}
         className={clsx(
-          "grid w-full grid-cols-[minmax(0,1fr)_auto] gap-x-3 border-l-4 py-1.5 pr-4 pl-3 text-left text-[13px] -outline-offset-2 hover:bg-hover",
+          "grid w-full grid-cols-[minmax(0,1fr)_auto] gap-x-3 border-l-4 py-2 pr-4 pl-4 text-left text-[13px] -outline-offset-2 hover:bg-hover",
           severity === "critical" ? "border-bad" : "border-risk",
           isSelected && "md:bg-hover",
         )}
       >
         <span className="flex items-center gap-1.5 font-semibold text-[14px]">
-          <Icon aria-hidden className={`size-4 shrink-0 ${color}`} />
           {capitalize(word)}
           <span className="sr-only">, {severity}</span>
         </span>{" "}
-        <span title="Since it was first seen" className="text-mute">
+        <span title="Since it was first seen, or since its longest wait began" className="text-mute">
           <Age since={since} isLowerBound />
         </span>{" "}
         <span className="col-span-full flex items-baseline gap-2 whitespace-nowrap">

@@ -15,20 +15,20 @@ import { getInsightsPath } from "../insights/paths";
 import { DeadlockCycle } from "../locks/detail/deadlock-cycle";
 import { isAboutSeries } from "../locks/detail/evidence-words";
 import { Fold } from "../locks/detail/fold";
-import { LockHolder, OldHolderWarning } from "../locks/detail/holder-facts";
-import { AdviceSteps } from "../locks/detail/lock-advice";
+import { OldHolderWarning } from "../locks/detail/holder-facts";
+import { NextStep } from "../locks/detail/lock-advice";
 import { getCycle } from "../locks/detail/lock-diagnosis";
-import { LockEvidence, Sentences, splitFacts } from "../locks/detail/lock-evidence";
+import { LockEvidence } from "../locks/detail/lock-evidence";
 import { LockNotes } from "../locks/detail/lock-notes";
-import { asksForTrace, StepButtons } from "../locks/detail/step-buttons";
-import { UnknownHolder } from "../locks/detail/unknown-holder";
+import { CopyCommand, StepButtons } from "../locks/detail/step-buttons";
 import { getHost } from "../locks/holder-connection";
+import { isFromTrace } from "../locks/impact";
 import { Conclusions } from "../locks/trace/conclusions";
 import { RunbookLink } from "../rules/runbook-link";
 import { Options } from "../ui/field";
 import { PanelLink, PanelWaiting } from "../ui/panel";
 import { WrappingName } from "../ui/resource-name";
-import { TimeLeft } from "../ui/time-left";
+import { TextWithDurations, TimeLeft } from "../ui/time-left";
 import { AdvisedAction } from "./advised-action";
 import { AffectedLocks } from "./affected-locks";
 import {
@@ -40,6 +40,7 @@ import {
   getSeriesPattern,
   isAboutConnections,
 } from "./cause-words";
+import { Age } from "./family-row";
 import { FollowedList } from "./followed-list";
 import { assessLockIssue, IssueOutcome } from "./issue-outcome";
 import { NodePanel } from "./node-panel";
@@ -73,11 +74,11 @@ export function IssuePanel({ selection, list, cluster }: Props): ReactNode {
 type LockIssueProps = Omit<Props, "cluster"> & { readonly cause: Cause; readonly first: Item };
 
 function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode {
-  // The panel shows the worst lock, but no button may switch to another one while the user is in the panel.
+  // The panel keeps its lock while that is in the issue, and no button may switch to another while the user is in it.
   const [item, setItem] = useState(first);
   const [isHovered, setIsHovered] = useState(false);
   const [wasUsed, setWasUsed] = useState(false);
-  const isKept = isHovered || wasUsed || selection.lock !== null;
+  const isKept = isHovered || wasUsed || selection.lock !== null || cause.items.some(({ id }) => id === item.id);
   const wanted = cause.items.find(({ id }) => id === selection.lock) ?? (isKept ? item : first);
   if (wanted.id !== item.id) setItem(wanted);
   const pin = (): void => {
@@ -127,18 +128,27 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
       onPointerEnter={() => setIsHovered(true)}
       onPointerLeave={() => setIsHovered(false)}
     >
-      <h2 className="line-clamp-3 font-semibold text-[17px]">
+      <h2 className="line-clamp-3 font-semibold text-[18px]">
         <WrappingName text={describeHeadline(cause)} />
       </h2>
-      <Figures cause={cause} lock={hasAction ? lock : undefined} takenAt={list.takenAt} />
+      <Figures cause={cause} lock={hasAction ? lock : undefined} list={list}>
+        {lock?.diagnosis.headline && showsDiagnosis(cause, lock) && (
+          <span className="text-mute">
+            <TextWithDurations>{lock.diagnosis.headline}</TextWithDurations>
+          </span>
+        )}
+      </Figures>
       {lock !== undefined && isOwnAdvice && <OldHolderWarning lock={lock} />}
-      {lock !== undefined && showsDiagnosis(cause, lock) && <LockEvidence lock={lock} />}
-      {advice !== null && <AdviceSteps advice={advice} />}
+      {advice !== null && (
+        <NextStep advice={advice}>
+          <CopyCommand advice={advice} />
+        </NextStep>
+      )}
       <FollowedList followed={followed} label="Action result" isInline />
       {cause.kind === "lost" && cause.locks > 1 && <AffectedLocks cause={cause} />}
       <div className="flex min-h-9 flex-wrap items-center gap-x-5 gap-y-1">
         {lock !== undefined && isAboutLock && (
-          <StepButtons lock={lock} shown={advice} action={hasAction && <AdvisedAction cause={cause} lock={lock} />} />
+          <StepButtons lock={lock} action={hasAction && <AdvisedAction cause={cause} lock={lock} />} />
         )}
         {pattern !== null ? (
           <PanelLink href={getInsightsPath({ pattern, by: cause.kind === "expiring" ? "expired" : null })}>
@@ -198,12 +208,13 @@ function showsDiagnosis(cause: Cause, lock: LockDetail): boolean {
 }
 
 type FiguresProps = {
+  readonly children: ReactNode;
   readonly cause: Cause;
   readonly lock: Timed<LockDetail> | undefined;
-  readonly takenAt: number | null;
+  readonly list: Timed<CauseList>;
 };
 
-function Figures({ cause, lock, takenAt }: FiguresProps): ReactNode {
+function Figures({ cause, lock, list: { takenAt, readAt }, children }: FiguresProps): ReactNode {
   // Issues carry no addresses, so the host is that of the lock on display, unless it has a new holder.
   const isSameHold = cause.items.some(
     ({ id, fingerprint }) => id === lock?.id && fingerprint === lock.holder?.fingerprint,
@@ -223,12 +234,21 @@ function Figures({ cause, lock, takenAt }: FiguresProps): ReactNode {
           )}
         </span>
       )}
+      {children}
       {!usesDiagnosis(cause) && (
         <>
           {impact !== null && (
-            <b className="font-semibold">
-              {impact}, across {countOf(cause.locks, "lock")}
-            </b>
+            <span>
+              {cause.waiting && !isFromTrace(cause.evidence) ? (
+                <>
+                  {cause.waiting.count.toLocaleString("en-US")} waiting for{" "}
+                  <Age isLowerBound since={readAt - cause.waiting.longestMs} />
+                </>
+              ) : (
+                impact
+              )}
+              , across {countOf(cause.locks, "lock")}
+            </span>
           )}
           {!isAboutHolder(cause) && <span className="text-mute">{capitalize(causeFacts(cause))}</span>}
         </>
@@ -246,11 +266,10 @@ function Evidence({ lock, cause }: { readonly lock: Timed<LockDetail>; readonly 
   const cycle = getCycle(lock);
   return (
     <>
-      {!showsDiagnosis(cause, lock) && <LockEvidence lock={lock} />}
-      <Sentences of={splitFacts(lock).folded} />
+      {!showsDiagnosis(cause, lock) && <p className="font-semibold empty:hidden">{lock.diagnosis.headline}</p>}
       <Conclusions of={lock.trace?.conclusions} />
       {cycle.length > 0 && <DeadlockCycle cycle={cycle} />}
-      <LockHolder lock={lock} besideHolder={!asksForTrace(lock.advice) && <UnknownHolder lock={lock} />} />
+      <LockEvidence lock={lock} />
       <LockNotes lock={lock} />
     </>
   );

@@ -2,7 +2,6 @@ import { Check, CircleQuestionMark } from "lucide-react";
 import type { ReactNode } from "react";
 import {
   assessAvailability,
-  atLeast,
   type CauseList,
   type Cluster,
   type ClusterNode,
@@ -19,8 +18,8 @@ import { nodeLook } from "../nodes/node-looks";
 import { NodePip } from "../nodes/quorum-meter";
 import { Link } from "../ui/link";
 import { PanelLink } from "../ui/panel";
+import { markLowerBound } from "../ui/time-left";
 import { assessAllClear, describeOlderLocks, mayHideLocks, OLDER_LOCKS_PATH } from "./all-clear";
-import { scaleRate } from "./family-row";
 import { TracePauseNote } from "./trace-pause-note";
 
 type Props = {
@@ -41,16 +40,13 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   const Icon = isClear ? Check : CircleQuestionMark;
   const [worst] = list.causes;
   const waiting = list.causes.reduce((sum, cause) => sum + (cause.waiting?.count ?? 0), 0);
-  const rate = scaleRate(total?.perSecond ?? 0);
+
   const missesLocks = cluster.gaps?.includes("new_names") ?? true;
   const isBlind = mayHideLocks(cluster);
-  const held = total && atLeast(total.held.toLocaleString("en-US"), missesLocks);
+  const held = total && markLowerBound(total.held.toLocaleString("en-US"), missesLocks);
   const figures = [
     waiting > 0 && `${waiting.toLocaleString("en-US")} waiting`,
     isBlind ? "Held locks unknown" : total?.families === 0 ? "No confirmed locks" : held && `${held} held`,
-    rate &&
-      !isBlind &&
-      `${atLeast(countOf(rate.count, "acquire"), missesLocks)} a ${rate.unit}${rate.unit === "minute" ? " on average" : ""}`,
   ];
   const { locking, tone, title: quorumTitle, meaning } = clusterStatus(cluster);
   const { n, quorum, available } = assessAvailability(cluster);
@@ -58,7 +54,7 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   return (
     <section
       aria-label="State"
-      className="relative flex flex-wrap items-center gap-x-4 gap-y-2 rounded-xl border border-line bg-panel px-4 py-2.5"
+      className="relative flex flex-wrap items-center gap-x-4 gap-y-2 rounded-xl border border-line bg-panel min-h-14 px-4 py-2"
     >
       <h2
         className={`flex items-center gap-1.5 font-semibold text-[18px] ${worst ? SEVERITY_COLORS[worst.severity].text : isClear ? "text-ok" : ""}`}
@@ -76,7 +72,7 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
           countOf(list.total, "issue")
         )}
       </h2>
-      <p className="min-w-0 grow basis-44 text-[13px] text-mute tabular-nums leading-[18px] max-sm:min-h-9 max-sm:content-center">
+      <p className="min-w-0 grow basis-44 xl:line-clamp-2 xl:basis-0 text-[13px] text-mute tabular-nums leading-[18px] max-sm:min-h-9 max-sm:content-center">
         {candidates !== null && (
           <>
             <PanelLink href={REVIEW_PATH}>{candidates}</PanelLink> ·{" "}
@@ -110,12 +106,16 @@ function NodeTile({ node, label }: { readonly node: ClusterNode; readonly label:
     <li>
       <Link
         href={`/nodes#node-${encodeURIComponent(node.id)}`}
-        title={`${node.address}, latency ${formatRoundTrip(node.roundTripMs)}`}
+        title={`${node.address}, ${look.word}, latency ${formatRoundTrip(node.roundTripMs)}`}
         className="flex min-h-8 max-w-64 items-center gap-1.5 rounded-lg border border-line px-2.5 text-[13px] hover:border-edge hover:bg-hover"
       >
         <NodePip look={look} className="size-2.5" />
         <span className="truncate font-semibold">{label}</span>{" "}
-        <span className={look.word === "up" ? "sr-only" : (TONE_COLORS[look.tone] ?? "text-bad")}>{look.word}</span>
+        <span
+          className={look.word === "up" || look.word === "slow" ? "sr-only" : (TONE_COLORS[look.tone] ?? "text-bad")}
+        >
+          {look.word}
+        </span>
       </Link>
     </li>
   );

@@ -3,7 +3,6 @@ import type { FamilySummary } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { Pips } from "../locks/pips";
 import { ValidityBar } from "../locks/validity-bar";
-import { getLockLook, LOCK_STATUS_LOOKS } from "../locks/verdicts";
 import { TimeLeft } from "../ui/time-left";
 
 type Props = {
@@ -14,17 +13,16 @@ type Props = {
 
 /** A lock's votes, and the time for which its holder can rely on it. */
 export function VotesAndValidity({ lock, note = null }: Props): ReactNode {
-  const { verdict, status, heldForAtLeastMs: remainingMs, holderValidityMs, fullMs, takenAt } = lock;
-  const { bar } = LOCK_STATUS_LOOKS[status === "possible" ? status : verdict];
+  const { verdict, heldForAtLeastMs: remainingMs, holderValidityMs, fullMs, takenAt } = lock;
   return (
     <span className="flex min-w-0 items-center gap-2.5 *:first:shrink-0 whitespace-nowrap tabular-nums">
-      <Pips readings={lock.nodes} holder={null} fill={bar} />
+      <Pips readings={lock.nodes} holder={null} />
       {note !== null ? (
         <span>{note}</span>
       ) : verdict === "held" || verdict === "at_risk" ? (
         <>
           <span className="w-16 min-w-0 *:min-w-0 lg:max-xl:hidden">
-            <ValidityBar {...{ remainingMs, takenAt, fullMs }} fill={getLockLook(lock).bar} />
+            <ValidityBar {...{ remainingMs, takenAt, fullMs }} />
           </span>
           <span>
             <TimeLeft remainingMs={remainingMs} takenAt={takenAt} />

@@ -28,7 +28,7 @@ const STATUSES: Record<FreeClient["outcome"]["kind"], Label> = {
   released: { text: "No lock" },
   expired: { text: "Lock expired" },
   lost: { text: "Lost", tone: "bad" },
-  refused: { text: "Refused", tone: "bad" },
+  refused: { text: "Refused" },
   held: { text: "Holds the lock", tone: "ok" },
   failed: { text: "Request failed", tone: "bad" },
 };
@@ -45,7 +45,7 @@ export function buildFreePlayDiagram(state: FreePlayState): Diagram {
   const isForeign = holders.length === 0 && nodes.some(({ key }) => key?.client === null);
   return {
     lock: RESOURCE,
-    quorum: cluster.n > 1 ? cluster.quorum : null,
+    quorum: null,
     nodes,
     clients: clients.map((client) => describeClient(client, nodes, state)),
     resources: [isForeign ? { ...resource, status: { text: "Token of another client" } } : resource],
@@ -62,8 +62,10 @@ export function describeFreePlay(state: FreePlayState): Label {
       return {
         text: `${name} acquired the lock${cluster.n > 1 ? `: ${countVotes(active.outcome.answer, cluster)}` : ""}`,
       };
-    case "refused":
-      return { text: `${name} was refused: ${explainRefusal(active.outcome.answer, state)}`, tone: "bad" };
+    case "refused": {
+      const text = `${name} was refused: ${explainRefusal(active.outcome.answer, state)}`;
+      return hasQuorum(state) ? { text } : { text, tone: "bad" };
+    }
     case "releasing":
       return { text: `${name} releases the lock` };
     case "released":
@@ -192,12 +194,11 @@ function describeClient(client: FreeClient, nodes: readonly DiagramNode[], state
   const leftMs = Math.max(0, untilMs - Math.max(nowMs, sinceMs));
   const validityShare = Math.min(1, leftMs / outcome.lock.validityMs);
   const isRenewing = nowMs - sinceMs < RENEW_FOR_MS;
-  if (isRenewing && (isFailing || !hasQuorum(state))) {
-    const text = `Cannot renew: valid for ${Math.ceil(leftMs / 1000)}s more`;
-    return { ...base, status: { text, tone: "risk" }, validityShare };
-  }
+  const countdown: Label = { figure: formatCountdown(leftMs), text: "validity left" };
+  if (isRenewing && (isFailing || !hasQuorum(state)))
+    return { ...base, status: { text: "Cannot renew", tone: "risk" }, notes: [countdown], validityShare };
   const notes: Label[] = [
-    { text: `Validity left ${formatCountdown(leftMs)}` },
+    countdown,
     { text: isRenewing ? "Renewing" : `Renewal ended after ${formatDuration(RENEW_FOR_MS)}`, tone: "mute" },
   ];
   const seenOn = nodes.filter(({ key }) => key?.client === id).length;

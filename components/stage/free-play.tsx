@@ -97,7 +97,7 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
   return (
     <div className={styles.frame}>
       <nav aria-label="Present mode" className={styles.bar}>
-        <span>Free play{label !== undefined && `: ${label}`}</span>
+        <span>Present{label !== undefined && `: ${label}`}</span>
         {blocked === null && (
           <button
             type="button"
@@ -161,7 +161,7 @@ function hasFault({ process }: ClusterNode): boolean {
   return process !== null && (process.state !== "running" || process.link !== "open");
 }
 
-/** Alice and Bob exist only while free play is open. A release that a reload has interrupted is repeated. */
+/** Alice and Bob exist only while this page is open. A release that a reload has interrupted is repeated. */
 function useReleaseOnLeave(isEmbedded: boolean): void {
   useEffect(() => {
     const release = (): void => void releaseTokens(isEmbedded);

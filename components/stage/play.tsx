@@ -76,7 +76,7 @@ function Presentation({ lab, shouldStart, onLeave }: Props & { readonly lab: Lab
           </button>
         )}
         <button type="button" className={styles.quiet} onClick={onLeave}>
-          Free play
+          Back to Present
         </button>
         <Link href={exitPath.startsWith("/lab") ? formatChoice("/lab", query) : exitPath} className={styles.quiet}>
           Exit

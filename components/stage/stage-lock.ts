@@ -1,6 +1,16 @@
-// The requests of free play for its one lock.
+// The requests of Present for its one lock.
 
-import { type AcquireAnswer, acquireLock, change, extendLock, heldLocks, readLock, releaseLock } from "@/lib/web";
+import {
+  type AcquireAnswer,
+  acquireLock,
+  change,
+  extendLock,
+  heldLocks,
+  readLock,
+  releaseLeftovers,
+  releaseLock,
+  rememberToken,
+} from "@/lib/web";
 
 /** Prefixed, so that it cannot collide with an application's lock on external nodes. */
 export const RESOURCE = "redlock-console:stage";
@@ -24,7 +34,11 @@ function inOrder<Answer>(request: () => Promise<Answer>): Promise<Answer> {
 export function acquire(skipNodes: SkipNodes, signal: AbortSignal): Promise<AcquireAnswer> {
   const renewal = { keepAlive: true, keepAliveForMs: RENEW_FOR_MS };
   const body = { resources: [RESOURCE], ttlMs: TTL_MS, waitMs: 0, fencing: false, skipNodes, ...renewal };
-  return inOrder(() => acquireLock(body, signal));
+  return inOrder(async () => {
+    const answer = await acquireLock(body, signal);
+    if (answer.lock !== null) rememberToken(answer.lock);
+    return answer;
+  });
 }
 
 /** @returns null if this tab no longer has the token */
@@ -50,13 +64,14 @@ export function releaseTokens(isEmbedded: boolean): Promise<unknown> {
   return inOrder(() => releases);
 }
 
-/** Also releases a lock that the console still renews for a tab that has crashed. */
+/** Also releases a lock that the console renews for a crashed tab, and keys on nodes that missed a release. */
 export async function freeLock(isEmbedded: boolean): Promise<void> {
   await lastRequest;
   await releaseTokens(isEmbedded);
   await inOrder(async () => {
-    if ((await readLock(LOCK_ID)).ownedByConsole?.keepAlive !== true) return;
     const body = { skipNodes: isEmbedded ? undefined : [] };
-    await change("POST /locks/{id}/release", { params: { id: LOCK_ID }, body }, LOCK_ID);
+    if ((await readLock(LOCK_ID)).ownedByConsole?.keepAlive)
+      await change("POST /locks/{id}/release", { params: { id: LOCK_ID }, body }, LOCK_ID);
+    await releaseLeftovers(LOCK_ID, body.skipNodes);
   });
 }

@@ -11,7 +11,7 @@ import { FreePlay } from "./free-play";
 import { Play } from "./play";
 import { Wallboard } from "./wallboard";
 
-/** Present mode: free play, a lab scenario, or the wallboard. */
+/** Present mode: Alice and Bob, a lab scenario, or the wallboard. */
 export function StagePage() {
   const params = useSearchParams();
   const isWall = params.get("wall") === "1";

@@ -4,6 +4,7 @@ import { acquire, LOCK_ID, RENEW_FOR_MS, release, renewWithout, type SkipNodes }
 import { updateValidity, type Validity } from "./validity";
 
 const READ_EVERY_MS = 1000;
+const REFUSAL_SHOWN_MS = 6000;
 
 interface Held {
   readonly kind: "held";
@@ -33,7 +34,7 @@ export interface FreeClient {
 
 const IDLE: Pick<FreeClient, "outcome" | "sinceMs"> = { outcome: { kind: "idle" }, sinceMs: 0 };
 
-/** A client of free play. It acquires a real lock, with its own token, and follows the renewals. */
+/** A client of Present. It acquires a real lock, with its own token, and follows the renewals. */
 export function useFreeClient(id: string, skipNodes: SkipNodes): FreeClient {
   const [{ outcome, sinceMs }, setState] = useState(IDLE);
   const [fingerprint, setFingerprint] = useState<string | null>(null);
@@ -42,6 +43,12 @@ export function useFreeClient(id: string, skipNodes: SkipNodes): FreeClient {
   const show = (next: Outcome): void => setState({ outcome: next, sinceMs: performance.now() });
   const held = outcome.kind === "held" ? outcome : null;
   const token = held?.lock.token;
+
+  useEffect(() => {
+    if (outcome.kind !== "refused") return;
+    const timer = setTimeout(() => setState(IDLE), REFUSAL_SHOWN_MS);
+    return () => clearTimeout(timer);
+  }, [outcome]);
 
   const onReading = useEffectEvent((lock: Parameters<typeof updateValidity>[2]): void => {
     if (held === null) return;

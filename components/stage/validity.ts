@@ -1,6 +1,6 @@
 import type { LockDetail } from "@/lib/contract";
 
-/** How long a client of free play may rely on its lock. */
+/** How long a client of Present may rely on its lock. */
 export interface Validity {
   /** Monotonic milliseconds. */
   readonly untilMs: number;

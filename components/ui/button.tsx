@@ -2,7 +2,7 @@ import clsx from "clsx";
 import type { ComponentProps } from "react";
 
 type Props = ComponentProps<"button"> & {
-  readonly look?: "plain" | "primary" | "danger" | "quiet";
+  readonly look?: "plain" | "primary" | "danger" | "quiet" | "link";
   readonly size?: "small" | "medium";
   /** The label may wrap. */
   readonly isLong?: boolean;
@@ -16,11 +16,12 @@ type Props = ComponentProps<"button"> & {
 const LOOKS = {
   plain: "border-line bg-panel text-ink hover:bg-hover",
   primary: "border-accent bg-accent text-accent-ink hover:brightness-110",
-  danger: "border-bad bg-panel text-bad hover:bg-bad-soft",
+  danger: "border-bad/50 bg-panel text-bad hover:bg-bad-soft",
   quiet: "border-transparent bg-transparent text-mute hover:bg-hover hover:text-ink",
+  link: "min-h-6! border-0! px-0! text-[13px] text-accent underline-offset-4 hover:underline",
 } as const;
 
-const SIZES = { small: "min-h-7 px-2.5 text-[13px]", medium: "min-h-9 px-3.5" } as const;
+const SIZES = { small: "min-h-7 px-2.5 text-[13px]", medium: "min-h-9 px-3 text-[13px] sm:min-h-8" } as const;
 
 export function Button(given: Props) {
   const { look = "plain", size = "medium", isLong = false, disabledReason, className, onClick, ...props } = given;

@@ -7,13 +7,23 @@ import {
   useServerTime,
   useZone,
   type Zone,
+  zoneName,
 } from "@/lib/web";
 import { Timer } from "./time-left";
 
 const MINUTE_MS = 60_000;
 
-function never(): () => void {
-  return () => undefined;
+const never = (): (() => void) => () => undefined;
+
+/** The short name of the zone of all clock times. */
+export function useZoneName(): string {
+  return useBrowserText(zoneName(useZone()), "UTC");
+}
+
+/** The server does not know the user's zone, so it renders another text. */
+function useBrowserText(text: string, serverText: string): string {
+  const read = (value: string) => (): string => value;
+  return useSyncExternalStore(never, read(text), read(serverText));
 }
 
 /**
@@ -38,14 +48,12 @@ export function ClockRange({ from, until }: { readonly from: number; readonly un
 
 type ZonedProps = { readonly at: number; readonly format: (zone: Zone, nowMs: number | null) => string };
 
-/** The server does not know the user's zone and renders UTC. */
 function ZonedTime({ at, format }: ZonedProps): ReactNode {
   const zone = useZone();
   // Only used to tell whether it is today, so one update a minute is enough.
   const nowMs = useServerTime((now) => (now === null ? null : Math.floor(now / MINUTE_MS) * MINUTE_MS));
-  const inBrowser = (text: string) => () => text;
-  const text = useSyncExternalStore(never, inBrowser(format(zone, nowMs)), inBrowser(format("utc", null)));
-  const exact = useSyncExternalStore(never, inBrowser(formatMomentExactly(at, zone)), inBrowser(""));
+  const text = useBrowserText(format(zone, nowMs), format("utc", null));
+  const exact = useBrowserText(formatMomentExactly(at, zone), "");
   return (
     <time dateTime={new Date(at).toISOString()} title={exact} className="whitespace-nowrap">
       {text}

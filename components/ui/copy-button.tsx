@@ -1,6 +1,5 @@
 import { Check, Copy } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
-import { Button } from "./button";
 
 const SHOWN_MS = 1500;
 
@@ -9,12 +8,10 @@ type Props = {
   readonly text: string | (() => string);
   /** Name of what is copied, for example "resource". */
   readonly what: string;
-  /** It is the next step, and looks like one. */
-  readonly isPrimary?: boolean;
   readonly children?: ReactNode;
 };
 
-export function CopyButton({ text, what, isPrimary = false, children }: Props) {
+export function CopyButton({ text, what, children }: Props) {
   const [state, setState] = useState<"idle" | "copied" | "refused">("idle");
   useEffect(() => {
     if (state === "idle") return;
@@ -37,16 +34,6 @@ export function CopyButton({ text, what, isPrimary = false, children }: Props) {
       {state === "refused" && "Clipboard unavailable: copy the text manually"}
     </span>
   );
-  if (isPrimary)
-    return (
-      <>
-        <Button look="primary" onClick={() => void copy()}>
-          <Icon aria-hidden className="size-4" />
-          {children}
-        </Button>
-        {result}
-      </>
-    );
   return (
     <button
       type="button"

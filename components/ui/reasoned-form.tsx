@@ -57,7 +57,9 @@ export function ReasonedForm(props: Props) {
   const [typed, setTyped] = useState("");
   const isTyped = confirmation === null || typed === confirmation.expected || typed.trim() === confirmation.expected;
   const untyped = isTyped ? null : `type ${confirmation.what} first`;
-  const disabledReason = blocked ?? (text.trim().length < REASON_LENGTH_MIN ? "reason required" : untyped);
+  const disabledReason =
+    blocked ??
+    (text.trim().length < REASON_LENGTH_MIN ? `reason required, at least ${REASON_LENGTH_MIN} characters` : untyped);
   return (
     <form
       ref={focusReason}

@@ -1,5 +1,4 @@
 import type { ReactNode } from "react";
-import { atLeast } from "@/lib/contract";
 import { ageOf, formatCountdown, formatDuration, formatExactly, useTicking } from "@/lib/web";
 
 type TimerProps = {
@@ -41,6 +40,10 @@ export function TimeLeft({ remainingMs, takenAt, before = "", never = "no TTL", 
   return <Timer text={text} exactMs={remainingMs} />;
 }
 
+export function markLowerBound(text: string, isLowerBound: boolean = true): string {
+  return isLowerBound ? `≥ ${text}` : text;
+}
+
 type Bound = { readonly isLowerBound?: boolean | undefined };
 
 /** Counts up. @param ageMs milliseconds at `takenAt` */
@@ -50,11 +53,11 @@ export function TimeSince({
   isLowerBound = false,
 }: Bound & { readonly ageMs: number; readonly takenAt: number | null }) {
   const text = useTicking((now) => formatCountdown(ageMs + ageOf({ takenAt }, now)));
-  return <Timer text={atLeast(text, isLowerBound)} exactMs={isLowerBound ? null : ageMs} />;
+  return <Timer text={markLowerBound(text, isLowerBound)} exactMs={isLowerBound ? null : ageMs} />;
 }
 
 export function Duration({ ms, isLowerBound = false }: Bound & { readonly ms: number }): ReactNode {
-  return <span className="whitespace-nowrap">{atLeast(formatDuration(ms), isLowerBound)}</span>;
+  return <span className="whitespace-nowrap">{markLowerBound(formatDuration(ms), isLowerBound)}</span>;
 }
 
 /** Text from the server, without a line break inside a duration such as `9m 44s`. */

@@ -40,7 +40,8 @@ export async function releaseLock({ id, token, resources }: HeldLock, skipNodes?
     { params: { id }, body, keepalive: resources.length === 1 },
     id,
   );
-  if (answer.outcome !== "unknown") heldLocks.forget(token);
+  if (answer.outcome === "unknown") heldLocks.markReleasing(token);
+  else heldLocks.forget(token);
   return answer;
 }
 

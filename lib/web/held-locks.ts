@@ -15,6 +15,8 @@ export interface HeldLock {
   readonly validFrom: number | null;
   /** Until when the operator expects to hold it, by this browser's wall clock. An earlier end is a loss. */
   readonly wantedUntil?: number;
+  /** Too few nodes confirmed its release. It has no validity, and the token is kept only for a retry. */
+  readonly isReleasing?: true;
   /** Stays until it is dismissed. It is final if the audit log confirms it; otherwise the nodes may show the lock again. */
   readonly end?: (OwnLockEnd & { readonly isFinal: boolean }) | undefined;
 }
@@ -37,6 +39,10 @@ class HeldLocks extends Store<readonly HeldLock[]> {
 
   setEnd(token: string, end: HeldLock["end"]): void {
     this.set(this.get().map((lock) => (lock.token === token && !lock.end?.isFinal ? { ...lock, end } : lock)));
+  }
+
+  markReleasing(token: string): void {
+    this.set(this.get().map((lock) => (lock.token === token ? { ...lock, isReleasing: true } : lock)));
   }
 
   forget(token: string): void {

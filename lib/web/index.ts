@@ -40,6 +40,7 @@ export { type ExportedFile, type ExportFormat, exportLocks } from "./export-lock
 export { FirstValues } from "./first-values";
 export { type HeldLock, heldLocks, useHeldLocks } from "./held-locks";
 export { type LabSeen, useLabRun } from "./lab-stream";
+export { releaseLeftovers, rememberToken } from "./leftover-keys";
 export { LiveProvider } from "./live-provider";
 export type { ConnectionState } from "./live-stream";
 export {

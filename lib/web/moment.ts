@@ -9,14 +9,7 @@ const LOCALE = "en-GB";
 const FORMATS = { local: formatsIn(undefined), utc: formatsIn("UTC") } as const satisfies Record<Zone, object>;
 
 function formatsIn(timeZone: string | undefined) {
-  const time = {
-    timeZone,
-    hour: "2-digit",
-    minute: "2-digit",
-    second: "2-digit",
-    hourCycle: "h23",
-    timeZoneName: "short",
-  } as const;
+  const time = { timeZone, hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" } as const;
   const day = { timeZone, day: "numeric", month: "short" } as const;
   return {
     time: new Intl.DateTimeFormat(LOCALE, time),
@@ -29,19 +22,22 @@ function formatsIn(timeZone: string | undefined) {
       weekday: "short",
       year: "numeric",
       fractionalSecondDigits: 3,
+      timeZoneName: "short",
     }),
   };
 }
 
 /**
- * A time with its zone, for example `14:03:22 UTC`. The date is added if it is not today.
+ * A time such as `14:03:22`. The date is added if it is not today. The page's header names the zone, so that is added
+ * only if daylight saving time has changed it since.
  *
  * @param at epoch milliseconds
  * @param nowMs epoch milliseconds of the same clock; null = not known, so the date is always shown
  */
 export function formatMoment(at: number, zone: Zone, nowMs: number | null): string {
   const { time, day, dayOfYear } = FORMATS[zone];
-  const clock = time.format(at);
+  const isOtherOffset = zone === "local" && new Date(at).getTimezoneOffset() !== new Date().getTimezoneOffset();
+  const clock = isOtherOffset ? `${time.format(at)} ${zoneName(zone, at)}` : time.format(at);
   const today = nowMs === null ? null : dayOfYear.format(nowMs);
   const itsDay = dayOfYear.format(at);
   if (itsDay === today) return clock;
@@ -74,12 +70,12 @@ export function formatMark(at: number, zone: Zone, stepMs: number): string {
   const { minute, time, day } = FORMATS[zone];
   const clock = minute.format(at);
   if (stepMs >= DAY_MS || (clock === "00:00" && stepMs >= DAY_MS / 24)) return day.format(at);
-  return stepMs < 60_000 ? time.format(at).slice(0, "00:00:00".length) : clock;
+  return stepMs < 60_000 ? time.format(at) : clock;
 }
 
-/** Short name of the zone at that moment: `UTC`, `CET`, `GMT+5:30`. @param at epoch milliseconds */
-export function zoneName(zone: Zone, at: number): string {
-  return FORMATS[zone].time.formatToParts(at).find(({ type }) => type === "timeZoneName")?.value ?? zone;
+/** Short name of the zone at that moment: `UTC`, `CET`, `GMT+5:30`. @param at epoch milliseconds; now by default */
+export function zoneName(zone: Zone, at?: number): string {
+  return FORMATS[zone].whole.formatToParts(at).find(({ type }) => type === "timeZoneName")?.value ?? zone;
 }
 
 /** For example `3m ago`. @param ageMs milliseconds */

@@ -45,6 +45,7 @@ export const QUALIFIERS = [
   { example: "is:held", meaning: "has this status; every status in the list works" },
   { example: "is:confirmed", meaning: "known to be a lock" },
   { example: "is:possible", meaning: "looks like a lock, but may be other data" },
+  { example: "is:like_data", meaning: "a possible lock that is named like a session or other data" },
   { example: "is:older_than_console", meaning: "held since before this console started" },
   { example: "is:stuck", meaning: "held too long, overdue, deadlocked, or its holder is disconnected or unresponsive" },
   {

@@ -1,6 +1,7 @@
-// The server sends a list in its present order. This gives each lock a row that stays where it is, and gives the rows of ended locks to held ones.
+// The server sends a list in its present order. This moves rows only as their order requires, never while the list is in use, and gives the rows of ended locks to held ones.
 
 import type { LockState } from "@/lib/contract";
+import { DEFAULT_SORT } from "@/lib/contract";
 import type { Timed } from "./ticker";
 import type { LockPage } from "./use-locks";
 
@@ -72,7 +73,9 @@ export function advanceRows(before: SteadyRows, page: LockPage, viewer: Viewer):
   if (mustStartOver(updated, page, viewer)) return startRows(page, viewer.now);
   // Urgent locks come first, because their rows push others off the screen.
   const withUrgent = admit(extend(updated, page, places, viewer), page, viewer, (lock) => isUrgent(lock, viewer));
-  const { start, rows, total } = admit(reuseRows(withUrgent, page, places, viewer), page, viewer, () => true);
+  const filled = admit(reuseRows(withUrgent, page, places, viewer), page, viewer, () => true);
+  const { start, total } = filled;
+  const rows = viewer.isInUse || start > 0 ? filled.rows : sortRows(filled.rows, page, places, viewer);
   // At the top, fewer locks may be left than there is room for above the first row.
   if (page.place.offset === 0 && viewer.first < start) return startRows(page, viewer.now);
   const shown = new Set(rows.flatMap(({ lock, gone }) => (gone === null ? lock.id : [])));
@@ -85,6 +88,23 @@ export function advanceRows(before: SteadyRows, page: LockPage, viewer: Viewer):
   const from = Math.max(0, Math.min(rows.length - KEPT_ROWS, viewer.first - start - KEPT_ROWS));
   const kept = rows.slice(from, Math.max(0, viewer.last - start) + KEPT_ROWS);
   return { page, start: start + from, rows: kept, total, waiting, shift };
+}
+
+/**
+ * Restores the order that the header states. The default order is by status, so equal ones keep their places. A row that
+ * changes places gets a new element.
+ */
+function sortRows(rows: readonly SteadyRow[], page: LockPage, places: Places, { own }: Viewer): readonly SteadyRow[] {
+  const isByStatus = (new URLSearchParams(page.place.list).get("sort") ?? DEFAULT_SORT) === DEFAULT_SORT;
+  if (!isByStatus && page.place.offset > 0) return rows;
+  const rank = ({ lock: { id, severity, certainty }, gone }: SteadyRow): number => {
+    if (!isByStatus) return places.get(id) ?? (own.some((lock) => lock.id === id) ? -1 : places.size);
+    if (severity !== null && (gone === null || gone === "unloaded")) return severity === "critical" ? 0 : 1;
+    return certainty === "possible" ? 3 : 2;
+  };
+  return rows
+    .toSorted((a, b) => rank(a) - rank(b))
+    .map((row, at) => (row === rows[at] ? row : { ...row, swaps: row.swaps + 1 }));
 }
 
 function toRow(lock: Timed<LockState>, now: number, swaps: number = 0): SteadyRow {

@@ -41,7 +41,7 @@ async function acquireInPage(resource: string, ttl: string): Promise<Locator> {
   await openPage(page, `${running.url}/locks`);
   await page.getByRole("button", { name: "Acquire a lock" }).first().click();
   const dialog = page.getByRole("dialog");
-  await dialog.getByLabel("Resources").fill(resource);
+  await dialog.getByLabel("Lock names").fill(resource);
   await dialog.getByLabel("TTL", { exact: true }).fill(ttl);
   await dialog.getByRole("button", { name: "Acquire", exact: true }).click();
   return dialog;
@@ -138,7 +138,7 @@ test("a lock set by hand on all nodes is force-expired with a reason, is gone ev
   const dialog = page.getByRole("dialog");
   await expect(dialog).toContainText(String(fingerprint));
   // The dry run tells before the click and deletes nothing.
-  await expect(dialog.getByRole("row").filter({ hasText: /delete/i })).toHaveCount(5);
+  await expect(dialog.getByRole("list", { name: "Preview per node" })).toContainText("Deletes the key on all 5 nodes");
   expect(await onNodes("EXISTS", "by:hand")).toEqual(Array(5).fill("1"));
   await expectNoViolations(page);
   await dialog.getByLabel("Reason").fill("stuck since the deployment");
@@ -215,7 +215,7 @@ test("an acquire that is cancelled while it waits is given up by the console, to
   await openPage(page, `${running.url}/locks`);
   await page.getByRole("button", { name: "Acquire a lock" }).first().click();
   const dialog = page.getByRole("dialog");
-  await dialog.getByLabel("Resources").fill("busy:1");
+  await dialog.getByLabel("Lock names").fill("busy:1");
   await dialog.getByLabel("Wait timeout").fill("60s");
   await dialog.getByLabel("Keep alive").check();
   await dialog.getByRole("button", { name: "Acquire", exact: true }).click();
@@ -244,7 +244,7 @@ test("a kept-alive lock that loses its quorum is shown as lost on every page unt
   await openPage(page, `${running.url}/locks`);
   await page.getByRole("button", { name: "Acquire a lock" }).first().click();
   const dialog = page.getByRole("dialog");
-  await dialog.getByLabel("Resources").fill("kept:1");
+  await dialog.getByLabel("Lock names").fill("kept:1");
   await dialog.getByLabel("TTL", { exact: true }).fill("6s");
   await dialog.getByLabel("Keep alive").check();
   await dialog.getByRole("button", { name: "Acquire", exact: true }).click();

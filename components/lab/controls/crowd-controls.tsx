@@ -1,6 +1,7 @@
 import { useState } from "react";
 import { LAB_CROWD, type LabCrowd } from "@/lib/contract";
 import { TextField } from "../../ui/field";
+import { Hint } from "../../ui/tooltip";
 import { crowdQuery, useChoice } from "./use-choice";
 
 /** Number of clients that compete for one lock, and how they send their requests. */
@@ -13,9 +14,7 @@ export function CrowdControls({ crowd }: { readonly crowd: LabCrowd }) {
       <Clients clients={crowd.clients} onChange={(clients) => change({ clients })} />
       <Switch label="Retry jitter" isOn={crowd.isJittered} onChange={(isJittered) => change({ isJittered })} />
       <Switch label="Sequential requests" isOn={crowd.isInTurn} onChange={(isInTurn) => change({ isInTurn })} />
-      <p className="basis-full text-[13px] text-mute">
-        Clients run in five processes, each client with its own connections. Latency is added per link.
-      </p>
+      <Hint label="About the clients" text="Five processes run them. Each has its own connections and latency." />
     </fieldset>
   );
 }
@@ -50,7 +49,7 @@ type SwitchProps = { readonly label: string; readonly isOn: boolean; readonly on
 
 export function Switch({ label, isOn, onChange }: SwitchProps) {
   return (
-    <label className="flex items-center gap-2">
+    <label className="flex min-h-9 items-center gap-2">
       <input
         type="checkbox"
         checked={isOn}

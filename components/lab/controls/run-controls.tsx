@@ -24,12 +24,7 @@ export function RunControls({ scenario, children }: Props) {
   return (
     <Panel title={scenario.title}>
       <p className="mb-2 font-semibold text-[15px]">{scenario.question}</p>
-      <ol className="grid list-decimal gap-1 pl-5">
-        {scenario.steps.map((step) => (
-          <li key={step}>{step}</li>
-        ))}
-      </ol>
-      <div className="mt-4 flex flex-wrap items-end gap-3">
+      <div className="flex flex-wrap items-end gap-3">
         {least < most && (
           <SelectField label="Node count" value={n} onChange={(value) => void setQuery({ n: Number(value) })}>
             {Array.from({ length: most - least + 1 }, (_, index) => least + index).map((count) => (
@@ -38,9 +33,6 @@ export function RunControls({ scenario, children }: Props) {
           </SelectField>
         )}
         {children}
-      </div>
-      {crowd !== undefined && <CrowdControls crowd={crowd} />}
-      <div className="mt-3 flex flex-wrap items-center gap-x-5 gap-y-2">
         {scenario.questions.length > 0 && (
           <Switch
             label="Guided: predict the result of each fault"
@@ -49,8 +41,14 @@ export function RunControls({ scenario, children }: Props) {
           />
         )}
       </div>
-      <details className="mt-3">
-        <summary className="w-fit cursor-pointer py-0.5 text-[13px] text-mute">Advanced</summary>
+      {crowd !== undefined && <CrowdControls crowd={crowd} />}
+      <details className="mt-2">
+        <summary className="w-fit cursor-pointer py-0.5 text-[13px] text-mute">Steps and seed</summary>
+        <ol className="mt-1 grid list-decimal gap-1 pl-5">
+          {scenario.steps.map((step) => (
+            <li key={step}>{step}</li>
+          ))}
+        </ol>
         <div className="mt-2 flex flex-wrap items-end gap-3">
           <TextField
             label="Seed"

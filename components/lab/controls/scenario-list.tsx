@@ -47,15 +47,15 @@ export function ScenarioList({ scenarios }: { readonly scenarios: readonly LabSc
   return (
     <fieldset className="min-w-0 rounded-xl border border-line bg-panel p-2">
       <legend className="sr-only">Scenario</legend>
-      <div className="columns-2 gap-x-2 lg:max-xl:columns-1">
+      <div className="columns-2 gap-x-2 lg:columns-1">
         {groups.map(([group, members]) => (
-          <fieldset key={group} className="min-w-0 break-inside-avoid pb-2">
+          <fieldset key={group} className="min-w-0 break-inside-avoid pb-0.5">
             <legend className="px-2 py-1 font-semibold text-[13px] text-mute">{group}</legend>
             {members.map((scenario) => (
               <label
                 key={scenario.id}
                 className={clsx(
-                  "flex min-h-8 cursor-pointer items-start gap-2 rounded-lg px-2 py-1.5 leading-5",
+                  "flex cursor-pointer items-start gap-2 rounded-lg px-2 py-[3px] leading-5",
                   scenario.id === chosen ? "bg-accent-soft font-semibold" : "hover:bg-hover",
                 )}
               >

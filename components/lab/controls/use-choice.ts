@@ -22,7 +22,7 @@ export function useChoice() {
   return useQueryStates(CHOICE);
 }
 
-/** Appends a choice to a path. Defaults are kept, because Present mode without a scenario is free play. */
+/** Appends a choice to a path. Defaults are kept, because Present shows a scenario only if the URL names one. */
 export const formatChoice = createSerializer(CHOICE, { clearOnDefault: false });
 
 type Query = ReturnType<typeof useChoice>[0];

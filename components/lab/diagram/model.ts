@@ -5,6 +5,8 @@ export interface Label {
   readonly text: string;
   readonly tone?: "ok" | "risk" | "bad" | "mute";
   readonly title?: string;
+  /** Set in large type before the text of a note. */
+  readonly figure?: string;
 }
 
 export interface DiagramNode {
@@ -48,11 +50,11 @@ export interface DiagramResource {
   readonly accesses: readonly { readonly client: string; readonly kind: "safe" | "unsafe" | "rejected" }[];
 }
 
-/** One moment of a lab run or of free play. */
+/** One moment of a lab run or of Present. */
 export interface Diagram {
   /** The lock that the nodes and the client statuses refer to. */
   readonly lock: string | undefined;
-  /** Null where clients lock on a single node. */
+  /** Null hides the tally: on a single node, or where a headline has the count. */
   readonly quorum: number | null;
   readonly nodes: readonly DiagramNode[];
   readonly clients: readonly DiagramClient[];

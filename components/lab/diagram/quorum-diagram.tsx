@@ -48,7 +48,8 @@ export function QuorumDiagram({ diagram, onNode, nodeHint, renderAction }: Props
       aria-label="Lock diagram"
       className={styles.diagram}
       data-crowded={clients.length > NARROW_CLIENTS_MAX || undefined}
-      style={{ "--nodes": nodes.length, "--quorum": quorum ?? 0 } as CSSProperties}
+      data-large={renderAction !== undefined || undefined}
+      style={{ "--nodes": nodes.length } as CSSProperties}
     >
       <div className={styles.cluster}>
         {quorum !== null && (
@@ -94,32 +95,21 @@ function tint(client: string | null): CSSProperties {
   return { "--client": clientColour(client) } as CSSProperties;
 }
 
-/** The meter counts the most common token only: different tokens do not add up to a quorum. */
+/** Counts each token separately: different tokens do not add up to a quorum. */
 function Tally({ lock, nodes, quorum }: Pick<Diagram, "lock" | "nodes"> & { readonly quorum: number }): ReactNode {
   const keys = nodes.flatMap(({ state, key }) => (state === "up" && key !== null ? [key] : []));
   const tokens = [...new Map(keys.map((key) => [key.token, key])).values()]
     .map((key) => ({ ...key, count: keys.filter(({ token }) => token === key.token).length }))
     .sort((a, b) => b.count - a.count);
-  const [leader] = tokens;
   const up = nodes.filter(({ state }) => state === "up").length;
   return (
     <p className={styles.quorum} data-tone={up < quorum ? "bad" : undefined}>
       {lock !== undefined && <b>Lock: {lock}</b>}{" "}
       <span>
-        {up} of {nodes.length} {nodes.some(({ isCutOff }) => isCutOff) ? "reachable" : "up"}
+        {up} of {nodes.length} up
       </span>{" "}
-      <span className={styles.counts}>
-        {tokens.map(({ owner, count }) => `${owner}: ${count} of ${nodes.length}`).join(", ")}
-      </span>{" "}
-      <span
-        className={styles.meter}
-        style={{ ...tint(leader?.client ?? null), "--nodes": nodes.length } as CSSProperties}
-      >
-        <b>{up < quorum ? `No quorum: ${quorum} needed` : `Quorum: ${quorum}`}</b>
-        {nodes.map(({ id }, slot) => (
-          <i key={id} data-slot={slot < (leader?.count ?? 0) ? "token" : slot < up ? "up" : "missing"} />
-        ))}
-      </span>
+      <span>{up < quorum ? `No quorum: ${quorum} needed` : `Quorum: ${quorum}`}</span>{" "}
+      <b>{tokens.map(({ owner, count }) => `${owner}: ${count} of ${nodes.length}`).join(", ")}</b>
     </p>
   );
 }
@@ -187,9 +177,9 @@ function Status({ label: { text, tone, title } }: { readonly label: Label }): Re
 function Notes({ notes }: { readonly notes: readonly Label[] }): ReactNode {
   return (
     <p className={styles.notes}>
-      {notes.map(({ text, tone, title }) => (
+      {notes.map(({ text, tone, title, figure }) => (
         <span key={text} data-tone={tone} title={title}>
-          {text}{" "}
+          {figure !== undefined && <b>{figure}</b>} {text}{" "}
         </span>
       ))}
     </p>

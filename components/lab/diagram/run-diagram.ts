@@ -16,6 +16,19 @@ interface Moment {
   readonly resource: string | undefined;
 }
 
+/** Free nodes and two idle clients, shown before the first run. */
+export function buildIdleDiagram(n: number): Diagram {
+  const names = Array.from({ length: n }, (_, index) => String.fromCharCode("a".charCodeAt(0) + index));
+  const idle = { status: { text: "No lock" }, notes: [], validityShare: 0, votes: [], links: [] };
+  return {
+    lock: undefined,
+    quorum: n > 1 ? quorumOf(n) : null,
+    nodes: names.map((id) => ({ id, name: id, state: "up", status: "free", key: null, notes: [] })),
+    clients: ["A", "B"].map((id) => ({ ...idle, id, process: "up" })),
+    resources: [describeHolders("Shared data", [])],
+  };
+}
+
 export function buildRunDiagram(run: LabRun, atMs: number): Diagram & Pick<Scene, "more"> {
   const scene = sceneOf(run, atMs);
   const past = run.events.filter((event) => event.atMs <= atMs);
@@ -172,7 +185,7 @@ function describeLastAction(own: readonly LabEvent[], exchange: SceneClient["exc
   const last = findLastAction(own);
   switch (last?.kind) {
     case "refused":
-      return { text: "Refused", tone: "bad", title: last.text };
+      return { text: "Refused", title: last.text };
     case "lost":
       return { text: "Lock lost", tone: "bad", title: last.text };
     case "write":

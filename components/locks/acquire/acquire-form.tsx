@@ -63,7 +63,7 @@ export function AcquireForm({ resource, isFixed, isWaiting, risks, error, onSubm
     <form onSubmit={submit} noValidate className="wrap-anywhere grid grid-cols-1 gap-4">
       {isFixed ? (
         <TextField
-          label="Resource"
+          label="Lock name"
           value={readableKey(resource)}
           onChange={() => undefined}
           readOnly
@@ -72,9 +72,9 @@ export function AcquireForm({ resource, isFixed, isWaiting, risks, error, onSubm
         />
       ) : (
         <Field
-          label="Resources"
-          hint="Shift+Enter adds a resource. Multiple resources are acquired together or not at all."
-          error={isChecked && names.length === 0 ? "Enter at least one resource." : null}
+          label="Lock names"
+          hint="Shift+Enter adds a name. Several locks are acquired together or not at all."
+          error={isChecked && names.length === 0 ? "Enter at least one lock name." : null}
         >
           {(control) => (
             <textarea
@@ -110,7 +110,7 @@ export function AcquireForm({ resource, isFixed, isWaiting, risks, error, onSubm
       )}
       <Choice
         label="Fencing token"
-        hint="An increasing number that lets the resource reject stale holders."
+        hint="An increasing number that lets your storage reject stale holders."
         isChosen={fencing}
         onChange={setFencing}
       />

@@ -70,7 +70,7 @@ export function HeldLockControls({ held, onEnd }: Props) {
             </Button>
           ) : (
             <>
-              {!lacksQuorum && (
+              {!lacksQuorum && state.kind !== "releasing" && (
                 <Button size="small" disabledReason={disabledReason} onClick={() => act(extend)}>
                   Extend
                 </Button>
@@ -94,6 +94,8 @@ function HeldClock({ held, state }: { readonly held: HeldLock; readonly state: H
     case "checking":
     case "gone":
       return <span className="text-mute">Checking…</span>;
+    case "releasing":
+      return <b>Release incomplete: do not rely on this lock</b>;
     case "unknown":
       return (
         <span>
@@ -141,7 +143,7 @@ function HeldTime({ remainingMs, takenAt, fullMs }: TimeProps) {
   const full = { remainingMs, fullMs };
   return (
     <span className="flex min-w-40 flex-1 items-center gap-3">
-      <BarAt step={barStep(full, (remainingMs ?? 0) - (leftMs ?? 0))} {...full} fill="bg-ok" hasDrift />
+      <BarAt step={barStep(full, (remainingMs ?? 0) - (leftMs ?? 0))} {...full} />
       <span role="timer" aria-live="off" className="whitespace-nowrap font-semibold">
         {leftMs === null ? "no TTL" : formatCountdown(leftMs)}
       </span>

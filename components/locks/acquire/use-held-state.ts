@@ -21,6 +21,7 @@ export type HeldState =
       readonly extension?: "confirmed" | "overdue";
     }
   | { readonly kind: "checking" }
+  | { readonly kind: "releasing" }
   | { readonly kind: "unknown"; readonly why: string }
   /** A kept-alive lock has no known validity, and neither an extension nor the loss is confirmed. */
   | { readonly kind: "presumed_lost"; readonly why: string }
@@ -60,11 +61,12 @@ export function useHeldStates(locks: readonly HeldLock[]): readonly HeldState[] 
 /** @param nowMs monotonic milliseconds @param wallMs epoch milliseconds */
 export function heldStateOf(held: HeldLock, known: Known, nowMs: number, wallMs: number = Date.now()): HeldState {
   const { end, keepAlive, wantedUntil = 0 } = held;
-  const isWanted = wallMs < wantedUntil - RESPONSE_MS;
+  const isWanted = !held.isReleasing && wallMs < wantedUntil - RESPONSE_MS;
   const state = observe(held, known, nowMs, isWanted);
   const isOnQuorum = state.kind === "held" && !state.lacksQuorum && state.takenAt !== held.validFrom;
   if (end !== undefined && (end.isFinal || !isOnQuorum))
     return end.kind === "lost" ? { kind: "lost", why: end.why, votes: end.votes } : { kind: "ended", why: end.why };
+  if (held.isReleasing && state.kind !== "ended") return { kind: "releasing" };
   if (!keepAlive || state.kind === "gone" || state.kind === "ended") return state;
   if (state.kind !== "held") {
     const why = known.staleBecause ?? (state.kind === "unknown" ? state.why : null);

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import { type LockStatusKind, mayLackLocks } from "@/lib/contract";
+import { countOf, type LockStatusKind, mayLackLocks } from "@/lib/contract";
 import { type BulkItem, readLock, type TakeAwayVerb, useCluster } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { Dialog } from "../../ui/dialog";
@@ -12,7 +12,7 @@ import { useAct } from "../../ui/use-act";
 import { OutdatedValueWarnings } from "../outdated-value";
 import { ActionForm } from "./action-form";
 import { ActionResult } from "./action-result";
-import { ACTIONS, isOverridable, OUTCOME_LOOKS } from "./outcomes";
+import { ACTIONS, isApplied, isOverridable, OUTCOME_LOOKS } from "./outcomes";
 import { Progress } from "./progress";
 import { type ActionItem, toActionItems } from "./targets";
 import { useActionRun } from "./use-action-run";
@@ -60,6 +60,8 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
   const retryable = items.filter(({ id }) =>
     results?.some(({ item, outcome }) => item.id === id && OUTCOME_LOOKS[outcome].isWorthRetry),
   );
+  const targetCount =
+    step.kind === "running" ? step.total : step.kind === "loading" ? 0 : step.preview.filter(isApplied).length;
   const cluster = useCluster().data;
   const isProduction = cluster?.environment === "production";
   const isListIncomplete = only === undefined && cluster !== undefined && mayLackLocks(cluster);
@@ -70,7 +72,7 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
       title={
         <>
           {ACTIONS[verb].label}{" "}
-          {only ? <ResourceName name={only.resource} /> : `${items.length.toLocaleString("en-US")} locks`}
+          {only ? <ResourceName name={only.resource} /> : countOf(targetCount || items.length, "lock")}
         </>
       }
       description={ACTIONS[verb].description}
@@ -115,7 +117,7 @@ function Target({ item: { tokens = [], fingerprint, holderName }, onToken }: Tar
     return (
       <p className="wrap-anywhere">
         <span className="text-mute">Holder</span> <bdi className="font-semibold">{holderName}</bdi>{" "}
-        <code>{fingerprint}</code>
+        <code className="text-mute">{fingerprint}</code>
       </p>
     );
   }

@@ -7,7 +7,7 @@ import { DatabaseNotice } from "../database-notice";
 import { useBlockedReason } from "../use-blocked-reason";
 import { ActionWarning, ConnectionLine, findSharedCautions, listCautions, RemainingValidity } from "./cautions";
 import { LocksTable } from "./locks-table";
-import { NodesTable } from "./nodes-table";
+import { NodeResults } from "./node-results";
 import { ACTIONS, confirmationFor, isApplied, OUTCOME_LOOKS } from "./outcomes";
 import { PreviewNotice } from "./preview-notice";
 
@@ -55,7 +55,7 @@ export function ActionForm({ verb, preview, offersOverride, fields, newPreview, 
       confirmation={
         expected === null
           ? null
-          : { expected: only?.item.resource ?? expected, what: only ? "the resource name" : expected }
+          : { expected: only?.item.resource ?? expected, what: only ? "the lock's name" : expected }
       }
       fields={fields}
       blocked={blocked}
@@ -83,7 +83,7 @@ export function ActionForm({ verb, preview, offersOverride, fields, newPreview, 
         {!only && <ActionWarning verb={verb} reports={targets} />}
         {!isInDoubt && <RemainingValidity reports={targets} />}
         {only === undefined && <BulkPreview verb={verb} preview={preview} />}
-        {only && isApplied(only) && !isInDoubt && <NodesTable report={only} />}
+        {only && isApplied(only) && !isInDoubt && <NodeResults report={only} />}
       </div>
     </ReasonedForm>
   );
@@ -104,9 +104,11 @@ export function BulkPreview({ verb, preview }: Pick<Props, "verb" | "preview">):
         <b>
           {targets.length.toLocaleString("en-US")} {OUTCOME_LOOKS[verb === "revoke" ? "revoked" : "expired"].will}
         </b>
-        {skipped.length > 0 && <span>{skipped.length.toLocaleString("en-US")} skipped</span>}
-        {flagged.length > 0 && flagged.length < preview.length && (
-          <b className="text-risk">{flagged.length.toLocaleString("en-US")} with warnings, listed first</b>
+        {skipped.length > 0 && <span>{skipped.length.toLocaleString("en-US")} skipped, listed first</span>}
+        {flagged.length > 0 && flagged.length < targets.length && (
+          <b className="text-risk">
+            {flagged.length.toLocaleString("en-US")} with warnings, listed {skipped.length > 0 ? "next" : "first"}
+          </b>
         )}
         {possible.length > 0 && (
           <b className="text-bad">
@@ -117,7 +119,7 @@ export function BulkPreview({ verb, preview }: Pick<Props, "verb" | "preview">):
           <span key={text}>{text}</span>
         ))}
       </p>
-      <LocksTable stated={stated} reports={[...new Set([...flagged, ...skipped, ...targets])]} isPreview />
+      <LocksTable stated={stated} reports={[...new Set([...skipped, ...flagged, ...targets])]} isPreview />
     </>
   );
 }

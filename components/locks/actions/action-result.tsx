@@ -7,7 +7,7 @@ import { CloseButton, DialogActions } from "../../ui/dialog";
 import { RemainingValidity } from "./cautions";
 import { EmergencySteps } from "./emergency-steps";
 import { LocksTable } from "./locks-table";
-import { NodesTable } from "./nodes-table";
+import { NodeResults } from "./node-results";
 import { isApplied, listNodes, OUTCOME_LOOKS, resultText, tally } from "./outcomes";
 
 type Props = {
@@ -46,7 +46,7 @@ export function ActionResult({ reports, preview, children }: Props): ReactNode {
       <EmergencySteps offers={offers} />
       <RemainingValidity reports={reports.filter(isApplied)} />
       {only ? (
-        <NodesTable report={only} />
+        <NodeResults report={only} />
       ) : (
         <LocksTable
           reports={reports.toSorted((a, b) => Number(isComplete(a)) - Number(isComplete(b)))}

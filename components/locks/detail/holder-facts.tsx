@@ -19,6 +19,7 @@ import { getHolderLabel } from "../lock-cells";
 import { ValiditySentence } from "../validity-note";
 import { Facts } from "./facts";
 import { LockWaiters } from "./lock-waiters";
+import { UnknownHolder } from "./unknown-holder";
 
 type Props = { readonly lock: Timed<LockDetail> };
 
@@ -44,11 +45,7 @@ export function OldHolderWarning({ lock }: Props): ReactNode {
 }
 
 /** The six facts of a key, and what its holder reports. */
-export function LockHolder({
-  lock,
-  besideValue,
-  besideHolder,
-}: Props & { readonly besideValue?: ReactNode; readonly besideHolder?: ReactNode }): ReactNode {
+export function LockHolder({ lock }: Props): ReactNode {
   const { holding, identityNote, readAt, takenAt, verdict, revoked, ownedByConsole, sharers = [] } = lock;
   // Some locks are JSON, so the API names a holder for data too.
   const holder = lock.looksLikeData ? null : lock.holder;
@@ -80,16 +77,10 @@ export function LockHolder({
       <Facts
         facts={{
           ...facts,
-          Value: (
-            <div className="flex flex-wrap items-baseline gap-x-3 gap-y-1">
-              {facts.Value}
-              {besideValue}
-            </div>
-          ),
           Holder: !lock.looksLikeData && (
             <div className="flex flex-wrap items-baseline gap-x-3 gap-y-1">
               {owned ? "This console" : (hasHolder && identity) || facts.Holder}
-              {besideHolder}
+              <UnknownHolder lock={lock} />
             </div>
           ),
           Waiting: (

@@ -70,7 +70,7 @@ function ValueButton({ lock }: Props): ReactNode {
     <>
       {(answer !== null || findKeyReading(lock) !== undefined || isBusyLock(lock)) && (
         <Button
-          size="small"
+          look="link"
           disabledReason={isBusy ? "in progress" : null}
           onClick={() => (answer ? setAnswer(null) : act(read))}
         >
@@ -94,11 +94,11 @@ function Values({ reading }: { readonly reading: KeyValue }): ReactNode {
   return (
     <section aria-label="Stored value" className="grid grid-cols-1 gap-2 text-[13px]">
       {reading.values.map(({ nodes, type, lines, notes }) => (
-        <div key={nodes.join()}>
+        <div key={nodes.join()} data-wide={lines.length > 1 || undefined}>
           <p className="text-mute">
             On {nodes.join(", ")} ({type}), read at <ClockTime at={reading.readAt} />
           </p>
-          <div className="whitespace-pre-wrap rounded-lg bg-track px-3 py-2 font-mono empty:hidden">
+          <div className="whitespace-pre-wrap rounded-lg bg-track px-3 py-2 font-mono text-ink empty:hidden">
             {lines.map(({ field, text, comment }, index) => (
               // biome-ignore lint/suspicious/noArrayIndexKey: lines can be equal, and never move
               <div key={index}>
@@ -128,11 +128,11 @@ function Command({ text, hint }: { readonly text: string; readonly hint: string 
   const [isOpen, setIsOpen] = useState(false);
   return (
     <>
-      <Button size="small" onClick={() => setIsOpen(!isOpen)}>
+      <Button look="link" onClick={() => setIsOpen(!isOpen)}>
         {isOpen ? "Hide command" : "Read with redis-cli"}
       </Button>
       {isOpen && (
-        <div className="min-w-0 basis-full text-[13px]">
+        <div data-wide className="min-w-0 basis-full text-[13px]">
           <div className="flex items-start gap-2 rounded-lg bg-track px-3 py-2">
             <code className="min-w-0 flex-1">{text}</code>
             <CopyButton text={text} what="command that reads the value" />

@@ -9,14 +9,13 @@ import { useAct } from "../../ui/use-act";
 import { AcquireButton } from "../acquire/acquire-dialog";
 import { findOwnHold } from "../acquire/release-button";
 import { ActionMenu } from "../action-menu";
-import { listQuickActions } from "../quick-actions";
-import { useTraceAction } from "../trace/lock-trace";
+import { ActionButton, listQuickActions } from "../quick-actions";
 import { useBlockedReason } from "../use-blocked-reason";
-import { hasButtons } from "./lock-advice";
+import { TraceButton } from "./unknown-holder";
 
-/** The manual controls. Force-expire is in the menu for data, and while the advice has its button or answers an issue with others. The tray has the actions for locks held by this tab. */
+/** The manual controls. Force-expire is in the menu for data and for a free lock. The tray has the actions for locks held by this tab. */
 export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
-  const { verdict, advice } = lock;
+  const { verdict } = lock;
   const blocked = useBlockedReason(lock.resource);
   const isMine = findOwnHold(lock, useHeldLocks()) !== undefined;
   const releasing = useAct();
@@ -28,10 +27,9 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
     ...action,
     disabledReason: blocked ?? action.disabledReason,
   }));
-  const isInMenu =
-    lock.looksLikeData || (lock.severity === null ? advice.buttons?.includes("force_expire") : hasButtons(advice));
+  const isInMenu = lock.looksLikeData || (verdict === "free" && lock.holder === null);
   const buttons = actions.filter(({ kind }) => kind === "force-expire" && !isInMenu);
-  const trace = useTraceAction(lock);
+
   const isSilenced = matchSilencedLocks(useAlerts().data?.mutes ?? [])(lock.resource);
   const silence = {
     label: "Silence",
@@ -46,16 +44,12 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
         </Button>
       )}
       {releasing.problem !== null && <span role="alert">{releasing.problem}</span>}
+      <TraceButton lock={lock} />
       {canAcquire && <AcquireButton resource={lock.resource}>Acquire…</AcquireButton>}
-      {buttons.map(({ kind, label, disabledReason, open }) => (
-        <Button key={kind} disabledReason={disabledReason} onClick={open}>
-          {label}…
-        </Button>
+      {buttons.map((action) => (
+        <ActionButton key={action.kind} action={action} />
       ))}
-      <ActionMenu
-        label="More actions"
-        actions={[...actions.filter((each) => !buttons.includes(each)), trace, silence]}
-      />
+      <ActionMenu label="More actions" actions={[...actions.filter((each) => !buttons.includes(each)), silence]} />
       {isSilenced && <Badge>Silenced</Badge>}
     </div>
   );

@@ -1,6 +1,27 @@
 import type { ReactNode } from "react";
 import type { Advice } from "@/lib/contract";
 import { TextWithDurations } from "../../ui/time-left";
+import { Fold } from "./fold";
+
+/** The next thing to do. The reason and the other steps fold, followed by `children`. */
+export function NextStep({ advice, children }: { readonly advice: Advice; readonly children?: ReactNode }): ReactNode {
+  const { reason, summary = reason, check, nextStep = check ?? summary, steps = [] } = advice;
+  return (
+    <div className="wrap-anywhere">
+      <p className="mr-2 inline">
+        <AdviceText text={nextStep} />
+      </p>
+      {(steps.length > 0 || check !== null) && (
+        <Fold label="All steps">
+          <div className="mt-1 grid gap-2 rounded-lg bg-bg p-3">
+            <AdviceSteps advice={advice} />
+            {children}
+          </div>
+        </Fold>
+      )}
+    </div>
+  );
+}
 
 /** The server's advice: why, then its steps in order. Its check is always one of them. */
 export function AdviceSteps({ advice }: { readonly advice: Advice }): ReactNode {
@@ -21,10 +42,6 @@ export function AdviceSteps({ advice }: { readonly advice: Advice }): ReactNode 
       </ol>
     </section>
   );
-}
-
-export function hasButtons({ buttons = [], command }: Advice): boolean {
-  return buttons.length > 0 || command !== undefined;
 }
 
 /** The server puts commands between backticks. */

@@ -10,10 +10,7 @@ export function LockCertainty({ lock }: { readonly lock: LockDetail }) {
   if (!hasKey && rule == null) return null;
   const pattern = lock.looksLikeData ? escapeGlob(resource) : suggestPattern(resource, lock.family);
   return (
-    <section
-      aria-label="Classification"
-      className="flex flex-wrap items-center gap-x-4 gap-y-2 wrap-anywhere border-line border-t px-4 py-3"
-    >
+    <section aria-label="Classification" className="flex flex-wrap items-center gap-x-4 gap-y-2 wrap-anywhere">
       {rule != null ? (
         <>
           <p>

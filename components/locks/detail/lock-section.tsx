@@ -1,42 +1,40 @@
 "use client";
 
 import clsx from "clsx";
-import type { ReactNode } from "react";
-import { hasWaiterCount, type LockDetail, readableKey } from "@/lib/contract";
-import { type Timed, useConnection, useLock } from "@/lib/web";
+import { type ReactNode, useState } from "react";
+import { type LockDetail, readableKey } from "@/lib/contract";
+import { type Timed, useConnection, useHeldLocks, useLock } from "@/lib/web";
 import { RunbookLink } from "../../rules/runbook-link";
 import { Badge } from "../../ui/badge";
 import { CopyButton, CopyView } from "../../ui/copy-button";
 import { Panel, PanelLink } from "../../ui/panel";
 import { ResourceName } from "../../ui/resource-name";
 import { Loaded, Problem } from "../../ui/states";
-import { HoldFindings, LockHolds } from "../holds/lock-holds";
+import { findOwnHold } from "../acquire/release-button";
 import { KeySearch } from "../key-search";
 import { LockStatus } from "../lock-status";
-import { LastTrace } from "../trace/lock-trace";
 import { BlockingTree } from "./blocking-tree";
-import { LockHolder } from "./holder-facts";
-import { isBusyLock, keepHeight } from "./keep-height";
-import { ShowValue } from "./key-value";
+import { Fold } from "./fold";
+import { keepHeight } from "./keep-height";
 import { LockActions } from "./lock-actions";
+import { AdviceSteps } from "./lock-advice";
 import { LockCertainty } from "./lock-certainty";
-import { getCycle, LockDiagnosis } from "./lock-diagnosis";
-import { Sentences } from "./lock-evidence";
-import { LockNotes } from "./lock-notes";
-import { LockValidity } from "./lock-validity";
+import { getCycle, LockDiagnosis, LockWarnings } from "./lock-diagnosis";
+import { LockEvidence } from "./lock-evidence";
+import { LockTabs } from "./lock-tabs";
+import { LockTiles } from "./lock-tiles";
+import { ValidityWarnings } from "./lock-validity";
 import { NodeStates } from "./node-states";
-import { Timeline } from "./timeline";
-import { UnknownHolder } from "./unknown-holder";
+import { CopyCommand, StepButtons } from "./step-buttons";
 
-/** Its children draw a line above themselves, which the first one does not need. */
-const CARD = "min-w-0 overflow-clip rounded-xl border border-line bg-panel *:first:-mt-px";
+const CARD = "min-w-0 overflow-clip rounded-xl border border-line bg-panel";
+const OPENED = "order-last grid min-w-0 basis-full grid-cols-1 gap-3 py-2";
 
 /** The color of the diagnosis and of the current hold. */
 const STATUS_COLORS = {
-  healthy: "[--status:var(--ok)]",
-  warning: "[--status:var(--risk)]",
+  healthy: "[--status:var(--bar)]",
+  warning: "[--status:var(--risk-fill)]",
   critical: "[--status:var(--bad)]",
-  other: "[--status:var(--mute)]",
 } as const;
 
 /** The page of one lock, also if it is free. */
@@ -48,10 +46,10 @@ export function LockSection({ id, resource }: { readonly id: string; readonly re
     <article
       key={id}
       aria-label={readableKey(resource)}
-      className={`@container grid grid-cols-1 gap-3 ${STATUS_COLORS[state.data?.severity ?? (state.data?.status === "held" ? "healthy" : "other")]}`}
+      className={`@container grid grid-cols-1 gap-3 ${STATUS_COLORS[state.data?.severity ?? "healthy"]}`}
     >
-      <header ref={keepHeight} className="flex flex-wrap content-start items-center gap-x-4 gap-y-1">
-        <nav aria-label="Breadcrumb" className="flex basis-full items-baseline gap-1.5 text-mute">
+      <header ref={keepHeight} className="flex flex-wrap content-start items-center gap-x-2.5 gap-y-1">
+        <nav aria-label="Breadcrumb" className="flex min-w-0 items-baseline gap-1.5 text-mute">
           <PanelLink href="/locks">Locks</PanelLink>
           {family !== resource && (
             <>
@@ -61,12 +59,13 @@ export function LockSection({ id, resource }: { readonly id: string; readonly re
               </PanelLink>
             </>
           )}
+          <span aria-hidden>/</span>
         </nav>
         <div className="flex min-w-0 items-center gap-1">
           <h1 title={readableKey(resource)} className="line-clamp-3 font-semibold text-[20px]">
             <ResourceName name={resource} />
           </h1>
-          <CopyButton text={resource} what="resource" />
+          <CopyButton text={resource} what="name" />
         </div>
         {state.kind === "ready" && (
           <>
@@ -93,57 +92,59 @@ export function LockSection({ id, resource }: { readonly id: string; readonly re
 }
 
 function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
-  const { id, verdict, severity, timeline, trace, blocking, takenAt } = lock;
+  const { verdict, severity, timeline, nodes, advice, blocking, takenAt } = lock;
   const isFree = verdict === "free";
+  // The tiles stay once the page has shown a key, since they say when a value that was read is outdated.
+  const [hadKey, setHadKey] = useState(false);
+  if (!isFree && !hadKey) setHadKey(true);
   // A name that was never seen may be misspelled or lack its prefix.
-  const isUnseen = isFree && severity === null && timeline.every(({ fingerprint }) => fingerprint === null);
+  const isUnseen = !hadKey && severity === null && timeline.every(({ fingerprint }) => fingerprint === null);
+  // The server cannot know that the reader is the holder.
+  const isMine = findOwnHold(lock, useHeldLocks()) !== undefined;
+  const hasNodeList = (nodes.length > 1 && !isUnseen) || nodes.some(({ reading }) => reading === "unknown");
   return (
     <>
-      <LockDiagnosis lock={lock} />
-      <div
-        ref={isBusyLock(lock) ? keepHeight : null}
-        className="grid min-w-0 grid-cols-1 @4xl:grid-cols-[minmax(0,4fr)_minmax(0,3fr)] rounded-xl border border-line bg-panel"
-      >
-        <section aria-label="Facts" className="grid grid-cols-1 content-start gap-1.5 p-3 sm:px-5">
-          <LockHolder
-            lock={lock}
-            besideValue={<ShowValue lock={lock} />}
-            besideHolder={<UnknownHolder lock={lock} />}
-          />
-        </section>
-        <div className="grid grid-cols-1 content-start gap-2 border-line @max-4xl:border-t @4xl:border-l p-3 sm:px-5">
-          {lock.looksLikeData ? <h2 className="text-mute">TTL</h2> : <LockValidity lock={lock} />}
-          <NodeStates lock={lock} />
+      {severity !== null && <LockDiagnosis lock={lock} />}
+      <section aria-label="Facts" className={CARD}>
+        {" "}
+        {isUnseen ? <KeySearch text={lock.resource} /> : <LockTiles lock={lock} />}
+        <div className="wrap-anywhere grid grid-cols-1 gap-1.5 px-3 py-2 sm:px-5">
+          {hasNodeList && <NodeStates lock={lock} />}
+          <ValidityWarnings lock={lock} />
+          {severity === null && <LockWarnings lock={lock} />}
+          <div className="flex flex-wrap gap-x-5">
+            {severity === null && !(isMine && advice.action === "none") && (
+              // Steps against one holder must not stay open for its successor.
+              <Fold
+                key={advice.steps && lock.holder?.fingerprint}
+                label={isFree && !isUnseen ? "Did a job run twice?" : "Is it blocking something?"}
+              >
+                <div className={OPENED}>
+                  <AdviceSteps advice={advice} />
+                  <CopyCommand advice={advice} />
+                  <StepButtons lock={lock} />
+                </div>
+              </Fold>
+            )}
+            <Fold label="Evidence">
+              <div className={OPENED}>
+                <LockEvidence lock={lock} />
+                {!hasNodeList && <NodeStates lock={lock} />}
+                <LockCertainty lock={lock} />
+                <CopyView value={lock} />
+              </div>
+            </Fold>
+          </div>
         </div>
-      </div>
-      {isUnseen && (
-        <div className={`${CARD} empty:hidden`}>
-          <KeySearch text={lock.resource} />
-        </div>
-      )}
-      <div className={CARD}>
-        <HoldFindings id={id} />
-        <LockHolds id={id}>
-          <Sentences of={lock.hints} />
-          <Timeline lock={lock} />
-        </LockHolds>
-      </div>
-      {trace != null && (hasWaiterCount(trace) || Boolean(trace.commands?.length)) && (
-        <Panel title="Last trace">
-          <LastTrace trace={trace} />
-        </Panel>
-      )}
+      </section>{" "}
       {/* The cycle above already shows its locks. */}
       {blocking != null && blocking.locks.length > getCycle(lock).length + 1 && (
         <Panel title="What the holder's process waits for">
           <BlockingTree blocking={blocking} takenAt={takenAt} />
         </Panel>
       )}
-      <Panel title="Notes" aside={<CopyView value={lock} />}>
-        <LockNotes lock={lock} />
-      </Panel>
-      <div className={`${CARD} empty:hidden`}>
-        <LockCertainty lock={lock} />
+      <div className={CARD}>
+        <LockTabs lock={lock} />
       </div>
     </>
   );

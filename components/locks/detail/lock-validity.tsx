@@ -1,88 +1,78 @@
+import type { ReactNode } from "react";
 import { describeRenewing, type LockDetail, noteFormerHolder, noteUnextendable } from "@/lib/contract";
 import { driftMs } from "@/lib/engine/core";
 import { formatDuration, type Timed } from "@/lib/web";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";
-import { arithmeticOf, marginSentence, silentNodes } from "../verdicts";
+import { marginSentence, silentNodes } from "../verdicts";
+import { Tile } from "./tile";
 
 /** The keys of one acquire may expire this far apart, since they are set one after the other. Milliseconds. */
 const SPREAD_MS = 150;
 
-/** How long the lock is held at least, when others can acquire it, and the reason for a gap between the two. */
-export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
-  const { takenAt, heldForAtLeastMs } = lock;
+type Props = { readonly lock: Timed<LockDetail> };
+
+const ABOUT_VALIDITY = "Validity is the TTL on the nodes, less a margin for clock drift.";
+
+/** How long the lock is held at least. A key that looks like data has only a TTL. */
+export function ValidityTile({ lock }: Props): ReactNode {
+  const { takenAt, nodes, votes, quorum, revoked, verdict } = lock;
   const note = noteUnextendable(lock);
-  const held = note === null ? heldForAtLeastMs : note.remainingMs;
-  const free = freeForOthersMs(lock);
-  const isRenewing = describeRenewing(lock) !== null;
-  const dead = deadZone(lock);
-  const mayBeRenewed =
-    free !== null && free > 0 && !lock.revoked && (heldForAtLeastMs !== 0 || lock.verdict === "possibly_held");
-  const hasMargin = lock.nodes.length > 1 && lock.quorum > 1 && (lock.verdict === "held" || lock.verdict === "at_risk");
-  const isSafeToAcquire = held === 0 && note === null && noteFormerHolder(lock) === null;
-  const endsTogether = held === null ? free === null : held > 0 && free !== null && free > 0 && isSameTime(held, free);
+  const ttlMs = lock.noExpiry ? null : Math.max(0, ...nodes.map(({ remainingMs }) => remainingMs ?? 0));
+  const held = lock.looksLikeData ? ttlMs : note === null ? lock.heldForAtLeastMs : note.remainingMs;
+  const isAvailable = freeForOthersMs(lock) === 0 && noteFormerHolder(lock) === null;
+  const needed = verdict === "held" && lock.margin === null ? "" : `, ${quorum} needed`;
+  const place = nodes.length === 1 ? `on ${nodes[0]?.node}` : `${votes} of ${nodes.length} nodes${needed}`;
   return (
-    <section aria-label="Validity" className="grid gap-1">
-      <div className="flex flex-wrap items-baseline gap-x-5">
-        <h2 className="font-semibold text-[18px] tabular-nums">
-          <TimeLeft
-            before={held === 0 ? "" : lock.revoked ? "Blocked for " : "Valid for "}
-            remainingMs={held}
-            takenAt={takenAt}
-            never={lock.revoked ? "Blocked without a limit" : "No TTL"}
-            over={held === 0 ? noTimeWord(lock) : "0s"}
-          />
-          {note !== null && <span className="text-risk">{note.after}</span>}
-        </h2>
-        {!isRenewing && !endsTogether && (free !== 0 || isSafeToAcquire) && (
-          <p className="font-semibold tabular-nums">
-            {free === 0 ? (
-              "Available now"
-            ) : (
-              <TimeLeft before="Available in " remainingMs={free} takenAt={takenAt} never={neverWord(lock)} />
-            )}
-            {mayBeRenewed && <span className="font-normal text-mute"> if not renewed</span>}
-          </p>
-        )}
-        {lock.nodes.length > 1 && (
-          <p className="ml-auto text-[13px] text-mute">{arithmeticOf(lock, lock.quorum === 1)}</p>
-        )}
-      </div>
-      {held !== null && held > 0 && !lock.revoked && (
-        <p className="text-[13px] text-mute">Validity is the TTL on the nodes, less a margin for clock drift.</p>
+    <Tile
+      label={lock.looksLikeData ? "TTL" : revoked ? "Blocked for" : "Validity"}
+      figure={held === 0 ? null : <TimeLeft remainingMs={held} takenAt={takenAt} never="No TTL" over="0s" />}
+      hint={
+        lock.looksLikeData
+          ? undefined
+          : [deadZone(lock), lock.nextChance.text, held && !revoked && ABOUT_VALIDITY].filter(Boolean).join(" ")
+      }
+    >
+      {note !== null ? (
+        <span className="text-risk">cannot be extended</span>
+      ) : verdict !== "free" ? (
+        place
+      ) : (
+        isAvailable && "Available now"
       )}
-      {lock.verdict === "held" && lock.nextChance.inMs === 0 && (
+    </Tile>
+  );
+}
+
+/** Where the validity alone would mislead: the lock is in doubt, may be granted twice, or stays blocked after its end. */
+export function ValidityWarnings({ lock }: Props): ReactNode {
+  const { verdict, heldForAtLeastMs: held, nextChance } = lock;
+  const free = freeForOthersMs(lock);
+  const hasNoSpare = lock.quorum > 1 && (lock.margin ?? 2) <= 1;
+  const hasEnd = Boolean(free) && describeRenewing(lock) === null;
+  const mayOutlast = silentNodes(lock).length > 0 && deadZone(lock) !== null;
+  if (lock.looksLikeData) return null;
+  return (
+    <>
+      {verdict === "held" && nextChance.inMs === 0 && (
         <p className="font-semibold text-risk">
           Do not acquire: the lock is held, but the free nodes would grant it again.
         </p>
       )}
-      {dead !== null && (
-        <p className="text-[13px]">
-          <TextWithDurations>{dead}</TextWithDurations>
+      {hasNoSpare && marginSentence(lock) && <p className="text-risk first-letter:uppercase">{marginSentence(lock)}</p>}
+      {(verdict === "possibly_held" ||
+        (held !== null && free !== 0 && (held === 0 || free === null || mayOutlast))) && (
+        <p>
+          <TextWithDurations>{deadZone(lock) ?? nextChance.text}</TextWithDurations>{" "}
+          {hasEnd && <TimeLeft before="Available in " remainingMs={free} takenAt={lock.takenAt} />}
+          {hasEnd && (held !== 0 || verdict === "possibly_held") && !lock.revoked && " if not renewed"}
         </p>
       )}
-      {hasMargin && (lock.margin ?? 0) <= 1 && (
-        <p className="text-[13px] text-risk first-letter:uppercase">{marginSentence(lock)}</p>
-      )}
-      <p className="text-[13px] text-mute empty:hidden">
-        {free !== 0 && (held === 0 || note !== null || (held !== null && free === null)) && (
-          <TextWithDurations>{lock.nextChance.text}</TextWithDurations>
-        )}
-      </p>
-    </section>
+    </>
   );
 }
 
 function isSameTime(heldMs: number, freeMs: number): boolean {
   return Math.abs(freeMs - heldMs) <= driftMs(freeMs) + SPREAD_MS;
-}
-
-function noTimeWord({ verdict, status }: LockDetail): string {
-  if (status === "free") return "Free";
-  return verdict === "possibly_held" ? "Validity unknown" : "Not held";
-}
-
-function neverWord({ noExpiry }: LockDetail): string {
-  return noExpiry ? "Never available by itself" : "Availability unknown";
 }
 
 /** Time until its keys have expired and enough nodes would grant the lock; null if unknown. */

@@ -3,9 +3,8 @@ import { groupedBy, type LockDetail, type Reading, redisCliCommand } from "@/lib
 import { type Timed, useCluster, useForbiddenReason } from "@/lib/web";
 import { CopyButton } from "../../ui/copy-button";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";
-import { getPipFill, Pip, tokensOf } from "../pips";
+import { Pip, tokensOf } from "../pips";
 import { ValidityBar } from "../validity-bar";
-import { getLockLook } from "../verdicts";
 
 type Props = { readonly lock: Timed<LockDetail> };
 
@@ -31,24 +30,22 @@ export function NodeStates({ lock }: Props): ReactNode {
             notCounted && `not counted: ${notCounted}`,
           ].filter(Boolean);
           return (
-            <li key={node} className="col-span-full grid min-h-7 grid-cols-subgrid items-center">
-              <Pip fill={getPipFill(lock)} reading={reading} rank={rank} />
-              <span className="wrap-anywhere font-mono text-[13px]">{node}</span>{" "}
+            <li key={node} className="col-span-full grid group min-h-6.5 grid-cols-subgrid items-center">
+              <Pip reading={reading} rank={rank} />
+              <span className="wrap-anywhere min-w-5">{node}</span>{" "}
               <span className="flex flex-wrap items-center gap-x-3 text-[13px] text-mute">
                 {hasKey && (
                   <span className="min-w-[min(5rem,100%)] flex-1">
-                    <ValidityBar
-                      {...{ remainingMs, takenAt, fullMs }}
-                      fill={rank === 0 ? getLockLook(lock).bar : "bg-edge"}
-                    />
+                    <ValidityBar {...{ remainingMs, takenAt, fullMs }} />
                   </span>
                 )}
-                {notes.join(", ")}
+                <span className={reading.reading === "unknown" ? "text-bad" : "empty:hidden"}>{notes.join(", ")}</span>
               </span>{" "}
               <span className="min-w-12 text-right tabular-nums">
                 {hasKey && <TimeLeft remainingMs={remainingMs} takenAt={takenAt} over="expired" />}
               </span>
-              <span>
+              <span className="pointer-fine:opacity-0 focus-within:opacity-100! group-hover:opacity-100!">
+                {" "}
                 <RedisCli lock={lock} reading={reading} />
               </span>
             </li>
@@ -64,7 +61,7 @@ export function NodeStates({ lock }: Props): ReactNode {
 function Obstacles({ lock: { obstacles, nodes, takenAt, verdict } }: Props): ReactNode {
   // The bar of a held lock's key says it all.
   const isPlain = ({ node, freeInMs }: (typeof obstacles)[number]): boolean =>
-    verdict === "held" &&
+    (verdict === "held" || verdict === "at_risk") &&
     nodes.some((each) => each.node === node && each.reading === "token" && (freeInMs ?? 0) <= (each.remainingMs ?? 0));
   const refusing = obstacles.filter((each) => each.canAcquire !== true && !isPlain(each));
   return [...groupedBy(refusing, ({ reason }) => reason)].map(([reason, group]) => {

@@ -46,7 +46,7 @@ export function Timeline({ lock }: { readonly lock: Timed<LockDetail> }) {
   if (timeline.length === 0) return null;
   return (
     <Fold label="Timeline">
-      <ol aria-label="Timeline" className="mt-1 grid gap-1.5">
+      <ol aria-label="Timeline" className="order-last mt-1 grid basis-full gap-1.5">
         {collapseRenewals(timeline).map(({ event, count, since }) => {
           const Icon = ICONS[event.kind];
           return (

@@ -7,16 +7,16 @@ import { useTraceAction } from "../trace/lock-trace";
 
 type Props = { readonly lock: LockDetail };
 
-export function TraceButton({ lock, size }: Props & { readonly size?: "small" }): ReactNode {
+export function TraceButton({ lock }: Props): ReactNode {
   const { disabledReason, open } = useTraceAction(lock);
   return (
-    <Button size={size} disabledReason={disabledReason} onClick={open}>
+    <Button disabledReason={disabledReason} onClick={open}>
       Trace…
     </Button>
   );
 }
 
-/** The ways to find an unknown holder. */
+/** Offers Identify holders for an unknown holder, or says why it does not run. */
 export function UnknownHolder({ lock }: Props): ReactNode {
   const nodes = useCluster().data?.nodes.map(({ identification }) => identification) ?? [];
   if (lock.unknownHolder === undefined) return null;
@@ -24,7 +24,6 @@ export function UnknownHolder({ lock }: Props): ReactNode {
   const stopped = nodes.find((node) => node?.state === "paused" || node?.state === "refused");
   return (
     <>
-      <TraceButton lock={lock} size="small" />
       {lock.unknownHolder.offers.includes("identify") && <IdentifyHoldersButton isOn={false} />}
       {!isOn && stopped && (
         <p className="basis-full text-[13px] text-mute">

@@ -10,7 +10,7 @@ export interface PinLook {
 
 /** The shapes differ, so that color is not needed to tell them apart. */
 export const MARK_LOOKS: Readonly<Record<MarkKind, { readonly word: string; readonly look: string }>> = {
-  held: { word: "held", look: "inset-y-[24%] rounded-[2px] border-panel border-r bg-mute" },
+  held: { word: "held", look: "inset-y-[24%] rounded-[2px] border-panel border-r bg-edge" },
   current: { word: "held now", look: "inset-y-[24%] rounded-[2px] bg-(--status)" },
   waiting: { word: "waiting", look: "top-1/2 h-0.5 -translate-y-1/2 bg-edge" },
   expired: { word: "expired", look: "@container inset-y-[12%] rounded-[2px] border-panel border-r bg-risk" },

@@ -166,9 +166,6 @@ export function HoldsChart({ list, range }: Props): ReactNode {
             {word}
           </span>
         ))}
-        <span aria-hidden className="ml-auto max-md:hidden">
-          Drag to zoom, click for details
-        </span>
       </div>
     </>
   );

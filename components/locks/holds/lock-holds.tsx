@@ -9,6 +9,7 @@ import { ClockRange, ClockTime } from "../../ui/clock-time";
 import { Paged } from "../../ui/paged";
 import { PanelLink, PanelWaiting } from "../../ui/panel";
 import { RangePicker } from "../../ui/range-picker";
+import { Hint } from "../../ui/tooltip";
 import { Fold } from "../detail/fold";
 import { findHoldsAt, getDrawnRange } from "./hold-lanes";
 import { HoldRows } from "./hold-list";
@@ -26,7 +27,7 @@ type Props = { readonly id: string };
 export function HoldFindings({ id }: Props): ReactNode {
   const { saturation, overlaps = [] } = useHolds(id, useRangeRequest()).data ?? {};
   return (
-    <div className="w-full">
+    <div className="-mt-px w-full">
       {saturation !== undefined && (
         <p className="border-line border-t px-4 py-3">
           <b className="font-semibold text-risk">Saturated:</b> held about {formatShare(saturation.busyShare, 1)} of the
@@ -46,9 +47,8 @@ export function LockHolds({ id, children }: Props & { readonly children?: ReactN
   const range = state.kind === "ready" ? getDrawnRange(state.data, state.data.range, name !== null) : null;
   const isEmpty = state.data?.range === null && state.data.holds.length === 0;
   return (
-    <section aria-label="Holds" className="grid w-full grid-cols-1 gap-1.5 border-line border-t px-4 py-3">
-      <div className="flex flex-wrap items-center justify-between gap-x-2 gap-y-1.5">
-        <h2 className="font-semibold text-[13px] text-mute">Holds</h2>
+    <section aria-label="Holds" className="grid w-full grid-cols-1 gap-1.5 p-3 sm:px-5">
+      <div className="top-2 right-5 flex justify-end empty:hidden lg:absolute">
         {!isEmpty && <RangePicker range={range} minMs={ZOOM_MS_MIN} />}
       </div>
       {state.kind !== "ready" ? (
@@ -61,20 +61,21 @@ export function LockHolds({ id, children }: Props & { readonly children?: ReactN
       ) : (
         <Holds list={state.data} range={range} isCut={state.data.range !== null && state.data.hasMore} />
       )}
-      {children}
-      {state.kind === "ready" && (
-        <>
-          <HoldsAsText list={state.data} />
-          <div className="flex flex-wrap items-center justify-between gap-x-3">
-            <p className="text-[12px] text-mute">{state.data.notes.join(" ")}</p>
+      <div className="flex flex-wrap items-center gap-x-5">
+        {state.kind === "ready" && <HoldsAsText list={state.data} />}
+        {children}
+        {state.kind === "ready" && (
+          <span className="ml-auto">
             {!isEmpty && (
-              <PanelLink href={keepRange(getInsightsPath({ pattern: state.data.pattern }))}>
-                Hold times in Insights
-              </PanelLink>
+              <PanelLink href={keepRange(getInsightsPath({ pattern: state.data.pattern }))}>Insights</PanelLink>
             )}
-          </div>
-        </>
-      )}
+            <Hint
+              label="About these holds"
+              text={[...state.data.notes, "Drag in the chart to zoom, or click for details."].join(" ")}
+            />
+          </span>
+        )}
+      </div>
     </section>
   );
 }
@@ -127,10 +128,12 @@ function HoldsAsText({ list: { holds, readAt, overlaps = [], succession } }: { r
   const expired = holds.filter(({ end }) => end === "expired").length;
   return (
     <Fold label={countOf(holds.length, "hold") + (expired > 0 ? `, ${expired} expired` : "")}>
-      <Paged items={holds} what="holds">
-        {(page) => <HoldRows label="Holds, newest first" holds={page} readAt={readAt} />}
-      </Paged>
-      {!overlaps.some(hasEvidence) && <OverlapAnswers overlaps={succession ? [succession] : overlaps} />}
+      <div className="order-last min-w-0 basis-full">
+        <Paged items={holds} what="holds">
+          {(page) => <HoldRows label="Holds, newest first" holds={page} readAt={readAt} />}
+        </Paged>
+        {!overlaps.some(hasEvidence) && <OverlapAnswers overlaps={succession ? [succession] : overlaps} />}
+      </div>
     </Fold>
   );
 }

@@ -1,6 +1,6 @@
-import { CircleCheck, CircleDashed, Search, X } from "lucide-react";
+import { CircleDashed, Search, X } from "lucide-react";
 import { type ReactNode, useRef } from "react";
-import { append, mayLackLocks, PRESETS, type Preset, type Scan, SLOW_SCAN_GAPS } from "@/lib/contract";
+import { append, FOLDING_PRESETS, mayLackLocks, PRESETS, type Preset, type Scan, SLOW_SCAN_GAPS } from "@/lib/contract";
 import { type LockPage, presetCounts, QUALIFIERS } from "@/lib/web";
 import { badgeLook } from "../../ui/badge";
 import { inputLook } from "../../ui/field";
@@ -38,7 +38,7 @@ export function SearchBox({ value, onChange, onEnter }: SearchProps) {
         onKeyDown={({ key, nativeEvent }) => {
           if (key === "Enter" && !nativeEvent.isComposing) onEnter?.();
         }}
-        placeholder="Search: lock:import:* -test is:stuck"
+        placeholder="Name, or lock:import:* -test is:stuck"
         maxLength={SEARCH_MAX}
         autoComplete="off"
         spellCheck={false}
@@ -54,22 +54,24 @@ export function SearchBox({ value, onChange, onEnter }: SearchProps) {
 }
 
 const LABELS: Readonly<Record<Preset, string>> = {
-  all: "all",
-  confirmed: "confirmed",
-  possible: "possible",
-  problems: "with issues",
-  "no-expiry": "no TTL",
-  leftover: "leftover",
+  all: "All",
+  confirmed: "Confirmed",
+  possible: "Possible",
+  problems: "Issues",
+  "no-expiry": "No TTL",
+  leftover: "Leftover",
 };
 
 export const FILTER_CHIP: string = badgeLook(
   "plain",
-  "aria-pressed:border-ink aria-pressed:bg-track aria-pressed:text-ink min-h-7 px-2 text-[12px] hover:bg-hover sm:px-3 sm:text-[12.5px]",
+  "aria-pressed:border-ink aria-pressed:bg-ink aria-pressed:text-panel bg-track font-semibold min-h-7 px-2 text-[12px] hover:bg-hover sm:px-3 sm:text-[12.5px]",
 );
 
 type ChipsProps = {
   readonly chosen: Preset;
   readonly page: LockPage;
+  /** The number of folded keys, which no count includes. */
+  readonly folded: number;
   readonly onChoose: (preset: Preset) => void;
   readonly children?: ReactNode;
 };
@@ -93,12 +95,11 @@ export function FamilyChip({
   );
 }
 
-export function PresetChips({ chosen, page, onChoose, children }: ChipsProps) {
+export function PresetChips({ chosen, page, folded, onChoose, children }: ChipsProps) {
+  const count = (preset: Preset): number => countRows(preset, page) - (FOLDING_PRESETS.includes(preset) ? folded : 0);
   const presets = PRESETS.filter(
     (preset) =>
-      preset === "all" ||
-      preset === chosen ||
-      (countRows(preset, page) > 0 && (preset !== "confirmed" || page.possible > 0)),
+      preset === "all" || preset === chosen || (count(preset) > 0 && (preset !== "confirmed" || count("possible") > 0)),
   );
   return (
     // A chip that comes and goes must not add a line, which would move the rows.
@@ -113,7 +114,7 @@ export function PresetChips({ chosen, page, onChoose, children }: ChipsProps) {
           onClick={() => onChoose(preset)}
           className={FILTER_CHIP}
         >
-          {LABELS[preset]} {countRows(preset, page).toLocaleString("en-US")}
+          {LABELS[preset]} {count(preset).toLocaleString("en-US")}
         </button>
       ))}
     </fieldset>
@@ -127,13 +128,13 @@ function countRows(preset: Preset, page: LockPage): number {
   return preset === "no-expiry" ? count + (page.possibleNoExpiry ?? 0) : count;
 }
 
-/** Whether all nodes were read completely. */
+/** Why the list may be incomplete; nothing if it is not. */
 export function ScanStatus({ scan }: { readonly scan: Scan }) {
   const isComplete = !mayLackLocks(scan, SLOW_SCAN_GAPS) && reasonsOf(scan).length === 0;
-  const Icon = isComplete && !mayLackLocks(scan) ? CircleCheck : CircleDashed;
+  if (isComplete && !mayLackLocks(scan)) return null;
   return (
-    <p className={`flex items-start gap-1.5 text-[13px] ${isComplete ? "text-mute" : "text-risk"}`}>
-      <Icon aria-hidden className="mt-0.5 size-4 shrink-0" />
+    <p className={`flex min-w-0 items-start gap-1.5 text-[13px] ${isComplete ? "text-mute" : "text-risk"}`}>
+      <CircleDashed aria-hidden className="mt-0.5 size-4 shrink-0" />
       <span className="wrap-anywhere">
         {describeScan(scan)}
         {reasonsOf(scan).map(([reason, nodes]) => ` · ${nodes.join(", ")}: ${reason}`)}

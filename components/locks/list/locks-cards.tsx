@@ -8,9 +8,7 @@ import { RowActions } from "./row-actions";
 import { GONE_WORDS, type RowProps, type RowsProps, toRowProps } from "./rows";
 import { SelectRow } from "./select-box";
 
-const CARD_PX = 116;
-/** Characters of status details that fit in one line. */
-const LINE_LENGTH_MAX = 42;
+const CARD_PX = 100;
 
 /** The locks of a narrow screen. */
 export function LocksCards(props: RowsProps) {
@@ -51,10 +49,10 @@ const LockCard = memo(function LockCard({ lock, gone, isSelected, onToggle }: Ro
             <StatusLabel lock={lock} />
             {lock.nodes.length > 1 && <LockPips lock={lock} />}
             <span className="ml-auto shrink-0 text-right">
-              <HeldFor hasLabel lock={lock} times={times} />
+              <HeldFor lock={lock} times={times} />
             </span>
           </div>
-          <StatusDetails lock={lock} maxLength={LINE_LENGTH_MAX} />
+
           <div className="flex h-8 items-center gap-x-3">
             <span className="wrap-anywhere line-clamp-2 min-w-0 grow text-mute">
               {Boolean(lock.waiting?.count) && (
@@ -62,6 +60,7 @@ const LockCard = memo(function LockCard({ lock, gone, isSelected, onToggle }: Ro
               )}
               <HolderName lock={lock} />
             </span>
+            <StatusDetails lock={lock} />
             <RowActions lock={lock} />
           </div>
         </>

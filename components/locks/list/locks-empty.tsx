@@ -9,6 +9,8 @@ import { EmptyState } from "../../ui/states";
 type Props = {
   readonly page: LockPage;
   readonly preset: Preset;
+  /** The number of keys that are named like data, and not listed. */
+  readonly folded: number;
   readonly q: string;
   /** The next step follows below, and must stay on the first screen. */
   readonly isNamed: boolean;
@@ -18,9 +20,9 @@ type Props = {
 };
 
 /** Says why the list is empty. */
-export function LocksEmpty({ page, preset, q, isNamed, onClear, children }: Props) {
+export function LocksEmpty({ page, folded, preset, q, isNamed, onClear, children }: Props) {
   const { scan } = page;
-  const { all } = presetCounts(page);
+  const all = presetCounts(page).all - folded;
   const unread = scan.nodes.filter(({ state }) => state === "unread");
   const nodes = <ButtonLink href="/nodes">View nodes</ButtonLink>;
   const Empty = isNamed ? EmptyLine : EmptyState;
@@ -58,11 +60,12 @@ export function LocksEmpty({ page, preset, q, isNamed, onClear, children }: Prop
       </Empty>
     );
   }
+  const key = folded > 0 ? "key outside those below" : "key";
   return (
     <Empty icon={<LockOpen />} title={isNamed ? "No listed locks" : "No locks"} actions={isNamed ? null : children}>
       {scan.n === 1
-        ? "The scan is complete, and no key looks like a lock."
-        : `All ${scan.n} nodes scanned. No key looks like a lock.`}
+        ? `The scan is complete, and no ${key} looks like a lock.`
+        : `All ${scan.n} nodes scanned. No ${key} looks like a lock.`}
     </Empty>
   );
 }

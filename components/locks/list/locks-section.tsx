@@ -3,7 +3,9 @@
 import { parseAsString, parseAsStringLiteral, useQueryStates } from "nuqs";
 import { useEffect, useEffectEvent, useState } from "react";
 import {
+  countOf,
   DEFAULT_SORT,
+  foldsData,
   isNameSearch,
   listQuery,
   nameInSearch,
@@ -21,6 +23,7 @@ import {
   useLocks,
   useSearchText,
 } from "@/lib/web";
+import { Button } from "../../ui/button";
 import { Panel } from "../../ui/panel";
 import { FailedState, LoadingState } from "../../ui/states";
 import { AcquireButton } from "../acquire/acquire-dialog";
@@ -42,14 +45,21 @@ const FILTER = {
   q: parseAsString.withDefault(""),
   family: parseAsString.withDefault(""),
   show: parseAsStringLiteral(PRESETS).withDefault("all"),
+  data: parseAsStringLiteral(["show"]),
   sort: parseAsString.withDefault(DEFAULT_SORT),
 };
 
 export function LocksSection() {
-  const [{ q, family, show, sort }, setFilter] = useQueryStates(FILTER);
+  const [{ q, family, show, sort, data }, setFilter] = useQueryStates(FILTER);
   // Invalid values in the URL fall back to defaults.
   const search = { q: q.slice(0, SEARCH_MAX), family: family.slice(0, SEARCH_MAX) || undefined };
-  const filter = { ...search, include: "free", preset: show, sort: formatSort(parseSort(sort)) } as const;
+  const filter = {
+    ...search,
+    include: "free",
+    preset: show,
+    mayFoldData: data === null,
+    sort: formatSort(parseSort(sort)),
+  } as const;
   // A family is also a pattern, which finds its recorded holds.
   const named = search.family === undefined ? filter.q : `"${search.family}" ${filter.q}`;
   const name = nameInSearch(splitSearch(named).q);
@@ -58,6 +68,8 @@ export function LocksSection() {
   const selection = useSelection();
   const state = useLocks(filter, shown);
   const page = useCalmPage(state.data);
+  const likeData = foldsData({ ...filter, mayFoldData: true }) ? (page?.likeData ?? 0) : 0;
+  const folded = foldsData({ ...filter, preset: "all" }) ? (page?.likeData ?? 0) : 0;
   const exactKey = useExactKey(page === undefined || state.isPending ? "" : search.q, page?.rows ?? []);
   const { q: wanted, exclude } = splitSearch(search.q);
   const hints = searchHints(
@@ -79,16 +91,32 @@ export function LocksSection() {
     <div className="grid grid-cols-1 gap-3">
       <LocksHeader current="/locks">
         <ExportMenu filter={filter} total={secret === null ? (page?.total ?? 0) : 0} />
-        <AcquireButton look="primary">
-          {/* Shorter on small screens, so that the header fits in one line. */}
+        <AcquireButton>
           <span>
-            Acquire<span className="max-sm:sr-only"> a lock</span>
+            Acquire<span className="sr-only"> a lock</span>
           </span>
         </AcquireButton>
       </LocksHeader>
       <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
         <SearchBox value={text} onChange={onChange} onEnter={() => setEntered(text)} />
         {page !== undefined && <ScanStatus scan={page.scan} />}
+        {page !== undefined && secret === null && (
+          <div className="min-w-0 max-lg:basis-full">
+            <PresetChips
+              chosen={show}
+              page={page}
+              folded={folded}
+              onChoose={(preset) => void setFilter({ show: preset })}
+            >
+              {family !== "" && <FamilyChip family={family} onRemove={() => void setFilter({ family: null })} />}
+              {(q !== "" || family !== "") && !state.isPending && (
+                <span className="self-center pr-1 text-[13px] text-mute">
+                  {page.total.toLocaleString("en-US")} {page.total === 1 ? "match" : "matches"}
+                </span>
+              )}
+            </PresetChips>
+          </div>
+        )}
       </div>
       {secret !== null && (
         <Panel title={HOLDER_RESULTS_TITLE}>
@@ -122,6 +150,16 @@ export function LocksSection() {
             }
             footer={
               <>
+                {likeData > 0 && (
+                  <p className="px-4 py-2 text-[13px] text-mute">
+                    {data === null ? "Not listed" : "Listed"}: {countOf(likeData, "key")} named like sessions or other
+                    data.{" "}
+                    <Button look="link" onClick={() => void setFilter({ data: data === null ? "show" : null })}>
+                      {data === null ? "Show" : "Hide"}
+                    </Button>
+                  </p>
+                )}
+
                 {page.total === 0 && !state.isPending && (
                   <ProcessOffer filter={filter} onSearch={(next) => void setFilter({ q: next })} />
                 )}
@@ -131,21 +169,19 @@ export function LocksSection() {
                 {name !== "" && <RecordedHoldsSection key={named} q={named} family={search.family} />}
               </>
             }
-            chips={
-              <PresetChips chosen={show} page={page} onChoose={(preset) => void setFilter({ show: preset })}>
-                {family !== "" && <FamilyChip family={family} onRemove={() => void setFilter({ family: null })} />}
-              </PresetChips>
-            }
           >
-            <LocksEmpty
-              preset={show}
-              page={page}
-              q={q}
-              isNamed={name !== "" || exactKey !== undefined}
-              onClear={() => void setFilter({ q: null, family: null, show: null })}
-            >
-              <AcquireButton>Acquire a lock</AcquireButton>
-            </LocksEmpty>
+            {exactKey === undefined && (
+              <LocksEmpty
+                folded={folded}
+                preset={show}
+                page={page}
+                q={q}
+                isNamed={name !== ""}
+                onClear={() => void setFilter({ q: null, family: null, show: null })}
+              >
+                <AcquireButton>Acquire a lock</AcquireButton>
+              </LocksEmpty>
+            )}
           </LocksList>
         </>
       )}

@@ -12,20 +12,18 @@ import { SelectAllBox, SelectRow } from "./select-box";
 import type { SelectAll } from "./selection";
 
 const ROW_PX = 42;
-/** Characters that fit in the Status column. */
-const STATUS_LENGTH_MAX = 25;
 /** Each row is laid out by itself, so that drawing one does not touch the others. */
 const ROW =
   "absolute inset-x-0 flex h-[42px] items-center whitespace-nowrap border-line border-t leading-4 contain-strict";
 const COLUMNS = {
   select: "w-8 shrink-0 pl-1.5",
   resource: "min-w-0 flex-6 pl-2.5",
-  verdict: "w-[184px] shrink-0 pl-2.5",
+  verdict: "flex w-[176px] shrink-0 items-center gap-1.5 pl-2.5",
   votes: "w-[calc(var(--pips)+36px)] min-w-20 shrink-0 pl-2.5 max-[60rem]:hidden",
-  holder: "min-w-[168px] flex-5 truncate pl-2.5 max-[70rem]:hidden",
+  holder: "min-w-[168px] flex-5 line-clamp-2 wrap-anywhere whitespace-normal pl-2.5 max-[70rem]:hidden",
   waiting: "w-[72px] shrink-0 pl-2.5 max-[52rem]:hidden",
-  remaining: "w-[104px] shrink-0 pl-2.5",
-  since: "w-[104px] shrink-0 pl-2.5 max-xl:hidden",
+  remaining: "w-[144px] shrink-0 pl-2.5",
+  since: "w-[92px] shrink-0 pl-2.5 max-xl:hidden",
 } as const;
 
 /** The columns that depend on the rows. */
@@ -89,7 +87,7 @@ function useLayout(rows: RowsProps["rows"]): Layout {
     seen.hasRelease ||= held.length > 0;
     const { hasWaiting, hasAge, hasRelease } = seen;
     const hasNodes = rows[0]?.nodes.length !== 1;
-    return { hasNodes, hasWaiting, hasAge, actions: `shrink-0 ${hasRelease ? "w-[204px]" : "w-[164px]"}` };
+    return { hasNodes, hasWaiting, hasAge, actions: `shrink-0 ${hasRelease ? "w-[204px]" : "w-[156px]"}` };
   }, [rows, held, seen]);
 }
 
@@ -104,14 +102,16 @@ const Head = memo(function Head({
   actions,
 }: HeadProps & Layout & { readonly nodes: readonly string[] }) {
   const head = (column: SortColumn & keyof typeof COLUMNS, label: ReactNode) => {
-    const isSorted = sort.column === column;
+    // The default order is by status, with the issues first.
+    const order = column === "verdict" && sort.column !== column ? "attention" : column;
+    const isSorted = sort.column === order;
     // `since` orders by the start, so the age runs the other way.
-    const direction = sort.isDescending !== (column === "since") ? "descending" : "ascending";
+    const direction = sort.isDescending !== (column === "since" || order === "attention") ? "descending" : "ascending";
     return (
       <SortableColumnHead
         className={COLUMNS[column]}
         direction={isSorted ? direction : "none"}
-        onSort={() => onSort({ column, isDescending: isSorted ? !sort.isDescending : column === "waiting" })}
+        onSort={() => onSort({ column: order, isDescending: isSorted ? !sort.isDescending : column === "waiting" })}
       >
         {label}
       </SortableColumnHead>
@@ -123,7 +123,7 @@ const Head = memo(function Head({
         <ColumnHead className={`${COLUMNS.select} pl-1.5!`}>
           <SelectAllBox all={all} />
         </ColumnHead>
-        {head("resource", "Resource")}
+        {head("resource", "Lock")}
         {head("verdict", "Status")}
         {hasNodes &&
           head(
@@ -134,16 +134,18 @@ const Head = memo(function Head({
           )}
         {head("holder", "Holder")}
         {hasWaiting && head("waiting", "Waiting")}
-        {head("remaining", "Validity left")}
+        {head("remaining", "Validity")}
         {hasAge && head("since", "Age")}
-        <ColumnHead className={`${actions} pr-2.5! text-right`}>Actions</ColumnHead>
+        <ColumnHead className={actions}>
+          <span className="sr-only">Actions</span>
+        </ColumnHead>
       </tr>
     </thead>
   );
 });
 
 const LockRow = memo(function LockRow(props: RowProps & Layout) {
-  const { index, lock, gone, hasLibrary, isSelected, onToggle, hasNodes, hasWaiting, hasAge, actions } = props;
+  const { index, lock, gone, isSelected, onToggle, hasNodes, hasWaiting, hasAge, actions } = props;
   const isLive = gone === undefined;
   return (
     <tr
@@ -160,11 +162,11 @@ const LockRow = memo(function LockRow(props: RowProps & Layout) {
       </td>
       <td className={COLUMNS.verdict}>
         {isLive ? <StatusLabel lock={lock} /> : GONE_WORDS[gone]}
-        {isLive && <StatusDetails lock={lock} maxLength={STATUS_LENGTH_MAX} className="-mt-1 mb-1" />}
+        {isLive && <StatusDetails lock={lock} />}
       </td>
       {hasNodes && <td className={COLUMNS.votes}>{isLive && <LockPips lock={lock} />}</td>}
       <td className={COLUMNS.holder}>
-        <HolderName hasProcess hasLibrary={hasLibrary} lock={lock} />
+        <HolderName lock={lock} />
       </td>
       {hasWaiting && <td className={COLUMNS.waiting}>{isLive && <WaitingCount lock={lock} />}</td>}
       <td className={COLUMNS.remaining}>{isLive && <Validity lock={lock} />}</td>

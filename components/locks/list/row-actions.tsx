@@ -1,13 +1,14 @@
 import { memo, type ReactNode } from "react";
 import { type LockState, readableKey } from "@/lib/contract";
 import { useHeldLocks } from "@/lib/web";
-import { Button } from "../../ui/button";
 import { findOwnHold, ReleaseButton } from "../acquire/release-button";
 import { ActionMenu } from "../action-menu";
-import { ADVISED_ACTIONS, listQuickActions, type QuickAction } from "../quick-actions";
+import { ActionButton, ADVISED_ACTIONS, listQuickActions, type QuickAction } from "../quick-actions";
 import { useBlockedReason } from "../use-blocked-reason";
 import { isPossibleLock } from "../verdicts";
 
+/** A touch screen has no hover and a phone no room, so they use the menu. */
+const ON_HOVER = "pointer-coarse:hidden max-md:hidden [[data-row]:not(:hover,:focus-within)_&]:opacity-0";
 const COMPACT = "px-1.5! text-[12px]!";
 
 /** A possible lock may be other data, so its row invites no action. One's own lock needs no advice but Release. */
@@ -18,7 +19,7 @@ function chooseButton(lock: LockState, isOwn: boolean): QuickAction["kind"] | nu
   return (isOwn ? undefined : ADVISED_ACTIONS[lock.advisedAction ?? "none"]) ?? "force-expire";
 }
 
-/** The advised action or Force-expire, Release for an own lock, and a menu with the rest. */
+/** The advised action or Force-expire, Release for an own lock, and a menu with all actions. */
 export const RowActions = memo(function RowActions({ lock }: { readonly lock: LockState }): ReactNode {
   const blocked = useBlockedReason(lock.resource);
   const own = findOwnHold(lock, useHeldLocks());
@@ -30,24 +31,21 @@ export const RowActions = memo(function RowActions({ lock }: { readonly lock: Lo
   const buttons = actions.filter(({ kind }) => kind === chooseButton(lock, own !== undefined));
   return (
     <span className="flex shrink-0 items-center justify-end gap-1">
-      <span className="flex flex-wrap justify-end gap-1 py-0.5">
+      <span className="flex gap-1 py-0.5">
         {own !== undefined && (
           <ReleaseButton held={own} size="small" className={COMPACT} aria-label={`Release ${name}`} />
         )}
-        {buttons.map(({ kind, label, disabledReason, open }) => (
-          <Button
-            key={kind}
+        {buttons.map((action) => (
+          <ActionButton
+            key={action.kind}
+            action={action}
             size="small"
-            className={COMPACT}
-            aria-label={`${label} ${name}`}
-            disabledReason={disabledReason}
-            onClick={open}
-          >
-            {label}…
-          </Button>
+            className={`${COMPACT} ${ON_HOVER}`}
+            aria-label={`${action.label} ${name}`}
+          />
         ))}
       </span>
-      <ActionMenu label={`More actions for ${name}`} actions={actions.filter((action) => !buttons.includes(action))} />
+      <ActionMenu label={`More actions for ${name}`} actions={actions} />
     </span>
   );
 });

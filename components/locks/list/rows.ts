@@ -18,8 +18,6 @@ export interface ListRows {
 }
 
 export interface RowsProps extends ListRows {
-  /** Ids of the rows that name their library. */
-  readonly withLibrary: ReadonlySet<string>;
   readonly selection: Selection;
   readonly all: SelectAll;
 }
@@ -28,7 +26,7 @@ export interface RowProps {
   readonly index: number;
   readonly lock: Timed<LockState>;
   readonly gone: Gone | undefined;
-  readonly hasLibrary: boolean;
+
   readonly isSelected: boolean;
   readonly onToggle: (lock: LockState) => void;
 }
@@ -41,28 +39,17 @@ export const GONE_WORDS: Readonly<Record<Gone, string>> = {
 };
 
 /** The properties of a row on the Locks page. */
-export function toRowProps(
-  { gone, withLibrary, selection }: RowsProps,
-  index: number,
-  lock: Timed<LockState>,
-): RowProps {
+export function toRowProps({ gone, selection }: RowsProps, index: number, lock: Timed<LockState>): RowProps {
   const { id } = lock;
   const { items, toggle } = selection;
   return {
     index,
     lock,
     gone: gone.get(id),
-    hasLibrary: withLibrary.has(id),
+
     isSelected: items.has(id),
     onToggle: toggle,
   };
-}
-
-/** Ids of the rows that name their library: a guess is stated once per family. */
-export function listWithLibrary(rows: readonly LockState[]): ReadonlySet<string> {
-  const keyOf = ({ id, family, layout }: LockState) =>
-    layout?.confidence === "certain" ? id : `${family ?? id} ${layout?.id}`;
-  return new Set(new Map(rows.toReversed().map((lock) => [keyOf(lock), lock.id])).values());
 }
 
 export interface PinnedRow {

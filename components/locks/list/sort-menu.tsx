@@ -4,7 +4,7 @@ import { Options } from "../../ui/field";
 const ORDERS = {
   attention: "Issues, then oldest",
   verdict: "Status",
-  resource: "Resource",
+  resource: "Name",
   remaining: "Least validity left",
   "-remaining": "Most validity left",
   since: "Oldest first",
@@ -21,7 +21,7 @@ type Props = {
 
 export function SortMenu({ sort, onSort }: Props) {
   return (
-    <label className="ml-auto flex shrink-0 items-center gap-2 text-[13px] text-mute">
+    <label className="ml-auto flex shrink-0 items-center gap-2 text-[13px] text-mute md:hidden">
       Sort
       <select
         value={sort}

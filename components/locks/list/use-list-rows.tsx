@@ -2,7 +2,7 @@ import { type HTMLAttributes, type PointerEvent, type ReactNode, type RefObject,
 import { countOf, type ListFilter, listQuery } from "@/lib/contract";
 import { type LockPage, type Screen, useSteadyRows } from "@/lib/web";
 import { Button } from "../../ui/button";
-import { useVerdictTooltip } from "../verdict-tooltip";
+import { useVerdictTooltip } from "../lock-status";
 import { type ListRows, usePinnedRow } from "./rows";
 
 const AFTER_TOUCH_MS = 5000;
@@ -75,14 +75,9 @@ export function useListRows<Container extends HTMLElement>({
       // The browser would otherwise scroll along with a row that it has chosen as its anchor.
       style: { overflowAnchor: "none" },
     },
-    refreshButton: (
-      <Button
-        size="small"
-        className={`min-w-32 shrink-0 ${total > 1 || waiting > 0 || gone.size > 0 ? "" : "invisible"}`}
-        title="Shows the present locks in order, without the ended ones"
-        onClick={refresh}
-      >
-        {waiting > 0 ? countOf(waiting, "new lock") : "Sort again"}
+    refreshButton: waiting > 0 && (
+      <Button look="link" title="Shows the present locks in order, without the ended ones" onClick={refresh}>
+        {countOf(waiting, "new lock")}
       </Button>
     ),
     tooltip,

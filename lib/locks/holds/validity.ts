@@ -86,6 +86,8 @@ interface HolderView {
  * 1. The keys, if a quorum has them.
  * 2. The holder's own report, if too few nodes could be read to tell whether the lock is held (`isUnseen`).
  * 3. The last hold's record, if it has no end, and either is still seen to last or `isUnseen` applies.
+ *
+ * The record does not apply after its client has reported a release that too few nodes could confirm.
  */
 export function measureHolderValidityMs({
   holds,
@@ -98,9 +100,11 @@ export function measureHolderValidityMs({
   const last = holds.findLast(({ record }) => record.kind === "hold");
   const times = listFormerHolders(holds, now).map(({ record }) => measureValidityMs(record, now));
   const isUnseen = verdict.kind === "possibly_held";
+  const isReleased = last?.record.client != null && last.finishedAt !== null && holder?.validUntil === undefined;
   // A revoke keeps the TTL, so its marker gives the validity of the revoked holder. If that hold was recorded, it is
   // among the former holders already.
   if (isHeld(verdict.kind)) times.push(isRevoked && last?.record.end === "revoked" ? 0 : verdict.heldForAtLeastMs);
+  else if (isUnseen && isReleased) times.push(0);
   else if (isUnseen && holder?.validUntil !== undefined) times.push(holder.validUntil - now);
   else if (last?.record.end === null && (isLasting(last) || isUnseen)) times.push(measureValidityMs(last.record, now));
   if (times.includes(null)) return null;

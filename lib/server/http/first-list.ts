@@ -21,13 +21,14 @@ export async function firstList(call: Call, asked: Readonly<Record<string, unkno
   return { list: await call("GET /locks", { query }), place: { list, offset: 0, limit: ROWS } };
 }
 
-function filterOf({ q, family, include, show, sort }: Readonly<Record<string, unknown>>): ListFilter {
+function filterOf({ q, family, include, show, sort, mayFoldData }: Readonly<Record<string, unknown>>): ListFilter {
   const words = locksQuerySchema.shape.q.safeParse(q);
   const order = locksQuerySchema.shape.sort.safeParse(sort ?? DEFAULT_SORT);
   return {
     q: words.success ? words.data : "",
     family: locksQuerySchema.shape.family.safeParse(family).data,
     ...(include === "free" && { include }),
+    mayFoldData: mayFoldData === true,
     preset: PRESETS.find((preset) => preset === show) ?? "all",
     sort: order.success ? order.data : DEFAULT_SORT,
   };

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { expect, type Locator, type Page } from "@playwright/test";
 import type { Cluster } from "@/lib/contract";
@@ -5,6 +6,7 @@ import { expectNoViolations } from "../../support/browser/axe";
 import { test } from "../../support/browser/one-page";
 import { openPage } from "../../support/browser/open-page";
 import { type RunningConsole, redisCli, startConsole } from "../../support/console/console";
+import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
 
 // Acting on many locks at once, and saving the list, in one browser against the built product; every result checked with redis-cli.
 test.describe.configure({ mode: "serial" });
@@ -12,6 +14,7 @@ test.describe.configure({ mode: "serial" });
 let running: RunningConsole;
 let nodes: Cluster["nodes"];
 let page: Page;
+const cleanUps: (() => Promise<unknown>)[] = [];
 
 test.beforeAll(async () => {
   running = await startConsole({ REDLOCK_NODE_TIMEOUT_MS: "5000" });
@@ -20,6 +23,7 @@ test.beforeAll(async () => {
 
 test.afterAll(async () => {
   await running.stop();
+  for (const cleanUp of cleanUps.reverse()) await cleanUp();
 });
 
 test.beforeEach(({ page: shared }) => {
@@ -151,9 +155,51 @@ test("with one node down, the Overview keeps a force-expired lock on display and
   await expect(dialog.getByRole("button", { name: /^Force-expire/ })).toBeInViewport({ ratio: 1 });
   await page.keyboard.type("holder exited\n");
   await dialog.getByRole("button", { name: "Done" }).click();
-  await expect(page.getByRole("region", { name: "Outcome" })).toContainText(/^Resolved.*force-expired.*holder exited/);
+  await expect(page.getByRole("region", { name: "Outcome" })).toContainText(/^Resolved.*force-expired/);
+  await page.getByRole("region", { name: "Outcome" }).getByRole("button", { name: "Why" }).click();
+  await expect(page.getByRole("tooltip")).toHaveText("holder exited");
   await expect(page.getByRole("link", { name: "Open lock:no-ttl" })).toBeVisible();
 
   for (const node of ["c", "d"]) await running.send("POST", `/api/v1/cluster/nodes/${node}/faults`, { fault: "stop" });
   await expect(page.getByRole("region", { name: "Outcome" })).toContainText(/^Unknown/);
+});
+
+test("a search finds a folded session, but the count, an export and a bulk action leave the sessions out", async () => {
+  const { servers, stop } = await startRedisServers(1);
+  cleanUps.push(stop);
+  const [{ client, url }] = servers as [TestServer];
+  // Like the sessions, the invoice is only a possible lock.
+  const locks = ["invoice:77", "lock:job:1", "session:9:lock"];
+  const sessions = Array.from({ length: 30 }, (_, at) => `session:${1000 + at}`);
+  for (const name of [...locks, ...sessions]) await client.set(name, randomBytes(20).toString("hex"), "PX", 600_000);
+  const shared = await startConsole({ REDLOCK_NODES: url, REDLOCK_NODE_TIMEOUT_MS: "5000" });
+  cleanUps.push(shared.stop);
+  const listNames = async () => (await page.locator("[data-row-link]").allTextContents()).sort();
+
+  await openPage(page, `${shared.url}/locks`);
+  await expect(page.getByText("Not listed: 30 keys named like sessions")).toBeVisible();
+  await page.getByLabel("Search locks").fill("session:1017");
+  await expect.poll(listNames).toEqual(["session:1017"]);
+  await page.getByLabel("Search locks").clear();
+  await expect.poll(listNames).toEqual(locks);
+  await expect(page.getByRole("button", { name: "All 3", exact: true })).toBeVisible();
+
+  const download = page.waitForEvent("download");
+  await page.getByRole("button", { name: "Export", exact: true }).click();
+  await page.getByRole("menuitem", { name: "CSV" }).click();
+  const [, ...lines] = (await readFile(await (await download).path(), "utf8")).trim().split("\n");
+  expect(lines.map((line) => line.split(",")[0]).sort()).toEqual(locks);
+
+  await box("lock:job:1").click();
+  await page.getByRole("button", { name: "Select all 3 matches" }).click();
+  await page.getByRole("button", { name: /^Force-expire…/ }).click();
+  const dialog = page.getByRole("dialog");
+  await expect(dialog).toContainText("Left alone: 30 keys named like sessions");
+  for (const group of await dialog.getByRole("checkbox").all()) await group.check();
+  await dialog.getByLabel("Reason").fill("the workers have stopped");
+  await dialog.getByLabel(/to confirm/).fill("3");
+  await dialog.getByRole("button", { name: /^Force-expire 3/ }).click();
+  await expect(dialog).toContainText("3 force-expired");
+  expect(await client.exists(locks)).toBe(0);
+  expect(await client.exists(sessions)).toBe(sessions.length);
 });

@@ -38,7 +38,7 @@ test("Alice renews with two nodes stopped, loses the lock with three, and Reset 
   await expect(alice).toContainText("Holds the lock");
 
   await page.keyboard.press("3");
-  await expect(alice).toContainText(/Cannot renew: valid for \d+s more/);
+  await expect(alice).toContainText(/Cannot renew\s*[\d.]+s validity left/);
   await expect(alice).toContainText("Lost");
   await press("b", "Bob was refused: no quorum");
   await expect.poll(() => onNodes(2, "EXISTS")).toEqual(["0", "0"]);
@@ -55,7 +55,12 @@ test("Alice renews with two nodes stopped, loses the lock with three, and Reset 
   await page.reload();
   await expect.poll(() => onNodes(5, "EXISTS")).toEqual(["0", "0", "0", "0", "0"]);
   await expectNodes("free", 5);
+  // The stopped node misses Alice's release, and returns with her key.
+  await press("a", "Alice acquired the lock");
+  await press("5", "4 of 5");
+  await press("a", "Alice released the lock");
   await press("b", "Bob acquired the lock");
   await page.getByRole("button", { name: "Reset" }).click();
+  await expect(page.getByRole("button", { name: /^Node .: free/ })).toHaveCount(5, { timeout: 8000 });
   await expect.poll(() => onNodes(5, "EXISTS")).toEqual(["0", "0", "0", "0", "0"]);
 });

@@ -41,17 +41,21 @@ test("Release: a dialog says that its hold has ended, keeps the reason, and leav
   await openPage(page, `${running.url}/nodes`);
   await expect(page.locator("[data-row-link]")).toHaveCount(2);
   const [name, next] = (await page.locator("[data-row-link]").allTextContents()) as [string, string];
-  await page.getByRole("button", { name: `Force-expire ${name}` }).click();
+  const button = page.getByRole("button", { name: `Force-expire ${name}` });
+  await findRow(page, name).hover();
+  await expect(button).toHaveCSS("opacity", "1");
+  await button.click();
   const dialog = page.getByRole("dialog");
   const reason = dialog.getByLabel("Reason", { exact: true });
   await reason.fill("worker crashed");
-  const ttl = dialog.getByRole("table").getByRole("timer").first();
+  const preview = dialog.getByRole("list", { name: "Preview per node" });
+  const ttl = preview.getByRole("timer").first();
   await expect(ttl).not.toHaveText((await ttl.textContent()) ?? "");
   await page.mouse.click(5, 300);
 
   await onNodes("DEL", name);
   await expect(dialog.getByRole("alert")).toContainText("This hold has ended");
-  await expect(dialog).not.toContainText("will be deleted");
+  await expect(dialog).not.toContainText("Deletes the key on");
   await onNodes("SET", name, "worker-7", "PX", "1800000");
   await expect(dialog.getByRole("alert")).toContainText("the lock was acquired again");
   await expect(reason).toHaveValue("worker crashed");
@@ -63,7 +67,7 @@ test("Release: a dialog says that its hold has ended, keeps the reason, and leav
 
   // Only a new preview, which the operator asks for, moves on to the new hold.
   await dialog.getByRole("button", { name: "Preview current holder" }).click();
-  await expect(dialog.getByText("key will be deleted")).toHaveCount(5);
+  await expect(preview).toContainText("Deletes the key on all 5 nodes");
   await page.setViewportSize({ width: 375, height: 667 });
   await expectNoViolations(page);
   await page.setViewportSize({ width: 1280, height: 720 });
@@ -130,7 +134,10 @@ test("Show value: the value stays through a renewal and goes with its hold, and 
   const facts = page.getByRole("region", { name: "Facts" });
   const value = page.getByRole("region", { name: "Stored value" });
   const timeLeft = page.getByRole("timer").filter({ hasText: /\b(29|30)m/ });
+  const evidence = facts.getByRole("button", { name: "Evidence" });
+  await evidence.click();
   await expect(facts).toContainText("Holder ID");
+  await evidence.click();
   await page.getByRole("button", { name: "Show value" }).click();
   await expect(value).toContainText("worker-2:502");
 

@@ -31,6 +31,21 @@ test("a lock set on the nodes appears on an open page by itself", async ({ page 
   await expect(page.getByRole("link", { name: "pushed:1" })).toBeVisible();
 });
 
+test("a lock that becomes stuck moves to the top of an untouched list", async ({ page }) => {
+  // The pointer is where an earlier test left it, and no row moves under it.
+  await page.mouse.move(0, 0);
+  await openPage(page, `${running.url}/locks`);
+  await setOnAll("report:lock");
+  const rows = page.locator("[data-row]");
+  await expect(rows.filter({ hasText: "report:lock" })).toContainText("held");
+  await expect(rows.first()).toContainText("orders:42");
+  const top = (await rows.first().boundingBox())?.y;
+  await running.send("POST", "/api/v1/rules", { pattern: "report:lock", kind: "locks", expectedHoldMs: 1000 });
+  await expect(rows.first()).toContainText("report:lock");
+  await expect(rows.first()).toContainText("stuck");
+  await expect.poll(async () => (await rows.first().boundingBox())?.y).toBe(top);
+});
+
 test("with the event stream blocked the page polls, says so, and still shows what is new", async ({ browser }) => {
   const page = await browser.newPage();
   await page.clock.install();

@@ -76,13 +76,13 @@ test("when the session ends, a dialog keeps what was typed, and works again afte
   await enter(page, "/locks", "the operator");
   await page.getByRole("button", { name: "Acquire a lock" }).first().click();
   const form = page.getByRole("dialog", { name: /Acquire/ });
-  await form.getByLabel("Resources").fill("typed:before");
+  await form.getByLabel("Lock names").fill("typed:before");
   await page.evaluate(() => fetch("/api/v1/session", { method: "DELETE" }));
   const again = page.getByRole("dialog", { name: "Session expired" });
   await expect(again).toBeVisible();
   await logIn(page, "the operator");
   await expect(again).toHaveCount(0);
-  await expect(form.getByLabel("Resources")).toHaveValue("typed:before");
+  await expect(form.getByLabel("Lock names")).toHaveValue("typed:before");
   await form.getByRole("button", { name: "Acquire", exact: true }).click();
   await expect(form).toContainText(/Acquired|held/i);
 });

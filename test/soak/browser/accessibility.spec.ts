@@ -16,7 +16,7 @@ const PAGES = listPages().filter((path) => path !== "/login");
 const CONTENT: Readonly<Record<string, RegExp>> = {
   "/lab": /Quorum loss/,
   "/lab/failover": /failover/i,
-  "/stage": /quorum/i,
+  "/stage": /nodes can vote/,
   // With one cluster this is the "not found" page.
   "/clusters": /not found/i,
   "/clients": /responsive/,
@@ -114,6 +114,8 @@ test.describe("full, with a node stopped", () => {
       const { clients } = await running.get<{ clients: { id: string }[] }>("/api/v1/clients");
       const url = running.url + path.replace("unknown-client", clients[0]?.id ?? "unknown-client");
       await page.goto(url);
+      // Without scripts, the redirect comes a moment later, and would abort the next visit.
+      if (path === "/lab/failover") await page.waitForURL(/scenario=failover/);
       if (path !== "/stage") await expect(page.getByRole("navigation").first()).toBeVisible();
       await expectToFit(page);
       await page.unroute("**/*.js*");

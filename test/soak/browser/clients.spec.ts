@@ -46,6 +46,7 @@ test("an operator finds a holder and requests release, and the waiter enters aft
   await expect(page).toHaveURL(/q=exporter/);
   await row.getByRole("link").click();
   await page.getByRole("region", { name: "Held locks (1)" }).getByRole("link", { name: "ledger" }).click();
+  await page.getByRole("button", { name: "Evidence" }).click();
   await expect(page.getByRole("region", { name: "Facts", exact: true })).toContainText("job 42");
   await expect(page.getByRole("list", { name: "Waiting clients" })).toContainText("billing");
 

@@ -56,7 +56,7 @@ test("two tabs show two clusters, and the switch keeps the page", async ({ page:
   // Each link keeps the cluster.
   await lockLink(second, "job:us").click();
   await expect(second).toHaveURL(/\/locks\/job%3Aus\?cluster=us$/);
-  await expect(second.getByText("x", { exact: true }).first()).toBeVisible();
+  await expect(second.getByText("on x", { exact: true })).toBeVisible();
   await second.close();
 
   // The switch loads the page anew, so no cache, stream or dialog of the other cluster is left.

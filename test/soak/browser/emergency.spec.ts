@@ -53,8 +53,7 @@ test("the dialog's emergency command releases a lock while PostgreSQL is down", 
 
   await openPage(page, `${running.url}/locks/orders%3A42`);
   const dialog = page.getByRole("dialog");
-  await page.getByRole("button", { name: "More actions", exact: true }).click();
-  await page.getByRole("menuitem", { name: "Trace…" }).click();
+  await page.getByRole("button", { name: "Trace…" }).click();
   await expect(dialog).toContainText("Database unavailable.");
   await dialog.getByRole("button", { name: "Cancel" }).click();
   await page.getByRole("button", { name: /^Force-expire…/ }).click();

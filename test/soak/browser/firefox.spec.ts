@@ -14,7 +14,7 @@ test.afterAll(() => running.stop());
 async function acquire(tab: FirefoxTab, resource: string): Promise<void> {
   await tab.open(`${running.url}/locks`);
   await tab.click("Acquire a lock");
-  await tab.fill("Resources", resource);
+  await tab.fill("Lock names", resource);
   await tab.fill("TTL", "10m");
   await tab.click("Acquire");
 }
@@ -29,13 +29,14 @@ test("in Firefox, an operator inspects a lock, frees it, and acquires only with 
       await onNodes("SET", "lock:stuck", "0123456789abcdef0123456789abcdef", "PX", "600000");
       await tab.click("lock:stuck");
       await expect.poll(() => tab.read("h1")).toContain("lock:stuck");
+      await tab.click("Evidence");
       const { holder } = await running.lock("lock%3Astuck");
       await expect.poll(() => tab.read("main")).toContain(String(holder?.fingerprint));
     });
 
     await test.step("a force-expire deletes it on every node", async () => {
       await tab.click("Force-expire…");
-      await expect.poll(() => tab.read(`${DIALOG} tr`)).toMatch(/delete/i);
+      await expect.poll(() => tab.read(`${DIALOG} li`)).toContain("Deletes the key on all 5 nodes");
       await tab.fill("Reason", "its holder is gone");
       await tab.click("Force-expire");
       await expect.poll(() => tab.read(DIALOG)).toContain("Force-expired");

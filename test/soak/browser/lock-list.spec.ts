@@ -53,9 +53,12 @@ test.afterAll(async () => {
 
 test("a lock is force-expired from the list in three clicks plus the reason", async ({ page }) => {
   await openPage(page, `${running.url}/locks`);
-  await expect(page.getByRole("columnheader", { name: "Validity left" })).toBeVisible();
+  await expect(page.getByRole("columnheader", { name: "Validity" })).toBeVisible();
   const dialog = page.getByRole("dialog");
-  await page.getByRole("button", { name: "Force-expire orders:1" }).click();
+  const forceExpire = page.getByRole("button", { name: "Force-expire orders:1" });
+  await page.getByRole("link", { name: "orders:1" }).hover();
+  await expect(forceExpire).toHaveCSS("opacity", "1");
+  await forceExpire.click();
   await dialog.getByRole("textbox", { name: "Reason" }).fill("worker was terminated");
   await dialog.getByRole("button", { name: "Force-expire", exact: true }).click();
   await expect(page.locator("[data-row]", { hasText: "orders:1" })).toContainText(/ended|lost/);
@@ -69,6 +72,8 @@ test("a row's menu works by keyboard and gets the focus back", async ({ page }) 
   await openPage(page, `${running.url}/locks`);
   const more = page.getByRole("button", { name: "More actions for orders:2" });
   await more.press("Enter");
+  await expect(page.getByRole("menuitem", { name: "Force-expire" })).toBeFocused();
+  await page.keyboard.press("ArrowDown");
   await expect(page.getByRole("menuitem", { name: "Revoke" })).toBeFocused();
   await page.keyboard.press("Enter");
   await expect(page.getByRole("dialog", { name: /Revoke.*orders:2/ })).toBeVisible();
@@ -88,7 +93,8 @@ for (const width of [390, 1280]) {
       expect(await readShownEnd(link.locator("[title]"))).toBe(name.slice(-12));
     }
     expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(width);
-    await page.getByRole("button", { name: "Force-expire lock:WWW" }).click();
+    await page.getByRole("button", { name: "More actions for lock:WWW" }).click();
+    await page.getByRole("menuitem", { name: "Force-expire" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByRole("textbox", { name: "Reason" }).click();
     expect(await dialog.evaluate((element) => element.scrollWidth - element.clientWidth)).toBe(0);
@@ -115,7 +121,7 @@ test("the palette finds force-expire by its common names from another page", asy
   expect((await running.lock("orders%3A2")).verdict).toBe("held");
 });
 
-test("long status details fit a phone, and long library names a laptop", async ({ page }) => {
+test("long status details fit a phone, and the holder's tooltip names the library", async ({ page }) => {
   const token = "nhB9nTcrtoJr2B01QqQZ1g==";
   await Promise.all(
     addresses
@@ -127,7 +133,7 @@ test("long status details fit a phone, and long library names a laptop", async (
   await openPage(page, `${running.url}/locks`);
   expect(await isCut(row.getByText(/uneven TTLs, TTL above maximum/))).toBe(false);
   await page.setViewportSize({ width: 1280, height: 720 });
-  expect(await isCut(row.getByText("like redsync (Go)"))).toBe(false);
+  await expect(row.getByRole("cell").getByTitle("like redsync (Go)")).toBeVisible();
 });
 
 test("rows hold still: new locks wait, and a row never acts on a successor", async ({ page }) => {

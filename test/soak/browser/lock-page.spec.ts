@@ -41,10 +41,18 @@ async function expectFirstScreen(page: Page, id: string, status: string): Promis
     await until(async () => (await running.lock(id)).status === status, `${id} to be ${status}`, 90_000);
     await openPage(page, `${running.url}/locks/${id}`);
     await expectAccessibleAtBothSizes(page);
-    await expect(page.getByRole("list", { name: "Nodes", exact: true }).getByRole("listitem")).toHaveCount(nodes);
-    for (const name of ["Advice", "Facts", "Per-node state", "Validity"])
+    const hasIssue = status !== "held" && status !== "free";
+    const regions = status === "free" ? ["Facts", "Key search"] : ["Facts", "Holder", "Validity"];
+    if (hasIssue) regions.push("Issue");
+    if (nodes > 1 && status !== "free") regions.push("Per-node state");
+    for (const name of regions)
       await expect(page.getByRole("region", { name, exact: true })).toBeInViewport({ ratio: 0.99 });
     expect(await page.locator("button.bg-accent").count()).toBeLessThanOrEqual(1);
+    await page.getByRole("button", { name: hasIssue ? "All steps" : "Is it blocking something?" }).click();
+    await expect(page.getByRole("region", { name: "Advice" })).toBeInViewport();
+    await page.getByRole("button", { name: "Evidence" }).click();
+    await expect(page.getByRole("list", { name: "Nodes", exact: true }).getByRole("listitem")).toHaveCount(nodes);
+    await expectAccessibleAtBothSizes(page);
   }
 }
 
@@ -54,7 +62,7 @@ for (const [what, id, status] of [
   ["stuck", "invoices%3A2041", "stuck"],
   ["blocking", "reports%3Adaily-sales", "blocking"],
 ] as const) {
-  test(`a ${what} lock has its advice, facts, nodes and validity on the first screen`, ({ page }) =>
+  test(`a ${what} lock has its facts on the first screen, and its steps and evidence one click away`, ({ page }) =>
     expectFirstScreen(page, id, status));
 }
 
@@ -64,10 +72,10 @@ test("the facts stay in place when a hold ends", async ({ page }) => {
   await page.setViewportSize(LAPTOP);
   await openPage(page, `${single.url}/locks/lock%3Abusy`);
   const facts = page.getByRole("region", { name: "Facts" });
-  await expect(facts.getByRole("button", { name: "Trace…" })).toBeInViewport();
+  await expect(page.getByRole("button", { name: "Trace…" })).toBeInViewport();
   const whileHeld = await facts.boundingBox();
   await redisCli(address, "DEL", "lock:busy");
-  await expect(facts).toContainText("No key");
+  await expect(page.getByRole("region", { name: "Status" })).toHaveText("free");
   expect(await facts.boundingBox()).toEqual(whileHeld);
 });
 
@@ -81,7 +89,7 @@ test("rows lead with the advised action or Release, and sort by waiters", async 
   await page.getByRole("button", { name: "Acquire a lock" }).click();
   await page
     .getByRole("dialog")
-    .getByLabel(/^Resource/)
+    .getByLabel(/^Lock name/)
     .fill("mine");
   await page.getByRole("button", { name: "Acquire", exact: true }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Release" }).waitFor();

@@ -104,7 +104,7 @@ test("the keyboard goes along the rows and to both ends of the list, wherever th
 
 test("a filter over all of them answers, and its count is right", async () => {
   await page.getByLabel("Search locks").fill("many:0000");
-  await expect(page.getByText(`99 of ${LOCKS.toLocaleString("en-US")} match the filter`)).toBeVisible();
+  await expect(page.getByRole("table")).toHaveAttribute("aria-rowcount", String(99 + 1));
   await page.getByLabel("Search locks").fill("");
   await expect(page.getByRole("table")).toHaveAttribute("aria-rowcount", String(LOCKS + 1));
 });
@@ -115,7 +115,7 @@ test("all that fits is selected and saved, also what was never on screen", async
   // More than the rows around the screen that the page knows.
   await search.fill("many:000 9");
   const count = Array.from({ length: 999 }, (_, index) => String(index + 1)).filter((id) => id.includes("9")).length;
-  await expect(page.getByText(`${count} of ${LOCKS.toLocaleString("en-US")} match the filter`)).toBeVisible();
+  await expect(page.getByRole("table")).toHaveAttribute("aria-rowcount", String(count + 1));
   await all.click();
   await page.getByRole("button", { name: `Select all ${count} matches` }).click();
   await expect(page.getByText(`All ${count} matches selected`)).toBeVisible();
@@ -130,14 +130,15 @@ test("all that fits is selected and saved, also what was never on screen", async
   await expect(page.getByRole("table")).toHaveAttribute("aria-rowcount", String(LOCKS + 1));
 });
 
-test("an ended lock keeps its row without actions, until the list is brought up to date", async () => {
+test("an ended lock keeps its row without actions, until the pointer leaves the list", async () => {
   await link(NAMES.first).hover();
   const { nodes } = await running.cluster();
   await Promise.all(nodes.map(({ address }) => redisCli(address, "DEL", NAMES.first)));
   const row = rows().filter({ has: link(NAMES.first) });
   await expect(row).toContainText("ended");
   await expect(row.getByRole("button")).toHaveCount(0);
-  await page.getByRole("button", { name: /^Sort again$|new locks?$/ }).click();
+  await page.mouse.move(0, 0);
   await expect(link(NAMES.first)).toHaveCount(0);
-  await expect(page.getByRole("table")).toHaveAttribute("aria-rowcount", String(LOCKS));
+  await expect(rows().first()).toContainText(NAMES.second);
+  await expect(page.getByRole("button", { name: `All ${(LOCKS - 1).toLocaleString("en-US")}` })).toBeVisible();
 });

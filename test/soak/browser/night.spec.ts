@@ -107,7 +107,12 @@ async function endConsole(signal: "SIGKILL" | "SIGTERM") {
 
 /** The rows of the page, with the time that each shows. */
 async function shownRows(page: Page) {
-  const rows = page.getByRole("list", { name: "Events" }).locator("> li");
+  const rows = page.getByRole("list", { name: "Events" }).locator("summary");
+  // An outage contains the events of its nodes.
+  for (const outage of await rows.filter({ hasText: "no quorum" }).all()) {
+    await outage.click();
+    await outage.locator("..").getByRole("button", { name: "Show snapshot" }).waitFor();
+  }
   return rows.evaluateAll((items) =>
     items.map((item) => ({
       text: item.textContent ?? "",

@@ -20,7 +20,7 @@ test("on Nodes alone: a quorum survives two stopped nodes but not three, and a l
         .click();
     const acquire = async (name: string, result: string) => {
       await page.getByRole("button", { name: "Acquire", exact: true }).click();
-      await dialog.getByLabel("Resources").fill(name);
+      await dialog.getByLabel("Lock names").fill(name);
       await dialog.getByLabel("TTL", { exact: true }).fill("30m");
       await dialog.getByRole("button", { name: "Acquire", exact: true }).click();
       await expect(dialog.getByRole("status")).toContainText(result);

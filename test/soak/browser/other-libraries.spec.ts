@@ -72,7 +72,7 @@ test("a late console on a shared server finds crashed and hung holders and short
   const dialog = page.getByRole("dialog");
   const issues = page.locator("[data-cause]");
   const lock = page.getByRole("article");
-  const traced = lock.getByRole("region", { name: "Last trace" });
+  const traced = lock.getByRole("tabpanel", { name: "Commands" });
   const refused = dialog.getByRole("list", { name: "Refused keys" }).getByRole("listitem");
   const readRefused = async (badge: string) =>
     (await refused.filter({ hasText: badge }).getByRole("link").allInnerTexts()).sort();
@@ -112,6 +112,7 @@ test("a late console on a shared server finds crashed and hung holders and short
     const name = (await link.textContent()) ?? "";
     await link.click();
     await expect(page.getByRole("heading", { level: 1, name })).toBeVisible();
+    await lock.getByRole("tab", { name: "Commands" }).click();
     await expect(traced).toContainText("1 connection refused");
     await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Overview" }).click();
     expect(waiters.filter(({ hasAcquired }) => hasAcquired)).toEqual([]);
@@ -121,6 +122,7 @@ test("a late console on a shared server finds crashed and hung holders and short
     await test.step(`${name} is force-expired, and the blocked client proceeds`, async () => {
       await issues.filter({ hasText: name }).click();
       await expect(lock).toHaveAccessibleName(name);
+      await lock.getByRole("button", { name: "All steps" }).click();
       await expect(lock.getByRole("region", { name: "Advice" })).toContainText("Clients were refused");
       await lock.getByRole("button", { name: "Evidence" }).click();
       // Symfony can use its token again, so its connection is not followed after the trace.
@@ -144,6 +146,7 @@ test("a late console on a shared server finds crashed and hung holders and short
   await test.step("the short TTLs are the only issues left, and no data was deleted", async () => {
     await expectIssues("expires unreleased", listNames(overrunning), 60_000);
     await issues.first().click();
+    await lock.getByRole("button", { name: "All steps" }).click();
     await expect(lock).toContainText("the TTL is too short");
     expect(await server.client.exists(dataKeys)).toBe(dataKeys.length);
   });

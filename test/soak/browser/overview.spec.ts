@@ -63,7 +63,7 @@ test("the unusual one of 300 locks is found and force-expired with four clicks, 
   await expect(panel.getByRole("heading")).toHaveText("order:137 has an unusual TTL");
   // The validity is the TTL of 100 hours less one percent for clock drift.
   await expect(panel).toContainText("4d 2h left");
-  await expect(panel.getByRole("region", { name: "Advice" })).toBeInViewport({ ratio: 1 });
+  await expect(panel.getByRole("button", { name: "All steps" })).toBeInViewport({ ratio: 1 });
   await expect(panel.getByRole("button", { name: "Force-expire…" })).toBeInViewport({ ratio: 1 });
   await expect(families().getByRole("img").first()).toBeInViewport();
   await click(panel.getByRole("button", { name: "Force-expire…" }));
@@ -119,7 +119,7 @@ end end`;
   await onNodes("DEL", ...names.flatMap((name) => [1, 2].map((index) => `${name}:${2 * round + index}`)));
 
   await page.getByRole("button", { name: "Acquire", exact: true }).press("Enter");
-  await page.getByRole("dialog").getByLabel("Resources").fill("order:999");
+  await page.getByRole("dialog").getByLabel("Lock names").fill("order:999");
   await page.getByRole("dialog").getByRole("button", { name: "Acquire", exact: true }).press("Enter");
   await expect(page.getByRole("dialog").getByRole("status").first()).toContainText("Acquired");
   await page.keyboard.press("Escape");
@@ -163,6 +163,7 @@ test("a note on a lock is there for the next shift, on its card and its page, un
   expect(await onNodes("EXISTS", "export:ledger")).toEqual(Array(5).fill("1"));
   await page.getByRole("link", { name: "Open lock" }).click();
   await expect(page.getByRole("heading", { level: 1 })).toContainText("export:ledger");
+  await page.getByRole("tab", { name: "Notes 1" }).click();
   await page.getByRole("list", { name: "Notes" }).getByRole("button", { name: "Resolve" }).click();
   await expect(page.getByRole("list", { name: "Notes" })).toHaveCount(0);
 });

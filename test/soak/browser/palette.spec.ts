@@ -51,7 +51,7 @@ test("the palette acquires nothing by itself, and gives the focus back", async (
   await (await openPalette(page)).fill("fresh:name");
   await page.getByRole("option", { name: "Acquire “fresh:name”…" }).click();
   const dialog = page.getByRole("dialog", { name: "Acquire a lock" });
-  await expect(dialog.getByLabel("Resources")).toHaveValue(/fresh:name/);
+  await expect(dialog.getByLabel("Lock names")).toHaveValue(/fresh:name/);
   expect((await running.lock("fresh%3Aname")).verdict).toBe("free");
   await page.keyboard.press("Escape");
   await expect(dialog).toHaveCount(0);
@@ -74,20 +74,20 @@ test("the palette fits a wide and a narrow screen and has no axe violation there
   }
 });
 
-test("times carry their zone, and a link shows them in UTC to everybody", async ({ browser }) => {
+test("the header names the zone, and a link shows times in UTC to everybody", async ({ browser }) => {
   const page = await browser.newPage({ timezoneId: "Asia/Kolkata" });
   await open(page, "/");
-  const time = page.locator("time").first();
-  await expect(time).toContainText("GMT+5:30");
+  const header = page.getByRole("banner");
+  await expect(header).toContainText("GMT+5:30");
   await page.getByRole("button", { name: /^Settings/ }).click();
   await page.getByRole("menuitemradio", { name: "UTC" }).click();
-  await expect(time).toContainText("UTC");
+  await expect(header).toContainText("UTC");
   await expect(page).toHaveURL(/[?&]tz=utc/);
   await page.getByRole("link", { name: "Nodes", exact: true }).click();
   await expect(page).toHaveURL(/\/nodes\?tz=utc/);
   const elsewhere = await browser.newPage({ timezoneId: "Asia/Kolkata" });
   await elsewhere.goto(`${running.url}/locks/orders%3A42?tz=utc`);
-  await expect(elsewhere.locator("time").first()).toContainText("UTC");
+  await expect(elsewhere.getByRole("banner")).toContainText("UTC");
   await elsewhere.close();
   await page.close();
 });

@@ -38,6 +38,7 @@ test("what is done on one console appears on the open pages of the other", async
   expect(await first?.send("POST", "/api/v1/locks/orders%3A42/force-expire", body)).toMatchObject({ status: 200 });
   for (const page of [desk, record]) {
     await page.bringToFront();
+    if (page === desk) await page.getByRole("button", { name: "Why", exact: true }).click();
     await expect(page.getByText("its worker is gone").first()).toBeVisible();
   }
   await record.close();

@@ -55,12 +55,14 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await expectNoQuorumTerms(page);
     await expect(page.getByRole("link", { name: "1 family may be locks" })).toBeVisible();
     await openPage(page, `${running.url}/locks?show=possible`);
+    await expect(page.getByRole("row", { name: "possible lock" })).toHaveText([/team:7:leader/]);
+    await page.getByText("Not listed: 2 keys").getByRole("button", { name: "Show" }).click();
     await expect(page.getByRole("row", { name: "possible lock" })).toHaveText([
       /team:7:leader.*no TTL/,
       /session:1/,
       /session:2/,
     ]);
-    await expect(page.getByRole("button", { name: "no TTL 1" })).toBeVisible();
+    await expect(page.getByRole("button", { name: "No TTL 1" })).toBeVisible();
     await expectNoQuorumTerms(page);
   });
 
@@ -111,6 +113,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
 
   await test.step("a confirmed lock raises an issue with its runbook", async () => {
     await page.getByRole("link", { name: "team:7:leader" }).click();
+    await page.getByRole("button", { name: "Evidence" }).click();
     await expect(page.getByRole("region", { name: "Classification" })).toContainText("Not confirmed");
     await expectNoQuorumTerms(page);
     await page.getByRole("button", { name: "Force-expire…" }).click();

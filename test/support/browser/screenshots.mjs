@@ -157,7 +157,10 @@ async function takeScreenshots(tab) {
   await tab.setViewportSize({ width: 1280, height: 720 });
   await photograph(tab, "advice-light", "/", async (page) => {
     // For its first five minutes, the hung holder is only "blocking".
-    await page.locator("[data-cause]", { hasText: "Holder keeps renewing" }).waitFor();
+    await page
+      .locator("[data-cause]", { hasText: /^Stuck/ })
+      .first()
+      .waitFor();
     await page.getByRole("button", { name: /^Force-expire 12 locks/ }).waitFor();
     await wait(1500); // let the families follow
   });

@@ -178,6 +178,18 @@ describe("acquire by hand", () => {
     expect(extend.getAttribute("aria-disabled")).toBe("true");
   });
 
+  it("shows no validity after a release without a quorum, and offers only a retry", async () => {
+    open([WON]);
+    await userEvent.click(screen.getByRole("button", { name: "Acquire" }));
+    const release = await screen.findByRole("button", { name: "Release" });
+    stubApi({ "POST /locks/orders%3A42/release": () => [{ outcome: "unknown", votes: [] }] });
+    await userEvent.click(release);
+    await screen.findAllByText(/^Release incomplete/);
+    expect(screen.queryByRole("timer")).toBeNull();
+    expect(screen.queryByRole("button", { name: "Extend" })).toBeNull();
+    expect(release.isConnected).toBe(true);
+  });
+
   it("releases from the dialog, and warns no more", async () => {
     const seen = open([WON]);
     await userEvent.click(screen.getByRole("button", { name: "Acquire" }));

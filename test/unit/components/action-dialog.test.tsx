@@ -44,10 +44,10 @@ describe("force-expire", () => {
   it("runs dry on opening and says what will happen on every node, and until when the old holder may act", async () => {
     const seen = stub((request) => answerTo(request));
     show(<Dialog />);
-    const table = await screen.findByRole("table", { name: "Preview per node" });
-    expect(within(table).getAllByText("key will be deleted")).toHaveLength(3);
-    expect(within(table).getByText("no key")).toBeTruthy();
-    expect(within(table).getByText("connection refused")).toBeTruthy();
+    const nodes = await screen.findByRole("list", { name: "Preview per node" });
+    expect(nodes.textContent).toContain("Deletes the key on a, b, c");
+    expect(within(nodes).getByText("no key")).toBeTruthy();
+    expect(within(nodes).getByText(/connection refused/)).toBeTruthy();
     expect(screen.getByText(/old holder may consider the lock valid/i).textContent).toMatch(/15\.\ds/);
     expect(seen.filter(({ method }) => method === "POST").map(({ body }) => body.dryRun)).toEqual([true]);
   });
@@ -82,7 +82,7 @@ describe("force-expire", () => {
     await awaitDoubt();
     await userEvent.click(override);
     await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
-    await screen.findByRole("table", { name: "Result per node" });
+    await screen.findByRole("list", { name: "Result per node" });
     const sent = seen.filter(({ body }) => body.dryRun === false).map(({ body }) => `${body.expiry} ${body.holdId}`);
     expect(sent).toEqual(["any seen"]);
   });
@@ -136,7 +136,7 @@ describe("force-expire", () => {
     }
     await userEvent.click(await screen.findByLabelText(/may delete a working holder's lock/));
     await submit();
-    await screen.findByRole("table", { name: "Result per node" });
+    await screen.findByRole("list", { name: "Result per node" });
     const sent = seen.filter(({ body }) => body.dryRun === false).map(({ body }) => `${body.expiry} ${body.holdId}`);
     expect(sent).toEqual(["17 seen", "17 seen", "any seen"]);
   });
@@ -169,8 +169,8 @@ describe("force-expire", () => {
     expect(seen.filter(({ method }) => method === "POST")).toHaveLength(1);
     await userEvent.type(screen.getByLabelText("Reason"), "worker crashed");
     await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
-    const table = await screen.findByRole("table", { name: "Result per node" });
-    expect(within(table).getAllByText("key deleted")).toHaveLength(3);
+    const nodes = await screen.findByRole("list", { name: "Result per node" });
+    expect(nodes.textContent).toContain("Deleted the key on a, b, c");
     expect(screen.getByText(/Down: e/)).toBeTruthy();
     expect(seen.filter(({ method }) => method === "POST").at(-1)?.body).toEqual({
       fingerprint: "1c77d0ab",
@@ -196,7 +196,7 @@ describe("force-expire", () => {
     await userEvent.click(await screen.findByRole("button", { name: "holder crashed" }));
     await userEvent.type(screen.getByLabelText("Ticket (optional)"), " INC-4711 ");
     await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
-    await screen.findByRole("table", { name: "Result per node" });
+    await screen.findByRole("list", { name: "Result per node" });
     expect(seen.filter(({ method }) => method === "POST").at(-1)?.body.reason).toBe("holder crashed, INC-4711");
   });
 

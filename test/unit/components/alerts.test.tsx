@@ -38,9 +38,10 @@ afterEach(clearBrowser);
 it("shows what is wrong, what to do, and which message failed", async () => {
   stubApi({ "GET /alerts": () => [LIST], "GET /cluster": () => [clusterOf()] });
   show(<AlertsSection />);
-  const link = await screen.findByRole("link", { name: "No quorum: 2 of 5 nodes vote" });
+  const link = await screen.findByRole("link", { name: "Open No quorum: 2 of 5 nodes vote" });
   expect(link.getAttribute("href")).toBe("/nodes");
-  expect(screen.getByText("Start these nodes again.")).toBeTruthy();
+  expect(link.closest("li")?.textContent).toMatch(/^Critical/);
+  expect(screen.getByText(/Start these nodes again/).closest("details")?.open).toBe(false);
   expect(screen.getByText(/status 404\. Attempts: 6/)).toBeTruthy();
 });
 
@@ -86,7 +87,7 @@ it("does not show an unconfirmed alert as firing", async () => {
   stubApi({ "GET /alerts": () => [{ ...LIST, alerts }], "GET /cluster": () => [clusterOf()] });
   show(<AlertsSection />);
   await screen.findByText("Unconfirmed");
-  expect(screen.queryByText("Firing")).toBeNull();
+  expect(screen.queryByText("Critical")).toBeNull();
 });
 
 it("says whether a test was delivered", async () => {

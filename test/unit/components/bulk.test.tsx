@@ -82,6 +82,13 @@ it("a bulk preview drops a lock whose holder changes, and never takes it back", 
   await waitFor(() => expect(posts().at(-1)?.body.items).toHaveLength(2), { timeout: 8000 });
 }, 20_000);
 
+it("a bulk preview lists a changed lock first, and its title counts the others", async () => {
+  open({ dry: { "orders:3": "lock_changed" } });
+  const dialog = await choose("orders:1", "orders:2", "orders:3");
+  await dialog.findByRole("heading", { name: "Force-expire 2 locks" });
+  expect(dialog.getAllByRole("row", { name: /orders:/ })[0]?.textContent).toContain("orders:3");
+});
+
 async function freeTwo() {
   const dialog = await choose("orders:1", "orders:2");
   await userEvent.type(await dialog.findByLabelText("Reason"), "worker crashed");
@@ -212,7 +219,7 @@ describe("force-expiring a selection", () => {
   it("leaves alone what the dry run rules out, and counts only the rest", async () => {
     const posts = open({ dry: { "orders:2": "lock_changed", "orders:3": "layout_refused" } });
     const dialog = await choose("orders:1", "orders:2", "orders:3");
-    await dialog.findByText("2 skipped");
+    await dialog.findByText("2 skipped, listed first");
     expect(dialog.getByRole("row", { name: /orders:3/ }).textContent).toContain("because layout_refused");
     expect(dialog.queryByLabelText(/to confirm/)).toBeNull();
     await userEvent.type(dialog.getByLabelText("Reason"), "worker crashed");

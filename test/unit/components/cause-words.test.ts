@@ -17,7 +17,7 @@ test.each<[Partial<Cause>, string]>([
     "text-risk | blocking | 10 seen failing to acquire · orders:42 | ",
   ],
   [{ holderState: "disconnected", evidence: [] }, "text-bad | holder disconnected | orders:42 | "],
-  [{ holderState: "renewing", evidence: [] }, "text-bad | holder keeps renewing | orders:42 | "],
+  [{ holderState: "renewing", evidence: [] }, "text-bad | stuck | orders:42 | "],
   [{ severity: "warning", evidence: ["stopped_renewing"] }, "text-risk | stuck | orders:42 | renewals stopped"],
   [
     { kind: "client", severity: "warning", service, locks: 20, names: "orders:*" },

@@ -84,6 +84,32 @@ describe("the history page", () => {
     expect((await screen.findByText("Incidents")).closest("div")?.textContent).toBe("Incidents1");
   });
 
+  it("shows an outage as one row, but hides neither lost locks nor a node that is still down", async () => {
+    const period = { at: AT - 60_000, until: AT - 30_000, isEndKnown: true };
+    open([
+      { id: "1", kind: "restart", nodes: ["a"], at: period.until, until: period.until, lost: 3, holds: [] },
+      { ...period, kind: "node", node: "a", state: "unreachable" },
+      { ...period, kind: "outage", voting: 1, n: 3, nodes: ["a", "b"] },
+      { ...period, kind: "node", node: "b", state: "unreachable", until: null },
+    ]);
+    const outage = await screen.findByText(/1 of 3 nodes available/);
+    expect(rows().map((row) => row.textContent?.match(/3 locks lost|outage|Node b/)?.[0])).toEqual([
+      "3 locks lost",
+      "outage",
+      "Node b",
+    ]);
+    await userEvent.click(outage);
+    await waitFor(() => expect(outage.closest("li")?.textContent).toContain("Node adown"));
+  });
+
+  it("folds the lanes of healthy nodes", async () => {
+    open([]);
+    const unfold = await screen.findByRole("button", { name: "Show nodes" });
+    expect(screen.queryByTitle("a")).toBeNull();
+    await userEvent.click(unfold);
+    expect(screen.getByTitle("a")).toBeTruthy();
+  });
+
   it("opens a flush with links to the locks that were lost in it", async () => {
     const holds = [{ id: "orders%3A42", resource: "orders:42", fingerprint: "8f3a91c2" }];
     open([{ id: "1", kind: "flush", nodes: ["a"], at: AT, until: AT, lost: 3, holds }]);

@@ -44,6 +44,8 @@ const heldOver = (connection: HolderConnection): LockDetail => ({
   holder: { fingerprint: "8f3a91c2", label: null, connection },
 });
 
+const press = async (name: string): Promise<void> => userEvent.click(await screen.findByRole("button", { name }));
+
 function showLock(lock: LockDetail, answers: Parameters<typeof stubApi>[0] = {}): () => unknown[] {
   const seen = stubApi({ "GET /cluster": () => [clusterOf()], "GET /locks/job": () => [lock], ...answers });
   show(<LockSection id="job" resource="job" />);
@@ -53,6 +55,7 @@ function showLock(lock: LockDetail, answers: Parameters<typeof stubApi>[0] = {})
 it("a lock's page names the holder, its closed connection and the waiters' hosts", async () => {
   const holder = describeConnection(CLOSED, LOCK.readAt);
   showLock({ ...heldOver(CLOSED), facts: keyFacts({ holder, waiting: "3, from 10.4.1.22" }) });
+  await press("Evidence");
   expect((await screen.findByLabelText("Facts")).textContent).toContain(
     "10.4.1.17:51844 (billing, ioredis), disconnected 6m ago: a noteWaiting3, from 10.4.1.22",
   );
@@ -61,6 +64,7 @@ it("a lock's page names the holder, its closed connection and the waiters' hosts
 it("a viewer sees the status of the connection", async () => {
   const connection: HolderConnection = { address: null, name: null, library: null, status: "open", closedAt: null };
   showLock({ ...heldOver(connection), facts: keyFacts({ holder: describeConnection(connection, LOCK.readAt) }) });
+  await press("Evidence");
   expect((await screen.findByLabelText("Facts")).textContent).toContain("shown to operators, connection open");
 });
 
@@ -89,6 +93,7 @@ it.each([
 it("an unknown holder is explained while Identify holders is paused", async () => {
   const nodes = [clusterNode("a", { identification: { state: "paused", since: 1000, reason: "too much traffic" } })];
   showLock(UNKNOWN, { "GET /cluster": () => [{ ...clusterOf(), nodes }] });
+  await press("Evidence");
   await screen.findByText("Identify holders is paused: too much traffic.");
 });
 
@@ -105,6 +110,7 @@ it("an admin turns on Identify holders after the notice, and learns if that fail
     "GET /connections": () => [{ connections: [saved] }],
     "POST /connections": () => [{ code: "connection_failed", message: "", requestId: "r", details }, 422],
   });
+  await press("Evidence");
   await userEvent.click(await screen.findByText("Identify holders…"));
   await screen.findByText(/reach the console, with their values/);
   await userEvent.click(await screen.findByText("Turn on for own"));
@@ -123,7 +129,8 @@ it("a node from settings explains a pause and names the setting", async () => {
 
 it("rows, lanes and exports name the host", () => {
   const lock = heldOver(CLOSED);
-  expect(show(<HolderName lock={lock} />).container.textContent).toBe("10.4.1.17 billing disconnected");
+  expect(show(<HolderName lock={lock} />).container.textContent).toBe("billing disconnected");
+  expect(screen.getByText("billing").parentElement?.title).toContain("10.4.1.17");
   const holds = [1, 2].map((port) => holdOf(port + 1, port, { connection: { ...CLOSED, address: `[::1]:${port}` } }));
   expect(buildLanes(holdListOf(holds)).map(({ name }) => name)).toEqual(["::1"]);
   const list = { locks: [lock], scan: scanOf(5), at: 0, isWhole: true, filter: { q: "", show: "", sort: "" } };

@@ -1,7 +1,7 @@
-import { act, screen, within } from "@testing-library/react";
+import { act, fireEvent, screen, within } from "@testing-library/react";
 import { afterEach, describe, expect, it } from "vitest";
 import { LockEvidence } from "@/components/locks/detail/lock-evidence";
-import { LockValidity } from "@/components/locks/detail/lock-validity";
+import { ValidityTile, ValidityWarnings } from "@/components/locks/detail/lock-validity";
 import { NodeStates } from "@/components/locks/detail/node-states";
 import { IncidentsPanel } from "@/components/overview/incidents-panel";
 import type { LockDetail } from "@/lib/contract";
@@ -54,15 +54,16 @@ describe("a lock's page", () => {
     show(
       <>
         <LockEvidence lock={lock} />
-        <LockValidity lock={lock} />
+        <ValidityTile lock={lock} />
+        <ValidityWarnings lock={lock} />
         <NodeStates lock={lock} />
       </>,
     );
   };
 
-  it("shows the server's headline and facts", () => {
+  it("shows the server's facts", () => {
     showDetail({ diagnosis: { headline: "Held 3m", facts: ["One.", "Two."] } });
-    expect(screen.getByRole("region", { name: "Evidence" }).textContent).toBe("Held 3mOne. Two.");
+    expect(screen.getByRole("region", { name: "Evidence" }).textContent).toContain("One. Two.");
   });
 
   it("says when the next chance is, and on a node that is barred for longer than its key lives", () => {
@@ -70,7 +71,8 @@ describe("a lock's page", () => {
       { node: "a", canAcquire: false, reason: "Quarantined: its marker is missing.", freeInMs: 45_000 },
     ];
     showDetail({ nextChance: { inMs: 20_400, text: "Now 0 of 5 nodes would grant it." }, obstacles });
-    expect(screen.getByRole("region", { name: "Validity" }).textContent).toContain("Available in 20.4s");
+    fireEvent.click(screen.getByRole("button", { name: "Explanation" }));
+    expect(screen.getByRole("tooltip").textContent).toMatch(/Blocked for .+ after validity ends.*Now 0 of 5 nodes/);
     expect(screen.getByText(/Quarantined/).textContent).toContain("Available in 45.0s.");
   });
 
@@ -82,6 +84,7 @@ describe("a lock's page", () => {
   it("says that it cannot be acquired as things stand, and why", () => {
     showDetail({ nextChance: { inMs: null, text: "a, b, c of 5 nodes have a reason." } });
     expect(screen.getByText("Availability unknown.")).toBeTruthy();
+    fireEvent.click(screen.getByRole("button", { name: "Explanation" }));
     expect(screen.getByText(/a, b, c of 5 nodes have a reason/)).toBeTruthy();
   });
 

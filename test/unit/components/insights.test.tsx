@@ -22,7 +22,7 @@ describe("the chart of Insights", () => {
     const observed = [4, 2, 1].map((ago) => ({ at: minute(ago), ms: ago === 4 ? 30_000 : 60_000 }));
     const stats = statsOf([patternOf("orders:*", { waitMs: 60_000, steps })], { observed });
     expect(buildChart(stats, "waiting").columns.map(({ values }) => values)).toEqual([[2], null, [0], null]);
-    expect(buildChart(stats, "holds").columns.map(({ values }) => values)).toEqual([[1], null, [0], [0.1]]);
+    expect(buildChart(stats, "holds").columns.map(({ values }) => values)).toEqual([[60], null, [0], [6]]);
   });
 
   it("sums the patterns beyond the first five with the row for all others", () => {
@@ -83,9 +83,9 @@ describe("the Insights page", () => {
     open(statsOf([patternOf("*", { holds: 500 }), patternOf("orders:*", { waitMs: 0 }), invoices]), "?range=8h");
     const row = await screen.findByRole("row", { name: /invoice/ });
     expect(listPatterns()).toEqual(["invoice:*", "orders:*", "Other families"]);
-    expect(row.textContent).toMatch(/11% \(11\)5s10%billing 42s/);
+    expect(row.textContent).toMatch(/11% \(11\)5s10% of the timebilling 42s/);
     expect(within(row).getByRole("link").getAttribute("href")).toBe("/insights?pattern=invoice:*&range=8h");
-    expect(within(screen.getByRole("row", { name: /Other/ })).getAllByRole("cell")[6]?.textContent).toBe("unknown");
+    expect(within(screen.getByRole("row", { name: /Other/ })).getAllByRole("cell")[6]?.textContent).toMatch(/^–/);
     await userEvent.click(screen.getByRole("button", { name: "Holds" }));
     expect(listPatterns()[0]).toBe("Other families");
   });
@@ -112,9 +112,9 @@ describe("the Insights page", () => {
     open(
       statsOf([hot, patternOf("polled:*", { estimated: true, partial: true }), patternOf("leader", { busyShare: 1 })]),
     );
-    expect((await screen.findByRole("row", { name: /sku/ })).textContent).toMatch(/~100~1s~2sunknown.*~93% saturated/);
-    expect(screen.getByRole("row", { name: /polled/ }).textContent).toMatch(/≥100.*≥10%/);
-    expect(screen.getAllByText(/partial/)).toHaveLength(1);
+    expect((await screen.findByRole("row", { name: /sku/ })).textContent).toMatch(/~100~1s~2s–.*~93% saturated/);
+    expect(screen.getByRole("row", { name: /polled/ }).textContent).toMatch(/≥\s?100.*≥\s?10%/);
+    expect(screen.getByRole("button", { name: /About the figures/ })).toBeTruthy();
     expect(screen.getByRole("row", { name: /leader/ }).textContent).not.toMatch(/saturated|~/);
   });
 
@@ -137,7 +137,12 @@ describe("the Insights page", () => {
   it("leaves out the columns that are unknown in every row", async () => {
     open(statsOf([patternOf("sku:*", { estimated: true, ttlMs: null }), patternOf("job:*", { holds: 0 })]));
     await screen.findByRole("columnheader", { name: "p50" });
-    expect(screen.queryAllByRole("columnheader", { name: /^(TTL|Waiting|Top holder)$/ })).toEqual([]);
+    expect(screen.queryAllByRole("columnheader", { name: /^(TTL|Total wait|Most time held by)$/ })).toEqual([]);
+  });
+
+  it("does not count a lock that is still held as zero holds", async () => {
+    open(statsOf([patternOf("job:*", { holds: 0, busyShare: 1 })]));
+    expect((await screen.findAllByRole("cell"))[0]?.textContent).toBe("still held");
   });
 
   it("says how to confirm locks when nothing was counted", async () => {

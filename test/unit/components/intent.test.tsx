@@ -43,7 +43,14 @@ function serve(preview: Partial<RulePreview>, lock?: LockDetail): () => unknown[
   return () => requests.filter(({ method }) => method === "POST").map(({ body }) => body);
 }
 
-it("a free lock shows why it is expiring, and one click saves a rule for its exact name that keeps the wider rule's settings", async () => {
+const press = async (name: string): Promise<void> => userEvent.click(await screen.findByRole("button", { name }));
+
+async function markExpected(name: RegExp): Promise<void> {
+  await press("This is expected");
+  await userEvent.click(await screen.findByRole("menuitem", { name }));
+}
+
+it("a free lock shows why it is expiring, and its menu saves a rule for its exact name that keeps the wider rule's settings", async () => {
   const lock = lockDetail(lockView("free", ["-", "-", "-", "-", "-"], { resource: "jobs:[1]" }), {
     ...{ status: "expiring", severity: "warning", rule: RULE },
     evidence: [{ kind: "expiring", text: "9 of the last 10 holds expired.", numbers: {} }],
@@ -54,21 +61,22 @@ it("a free lock shows why it is expiring, and one click saves a rule for its exa
   show(<LockSection id="job" resource={lock.resource} />);
   await screen.findByText("9 of the last 10 holds expired");
   expect(screen.getByRole("region", { name: "Status" }).textContent).toContain("expires unreleased");
-  expect(screen.getByRole("region", { name: "Advice" }).textContent).toContain("The TTL may be too short.");
-  await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
+  expect(screen.getByRole("region", { name: "Issue" }).textContent).toContain("The TTL may be too short.");
+  await markExpected(/^Left to expire on purpose/);
   await waitFor(() => expect(listSaved()).toEqual([{ pattern: "jobs:\\[1\\]", intent: "expire", ...SETTINGS }]));
 });
 
 it("on a lock whose whole pattern is expiring, the rule is for the pattern", async () => {
   const evidence = [{ kind: "expiring", text: "9 of the last 90 holds of jobs:* expired.", numbers: {} } as const];
   const lock = lockDetail(lockView("held", HELD_SPECS, { resource: ITEM.resource }), {
+    severity: "warning",
     id: ITEM.id,
     evidence,
     advice: ADVICE,
   });
   const listSaved = serve({}, lock);
   show(<LockSection id="job" resource={lock.resource} />);
-  await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
+  await markExpected(/^Left to expire on purpose/);
   await waitFor(() => expect(listSaved()).toMatchObject([{ pattern: "jobs:*", intent: "expire" }]));
 });
 
@@ -80,7 +88,7 @@ it("a blocking lock can be declared a leader's", async () => {
   });
   const listSaved = serve({}, lock);
   show(<LockSection id="job" resource="job" />);
-  await userEvent.click(await screen.findByRole("button", { name: "This is a leader" }));
+  await markExpected(/^This is a leader/);
   await waitFor(() => expect(listSaved()).toMatchObject([{ pattern: "job", intent: "leader" }]));
 });
 
@@ -93,7 +101,7 @@ it("the answer to a pattern's issue merges into its rule, and Undo restores that
       <Toaster />
     </>,
   );
-  await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
+  await markExpected(/^Left to expire on purpose/);
   await userEvent.click(await screen.findByRole("button", { name: "Undo" }));
   await screen.findByText("Rule restored: jobs:*");
   expect(listSaved()).toEqual([
@@ -105,7 +113,7 @@ it("the answer to a pattern's issue merges into its rule, and Undo restores that
 it("a new rule whose preview warns is not saved before a review", async () => {
   const listSaved = serve({ warnings: ["Matches keys that do not look like locks."] });
   show(<OverviewSection />);
-  await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
+  await markExpected(/^Left to expire on purpose/);
   await screen.findByText("Matches keys that do not look like locks.");
   expect(screen.getByLabelText<HTMLSelectElement>("Purpose (optional)").value).toBe("expire");
   expect(listSaved()).toEqual([]);
@@ -128,6 +136,7 @@ it("a lock without a key shows its advice and is not called available while a qu
   });
   serve({}, lock);
   show(<LockSection id="job" resource={lock.resource} />);
+  await press("Is it blocking something?");
   expect((await screen.findByRole("region", { name: "Advice" })).textContent).toContain("not available");
-  expect(screen.getByRole("region", { name: "Validity" }).textContent).toMatch(/Available in 1\d.*headed by 4/);
+  expect(screen.getByRole("region", { name: "Facts" }).textContent).toMatch(/headed by 4.*Available in 1\d/);
 });

@@ -47,7 +47,7 @@ const CONTEST: LabRun = { ...RUN, scenario: "contention", crowd, events: [...EVE
 describe("the controls of a crowd", () => {
   it("decide how many clients there are and how they ask, in the request and in the URL", async () => {
     const { seen, onUrlUpdate } = await openLab({ run: null, search });
-    const clients = await screen.findByLabelText<HTMLInputElement>("Clients");
+    const clients = await screen.findByRole<HTMLInputElement>("spinbutton", { name: "Clients" });
     expect(clients.value).toBe("10");
     await userEvent.clear(clients);
     await userEvent.type(clients, "25");
@@ -63,7 +63,7 @@ describe("the controls of a crowd", () => {
 
   it("come from the URL, and refuse a number that cannot be played", async () => {
     const { seen } = await openLab({ run: null, search: `${search}&clients=99&jitter=off` });
-    const clients = await screen.findByLabelText<HTMLInputElement>("Clients");
+    const clients = await screen.findByRole<HTMLInputElement>("spinbutton", { name: "Clients" });
     expect(clients.value).toBe("50");
     expect(screen.getByLabelText<HTMLInputElement>("Retry jitter").checked).toBe(false);
     await userEvent.clear(clients);

@@ -115,7 +115,7 @@ describe("a prediction", () => {
 it("keeps the seed among the advanced options, and plays the one that is chosen there", async () => {
   const { seen } = await openLab();
   expect((await screen.findByLabelText("Seed")).closest("details")?.open).toBe(false);
-  await userEvent.click(screen.getByText("Advanced"));
+  await userEvent.click(screen.getByText("Steps and seed"));
   await userEvent.type(screen.getByLabelText("Seed"), "1");
   await userEvent.click(screen.getByRole("button", { name: "Run" }));
   expect(seen.find(({ method }) => method === "POST")?.body).toMatchObject({ scenario: "crash-restart", seed: 71 });

@@ -10,6 +10,12 @@ import { inWords, LAB, linesOf, openLab, PLAYING, RUN } from "../../support/lab/
 afterEach(clearBrowser);
 
 describe("the lab", () => {
+  it("opens with a diagram of the chosen nodes, and starts nothing", async () => {
+    const { seen } = await openLab({ run: null });
+    expect(within(await screen.findByRole("list", { name: "Nodes" })).getAllByText("free")).toHaveLength(5);
+    expect(seen.filter(({ method }) => method !== "GET")).toEqual([]);
+  });
+
   it("shows what just happened, and the verdict with what was not so", async () => {
     await openLab();
     const verdict = within(await screen.findByRole("region", { name: "Result" }));

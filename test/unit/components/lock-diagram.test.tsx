@@ -1,9 +1,9 @@
 import { act, render, renderHook, screen, waitFor, within } from "@testing-library/react";
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, vi } from "vitest";
 import { QuorumDiagram } from "@/components/lab/diagram/quorum-diagram";
 import { buildRunDiagram } from "@/components/lab/diagram/run-diagram";
-import { buildFreePlayDiagram } from "@/components/stage/free-play-diagram";
-import { RESOURCE } from "@/components/stage/stage-lock";
+import { buildFreePlayDiagram, describeFreePlay } from "@/components/stage/free-play-diagram";
+import { acquire, freeLock, LOCK_ID, RESOURCE, release } from "@/components/stage/stage-lock";
 import { useFreeClient } from "@/components/stage/use-free-client";
 import type { LabEvent } from "@/lib/contract";
 import { clearBrowser, stubApi } from "../../support/browser/browser-rig";
@@ -77,7 +77,7 @@ it("counts only the nodes that the client uses toward its quorum", () => {
   }
 });
 
-it("free play shows votes until the next reading, and sends one release per request", async () => {
+it("Present shows votes until the next reading, and sends one release per request", async () => {
   let count = 0;
   const seen = stubApi({
     "POST /locks": () => [
@@ -118,4 +118,36 @@ it("free play shows votes until the next reading, and sends one release per requ
   };
   expect(getOwners(bob.sinceMs - 1)).toEqual(["Bob"]);
   expect(getOwners(bob.sinceMs + 1)).toEqual([]);
+});
+
+it("a refusal is red only without a quorum, and clears itself", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  stubApi({ "POST /locks": () => [{ lock: null, votes: [{ node: "a", vote: "refused" }] }] });
+  const { result } = renderHook(() => useFreeClient("B", undefined));
+  await act(async () => result.current.toggle());
+  await vi.waitFor(() => expect(result.current.outcome.kind).toBe("refused"));
+  const state = { cluster: clusterOf(), lock: undefined, clients: [], active: result.current, nowMs: 0 };
+  expect(describeFreePlay({ ...state, disconnected: [] }).tone).toBeUndefined();
+  expect(describeFreePlay({ ...state, disconnected: ["a", "b", "c"] }).tone).toBe("bad");
+  await act(() => vi.advanceTimersByTimeAsync(6000));
+  expect(result.current.outcome.kind).toBe("idle");
+});
+
+it("Reset deletes the key on a node that missed the release, and no key of another client", async () => {
+  const lock = { id: LOCK_ID, resources: [RESOURCE], token: "alice", fingerprint: "aaaaaaaa", validityMs: 9000 };
+  const released: unknown[] = [];
+  stubApi({
+    "POST /locks": () => [{ lock, votes: [] }],
+    [`GET /locks/${LOCK_ID}`]: () => [
+      lockDetail(lockView("leftover", [released.length < 2 ? ["aaaaaaaa", 9000] : "-", ["bbbbbbbb", 9000], "-"])),
+    ],
+    [`POST /locks/${LOCK_ID}/release`]: ({ body }) => {
+      released.push(body.token);
+      return [{ outcome: "released" }];
+    },
+  });
+  await acquire(undefined, new AbortController().signal);
+  await release("alice", undefined);
+  await freeLock(true);
+  expect(released).toEqual(["alice", "alice"]);
 });

@@ -1,14 +1,24 @@
+import { cleanup, fireEvent, screen } from "@testing-library/react";
 import { afterEach, describe, expect, it } from "vitest";
-import { LockValidity } from "@/components/locks/detail/lock-validity";
+import { ValidityTile, ValidityWarnings } from "@/components/locks/detail/lock-validity";
 import type { LockDetail } from "@/lib/contract";
 import { clearBrowser, show } from "../../support/browser/browser-rig";
 import { lockDetail, lockView, type ReadingSpec } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 
-/** The text of the box for a lock on these nodes, read just now. */
-function textOf(lock: LockDetail): string {
-  return show(<LockValidity lock={{ ...lock, takenAt: null }} />).container.textContent;
+/** The tile, its opened explanation and the warnings, for a lock that was read just now. */
+function textOf(detail: LockDetail): string {
+  const lock = { ...detail, takenAt: null };
+  cleanup();
+  show(
+    <>
+      <ValidityTile lock={lock} />
+      <ValidityWarnings lock={lock} />
+    </>,
+  );
+  fireEvent.click(screen.getByRole("button", { name: "Explanation" }));
+  return document.body.textContent;
 }
 
 const free = lockView("free", ["-", "-", "-"], { heldForAtLeastMs: 0, freeFromMs: 0 });
@@ -44,7 +54,7 @@ describe("the two clocks of a lock", () => {
     [30_000, true],
   ])("are one unless they differ: available in %d ms", (inMs, isShown) => {
     const lock = lockView("held", [["8f3a91c2", 20_000]], { heldForAtLeastMs: 19_800, freeFromMs: 20_000 });
-    expect(textOf(lockDetail(lock, { nextChance: { inMs, text: "" } })).includes("Available in")).toBe(isShown);
+    expect(textOf(lockDetail(lock, { nextChance: { inMs, text: "" } })).includes("after validity ends")).toBe(isShown);
   });
 
   it.each([19_800, null])("explain the margin for clock drift only beside a validity: %s", (heldForAtLeastMs) => {
@@ -59,13 +69,18 @@ describe("the two clocks of a lock", () => {
       holderState: { connection: "unknown", renewal: "renewing" },
     });
     const text = textOf(lockDetail(lock, { nextChance: { inMs: 30_000, text: "" } }));
-    expect(text).toContain("Valid for");
+    expect(text).toContain("Validity19.8s");
     expect(text).not.toContain("Available in");
   });
 
   it("call a free lock free for others only from when enough nodes would grant it", () => {
-    expect(textOf(lockDetail(free, { nextChance: { inMs: 0, text: "" } }))).toContain("Available now");
-    expect(textOf(lockDetail(free, { nextChance: { inMs: null, text: "" } }))).toContain("Availability unknown");
-    expect(textOf(lockDetail(free, { nextChance: { inMs: 7000, text: "" } }))).toContain("Available in 7.0s");
+    expect(textOf(lockDetail(free, { nextChance: { inMs: 0, text: "It can be acquired now." } }))).toContain(
+      "Available now",
+    );
+    textOf(lockDetail(free, { nextChance: { inMs: null, text: "Wait time unknown on a." } }));
+    expect(screen.getByText("Wait time unknown on a.")).toBeTruthy();
+    expect(textOf(lockDetail(free, { nextChance: { inMs: 7000, text: "A node is quarantined." } }))).toContain(
+      "Available in 7.0s",
+    );
   });
 });

@@ -30,16 +30,16 @@ describe("the list of locks", () => {
     expect(screen.getByRole("status", { name: "Loading locks" })).toBeTruthy();
   });
 
-  it("shows the holder ID when the token reveals only a time", async () => {
+  it("shows a dash when the token reveals only a time", async () => {
     const holder = { fingerprint: "1c77d0ab", label: "since 2025-12-01T00:46:40.000Z", shortLabel: null };
     open(list(lockList([{ ...held, holder }])));
-    expect((await screen.findByTitle(/^since 2025/)).textContent).toBe("1c77d0ab");
+    expect((await screen.findByTitle(/^since 2025/)).textContent.trim()).toBe("–");
   });
 
   it("does not call the list filtered when it contains a free lock", async () => {
     const free = lockView("free", ["-", "-", "-", "-", "?"], { resource: "orders:43" });
     open(list(lockList([held, free])));
-    expect(await screen.findByText("1 lock")).toBeTruthy();
+    expect(await screen.findByRole("button", { name: "All 1", pressed: true })).toBeTruthy();
   });
 
   it("offers the locks of the client that a search without a match names", async () => {
@@ -48,11 +48,6 @@ describe("the list of locks", () => {
     await userEvent.click(await screen.findByRole("button", { name: "Show 2 locks held by invoice-worker" }));
     await screen.findByRole("link", { name: "orders:42" });
     expect(screen.getByLabelText("Search locks")).toHaveProperty("value", "process:invoice-worker");
-  });
-
-  it.each([1, 2])("offers to sort again only with more than one row: %d", async (count) => {
-    open(list(lockList([risky, held].slice(0, count))));
-    expect((await screen.findByText("Sort again")).classList.contains("invisible")).toBe(count === 1);
   });
 
   it("says what failed and what to do", async () => {
@@ -71,7 +66,7 @@ describe("the list of locks", () => {
     });
     await userEvent.selectOptions(await screen.findByLabelText("Sort"), "Least validity left");
     await vi.waitFor(() => expect(sorts).toContain("remaining"));
-    expect(screen.getAllByText("2 locks").length).toBeGreaterThan(0);
+    expect(screen.getByRole("button", { name: "All 2" })).toBeTruthy();
   });
 
   it("shows the rows in the order of the server, and counts the presets", async () => {
@@ -82,9 +77,9 @@ describe("the list of locks", () => {
         .getAllByRole("link")
         .map(({ textContent }) => textContent),
     ).toEqual(["cron:nightly", "orders:42"]);
-    expect(screen.getByRole("button", { name: "with issues 1" })).toBeTruthy();
-    expect(screen.queryByRole("button", { name: /^leftover/ })).toBeNull();
-    expect(screen.getByText("All 5 nodes scanned")).toBeTruthy();
+    expect(screen.getByRole("button", { name: "Issues 1" })).toBeTruthy();
+    expect(screen.queryByRole("button", { name: /^Leftover/ })).toBeNull();
+    expect(screen.queryByText(/nodes scanned/)).toBeNull();
   });
 
   it("says when a node's word changed and not every lock is judged again yet", async () => {
@@ -131,9 +126,10 @@ describe("the list of locks", () => {
 
   it("shows the key with the searched name and its TTL, and does not let it be selected", async () => {
     const exactKey = { id: "mylock", pathId: "~bXlsb2Nr", resource: "mylock", nodes: ["a"], remainingMs: 600_000 };
-    open(list(lockList([], { exactKey })), "?q=mylock");
+    open(list(lockList([held], { locks: [], total: 0, exactKey })), "?q=mylock");
     const found = within(await screen.findByRole("region", { name: "Key with this name" }));
     expect(found.getByRole("link", { name: "mylock" }).getAttribute("href")).toBe("/locks/mylock");
+    expect(screen.queryByText("No matching locks")).toBeNull();
     expect(found.getByRole("timer").textContent).toMatch(/^TTL \d+m/);
     expect(screen.queryByRole("checkbox")).toBeNull();
     expect(screen.queryByRole("button", { name: "Scan key names" })).toBeNull();
@@ -145,7 +141,7 @@ describe("the list of locks", () => {
   });
 
   it.each([
-    [5, "No locks", "All 5 nodes scanned"],
+    [5, "No locks", /^All 5 nodes scanned/],
     [3, "No locks found so far", /e: connection refused/],
     [0, "No node could be scanned", "View nodes"],
   ])("says what an empty list means after %i of 5 nodes were read", async (nodes, title, more) => {
@@ -190,7 +186,7 @@ describe("the list of locks", () => {
       answer = resolve;
     });
     open(({ query }) => (query.has("q") ? later : [lockList([risky, held])]));
-    await userEvent.click(await screen.findByRole("button", { name: /^with issues/ }));
+    await userEvent.click(await screen.findByRole("button", { name: /^Issues/ }));
     expect(screen.getByRole("link", { name: "orders:42" })).toBeTruthy();
     answer([lockList([risky, held], { locks: [], total: 0 })]);
     expect(await screen.findByText("No matching locks")).toBeTruthy();
@@ -204,7 +200,7 @@ describe("the list of locks", () => {
     });
     show(<LocksSection />, { cache: "shared" });
     await userEvent.hover(await screen.findByRole("link", { name: "orders:42" }));
-    await userEvent.click(screen.getByRole("button", { name: /^with issues/ }));
+    await userEvent.click(screen.getByRole("button", { name: /^Issues/ }));
     expect(screen.getByRole("link", { name: "orders:42" })).toBeTruthy();
     const left = lockView("leftover", [token, "-", "-", "-", "-"], { resource: "left:1" });
     const { scan, readAt } = part;
@@ -231,10 +227,10 @@ describe("the list of locks", () => {
       return [lockList([held])];
     }, "?q=-cron&family=orders:*");
     await userEvent.click(await screen.findByRole("button", { name: "Remove filter: family orders:*" }));
-    await vi.waitFor(() => expect([...new Set(asked)]).toEqual(["cron orders:*", "cron null"]));
+    await vi.waitFor(() => expect([...new Set(asked)]).toEqual(["cron orders:*", "is:like_data cron null"]));
   });
 
-  it("hides a column that is unknown in every row, and guesses the library once per family", async () => {
+  it("hides a column that is unknown in every row, and guesses the library in a tooltip", async () => {
     const layout = { id: "redsync", label: "redsync (Go)", confidence: "probable" } as const;
     const locks = ["a:1", "a:2", "b:1"].map((id) => ({
       ...held,
@@ -245,7 +241,7 @@ describe("the list of locks", () => {
       layout: { ...held.layout, ...layout } as typeof held.layout,
     }));
     open(list(lockList(locks)));
-    expect(await screen.findAllByText("like redsync (Go)")).toHaveLength(2);
+    expect(await screen.findAllByTitle(/like redsync \(Go\)/)).toHaveLength(3);
     expect(screen.queryByRole("columnheader", { name: "Waiting" })).toBeNull();
     expect(screen.getByRole("columnheader", { name: "Nodes a, b, c, d, e" })).toBeTruthy();
   });

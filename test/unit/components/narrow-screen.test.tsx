@@ -40,8 +40,9 @@ it("a disabled submit button names the next missing field beside it", async () =
     </Dialog>,
   );
   const button = screen.getByRole("button", { name: /^Drain/ });
-  expect(button.previousSibling?.textContent).toBe("reason required");
-  await userEvent.type(screen.getByLabelText("Reason"), "upgrade");
+  await userEvent.type(screen.getByLabelText("Reason"), "ok");
+  expect(button.previousSibling?.textContent).toBe("reason required, at least 3 characters");
+  await userEvent.type(screen.getByLabelText("Reason"), " to upgrade");
   expect(button.previousSibling?.textContent).toBe("type the phrase first");
   await userEvent.type(screen.getByLabelText("Type yes to confirm"), "yes");
   expect(button.parentElement?.textContent).toBe("CancelDrain");
@@ -54,5 +55,5 @@ it("Acquire moves to the field that is missing", async () => {
     </Dialog>,
   );
   await userEvent.click(screen.getByRole("button", { name: "Acquire" }));
-  expect(document.activeElement).toBe(screen.getByLabelText("Resources"));
+  expect(document.activeElement).toBe(screen.getByLabelText("Lock names"));
 });

@@ -40,6 +40,8 @@ const named = (id: string, resource: string): Cause =>
 const [first, second] = [named("1", "first"), named("2", "second")];
 const held = (resource: string) => lockView("held", HELD_SPECS, { resource });
 
+const press = async (name: string): Promise<void> => userEvent.click(await screen.findByRole("button", { name }));
+
 function familyOf(family: string, over: Partial<FamilySummary> = {}): FamilySummary {
   return {
     ...{ id: encodeURIComponent(family), family, held: 0, problems: 0, worst: 0, status: "free", severity: null },
@@ -177,7 +179,7 @@ describe("the Overview", () => {
     const lock = await within(table).findByRole("row", { name: /order:1/ });
     expect(within(lock).getByRole("img").getAttribute("aria-label")).toMatch(/^a holds/);
     expect(within(lock).getByRole("button", { name: "Force-expire order:1" })).toBeTruthy();
-    expect(table.textContent).toMatch(/order:\*9 held 2 stuck6\/s1\.2s.*All 9 locks.*reportfree ––/);
+    expect(table.textContent).toMatch(/order:\*9 held 2 stuck372\/min1\.2s.*All 9 locks.*reportfree ––/);
   });
 
   it.each([
@@ -216,6 +218,11 @@ describe("the Overview", () => {
     expect(screen.getByRole("region", { name: "State" }).textContent).toContain("Held locks unknown");
   });
 
+  it("gives an idle family the rate of its recent holds", async () => {
+    await open({ now: [] }, { families: { now: [familyOf("order:*", { minutes: [40 / 60, 0, 0, 0] })] } });
+    expect((await screen.findByRole("row", { name: /order:/ })).textContent).toContain("10/min");
+  });
+
   it("draws no bar for a minute in which nothing was counted", async () => {
     await open({ now: [] }, { families: { now: [familyOf("order:*", { perSecond: 0.1, minutes: [1, 0, null] })] } });
     const bars = (await screen.findByRole("table", { name: "Families" })).querySelectorAll<HTMLElement>(
@@ -250,6 +257,8 @@ describe("the Overview", () => {
     expect(within(issue).getByRole("heading").textContent).toBe("first is stuck");
     expect(screen.getByRole("list", { name: "Issues" }).textContent).toContain("10 waiting");
     expect(screen.getByRole("region", { name: "State" }).textContent).toContain("10 waiting");
+    expect(issue.textContent).toContain(check);
+    await press("All steps");
     expect(
       within(issue)
         .getAllByRole("listitem")
@@ -276,24 +285,32 @@ describe("the Overview", () => {
       { now: [first] },
       { advice: { action: "investigate", reason: "", check: null, buttons: ["find_holder", "leader"] } },
     );
-    await screen.findByRole("button", { name: "This is a leader" });
+    await screen.findByRole("button", { name: "This is expected" });
     await screen.findByRole("button", { name: "Trace…" });
     expect(screen.queryByRole("button", { name: "Force-expire…" })).toBeNull();
   });
 
   it("copies the command of the steps", async () => {
-    const [user, command] = [userEvent.setup(), "ps -fp 7"];
-    await open({ now: [first] }, { advice: { action: "investigate", reason: "", check: null, command } });
+    const [user, command, step] = [userEvent.setup(), "ps -fp 7", "Find the process."];
+    await open(
+      { now: [first] },
+      { advice: { action: "investigate", reason: "", check: null, nextStep: step, steps: [step], command } },
+    );
+    await screen.findByText(step);
+    await press("All steps");
     await user.click(await screen.findByRole("button", { name: "Copy command" }));
     expect(await navigator.clipboard.readText()).toBe(command);
   });
 
-  it("shows the worst lock of an issue, but does not change it under the pointer", async () => {
+  it("keeps an issue's sample lock until that has left the issue, and the pointer the panel", async () => {
     const causes: { now: Cause[] } = { now: [{ ...first, locks: 2, items: [...first.items, ...second.items] }] };
     await open(causes);
-    await userEvent.hover(await screen.findByRole("article", { name: "first" }));
+    await screen.findByRole("article", { name: "first" });
     causes.now = [{ ...first, locks: 3, items: [...second.items, ...first.items] }];
     await screen.findByRole("link", { name: "Show 3 in Locks" });
+    await userEvent.hover(screen.getByRole("article", { name: "first" }));
+    causes.now = [{ ...first, locks: 2, items: second.items }];
+    await screen.findByRole("link", { name: "Show 2 in Locks" });
     await userEvent.unhover(screen.getByRole("article", { name: "first" }));
     await screen.findByRole("article", { name: "second" });
   });
@@ -422,7 +439,8 @@ describe("the Overview", () => {
     await open({ now: [] });
     const calm = screen.getByRole("region", { name: "State" });
     expect((await screen.findByText(/^No outages/)).textContent + calm.textContent).not.toMatch(/overlap|holders/i);
-    await expect.poll(() => calm.textContent).toContain("No issues2 held · 12 acquires a minute");
+    await expect.poll(() => calm.textContent).toContain("No issues2 held");
+    expect((await screen.findByRole("row", { name: /order:/ })).textContent).toContain("12/min");
   });
 
   it.each([0, 2])("links to the locks that are older than the console, beside %i possible ones", async (possible) => {
@@ -468,16 +486,18 @@ function serveLock(overrides: Partial<LockDetail>): void {
 describe("a lock's page", () => {
   const page = <LockSection id="first" resource="first" />;
 
-  it("gives the reason and the six facts of a healthy lock without a click", async () => {
+  it("gives the reason and the six facts of a healthy lock on request", async () => {
     serveLock({
       purpose: "leader",
       facts: keyFacts({ value: "A token", held: "At least 37s" }),
       advice: { action: "none", reason: "It is renewed on time.", check: null },
     });
     show(page);
+    await press("Is it blocking something?");
+    await press("Evidence");
     expect((await screen.findByRole("region", { name: "Advice" })).textContent).toBe("It is renewed on time.");
-    expect(screen.getByRole("region", { name: "Facts" }).textContent).toMatch(
-      /^ValueA tokenHeldAt least 37sRenewedUnknownHolderUnknownWaitingUnknownPrevious holdUnknownPurposeLeader/,
+    expect(screen.getByRole("region", { name: "Evidence" }).textContent).toMatch(
+      /ValueA tokenHeldAt least 37sRenewedUnknownHolderUnknownWaitingUnknownPrevious holdUnknownPurposeLeader/,
     );
   });
 
@@ -490,15 +510,16 @@ describe("a lock's page", () => {
       confirmedBy: null,
     });
     show(page);
+    await press("Evidence");
     expect((await screen.findByRole("region", { name: "Classification" })).textContent).toContain("match session:81:");
-    expect(document.body.textContent).not.toMatch(/Holder|Valid for|Force-expire/);
+    expect(document.body.textContent).not.toMatch(/Holder|Validity|Force-expire/);
   });
 
   it("does not offer to extend this tab's lock without a quorum", async () => {
     holdFirst();
-    serveLock({ verdict: "possibly_held" });
+    serveLock({ verdict: "possibly_held", holderValidityMs: 590_000 });
     show(page);
-    await screen.findByText(/Without a quorum, it cannot be extended/);
+    await screen.findByText("cannot be extended");
     expect(screen.queryByText(/extend or release/)).toBeNull();
   });
 
@@ -511,6 +532,7 @@ describe("a lock's page", () => {
     const client = { id: "0123456789ab", name, host: "web-1", pid: 1, status: "responsive", statusSince: 1 } as const;
     serveLock({ purpose: "expire", holder: holder && { ...holder, client } });
     show(page);
+    await press("Evidence");
     const facts = await screen.findByRole("region", { name: "Facts" });
     expect(facts.textContent.includes("on purpose")).toBe(isShown);
   });
@@ -519,15 +541,16 @@ describe("a lock's page", () => {
     holdFirst();
     serveLock({ advice: { action: "none", reason: "", check: null, steps: ["Ask the operator."] } });
     show(page);
-    await screen.findByText(/^Held by this tab/);
+    await screen.findByRole("region", { name: "Facts" });
+    expect(screen.queryByRole("button", { name: "Is it blocking something?" })).toBeNull();
     expect(screen.queryByRole("region", { name: "Advice" })).toBeNull();
   });
 
-  it.each<[Advice["action"], string | null, string[]]>([
-    ["investigate", null, []],
-    ["revoke", "Check that its work has stopped.", []],
-    ["force_expire", "Check that it has exited.", ["Force-expire…"]],
-  ])("shows the advice %s and highlights no other action", async (action, check, highlighted) => {
+  it.each<[Advice["action"], string | null]>([
+    ["investigate", null],
+    ["revoke", "Check that its work has stopped."],
+    ["force_expire", "Check that it has exited."],
+  ])("shows the advice %s with its check, and offers Revoke only if advised", async (action, check) => {
     serveLock({
       noExpiry: true,
       advice: {
@@ -538,13 +561,12 @@ describe("a lock's page", () => {
       },
     });
     show(page);
+    await press("Is it blocking something?");
     const { textContent } = await screen.findByRole("region", { name: "Advice" });
     expect(textContent).toContain(`The server's reason.${check ?? ""}`);
     const forceExpire = await screen.findByRole("button", { name: "Force-expire…" });
     expect(forceExpire.getAttribute("aria-disabled")).toBeNull();
-    const buttons = screen.getAllByRole("button", { name: /^(Force-expire|Revoke)/ });
-    const colored = buttons.filter(({ className }) => /bg-(accent|bad)/.test(className));
-    expect(colored.map((button) => button.textContent)).toEqual(highlighted);
+    expect(screen.queryByRole("button", { name: "Revoke…" }) !== null).toBe(action === "revoke");
   });
 
   it("calls a force-expired lock free, with one line about its former holder", async () => {
@@ -562,15 +584,16 @@ describe("a lock's page", () => {
       },
     });
     show(page);
-    await screen.findByRole("heading", { name: "Free" });
+    expect((await screen.findByRole("region", { name: "Status" })).textContent).toBe("free");
     expect(screen.getByText(/^Force-expired, but its holder may rely on it/).textContent).toMatch(/3m/);
-    expect(document.body.textContent).not.toMatch(/Valid for|Available/);
+    expect(document.body.textContent).not.toMatch(/Validity\d|Available/);
   });
 
   it("shows the time of the last renewal and does not guess whether the holder is alive", async () => {
     const evidence: LockDetail["evidence"] = [{ kind: "held_long", text: "Held long.", numbers: {} }];
     serveLock({ evidence, renewals: 9, facts: keyFacts({ renewed: "26m ago" }) });
     show(page);
+    await press("Evidence");
     expect((await screen.findByText("Renewed")).parentElement?.textContent).toMatch(/^Renewed.*26 ?m.* ago/);
     expect(document.body.textContent).not.toMatch(/alive|still renews/);
   });

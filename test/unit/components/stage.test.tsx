@@ -163,7 +163,7 @@ async function present(run: LabRun, query: string): Promise<void> {
   vi.stubGlobal("EventSource", FakeEventSource);
   const seen = stubApi({ "GET /lab": () => [LAB] });
   show(<Play shouldStart={false} onLeave={() => undefined} />, { query });
-  await screen.findByRole("button", { name: "Free play" });
+  await screen.findByRole("button", { name: "Back to Present" });
   await act(async () => undefined);
   act(() => FakeEventSource.latest().send("run", { run }));
   expect(seen.filter(({ method }) => method !== "GET")).toEqual([]);

@@ -4,6 +4,7 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { LocksSection } from "@/components/locks/list/locks-section";
 import { LockStatus } from "@/components/locks/lock-status";
 import { VERDICT_LOOKS } from "@/components/locks/verdicts";
+import { Hint } from "@/components/ui/tooltip";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, HELD_SPECS, lockList, lockView } from "../../support/fakes/view-fixtures";
 
@@ -34,9 +35,8 @@ describe("the lock status", () => {
       expect(word).not.toBe("");
       expect(icon).toBeTruthy();
     }
-    const { container } = show(<LockStatus lock={lockView("held", HELD_SPECS)} />);
+    show(<LockStatus lock={lockView("held", HELD_SPECS)} />);
     expect(screen.getByRole("button").textContent).toBe("held");
-    expect(container.querySelector("svg")).toBeTruthy();
   });
 });
 
@@ -101,4 +101,13 @@ describe("the verdicts of a list", () => {
     await userEvent.hover(screen.getByRole("link", { name: "cron:nightly" }));
     await waitFor(() => expect(screen.queryByRole("tooltip")).toBeNull());
   });
+});
+
+it.each(["keyboard", "click"])("a hint opens by %s", async (way) => {
+  show(<Hint label="Why" text="Its start was not observed." />);
+  expect(screen.queryByRole("tooltip")).toBeNull();
+  // A tap brings neither hover nor focus.
+  if (way === "click") fireEvent.click(screen.getByRole("button", { name: "Why" }));
+  else await userEvent.tab();
+  expect(screen.getByRole("tooltip").textContent).toBe("Its start was not observed.");
 });

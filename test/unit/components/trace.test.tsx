@@ -80,8 +80,9 @@ it("a lock's page keeps its last trace, and proposes a duration that spans a ren
     "GET /locks/job": () => [lock],
   });
   show(<LockSection id="job" resource="job" />);
-  expect((await screen.findByRole("region", { name: "Last trace" })).textContent).toContain("holder10.0.0.7:50211 web");
-  expect(screen.getByRole("region", { name: "Last trace" }).textContent).toContain("2 connections refused");
+  await userEvent.click(await screen.findByRole("tab", { name: "Commands" }));
+  expect((await screen.findByRole("tabpanel", { name: "Commands" })).textContent).toContain("holder10.0.0.7:50211 web");
+  expect(screen.getByRole("tabpanel", { name: "Commands" }).textContent).toContain("2 connections refused");
   const cells = within(screen.getByRole("table", { name: "Commands" })).getAllByRole("cell");
   expect(cells.map((cell) => cell.textContent)).toEqual([
     "+1.000s",
@@ -90,8 +91,7 @@ it("a lock's page keeps its last trace, and proposes a duration that spans a ren
     "renewed, 2 times until +2.500s",
   ]);
   expect(screen.getByRole("article").textContent).toMatch(/Inferred from a trace.*Set both at once/);
-  await userEvent.click(screen.getByRole("button", { name: "More actions" }));
-  await userEvent.click(await screen.findByRole("menuitem", { name: "Trace…" }));
+  await userEvent.click(await screen.findByRole("button", { name: "Trace…" }));
   expect(await screen.findByRole("combobox", { name: "Duration" })).toHaveProperty("value", "12000");
 });
 

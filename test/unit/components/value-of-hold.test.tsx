@@ -172,6 +172,7 @@ it("a dialog warns also after the value was hidden and its page was left", async
   await showValue();
   await userEvent.click(screen.getByText("Hide value"));
   page.navigate("other");
+  await userEvent.click(await screen.findByText("Evidence"));
   await screen.findByText("cccccccc", { selector: "dd code" });
   expect(readFacts()).not.toContain("after you read the value");
   page.server.lock = NEXT;
@@ -202,6 +203,7 @@ it("a late reply is not shown on another lock's page", async () => {
   const reply = page.delayValue();
   await askForValue();
   page.navigate("other");
+  await userEvent.click(await screen.findByText("Evidence"));
   await screen.findByText("cccccccc", { selector: "dd code" });
   const reads = page.countLockReads();
   reply();

@@ -45,6 +45,7 @@ describe("the time zone", () => {
   it("is switched for every absolute time, stands in the URL and is remembered", async () => {
     const { tz } = await open();
     await choose("UTC");
+    expect(screen.getByText(/UTC/)).toBe(screen.getByRole("button", { name: /^Settings/ }));
     expect(isInUtc()).toBe(true);
     await waitFor(() => expect(tz()).toBe("utc"));
     zoneChoice.reset(); // as after a reload

@@ -33,7 +33,7 @@ test("an own lock never waits, and a lock with an issue only while the list is i
   const page = pageOf([lock("stuck", { severity: "warning" }), lock("new"), ...old, lock("mine")]);
   const own = page.rows.slice(-1);
   const advance = (isInUse = false) => advanceRows(startRows(pageOf(old), 0), page, viewer({ own, isInUse }));
-  expect(names(advance()).slice(0, 3)).toEqual(["mine", "stuck", "a0"]);
+  expect(names(advance()).slice(0, 3)).toEqual(["stuck", "mine", "a0"]);
   expect(names(advance(true)).slice(0, 2)).toEqual(["mine", "a0"]);
   expect(advance().waiting).toBe(1);
 });
@@ -123,4 +123,18 @@ test("ended rows above a lasting lock leave the list when no new lock takes them
   const page = pageOf([lock("a2")]);
   const ended = advanceRows(startRows(pageOf(many("a", 3)), 0), page, viewer());
   expect(names(advanceRows(ended, page, viewer({ now: 15_000 })))).toEqual(["a2"]);
+});
+
+test("a lock that becomes stuck moves to the top, unless the list is in use", () => {
+  const before = startRows(pageOf(many("a", 3)), 0);
+  const page = pageOf([lock("a2", { severity: "critical" }), ...many("a", 2)]);
+  const inUse = advanceRows(before, page, viewer({ isInUse: true }));
+  expect(names(inUse)).toEqual(["a0", "a1", "a2"]);
+  expect(names(advanceRows(inUse, page, viewer()))).toEqual(["a2", "a0", "a1"]);
+});
+
+test("a list that is sorted by name stays sorted while locks come and go", () => {
+  const sorted = (ids: string): LockPage =>
+    pageOfList(lockList(Array.from(ids, (id) => lock(id))), { list: "sort=resource", offset: 0, limit: 160 }, 0);
+  expect(names(advanceRows(startRows(sorted("bcd"), 0), sorted("abd"), viewer()))).toEqual(["a", "b", "d"]);
 });

@@ -6,6 +6,7 @@ import type { HolderConnection } from "../../schemas/holders/holder-connection";
 import type { LockList, LockState } from "../../schemas/locks/answers";
 import { LOCK_STATUS_LABELS, LOCK_STATUSES, type LockStatusKind } from "../locks/lock-status";
 import { readableKey } from "../names/readable-key";
+import { LIKE_DATA } from "../search/list-view";
 import { describeRefusals, type NodeOutcome } from "../wording/action-results";
 
 /** Most matches that one action covers. */
@@ -237,7 +238,9 @@ export function describeOmissions(
 ): { readonly notes: readonly string[]; readonly warnings: readonly string[] } {
   const [notes, warnings]: [string[], string[]] = [skipped.map(describeSkipped), []];
   for (const { term, count } of excluded) {
-    if (count > 0) notes.push(`The exclusion ${term} spared ${countOf(count, "lock")}.`);
+    if (term === LIKE_DATA) {
+      if (count > 0) notes.push(`Left alone: ${countOf(count, "key")} named like sessions or other data.`);
+    } else if (count > 0) notes.push(`The exclusion ${term} spared ${countOf(count, "lock")}.`);
     else
       warnings.push(`The exclusion ${term} spared no lock. Check its spelling: a pattern must match the whole name.`);
   }

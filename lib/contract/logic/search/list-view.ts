@@ -11,6 +11,8 @@ export interface ListFilter {
   readonly family?: string | undefined;
   readonly include?: "free";
   readonly preset: Preset;
+  /** Unless the list is searched, it leaves out the possible locks that are named like data. */
+  readonly mayFoldData?: boolean;
   /** Column, `-` in front for descending. */
   readonly sort: string;
 }
@@ -27,9 +29,18 @@ const FLAGS: Readonly<Record<Preset, string>> = {
   leftover: "verdict:leftover",
 };
 
+/** The exclusion that folds those keys. As part of the query, it also applies to an export and a bulk action. */
+export const LIKE_DATA = "is:like_data";
+export const FOLDING_PRESETS: readonly Preset[] = ["all", "possible"];
+
+export function foldsData({ mayFoldData = false, q, family, preset }: ListFilter): boolean {
+  return mayFoldData && !family && FOLDING_PRESETS.includes(preset) && splitSearch(q).q === "";
+}
+
 /** The filter as a query of `GET /locks` and `GET /events`, without its question mark: the same text for the same list. */
-export function listQuery({ q: text, family, include, preset, sort }: ListFilter): string {
-  const { q, exclude } = splitSearch(text);
+export function listQuery(filter: ListFilter): string {
+  const { family, include, preset, sort } = filter;
+  const { q, exclude } = splitSearch(foldsData(filter) ? `-${LIKE_DATA} ${filter.q}` : filter.q);
   // The preset comes first, since an open quote in `q` includes everything after it.
   const words = [FLAGS[preset], q].filter((word) => word !== "").join(" ");
   const fields = Object.entries({ sort, q: words, exclude, family: family ?? "", include: include ?? "" });

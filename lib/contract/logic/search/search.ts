@@ -33,6 +33,7 @@ export interface Searched<At> {
   readonly noExpiry: boolean;
   readonly revoked: boolean;
   readonly isOlderThanConsole?: boolean;
+  readonly isLikeData?: boolean;
   readonly evidence: readonly Pick<Evidence, "kind">[];
   /** Not everybody may search by this either. */
   hasKeyOf?(holder: HolderMarks): boolean;
@@ -118,7 +119,14 @@ function listExcluded(exclude: string): readonly SearchWord[] {
   return [...splitExclusions(exclude).flatMap(searchWords), ...unsplit].filter(({ text }) => text !== "");
 }
 
-const STATES_WITH_KEY: readonly SearchedState[] = ["confirmed", "possible", "stuck", "held", "older_than_console"];
+const STATES_WITH_KEY: readonly SearchedState[] = [
+  "confirmed",
+  "possible",
+  "stuck",
+  "held",
+  "older_than_console",
+  "like_data",
+];
 
 /** Whether a list also has the locks that have an issue and no key. */
 export function includesFree({ q, include }: Search & { readonly include?: "free" | undefined }): boolean {
@@ -193,6 +201,7 @@ function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test 
 
 function stateTest(state: SearchedState): Test {
   if (state === "problem") return (lock) => lock.severity !== null;
+  if (state === "like_data") return (lock) => lock.isLikeData === true;
   if (state === "older_than_console") return (lock) => lock.isOlderThanConsole === true;
   if (state === "confirmed" || state === "possible") return (lock) => lock.certainty === state;
   // A row such as "no TTL (split)" shows two statuses.

@@ -2,7 +2,7 @@
 
 import { LOCK_STATUS_LABELS, LOCK_STATUSES, type LockStatusKind } from "../locks/lock-status";
 
-export type SearchedState = LockStatusKind | "problem" | "confirmed" | "older_than_console";
+export type SearchedState = LockStatusKind | "problem" | "confirmed" | "older_than_console" | "like_data";
 
 function normalize(value: string): string {
   return value.toLowerCase().replaceAll(/[\s-]/g, "_");
@@ -11,6 +11,7 @@ function normalize(value: string): string {
 const STATES = new Map<string, SearchedState>([
   ["problem", "problem"],
   ["confirmed", "confirmed"],
+  ["like_data", "like_data"],
   ["older_than_console", "older_than_console"],
   ...LOCK_STATUSES.map((status) => [status, status] as const),
   ...LOCK_STATUSES.map((status) => [normalize(LOCK_STATUS_LABELS[status]), status] as const),
@@ -26,9 +27,10 @@ export const STATE_VALUES: readonly string[] = [
   "possible",
   ...LABELS.map(normalize),
   "older_than_console",
+  "like_data",
 ];
 
-/** @param value a status by its label or its name in the API, `problem`, `confirmed` or `older_than_console` */
+/** @param value a status by its label or its name in the API, `problem`, `confirmed`, `like_data` or `older_than_console` */
 export function parseState(value: string): SearchedState | undefined {
   return STATES.get(normalize(value));
 }

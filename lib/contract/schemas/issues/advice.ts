@@ -49,6 +49,7 @@ export const adviceSchema = z
       .nullable()
       .describe("What to verify before acting; null if nothing. Never null for `revoke` and `force_expire`."),
     summary: z.string().optional().describe("Why the action is advised, without the steps."),
+    nextStep: z.string().optional().describe("The first step in one sentence. A removal always comes with its check."),
     steps: z
       .array(z.string())
       .optional()

@@ -281,6 +281,12 @@ export const lockListSchema = z
       .optional()
       .describe("Number of possible locks without a TTL, regardless of the filter."),
     problems: z.number().int().nonnegative().describe("Number of locks that need attention, regardless of the filter."),
+    likeData: z
+      .number()
+      .int()
+      .positive()
+      .optional()
+      .describe("Number of possible locks that match `is:like_data`, regardless of the filter; absent if none."),
     freeWithIssues: z
       .number()
       .int()

@@ -4,6 +4,13 @@ const factSchema = z
   .strictObject({
     text: z.string(),
     isKnown: z.boolean().describe("False if the text says that the fact is unknown."),
+    durationMs: z
+      .number()
+      .optional()
+      .describe("The age of the hold when it was read, or the length of the previous one (ms)."),
+    precision: z.enum(["lower_bound", "estimate"]).optional().describe("Present if that duration is not exact."),
+    endedAt: z.number().optional().describe("When the previous hold ended (Unix time in ms)."),
+    caption: z.string().optional().describe("A few words to show below the duration."),
   })
   .meta({ title: "KeyFact" });
 

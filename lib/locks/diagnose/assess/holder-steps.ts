@@ -71,7 +71,10 @@ export function listHolderSteps(facts: LockFacts): (string | Step)[] {
       : [];
   // The holder's process is a console, which must not be stopped.
   if (facts.isManual) return ["Ask the operator who acquired it in the console to release it.", ...request];
-  const steps = request.length > 0 ? [`Find the process: ${nameHolder(facts)}.`, ...request] : [describeSearch(facts)];
+  const steps: Step[] =
+    request.length > 0
+      ? [addBrief(`Find the process: ${nameHolder(facts)}.`, facts), ...request]
+      : [addBrief(describeSearch(facts), facts)];
   const stop: Step =
     request.length > 0
       ? { check: "If it ignores the request and still makes no progress", action: STOP }
@@ -87,6 +90,17 @@ export function listHolderSteps(facts: LockFacts): (string | Step)[] {
   const rerun = purpose === "job" ? ", and the queue gives the job to another worker" : "";
   steps.push({ ...stop, action: `${stop.action} The lock then frees itself within ${ttl}${rerun}.` });
   return hold.fullMs > SHORT_TTL_MS ? [...steps, describeRemoval(facts)] : steps;
+}
+
+/** Adds the one sentence that stands for finding the holder. */
+function addBrief(step: string | Step, facts: LockFacts): Step {
+  const host = facts.connection && facts.showsAddresses ? `the process on ${nameHost(facts)}` : null;
+  const name = facts.holder === null ? (findStatedHolder(facts) ?? host) : nameHolder(facts);
+  const brief =
+    name === null
+      ? "Find the holder's process, and check whether it is still working."
+      : `Check whether ${name} is still making progress.`;
+  return typeof step === "string" ? { text: step, buttons: [], brief } : "text" in step ? { ...step, brief } : step;
 }
 
 export function describeExitCheck(facts: LockFacts): string {
@@ -142,7 +156,7 @@ export function describeSearch(facts: LockFacts): string | Step {
     const fallback = mayTrace ? TRACE_RENEWAL : "check its logs too";
     return { text: `Find the process: the lock names ${name}. ${NOT_FOUND}: ${fallback}.`, buttons };
   }
-  const inLogs = "search your application's logs for the lock or its job.";
+  const inLogs = "search your logs for the lock or its job.";
   // `clients` is null if a trace has run, but is known only from the audit log, which stores no addresses.
   if (trace?.clients === null)
     return `Find the process by its address, if the last trace showed a holder. Otherwise ${inLogs}`;

@@ -29,6 +29,8 @@ type DestructiveButton = "request_release" | "revoke" | "force_expire";
 /** A step that stops no process and changes no key. */
 interface HarmlessStep {
   readonly text: string;
+  /** The same in one sentence, if `text` has several. */
+  readonly brief?: string;
   readonly buttons: readonly Exclude<AdviceButton, DestructiveButton>[];
   readonly command?: string;
   readonly needsValue?: true;
@@ -55,6 +57,7 @@ export const forceExpire = (reason: string, check: string): SafeAdvice => ({
   reason,
   check,
   summary: reason,
+  nextStep: `${check.replace(/\.$/, "")}; if so, force-expire.`,
   steps: [check, "If so, force-expire."],
   buttons: ["force_expire"],
 });
@@ -78,11 +81,18 @@ export function addStep(advice: SafeAdvice, step: string | Step): SafeAdvice {
     ...advice,
     reason: `${reason} ${toText(step)}`.trim(),
     summary,
+    ...(steps.length === 0 && { nextStep: toNextStep(advice, step) }),
     steps: [...steps, toText(step)],
     buttons: typeof step === "string" ? buttons : [...buttons, ...(step.buttons ?? [])],
     ...(typeof step !== "string" && "command" in step && { command: step.command }),
     ...(typeof step !== "string" && "needsValue" in step && { needsValue: step.needsValue }),
   };
+}
+
+/** Advice to wait stays the next thing to do if a step, such as a rule, is added to it. */
+function toNextStep({ action, reason, summary = reason }: SafeAdvice, step: string | Step): string {
+  if (action === "wait") return summary;
+  return (typeof step !== "string" && "brief" in step && step.brief) || toText(step);
 }
 
 function toText(step: string | Step): string {
@@ -179,7 +189,7 @@ export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvi
   if (read.length < nodes.length)
     return investigate(
       "Some nodes are down or cannot be read.",
-      `Restore them first.${differ ? " The other nodes do not all report the same key and TTL." : ""}`,
+      `Restore the nodes first.${differ ? " The other nodes do not all report the same key and TTL." : ""}`,
     );
   // A single server counts unless it is a replica without a link to its primary.
   if (nodes.length === 1 && nodes[0]?.notCounted !== undefined)
@@ -200,7 +210,10 @@ export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvi
       "Some nodes still have a token that was force-expired.",
       "Leave the current holder alone. Wait for the old token to expire, or choose it when you force-expire again.",
     );
-  return investigate("The nodes do not all report the same key and TTL.", "Check them and the client's connections.");
+  return investigate(
+    "The nodes do not all report the same key and TTL.",
+    "Check the nodes and the client's connections.",
+  );
 }
 
 /** Says who is first in a fair lock's queue. It omits the timeout, which would be wrong a second later. */

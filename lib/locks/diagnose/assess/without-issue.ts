@@ -85,6 +85,6 @@ function describeDoubt(facts: LockFacts): string {
       ? `${describeAgeDoubt(facts)}, but a client has reset its TTL, so it may be in use.`
       : `${describeAgeDoubt(facts)}, so it may be in use or left behind.`;
   return hasBaseline(hold)
-    ? "Its value has stayed for longer than the normal holds did, which a slow job also explains."
-    : "Too few holds were observed to tell whether this one is unusually long.";
+    ? "It has lasted longer than usual, as a slow job would."
+    : "Too few holds were observed to tell what is normal.";
 }

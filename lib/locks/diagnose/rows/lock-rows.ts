@@ -66,6 +66,7 @@ export class LockRows {
   readonly #byCertainty = { confirmed: 0, possible: 0 };
   readonly #noExpiry = { confirmed: 0, possible: 0 };
   #problems = 0;
+  #likeData = 0;
   #changes = 0;
   readonly #families: Families;
 
@@ -116,9 +117,17 @@ export class LockRows {
   }
 
   /** The counters that come with a list. */
-  countFor(listing: Listing): Counters & Pick<PageNow, "freeWithIssues"> {
+  countFor(listing: Listing): Counters & Pick<PageNow, "freeWithIssues" | "likeData"> {
     const { size } = this.#keyless;
-    return { ...this.counters(listing.reader), ...(size > 0 && includesFree(listing) && { freeWithIssues: size }) };
+    const hidden = this.#listHidden(listing.reader).filter(
+      ({ isLikeData, verdict }) => isLikeData && verdict !== "free",
+    );
+    const likeData = this.#likeData - hidden.length;
+    return {
+      ...this.counters(listing.reader),
+      ...(likeData > 0 && { likeData }),
+      ...(size > 0 && includesFree(listing) && { freeWithIssues: size }),
+    };
   }
 
   /** Up to `max` confirmed locks that were first seen before a time. */
@@ -226,6 +235,7 @@ export class LockRows {
     this.#byCertainty[certainty] += change;
     if (noExpiry) this.#noExpiry[certainty] += change;
     if (severity !== null) this.#problems += change;
+    if (row.isLikeData) this.#likeData += change;
   }
 }
 

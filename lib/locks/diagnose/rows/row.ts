@@ -11,7 +11,7 @@ import {
   type Searched,
   type Waiting,
 } from "@/lib/contract";
-import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
+import { hasLockWord, REVOKED_LAYOUT_ID, type Recognition, suggestsData } from "@/lib/masters/layouts";
 import { isHeld } from "../../holds/observation";
 import { listFormerHolders } from "../../holds/validity";
 import type { PlacementClaim } from "../../holds/verdict/claims";
@@ -65,6 +65,8 @@ export class LockRow implements Searched<Moment>, Proof {
   readonly confirmedBy: Confirmation | null;
   /** As `confirmedBy`, but ignoring rules and configured patterns, which can be withdrawn. */
   readonly observedBy: Confirmation | null;
+  /** A possible lock without an issue, whose name suggests data and has no lock word. The Locks page folds these. */
+  readonly isLikeData: boolean;
   readonly fingerprint: string | null;
   readonly client: HolderClient | null;
   readonly connection: LockFacts["connection"];
@@ -126,6 +128,11 @@ export class LockRow implements Searched<Moment>, Proof {
     this.assessment = assessment;
     this.confirmedBy = proof.confirmedBy;
     this.observedBy = proof.observedBy;
+    this.isLikeData =
+      proof.confirmedBy === null &&
+      assessment.issue === null &&
+      !hasLockWord(facts.resource) &&
+      suggestsData(facts.resource, facts.layout?.id);
     this.fingerprint = verdict.fingerprint;
     this.client = facts.holder?.client ?? null;
     this.#activity = context.clients?.summarizeActivity(this.resource, this.fingerprint, this.client) ?? 0;

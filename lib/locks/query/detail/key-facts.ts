@@ -41,7 +41,7 @@ const COLLECTIONS: Readonly<Record<string, readonly [name: string, element: stri
 };
 const STRINGS = { json: "JSON", number: "A number", long: "A string over 1 KB" } as const;
 
-const known = (text: string): KeyFact => ({ text, isKnown: true });
+const known = (text: string, tile?: Omit<KeyFact, "text" | "isKnown">): KeyFact => ({ text, isKnown: true, ...tile });
 const unknown = (reason?: string): KeyFact => ({ text: reason ? `Unknown: ${reason}` : "Unknown", isKnown: false });
 
 const HIDDEN = unknown("hidden from your role");
@@ -104,13 +104,25 @@ function describeValue(facts: LockFacts): KeyFact {
 function describeAge(facts: LockFacts): KeyFact {
   const { hold, holder, isSampled, now } = facts;
   const normal = describeNormalAge(facts);
-  if (holder?.heldMs != null) return known(formatTime(holder.heldMs) + normal);
+  const caption = normal.slice(", ".length);
+  if (holder?.heldMs != null) return known(formatTime(holder.heldMs) + normal, { durationMs: holder.heldMs, caption });
   const statedMs = measureStatedAgeMs(facts);
-  if (statedMs !== null) return known(`About ${formatTime(statedMs)}, according to its value${normal}`);
+  if (statedMs !== null)
+    return known(`About ${formatTime(statedMs)}, according to its value${normal}`, {
+      durationMs: statedMs,
+      precision: "estimate",
+      caption,
+    });
   if (hold.firstSeenAt === null) return unknown(`its start was not observed${normal}`);
-  const age = formatTime(measureValueAgeMs(facts) ?? now - hold.firstSeenAt);
-  if (facts.hasReturned) return known(`At least ${age}: its token was taken away, and written again`);
-  if (isSampled) return known(`Present at every reading for ${age}; its start was not observed`);
+  const durationMs = Math.floor(measureValueAgeMs(facts) ?? now - hold.firstSeenAt);
+  const age = formatTime(durationMs);
+  const lowerBound = { durationMs, precision: "lower_bound", caption } as const;
+  if (facts.hasReturned) return known(`At least ${age}: its token was taken away, and written again`, lowerBound);
+  if (isSampled)
+    return known(`Present at every reading for ${age}; its start was not observed`, {
+      ...lowerBound,
+      caption: "present at every reading",
+    });
   // The key was overwritten, and has not been seen free since `occupiedSince`. `maybeRetakenAt` is the last write that
   // may have been a release and an acquire of the same value.
   if (hold.occupiedSince !== undefined) {
@@ -118,9 +130,13 @@ function describeAge(facts: LockFacts): KeyFact {
     const occupied = formatTime(now - hold.occupiedSince);
     // Only a rule's limit is shown: the baseline may measure the times between these writes, instead of whole holds.
     const limit = hold.expected === undefined ? "" : normal;
-    return known(`Written ${written} ago, and not seen free for ${occupied}${limit}: one long hold, or many in a row`);
+    return known(`Written ${written} ago, and not seen free for ${occupied}${limit}: one long hold, or many in a row`, {
+      durationMs: Math.round(now - hold.occupiedSince),
+      caption: "one hold, or many in a row",
+    });
   }
-  return known(hold.isStartExact ? age + normal : `At least ${age}${normal}: its start was not observed`);
+  if (hold.isStartExact) return known(age + normal, { durationMs, caption });
+  return known(`At least ${age}${normal}: its start was not observed`, lowerBound);
 }
 
 function describeNormalAge({ hold }: LockFacts): string {
@@ -238,17 +254,21 @@ function describePreviousHold({ recentHolds, readAt, isSampled }: LockFacts): Ke
   if (hold.isEstimated) return known(`Inferred from changes of the key; it ended about ${ago}`);
   if (hold.end === "unknown") return unknown(`one was last seen ${ago}, but not how it ended`);
   if (isSampled) return known(`${hold.end === "expired" ? "Expired" : "Deleted or overwritten"} ${ago}`);
-  const length = atLeast(
-    formatDuration(Math.max(1, endedAt - hold.startedAt)),
-    !hold.isStartExact || hold.isTtlLowerBound === true,
-  );
+  const durationMs = Math.max(1, endedAt - hold.startedAt);
+  const isLowerBound = !hold.isStartExact || hold.isTtlLowerBound === true;
+  const length = atLeast(formatDuration(durationMs), isLowerBound);
+  const precision = isLowerBound || ended.at(-2)?.overwrite ? "lower_bound" : undefined;
+  const tile = { durationMs, precision, endedAt, caption: describeHoldEnd(hold) } as const;
   const when = ended.at(-2)?.overwrite ? `${length} after its last write` : `after ${length}`;
   const end = `${capitalize(describeHoldEnd(hold))} ${when}, ${ago}`;
   // A release and another client's deletion look the same. Only a client of this engine would report the difference.
   if (hold.end === "released" && hold.client === null && hold.mayBeLostBy === null)
-    return known(`${end}, or deleted or overwritten by another client`);
-  if (hold.end !== "expired") return known(end);
-  return known(`${end}; ${hold.releasedAt === null ? "no release was seen" : "its holder has released it since"}`);
+    return known(`${end}, or deleted or overwritten by another client`, { ...tile, caption: "ended" });
+  if (hold.end !== "expired") return known(end, tile);
+  return known(
+    `${end}; ${hold.releasedAt === null ? "no release was seen" : "its holder has released it since"}`,
+    tile,
+  );
 }
 
 function formatTime(ms: number): string {

@@ -168,7 +168,7 @@ test("advice is safe whatever the facts", () => {
 });
 
 test("nodes that did not respond are told apart from nodes that disagree", () => {
-  expect(adviceFor("A A A ? ?").reason).toBe("Some nodes are down or cannot be read. Restore them first.");
+  expect(adviceFor("A A A ? ?").reason).toBe("Some nodes are down or cannot be read. Restore the nodes first.");
   expect(adviceFor("A A A B ?").reason).toMatch(/are down.*other nodes do not all report the same key/);
   expect(adviceFor("A A A - -").reason).toMatch(/^The nodes do not all report the same key/);
 });

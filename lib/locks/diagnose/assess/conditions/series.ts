@@ -55,10 +55,11 @@ export const CRASH_LOOP: ConditionRow = {
   advice: () =>
     prefixReason(
       "The holders of this lock keep dying soon after they start, or finish without a release.",
-      investigate(
-        "",
-        "Find out why from their logs and exit codes. Removing the lock only helps until the next crash.",
-      ),
+      investigate("", {
+        brief: "Read the holders' logs and exit codes.",
+        text: "Find out why from their logs and exit codes. Removing the lock only helps until the next crash.",
+        buttons: [],
+      }),
     ),
 };
 
@@ -125,11 +126,15 @@ export const EXPIRING: ConditionRow = {
     if (releasedLate)
       return investigate(
         "The TTL is too short: holders were still working when their locks expired.",
-        "Raise it, or renew the lock while the work runs.",
+        "Raise the TTL, or renew the lock while the work runs.",
       );
     return investigate(
-      "Either the TTL is too short for the work, so that two holders can overlap, or the holders crash before they release, or their release fails, or the lock is left to expire on purpose.",
-      `${COMPARE_TTL} A trace shows whether a release is sent, and whether its value matches.`,
+      "Unless that is intended, the TTL is too short, the holders crash, or their release fails. With a short TTL, two holders can overlap.",
+      {
+        brief: COMPARE_TTL,
+        text: `${COMPARE_TTL} A trace shows whether a release is sent, and whether its value matches.`,
+        buttons: [],
+      },
     );
   },
 };

@@ -1,10 +1,17 @@
-import { type FocusEvent, type PointerEvent, type ReactNode, useEffect, useId, useLayoutEffect, useState } from "react";
+import { Info } from "lucide-react";
+import {
+  type FocusEvent,
+  type MouseEvent,
+  type PointerEvent,
+  type ReactNode,
+  useEffect,
+  useId,
+  useLayoutEffect,
+  useState,
+} from "react";
 import { createPortal } from "react-dom";
-import type { LockState } from "@/lib/contract";
-import { useCluster, useIsSingleNode } from "@/lib/web";
-import { isNodeDown } from "../nodes/node-looks";
-import { useEscape } from "../ui/use-escape";
-import { arithmeticOf, describeUnreadNodes, marginSentence, meaningOf } from "./verdicts";
+import { useDocumentEvent } from "./use-document-event";
+import { useEscape } from "./use-escape";
 
 /** Delay until the tooltip opens, and until it closes, so that the pointer can move onto it. Milliseconds. */
 const OPEN_MS = 250;
@@ -13,13 +20,13 @@ const GAP_PX = 6;
 const EDGE_PX = 12;
 
 /**
- * Explains verdicts. One tooltip serves all rows of a list: one component for each row would make scrolling slow. It opens on hover and on
- * focus, and Escape closes it.
+ * A tooltip that opens on hover, focus or a tap, and closes with Escape. One can serve all rows of a list, where a
+ * component for each row would make scrolling slow.
  *
- * @param lockOf the lock of an element with `data-verdict`
- * @returns listeners for the element around the verdicts, and the tooltip to render
+ * @param selector matches the elements that have a tooltip
+ * @returns listeners for an element around those, and the tooltip to render
  */
-export function useVerdictTooltip(lockOf: (verdict: Element) => LockState | undefined) {
+export function useTooltip(selector: string, explain: (anchor: Element) => ReactNode) {
   /** The element under the pointer or with the focus. */
   const [wanted, setWanted] = useState<Element | null>(null);
   const [shown, setShown] = useState<Element | null>(null);
@@ -32,27 +39,62 @@ export function useVerdictTooltip(lockOf: (verdict: Element) => LockState | unde
     setWanted(null);
     setShown(null);
   };
-  const at = (target: EventTarget) => (target instanceof Element ? target.closest("[data-verdict]") : null);
-  const lock = shown?.isConnected ? lockOf(shown) : undefined;
+  const at = (target: EventTarget) => (target instanceof Element ? target.closest(selector) : null);
+  const content = shown?.isConnected ? explain(shown) : null;
   return {
     listeners: {
       onPointerOver: ({ target, pointerType }: PointerEvent) => pointerType !== "touch" && setWanted(at(target)),
-      onPointerLeave: () => setWanted(null),
+      onPointerLeave: ({ pointerType }: PointerEvent) => pointerType !== "touch" && setWanted(null),
       onFocus: ({ target }: FocusEvent) => {
         if (!target.matches(":focus-visible")) return;
         setWanted(at(target));
         setShown(at(target));
       },
       onBlur: close,
-      onPointerDown: close,
+      onClick: ({ target }: MouseEvent) => {
+        setWanted(at(target));
+        setShown(at(target));
+      },
     },
     tooltip:
-      shown === null || lock === undefined ? null : (
+      shown === null || !content ? null : (
         <Floating anchor={shown} onStay={() => setWanted(shown)} onLeave={() => setWanted(null)} onClose={close}>
-          <VerdictSum lock={lock} />
+          {content}
         </Floating>
       ),
   };
+}
+
+type HintProps = { readonly text: ReactNode; readonly label?: string; readonly children?: ReactNode };
+
+/** Explains its children on request. Without any, it is an icon that needs a `label`. */
+export function Hint({ text, label, children }: HintProps): ReactNode {
+  const { listeners, tooltip } = useTooltip("button", () => text);
+  return (
+    <>
+      <button
+        type="button"
+        aria-label={label}
+        {...listeners}
+        className="relative min-h-6 min-w-6 max-w-full cursor-help text-left"
+      >
+        {children ?? <Info aria-hidden className="ml-1 inline size-3.5 align-[-2px] text-mute" />}
+      </button>
+      {tooltip}
+    </>
+  );
+}
+
+/** The dash that stands for an unknown figure. */
+export function Unknown({ reason }: { readonly reason?: string | undefined }): ReactNode {
+  const dash = <span className="font-normal text-mute">–</span>;
+  return reason === undefined ? (
+    dash
+  ) : (
+    <Hint text={reason} label="Unknown">
+      {dash}
+    </Hint>
+  );
 }
 
 type FloatingProps = {
@@ -66,6 +108,8 @@ type FloatingProps = {
 function Floating({ anchor, onStay, onLeave, onClose, children }: FloatingProps) {
   const id = useId();
   useEscape(onClose);
+  // Safari does not focus a tapped button, so it reports no blur either.
+  useDocumentEvent("touchstart", onClose);
   // In a layout effect, so that screen readers find the description as soon as the tooltip is there.
   useLayoutEffect(() => {
     anchor.setAttribute("aria-describedby", id);
@@ -84,7 +128,7 @@ function Floating({ anchor, onStay, onLeave, onClose, children }: FloatingProps)
       role="tooltip"
       onPointerEnter={onStay}
       onPointerLeave={onLeave}
-      className="fixed top-0 left-0 z-50 max-w-sm rounded-lg border border-line bg-raised px-3 py-2 text-[13px] text-ink shadow-float"
+      className="fixed top-0 left-0 z-50 wrap-anywhere max-w-[min(24rem,100vw-1.5rem)] rounded-lg border border-line bg-raised px-3 py-2 text-[13px] text-ink shadow-float"
     >
       {children}
     </div>,
@@ -99,28 +143,4 @@ function place(element: HTMLElement, anchor: Element): void {
   const x = Math.max(EDGE_PX, Math.min(left, window.innerWidth - width - EDGE_PX));
   const y = top - height - GAP_PX >= EDGE_PX ? top - height - GAP_PX : bottom + GAP_PX;
   element.style.transform = `translate(${Math.round(x)}px, ${Math.round(y)}px)`;
-}
-
-/** What the verdict means, and the votes behind it. */
-function VerdictSum({ lock }: { readonly lock: LockState }) {
-  const isSingleNode = useIsSingleNode();
-  const down =
-    useCluster()
-      .data?.nodes.filter(isNodeDown)
-      .map(({ id }) => id) ?? [];
-  const unread = isSingleNode ? [] : describeUnreadNodes(lock, down);
-  const margin = marginSentence(lock);
-  return (
-    <>
-      <span className="block">{meaningOf(lock, isSingleNode)}</span>
-      <span className="mt-1 block font-mono text-[12.5px]">
-        {[arithmeticOf(lock, isSingleNode), ...unread].join("; ")}
-      </span>
-      {margin !== null && (
-        <span className="mt-1 block text-mute">
-          Margin {lock.margin}: {margin}
-        </span>
-      )}
-    </>
-  );
 }
