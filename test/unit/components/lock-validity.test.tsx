@@ -78,7 +78,7 @@ describe("the two clocks of a lock", () => {
       "Available now",
     );
     textOf(lockDetail(free, { nextChance: { inMs: null, text: "Wait time unknown on a." } }));
-    expect(screen.getByText("Wait time unknown on a.")).toBeTruthy();
+    expect(screen.getByText("Wait time unknown on a.", { ignore: "[role=tooltip]" })).toBeTruthy();
     expect(textOf(lockDetail(free, { nextChance: { inMs: 7000, text: "A node is quarantined." } }))).toContain(
       "Available in 7.0s",
     );
