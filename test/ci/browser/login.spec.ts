@@ -20,7 +20,7 @@ test.afterAll(async () => {
 });
 
 async function logIn(page: Page, name: string, password = PASSWORD) {
-  await page.getByLabel("Name").fill(name);
+  await page.getByLabel("Name", { exact: true }).fill(name);
   await page.getByLabel("Password").fill(password);
   await page.getByRole("button", { name: "Log in" }).click();
 }
