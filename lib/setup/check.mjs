@@ -143,7 +143,7 @@ function vitest(...projects) {
 }
 
 /**
- * Replaces a step whose program is missing, and names its files.
+ * Replaces a step whose program is missing, and counts its files.
  *
  * @param {readonly string[]} folders in `test`
  * @param {string} reason

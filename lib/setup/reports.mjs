@@ -8,7 +8,7 @@ import { stripVTControlCharacters } from "node:util";
  * @typedef {object} Result
  * @property {number} passed
  * @property {number} failed
- * @property {readonly string[]} skips the tests that this machine cannot run, with the reasons; any other skip is a failure
+ * @property {readonly string[]} skips the reason for each test that this machine cannot run; any other skip is a failure
  * @property {readonly string[]} failures the failed tests by name, one line each
  */
 
@@ -37,7 +37,7 @@ export function resultOfExit(code) {
  */
 export function resultOfSkipped(files, reason, isRequired) {
   const lines = files.map((file) => failure(file, "", reason));
-  return isRequired ? withCode(1, 0, [], lines) : withCode(0, 0, lines, []);
+  return isRequired ? withCode(1, 0, [], lines) : withCode(0, 0, Array(files.length).fill(reason), []);
 }
 
 /**
@@ -61,7 +61,7 @@ export function resultOfVitest(report, code, root) {
       continue;
     }
     for (const { status, fullName, meta, failureMessages } of others) {
-      if (status !== "failed" && meta?.lacks) skips.push(failure(path, fullName, meta.lacks));
+      if (status !== "failed" && meta?.lacks) skips.push(meta.lacks);
       else failures.push(failure(path, fullName, failureMessages?.[0] ?? SKIPPED));
     }
   }
@@ -112,7 +112,7 @@ function withCode(code, passed, skips, failures) {
 
 /**
  * @param {readonly { name: string, result: Result, seconds: number }[]} steps
- * @returns {{ text: string, failed: number }} `text`: a table with a row for each step, the failed tests, and as the last line `N passed, N failed`, and
+ * @returns {{ text: string, failed: number }} `text`: a table with a row for each step, each reason to skip, the failed tests, and as the last line `N passed, N failed`, and
  *   `, N skipped` if any were
  */
 export function summaryOf(steps) {
@@ -128,7 +128,7 @@ export function summaryOf(steps) {
       row(name, [result.passed, result.failed, result.skips.length, seconds.toFixed(1)]),
     ),
     "",
-    ...skips.map((line) => `skipped: ${line}`),
+    ...[...new Set(skips)].map((reason) => `${skips.filter((each) => each === reason).length} skipped: ${reason}`),
     ...steps.flatMap(({ result }) => result.failures.map((line) => `failed: ${line}`)),
     `${sum("passed")} passed, ${failed} failed${skips.length > 0 ? `, ${skips.length} skipped` : ""}`,
   ];

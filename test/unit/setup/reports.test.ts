@@ -56,8 +56,13 @@ test.each([
   expect(failures.join("\n")).toContain(named);
 });
 
-test("the summary has a row for each step, the failed tests, and the sum in the last line", () => {
-  const failing = { passed: 40, failed: 1, skips: ["b", "c"], failures: ["a.test.ts › adds"] };
+test("the summary has a row for each step and each reason to skip, the failed tests, and the sum in the last line", () => {
+  const failing = {
+    passed: 40,
+    failed: 1,
+    skips: ["no root", "no compiler", "no root"],
+    failures: ["a.test.ts › adds"],
+  };
   const steps = [
     { name: "types", result: resultOfExit(0), seconds: 4.21 },
     { name: "browser", result: failing, seconds: 0 },
@@ -67,12 +72,12 @@ test("the summary has a row for each step, the failed tests, and the sum in the 
   expect(text.split("\n").map((row) => row.trim().split(/\s{2,}/))).toEqual([
     ["passed", "failed", "skipped", "seconds"],
     ["types", "1", "0", "0", "4.2"],
-    ["browser", "40", "1", "2", "0.0"],
+    ["browser", "40", "1", "3", "0.0"],
     [""],
-    ["skipped: b"],
-    ["skipped: c"],
+    ["2 skipped: no root"],
+    ["1 skipped: no compiler"],
     ["failed: a.test.ts › adds"],
-    ["41 passed, 1 failed, 2 skipped"],
+    ["41 passed, 1 failed, 3 skipped"],
   ]);
   expect(summaryOf(steps.slice(0, 1)).text.split("\n").at(-1)).toBe("1 passed, 0 failed");
 });
