@@ -3,7 +3,7 @@ import { AppError, countOf, mayUse } from "@/lib/contract";
 import type { ClusterRuntime } from "./cluster";
 import { type ConsoleRuntime, openConsole } from "./console";
 import { BootError, isBuilding, ONLY_CLUSTER } from "./env";
-import { type ConsoleHandle, hasOwnServer } from "./http/console-handle";
+import { type ConsoleHandle, getOwnServer } from "./http/console-handle";
 import { log } from "./telemetry/log";
 
 // On globalThis: in a production build a page, a route and instrumentation.ts each have their own copy of this module, and with a variable
@@ -74,7 +74,7 @@ const OTHER_SERVER =
 /** Starts the console before the first request. Never throws: the launcher gets a failure from `ready`. */
 export async function boot(): Promise<void> {
   if (isBuilding()) return;
-  if (!hasOwnServer()) {
+  if (getOwnServer() === undefined) {
     console.error(OTHER_SERVER);
     process.exit(1);
   }
@@ -100,6 +100,10 @@ async function logWhenReady({ ready, status, config }: ClusterRuntime): Promise<
 async function start(): Promise<ConsoleRuntime> {
   const { config, errors } = readSettings();
   if (errors.length > 0) throw new BootError(errors.join("\n"));
+  // Loading blocks the process. Once the console watches the nodes, that would leave a gap in its history.
+  await getOwnServer()
+    ?.loadPages()
+    .catch((error) => log("warn", "The pages could not be loaded in advance.", {}, error));
   const console = await openConsole(config);
   if (home.__redlockConsole !== undefined) home.__redlockConsole.scheduler = console.scheduler;
   // Not in commands: they may use the same data folder with another database.

@@ -20,14 +20,19 @@ export function getConsoleHandle(): ConsoleHandle | undefined {
   return (globalThis as { __redlockConsole?: ConsoleHandle }).__redlockConsole;
 }
 
-const shared = globalThis as { __redlockHasOwnServer?: true };
-
-/** Called by `serve` before it starts Next. */
-export function noteOwnServer(): void {
-  shared.__redlockHasOwnServer = true;
+/** What the console needs from the HTTP server. */
+interface OwnServer {
+  loadPages(): Promise<void>;
 }
 
-/** False under `next dev`, `next start` and Next's standalone server. */
-export function hasOwnServer(): boolean {
-  return shared.__redlockHasOwnServer === true;
+const shared = globalThis as { __redlockOwnServer?: OwnServer };
+
+/** Called by `serve` before it starts Next. */
+export function noteOwnServer(server: OwnServer): void {
+  shared.__redlockOwnServer = server;
+}
+
+/** Undefined under `next dev`, `next start` and Next's standalone server. */
+export function getOwnServer(): OwnServer | undefined {
+  return shared.__redlockOwnServer;
 }

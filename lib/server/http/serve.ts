@@ -8,6 +8,7 @@ import { redirectToCluster } from "./cluster-pages";
 import { getConsoleHandle, noteOwnServer } from "./console-handle";
 import { printError } from "./errors";
 import { listen, requireFreePort, type StartCommand } from "./listen";
+import { loadPages } from "./load-pages";
 import { acceptNextConnection, admitRequest } from "./priority";
 import { identifyClient, trustIn } from "./proxies";
 import {
@@ -74,7 +75,8 @@ async function startServer(settings: Config, { root, dev }: Host, command: Start
   if (!dev) endOnCrash(end.stop);
   try {
     if (!dev) refuseOwnPath(root, basePath);
-    noteOwnServer();
+    // In development, Next compiles each page at its first visit.
+    noteOwnServer({ loadPages: async () => (dev ? undefined : loadPages(root)) });
     Object.assign(globalThis, { redlockBasePath: basePath });
     // The part of Next that is not built reads it here. Without it, `usePathname` would have the path while the server renders.
     process.env.__NEXT_ROUTER_BASEPATH = basePath;
