@@ -42,16 +42,28 @@ const REDIRECTS = [
 globalThis.redlockBasePath ??= "";
 const basePathIn = (phase) => (phase === PHASE_PRODUCTION_BUILD ? PLACEHOLDER : globalThis.redlockBasePath);
 
+/** lib/setup/build.mjs sets the variable, and describes the kinds. */
+const isRelease = process.env.CONSOLE_BUILD_KIND !== "local";
+
+/** @type {import('next').NextConfig} */
+const BUILD_OPTIONS = {
+  // Lists the files for `npm run package`. At run time Next would warn, since this server is another one than it expects.
+  output: isRelease ? "standalone" : undefined,
+  experimental: {
+    // Nothing loads the source maps of a build, and the package omits them. `npm run dev` keeps them.
+    turbopackSourceMaps: false,
+    turbopackMinify: isRelease,
+    turbopackFileSystemCacheForBuild: isRelease,
+  },
+};
+
 /** @type {(phase: string) => import('next').NextConfig} */
 export default (phase) => ({
   basePath: basePathIn(phase),
   env: { REDLOCK_BASE_PATH: basePathIn(phase) },
-  // Lists the files for `npm run package`. At run time Next would warn, since this server is another one than it expects.
-  output: phase === PHASE_PRODUCTION_BUILD ? "standalone" : undefined,
+  ...(phase === PHASE_PRODUCTION_BUILD && BUILD_OPTIONS),
   // Next would otherwise search the folders above for a lock file.
   outputFileTracingRoot: import.meta.dirname,
-  // Nothing loads the source maps of a build, and the package omits them. `npm run dev` keeps them.
-  experimental: phase === PHASE_PRODUCTION_BUILD ? { turbopackSourceMaps: false } : {},
   redirects: () => REDIRECTS,
   instrumentationClientInject: ["./lib/web/without-eval.ts"],
   headers: () => [{ source: "/:path*", headers: STATIC_HEADERS }],

@@ -23,26 +23,32 @@ const STAMP = ".next/setup-sources-sha256";
 const OUTPUT_LINES = 40;
 
 /**
- * Builds the pages, unless the existing build was made from the same sources.
+ * A `local` build takes less time. A `release` build is minified, and has the files from which the package is made.
+ *
+ * @typedef {"local" | "release"} BuildKind
+ */
+
+/**
+ * Builds the pages, unless the existing build was made from the same sources. A release build serves as a local one.
  *
  * @param {string} root the project's folder
- * @param {{ force?: boolean, build?: (root: string) => Promise<{ code: number, output: string }> }} [options]
+ * @param {{ kind?: BuildKind, force?: boolean, build?: typeof runBuild }} [options]
  * @returns {Promise<void>}
  * @throws {SetupError} the build failed
  */
-export async function ensureBuild(root, { force = false, build = runBuild } = {}) {
+export async function ensureBuild(root, { kind = "local", force = false, build = runBuild } = {}) {
   const sources = fingerprintOf(root);
-  if (!force && isBuilt(root, sources)) return;
+  if (!force && (isBuilt(root, `${sources} ${kind}`) || isBuilt(root, `${sources} release`))) return;
   discard(root);
   await withProgress("Building the pages", async () => {
-    const { code, output } = await build(root);
+    const { code, output } = await build(root, kind);
     if (code === 0) return;
     // Next writes BUILD_ID before the last steps, so it also exists after a failed build.
     discard(root);
     throw new SetupError(buildSentence(output));
   });
   // The hash from before the build, so that an edit during it leads to a new build at the next start.
-  writeFileSync(join(root, STAMP), `${sources}\n`);
+  writeFileSync(join(root, STAMP), `${sources} ${kind}\n`);
 }
 
 /**
@@ -72,10 +78,10 @@ function filesOf(root, path) {
   return names.flatMap((name) => filesOf(root, `${path}/${name}`));
 }
 
-/** @returns {boolean} whether the build in `root` is complete and was made from `sources` */
-function isBuilt(root, sources) {
+/** @returns {boolean} whether the build in `root` is complete and has this stamp */
+function isBuilt(root, stamp) {
   try {
-    return existsSync(join(root, BUILD_ID)) && readFileSync(join(root, STAMP), "utf8").trim() === sources;
+    return existsSync(join(root, BUILD_ID)) && readFileSync(join(root, STAMP), "utf8").trim() === stamp;
   } catch {
     return false; // No stamp: built by another program, or incompletely.
   }
@@ -92,8 +98,9 @@ function discard(root) {
   }
 }
 
-async function runBuild(root) {
-  const built = await runNextBuild(root);
+/** @param {string} root @param {BuildKind} kind @returns {Promise<{ code: number, output: string }>} */
+async function runBuild(root, kind) {
+  const built = await runNextBuild(root, kind);
   if (built.code !== 0) return built;
   freeBasePath(root);
   // After the build, which clears the folder.
@@ -101,8 +108,9 @@ async function runBuild(root) {
   return built;
 }
 
-function runNextBuild(root) {
-  const env = { ...process.env, NODE_ENV: "production", NEXT_TELEMETRY_DISABLED: "1" };
+function runNextBuild(root, kind) {
+  // next.config.js reads CONSOLE_BUILD_KIND.
+  const env = { ...process.env, NODE_ENV: "production", NEXT_TELEMETRY_DISABLED: "1", CONSOLE_BUILD_KIND: kind };
   return runProgram(process.execPath, [join(root, "node_modules/next/dist/bin/next"), "build"], { cwd: root, env });
 }
 

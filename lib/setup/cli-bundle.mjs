@@ -4,8 +4,9 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync,
 import { join } from "node:path";
 import { fingerprintOf } from "./build.mjs";
 import { runProgram } from "./children.mjs";
-import { ensureDependencies, isInstalled } from "./dependencies.mjs";
+import { ensureDependencies } from "./dependencies.mjs";
 import { withLock } from "./lock.mjs";
+import { isInstalled } from "./locked-packages.mjs";
 import { lastLines, SetupError } from "./sentences.mjs";
 
 const SOURCES = ["lib", "package.json", "package-lock.json", "tsconfig.json"];
@@ -18,12 +19,13 @@ const OUTPUT_LINES = 40;
  * Installs the packages and bundles lib/cli, unless both are up to date. Prints nothing to standard output.
  *
  * @param {string} root the project's folder
+ * @param {import("./locked-packages.mjs").Scope} scope the packages to install
  * @returns {Promise<string>} the module that exports `main`
  * @throws {SetupError}
  */
-export async function ensureCliBundle(root) {
+export async function ensureCliBundle(root, scope) {
   // Checked before locking, so that `npm run config` does not wait for another process's build.
-  if (!isInstalled(root)) await withLock(root, () => ensureDependencies(root));
+  if (!isInstalled(root, scope)) await withLock(root, () => ensureDependencies(root, scope));
   const cache = join(root, CACHE);
   const folder = join(cache, fingerprintOf(root, SOURCES));
   const file = join(folder, "main.mjs");

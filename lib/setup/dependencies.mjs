@@ -1,13 +1,14 @@
-import { accessSync, constants, existsSync, lstatSync, readFileSync, realpathSync } from "node:fs";
+import { accessSync, constants, existsSync, lstatSync, realpathSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { findOnPath, runProgram } from "./children.mjs";
+import { findMissing, isInstalled } from "./locked-packages.mjs";
 import { SetupError, withProgress } from "./sentences.mjs";
 
 /** npm's settings for the connection to the registry. The others in the environment belong to the npm that started this process. */
 const NPM_SETTINGS_KEPT =
   /^npm_config_(registry|proxy|http_proxy|https_proxy|noproxy|no_proxy|cafile|ca|strict_ssl|cache|userconfig|globalconfig|_.*|.*:.*)$/i;
-const INSTALL = [
-  ...["ci", "--include=dev", "--include=optional", "--no-audit", "--no-fund", "--loglevel=error"],
+const INSTALL_OPTIONS = [
+  ...["--include=dev", "--include=optional", "--no-audit", "--no-fund", "--loglevel=error"],
   // By default npm waits many minutes for a dead connection.
   ...["--fetch-retries=2", "--fetch-retry-mintimeout=1000", "--fetch-retry-maxtimeout=5000", "--fetch-timeout=60000"],
 ];
@@ -17,58 +18,34 @@ const NETWORK_CODES =
   /\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ETIMEDOUT|ERR_SOCKET_TIMEOUT|ENETUNREACH|EHOSTUNREACH|EPROTO)\b/;
 
 /**
- * Installs the packages of package-lock.json exactly, unless they are there already.
+ * Installs packages in the versions of package-lock.json, unless they are there already.
  *
  * @param {string} root the project's folder
+ * @param {import("./locked-packages.mjs").Scope} scope
  * @returns {Promise<void>}
  * @throws {SetupError} no network, no permission, no space, no npm
  */
-export async function ensureDependencies(root) {
-  if (isInstalled(root)) return;
+export async function ensureDependencies(root, scope) {
+  if (isInstalled(root, scope)) return;
   requireOwnFolder(join(root, "node_modules"));
   requireWritable(root);
-  await withProgress("Installing dependencies from package-lock.json", async () => {
-    const { code, output } = await runNpm(root, INSTALL);
+  if (isInstalled(root, "product")) {
+    // npm would accept a package that an interrupted install has only partly unpacked.
+    for (const path of findMissing(root, scope)) rmSync(join(root, path), { recursive: true, force: true });
+    // Unlike `npm ci`, this keeps the installed packages, which a running console may be using.
+    await install(root, "Adding the packages for checks and tests", ["install", "--no-save", "--package-lock"]);
+    if (isInstalled(root, scope)) return;
+  }
+  const command = scope === "product" ? ["ci", "--workspaces=false"] : ["ci"];
+  await install(root, "Installing dependencies from package-lock.json", command);
+}
+
+/** @param {string} root @param {string} title of the progress lines @param {readonly string[]} command of npm */
+function install(root, title, command) {
+  return withProgress(title, async () => {
+    const { code, output } = await runNpm(root, [...command, ...INSTALL_OPTIONS]);
     if (code !== 0) throw new SetupError(installSentence(output));
   });
-}
-
-/**
- * Whether node_modules has every package in its locked version, according to npm's own list and on disk. npm writes this list last, so an interrupted
- * install does not count.
- *
- * @param {string} root
- * @returns {boolean}
- */
-export function isInstalled(root) {
-  try {
-    const wanted = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8")).packages;
-    const present = JSON.parse(readFileSync(join(root, "node_modules/.package-lock.json"), "utf8")).packages;
-    const isPresent = (path) =>
-      present[path]?.version === wanted[path].version && existsSync(join(root, path, "package.json"));
-    return Object.entries(wanted).every(([path, entry]) => {
-      if (path === "") return true;
-      if (present[path] === undefined) return entry.optional === true;
-      const binaries = findBinaries(wanted, path);
-      return isPresent(path) && (binaries.length === 0 || binaries.some(isPresent));
-    });
-  } catch {
-    return false; // A file is missing or incomplete.
-  }
-}
-
-/**
- * The optional packages that hold a package's native code for this platform. It needs one of them: Linux has one for
- * each C library. npm omits them without an error if it cannot download them, or if they need a newer Node.js.
- *
- * @param {Record<string, any>} locked the `packages` of package-lock.json
- * @param {string} path of the package
- * @returns {string[]} their paths
- */
-function findBinaries(locked, path) {
-  return Object.keys(locked[path].optionalDependencies ?? {})
-    .map((name) => (`${path}/node_modules/${name}` in locked ? `${path}/node_modules/${name}` : `node_modules/${name}`))
-    .filter((each) => locked[each]?.os?.includes(process.platform) && locked[each].cpu?.includes(process.arch));
 }
 
 /** `npm ci` empties node_modules first. Behind a link that would be the folder of another project. */
@@ -123,7 +100,7 @@ export function npmEnvironment(env) {
 }
 
 /**
- * The message for a failed `npm ci`.
+ * The message for a failed install.
  *
  * @param {string} output of npm
  * @returns {string}
@@ -147,5 +124,5 @@ export function installSentence(output) {
   }
   if (/\bENOSPC\b/.test(output))
     return `The disk is full: dependencies need about 1.3 GB. Free disk space, then retry.\n${tail}`;
-  return `Dependencies could not be installed (\`npm ci\` failed). Fix the npm error below, then retry.\n${tail}`;
+  return `Dependencies could not be installed. Fix the npm error below, then retry.\n${tail}`;
 }

@@ -53,15 +53,17 @@ const FILE_PROGRAMS = {
 const VERBS = {
   start: () => runCli([]),
   dev: () => runCli([], { dev: true }),
-  test: () => (process.argv.length > 3 ? testOneFile() : testWith(runTests, TEST_PROGRAMS, OPTIONAL_TEST_PROGRAMS)),
-  "test:ci": () => testWith(runCiTests, CI_PROGRAMS),
-  soak: () => testWith(runSoak, SOAK_PROGRAMS),
+  test: () =>
+    process.argv.length > 3 ? testOneFile() : testWith(runTests, "local", TEST_PROGRAMS, OPTIONAL_TEST_PROGRAMS),
+  "test:ci": () => testWith(runCiTests, "release", CI_PROGRAMS),
+  soak: () => testWith(runSoak, "release", SOAK_PROGRAMS),
   check,
   config: () => runCli(["config"]),
   password: () => runCli(["password"]),
   build,
   package: makePackages,
   prepare,
+  dependencies: installAll,
   programs: getPrograms,
   screenshots: () => tool("test/support/browser/screenshots.mjs", [...REDIS, "chromium"]),
   fault: () => tool("test/tools/fault/main.mjs"),
@@ -101,7 +103,7 @@ export async function run(verb) {
  */
 async function runCli(command, { dev = false } = {}) {
   const leaveSignals = endWithSignals();
-  const file = await ensureCliBundle(ROOT);
+  const file = await ensureCliBundle(ROOT, "product");
   leaveSignals();
   // The mode depends on the command only, not on NODE_ENV of the shell.
   process.env.NODE_ENV = dev ? "development" : "production";
@@ -116,11 +118,15 @@ async function runCli(command, { dev = false } = {}) {
  */
 async function prepareServer(config, dev) {
   const leaveSignals = endWithSignals();
-  await ensureEmbeddedServer(config, dev ? "npm run dev --" : "npm start --");
-  await withLock(ROOT, async () => {
-    if (dev) await Promise.all([bundleLabClient(ROOT), bundleDemonstrationClient(ROOT)]);
-    else await ensureBuild(ROOT);
-  });
+  const results = await Promise.allSettled([
+    ensureEmbeddedServer(config, dev ? "npm run dev --" : "npm start --"),
+    withLock(ROOT, async () => {
+      if (dev) await Promise.all([bundleLabClient(ROOT), bundleDemonstrationClient(ROOT)]);
+      else await ensureBuild(ROOT);
+    }),
+  ]);
+  // An error ends this process, so it waits for both steps. Otherwise the other step's program would keep running.
+  for (const result of results) if (result.status === "rejected") throw result.reason;
   leaveSignals();
 }
 
@@ -128,11 +134,11 @@ async function prepareServer(config, dev) {
 async function build() {
   endWithSignals();
   await withLock(ROOT, async () => {
-    await ensureDependencies(ROOT);
-    await ensureBuild(ROOT, { force: true });
+    await ensureDependencies(ROOT, "product");
+    await ensureBuild(ROOT, { kind: "release", force: true });
   });
   // A built checkout must start without writing to its folder.
-  await ensureCliBundle(ROOT);
+  await ensureCliBundle(ROOT, "product");
   return 0;
 }
 
@@ -151,8 +157,8 @@ async function prepare() {
 async function buildDist() {
   endWithSignals();
   await withLock(ROOT, async () => {
-    await ensureDependencies(ROOT);
-    await ensureBuild(ROOT);
+    await ensureDependencies(ROOT, "product");
+    await ensureBuild(ROOT, { kind: "release" });
     await makeDist(ROOT);
   });
 }
@@ -170,16 +176,17 @@ async function getPrograms() {
 
 /**
  * @param {typeof runTests} runner
+ * @param {import("./build.mjs").BuildKind} kind `release` if a test makes the package, which would replace a local build
  * @param {Programs} programs
  * @param {Programs} [optional] the run continues without these
  */
-async function testWith(runner, programs, optional = []) {
+async function testWith(runner, kind, programs, optional = []) {
   endWithSignals();
-  await ensureCliBundle(ROOT);
+  await ensureCliBundle(ROOT, "all");
   await ensurePrograms(programs);
   for (const name of optional) await ensurePrograms([name]).catch(printError);
   const prepareBrowser = async () => {
-    await withLock(ROOT, () => ensureBuild(ROOT));
+    await withLock(ROOT, () => ensureBuild(ROOT, { kind }));
     return requireProgram("chromium");
   };
   return runner(ROOT, prepareBrowser);
@@ -192,15 +199,21 @@ async function testOneFile() {
   // npm runs a script in the project's folder, and passes the user's folder in this variable.
   const file = findTestFile(ROOT, given, process.env.INIT_CWD ?? ROOT);
   const programs = FILE_PROGRAMS[file.folder] ?? [];
-  await ensureCliBundle(ROOT);
+  const kind = file.folder === "e2e" ? "local" : "release";
+  await ensureCliBundle(ROOT, "all");
   await ensurePrograms(programs);
-  if (programs.includes("chromium")) await withLock(ROOT, () => ensureBuild(ROOT));
+  if (programs.includes("chromium")) await withLock(ROOT, () => ensureBuild(ROOT, { kind }));
   return runTestFile(ROOT, file, options);
 }
 
-async function check() {
+async function installAll() {
   endWithSignals();
-  await withLock(ROOT, () => ensureDependencies(ROOT));
+  await withLock(ROOT, () => ensureDependencies(ROOT, "all"));
+  return 0;
+}
+
+async function check() {
+  await installAll();
   return runCheck(ROOT);
 }
 
@@ -213,8 +226,8 @@ async function check() {
 async function tool(program, programs = REDIS) {
   endWithSignals();
   await withLock(ROOT, async () => {
-    await ensureDependencies(ROOT);
-    if (programs.includes("chromium")) await ensureBuild(ROOT);
+    await ensureDependencies(ROOT, "all");
+    if (programs.includes("chromium")) await ensureBuild(ROOT, { kind: "release" });
   });
   await ensurePrograms(programs);
   const env = { ...process.env, PATH: pathForTests() };

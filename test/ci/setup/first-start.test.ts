@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { afterAll, expect, onTestFinished, test } from "vitest";
@@ -25,7 +25,8 @@ function environmentOf(version: "20.19" | "22" | "24" | "26") {
 
 async function resolveLockfile(npm: string, env: NodeJS.ProcessEnv) {
   const cwd = mkdtempSync(join(base, "lockfile-"));
-  for (const file of ["package.json", "package-lock.json"]) copyFileSync(join(ROOT, file), join(cwd, file));
+  for (const file of ["package.json", "package-lock.json", "test/package.json"])
+    cpSync(join(ROOT, file), join(cwd, file));
   return runProgram(npm, RESOLVE, { cwd, env, limitMs: INSTALL_MS_MAX });
 }
 
@@ -40,7 +41,7 @@ test("npm 9.2, which Debian ships, accepts the lockfile", async () => {
   expect(code, output).toBe(0);
 });
 
-test("npm start serves five voting nodes from the committed files, with Node.js 22 and its npm", {
+test("npm start serves five voting nodes without the packages of the tests, which a later script adds", {
   timeout: FIRST_START_MS_MAX + 60_000,
 }, async () => {
   const cwd = join(base, "my projects/redlock");
@@ -48,7 +49,8 @@ test("npm start serves five voting nodes from the committed files, with Node.js 
   await run(ROOT, "git", "archive", `--output=${join(base, "head.tar")}`, "HEAD");
   await run(cwd, "tar", "-xf", join(base, "head.tar"));
 
-  const child = spawn("npm", ["start"], { cwd, env: { ...environmentOf("22"), PORT: "0" } });
+  const env = { ...environmentOf("22"), PORT: "0" };
+  const child = spawn("npm", ["start"], { cwd, env });
   const closed = once(child, "close");
   onTestFinished(async () => {
     child.kill("SIGTERM");
@@ -62,4 +64,18 @@ test("npm start serves five voting nodes from the committed files, with Node.js 
   expect(child.exitCode, printed).toBeNull();
   expect((await fetch(`${findUrl()}/locks`)).status).toBe(200);
   await expect.poll(async () => (await (await fetch(`${findUrl()}/api/v1/cluster`)).json()).data.voting).toBe(5);
+  for (const path of ["node_modules/vitest", "node_modules/@biomejs/biome", ".next/standalone"])
+    expect(existsSync(join(cwd, path)), path).toBe(false);
+
+  const lockfile = readFileSync(join(cwd, "package-lock.json"), "utf8");
+  const marker = join(cwd, "node_modules/next/not-installed-again");
+  writeFileSync(marker, "");
+  // An interrupted install has left a package with only its manifest.
+  cpSync(join(ROOT, "node_modules/vitest/package.json"), join(cwd, "node_modules/vitest/package.json"));
+  const words = ["test", "--", "test/unit/setup/reports.test.ts"];
+  const { code, output } = await runProgram("npm", words, { cwd, env, limitMs: INSTALL_MS_MAX });
+  expect(code, output).toBe(0);
+  expect(existsSync(marker)).toBe(true);
+  expect(readFileSync(join(cwd, "package-lock.json"), "utf8")).toBe(lockfile);
+  expect((await fetch(`${findUrl()}/nodes`)).status).toBe(200);
 });

@@ -52,6 +52,14 @@ describe("building when needed", () => {
     expect(build).toHaveBeenCalledTimes(2);
   });
 
+  it("never packages a local build, but starts from a release build", async () => {
+    for (const kind of ["local", "release", "local", "release"] as const) await ensureBuild(root, { kind, build });
+    expect(build.mock.calls).toEqual([
+      [root, "local"],
+      [root, "release"],
+    ]);
+  });
+
   it("does not build again for a test, a document or an editor's leftovers", async () => {
     const before = fingerprintOf(root);
     write("test/unit/a.test.ts", "new");

@@ -2,7 +2,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ensureDependencies, installSentence, isInstalled, npmEnvironment } from "@/lib/setup/dependencies.mjs";
+import { ensureDependencies, installSentence, npmEnvironment } from "@/lib/setup/dependencies.mjs";
+import { isInstalled } from "@/lib/setup/locked-packages.mjs";
 
 describe("whether the locked packages are there", () => {
   let root: string;
@@ -39,15 +40,41 @@ describe("whether the locked packages are there", () => {
 
   it("is so when every package has its version, those for other platforms aside", () => {
     install({ "node_modules/next": "16.0.0", "node_modules/vitest": "4.0.0" });
-    expect(isInstalled(root)).toBe(true);
+    expect(isInstalled(root, "all")).toBe(true);
+  });
+
+  it("needs the product's indirect dependencies for the product, but not the packages of the tests", () => {
+    const version = "1.0.0";
+    const packages = {
+      "": { devDependencies: { next: version } },
+      test: { devDependencies: { playwright: version, postcss: version } },
+      "node_modules/tests": { link: true },
+      "node_modules/next": {
+        version,
+        dependencies: { postcss: version },
+        peerDependencies: { react: version, playwright: version },
+        peerDependenciesMeta: { playwright: { optional: true } },
+      },
+      "node_modules/next/node_modules/postcss": { version },
+      "node_modules/react": { version },
+      "node_modules/postcss": { version },
+      "node_modules/playwright": { version },
+    };
+    writeFileSync(join(root, "package-lock.json"), JSON.stringify({ packages }));
+    const product = ["node_modules/next", "node_modules/next/node_modules/postcss", "node_modules/react"];
+    for (const omitted of [...product, null]) {
+      install(Object.fromEntries(product.filter((path) => path !== omitted).map((path) => [path, version])));
+      expect(isInstalled(root, "product")).toBe(omitted === null);
+    }
+    expect(isInstalled(root, "all")).toBe(false);
   });
 
   it("needs one of a package's binaries for this platform, which an older Node.js may have skipped", () => {
     const packages = { "node_modules/next": "16.0.0", "node_modules/vitest": "4.0.0", "node_modules/bundler": "1.0.0" };
     install(packages);
-    expect(isInstalled(root)).toBe(false);
+    expect(isInstalled(root, "all")).toBe(false);
     install({ ...packages, "node_modules/musl": "1.0.0" });
-    expect(isInstalled(root)).toBe(true);
+    expect(isInstalled(root, "all")).toBe(true);
   });
 
   it.each([
@@ -63,14 +90,14 @@ describe("whether the locked packages are there", () => {
     ],
   ])("is not so when %s", (_, prepare) => {
     prepare();
-    expect(isInstalled(root)).toBe(false);
+    expect(isInstalled(root, "all")).toBe(false);
   });
 
   it("leaves the packages of another project behind a link alone", async () => {
     const others = join(root, "of-another-project/next");
     mkdirSync(others, { recursive: true });
     symlinkSync(join(root, "of-another-project"), join(root, "node_modules"));
-    await expect(ensureDependencies(root)).rejects.toThrow("Remove the link and retry");
+    await expect(ensureDependencies(root, "all")).rejects.toThrow("Remove the link and retry");
     expect(existsSync(others)).toBe(true);
   });
 });
