@@ -6,8 +6,8 @@ import { join, relative } from "node:path";
 /** Next contains packages of its own. Each has its licence there. */
 const PACKAGE = /node_modules\/(next\/dist\/compiled\/(?:@[^/]+\/)?[^/]+|(?:@[^/]+\/)?[^/]+)\//g;
 const LICENSE = /^(licen[cs]e|copying|notice)(\.(md|txt))?$/i;
-/** Style sheets and fonts have no source maps. */
-const STYLE_IMPORT = /^@?import "([^.@"][^"]*|@[^/"]+\/[^"]+)"/gm;
+/** Matches an import in TypeScript or CSS, and captures the name of its package. */
+const IMPORT = /(?:from |import |import\()"((?:@[\w-]+\/)?\w[\w.-]*)[/"]/g;
 
 /**
  * @param {string} root the project's folder, built
@@ -24,11 +24,8 @@ export function thirdPartyLicenses(root, folder) {
           .match(/^\s*\/\/.* \S*node_modules\/\S+$/gm)
           ?.map((line) => `${line}/`) ?? [],
     ),
-    ...filesIn(root, ".next/server", ".map").flatMap((path) => sourcesOf(JSON.parse(readFileSync(path, "utf8")))),
-    ...[...filesIn(root, "app", ".tsx"), ...filesIn(root, "app", ".css")].flatMap((path) =>
-      [...readFileSync(path, "utf8").matchAll(STYLE_IMPORT)].map(([, name]) => `node_modules/${name}/`),
-    ),
-  ].map((path) => decodeURI(path).replaceAll("%40", "@"));
+    ...findImportedPackages(root).map((name) => `node_modules/${name}/`),
+  ];
   const names = new Set(paths.flatMap((path) => [...path.matchAll(PACKAGE)].map(([, name]) => name)));
   /** @type {Map<string, string[]>} packages by the text of their licence */
   const byText = new Map();
@@ -37,10 +34,33 @@ export function thirdPartyLicenses(root, folder) {
     if (text !== null) byText.set(text, [...(byText.get(text) ?? []), name]);
   }
   const parts = [...byText].map(([text, packages]) => `${packages.join(", ")}\n\n${text}`);
-  return `Redlock Console contains these packages.\n\n${parts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`;
+  return `Redlock Console is built from these packages.\n\n${parts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`;
 }
 
-/** @returns {string | null} null when the folder is no package: source maps also have paths from the build of a package */
+/**
+ * The packages that the source imports, and their dependencies. Next's minified bundles do not name what they contain.
+ *
+ * @param {string} root
+ * @returns {string[]}
+ */
+function findImportedPackages(root) {
+  const sources = ["app", "components", "lib"]
+    .flatMap((folder) => filesIn(root, folder))
+    .filter((path) => /\.(tsx?|css)$/.test(path));
+  const names = new Set(
+    sources.flatMap((path) => [...readFileSync(path, "utf8").matchAll(IMPORT)].map(([, name]) => name)),
+  );
+  // The loop also visits the names that it adds.
+  for (const name of names) {
+    const manifest = join(root, "node_modules", name, "package.json");
+    if (!existsSync(manifest)) continue;
+    for (const dependency of Object.keys(JSON.parse(readFileSync(manifest, "utf8")).dependencies ?? {}))
+      names.add(dependency);
+  }
+  return [...names];
+}
+
+/** @returns {string | null} null when the folder is no package */
 function licenseOf(folder) {
   if (!existsSync(folder)) return null;
   const files = readdirSync(folder).filter((name) => LICENSE.test(name));
@@ -48,10 +68,6 @@ function licenseOf(folder) {
   if (!existsSync(join(folder, "package.json"))) return null;
   const { license, author } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
   return `License: ${license}${author === undefined ? "" : `, ${author.name ?? author}`}`;
-}
-
-function sourcesOf({ sections, sources = [] }) {
-  return sections === undefined ? sources : sections.flatMap(({ map }) => sourcesOf(map));
 }
 
 function filesIn(root, folder, end = "") {

@@ -24,7 +24,6 @@ function write(files: Readonly<Record<string, string>>): void {
 }
 
 test("the licence of a package is there, however the package got into the console", async () => {
-  const sources = (...names: string[]) => JSON.stringify({ sources: names.map((name) => `../node_modules/${name}`) });
   write({
     "node_modules/copied/LICENSE": "Licence of copied",
     "node_modules/copied/NOTICE.txt": "Notice of copied",
@@ -37,8 +36,9 @@ test("the licence of a package is there, however the package got into the consol
     "node_modules/only-for-tests/LICENSE": "Licence of only-for-tests",
     "app/layout.tsx": 'import "font/index.css";\n',
     "app/page.css": "",
-    ".next/server/page.js.map": sources("in-page/a.js", "no-file/a.js"),
-    ".next/server/parts.js.map": JSON.stringify({ sections: [{ map: JSON.parse(sources("%40in/part/a.js")) }] }),
+    "components/page.tsx": 'import { a } from "in-page/a";',
+    "lib/server.ts": 'await import("no-file");',
+    "node_modules/in-page/package.json": JSON.stringify({ dependencies: { "@in/part": "1" } }),
     "console/node_modules/copied/index.js": "",
     "console/node_modules/next/dist/compiled/@in/next/index.js": "",
     "node_modules/@in/bundle/index.js": "export const answer = () => 42;\n",
@@ -53,6 +53,12 @@ test("the licence of a package is there, however the package got into the consol
   expect(text).toContain("Notice of copied");
   expect(text).toContain("no-file\n\nLicense: MIT, Ann\n");
   expect(text).not.toContain("only-for-tests");
+});
+
+test("the package has the licenses of the libraries that only the pages use", async () => {
+  await makePackages();
+  const words = readFileSync("dist/THIRD-PARTY-LICENSES", "utf8").split(/[\s,]+/);
+  for (const name of ["swr", "lucide-react", "@radix-ui/react-dialog"]) expect(words).toContain(name);
 });
 
 test("publint has no remark on the engine's package", async () => {
