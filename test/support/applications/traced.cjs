@@ -2,7 +2,7 @@
 
 const { tracingChannel } = require("node:diagnostics_channel");
 const { Redis } = require("ioredis");
-// biome-ignore lint/correctness/noUndeclaredDependencies: the test installs the packed engine beside this file
+// The test installs the packed engine beside this file.
 const { Redlock } = require("redlock-console-engine");
 
 const [mode, ...urls] = process.argv.slice(2);

@@ -11,7 +11,7 @@ const folder = mkdtempSync(join(tmpdir(), "redlock-console-launcher-"));
 const installed = join(folder, "console");
 const MAIN = join(installed, "lib/setup/launcher/main.mjs");
 for (const path of ["lib/setup", "package.json"]) cpSync(path, join(installed, path), { recursive: true });
-symlinkSync(dirname(await ensureCliBundle(process.cwd())), join(installed, "commands"));
+symlinkSync(dirname(await ensureCliBundle(process.cwd(), "all")), join(installed, "commands"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** In a folder of the user, on a machine without any server program. */

@@ -29,7 +29,7 @@ it("every locked package runs on every version that a checkout accepts", () => {
   expect(project.engines.node).toBe(CHECKOUT_RANGE);
   // No supported platform installs the fallbacks for WebAssembly, or binaries for Windows.
   const isForOtherPlatform = (path: string) => /wasm|win32/.test(path);
-  const narrower = Object.entries<{ version: string; engines?: { node?: string } }>(lockfile.packages)
+  const narrower = Object.entries<object & { engines?: { node?: string } }>(lockfile.packages)
     .filter(([path, { engines }]) => !isForOtherPlatform(path) && !semver.subset(CHECKOUT_RANGE, engines?.node ?? "*"))
     .map(([path, { engines }]) => `${path} needs ${engines?.node}`);
   expect(narrower).toEqual([]);
