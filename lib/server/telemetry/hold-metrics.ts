@@ -23,7 +23,7 @@ export function holdFamilies(totals: ReadonlyMap<string, Figures>): Family[] {
     family(
       "redlock_holds_total",
       "counter",
-      "Ended holds of confirmed locks; short ones are estimated.",
+      "Holds of confirmed locks that have ended. The number of very short holds is an estimate.",
       ({ holds }) => [{ value: holds }],
     ),
     family("redlock_holds_expired_total", "counter", "Holds that expired without a release.", ({ expired }) => [
@@ -32,12 +32,15 @@ export function holdFamilies(totals: ReadonlyMap<string, Figures>): Family[] {
     family(
       "redlock_wait_seconds_total",
       "counter",
-      "Time that known waiters waited; absent if unknown.",
+      "Total time that processes were seen waiting for these locks; absent if unknown.",
       ({ waitMs }) => toSeconds(waitMs),
     ),
     family("redlock_hold_seconds", "histogram", "Holds whose start and end were observed, by duration.", toHistogram),
-    family("redlock_ttl_seconds", "gauge", "The most common TTL; absent without one.", ({ ttls }) =>
-      toSeconds(ttls.toSorted((a, b) => b[1] - a[1])[0]?.[0] ?? null),
+    family(
+      "redlock_ttl_seconds",
+      "gauge",
+      "The most common TTL of these locks; absent if no TTL is known.",
+      ({ ttls }) => toSeconds(ttls.toSorted((a, b) => b[1] - a[1])[0]?.[0] ?? null),
     ),
   ];
 }

@@ -71,7 +71,11 @@ function quorumFamilies({ n, quorum, voting, nodes }: Cluster): Family[] {
   const isReachable = voting >= quorum;
   const { n: counted, available, canLose } = assessAvailability({ n, voting, nodes });
   return [
-    gauge("redlock_spare_nodes", "Nodes that may fail before no client can lock; negative in an outage.", canLose),
+    gauge(
+      "redlock_spare_nodes",
+      "How many more nodes can fail without losing the quorum; negative once it is lost.",
+      canLose,
+    ),
     gauge("redlock_unavailable_nodes", "Nodes that are down or refuse all writes.", counted - available),
     gauge(
       "redlock_quorum_reachable",
@@ -84,7 +88,7 @@ function quorumFamilies({ n, quorum, voting, nodes }: Cluster): Family[] {
     gauges("redlock_nodes", "Nodes by connection state.", "state", countsOf(state.options, nodes, "state")),
     gauges(
       "redlock_node_conditions",
-      "Nodes by voting condition.",
+      "Nodes by their fitness to vote, such as admitted (normal), quarantined or drained.",
       "condition",
       countsOf(condition.options, nodes, "condition"),
     ),
@@ -124,7 +128,7 @@ function readingFamilies({ complete, problems }: Cluster["reading"]): Family[] {
   return [
     gauge(
       "redlock_reading_complete",
-      "0 until every node is scanned, and while one cannot be read. New locks may still wait for a background scan.",
+      "1 if every node has been scanned and can still be read. Even then, some new locks appear only after a later scan.",
       Number(complete),
     ),
     gauges("redlock_reading_problems", "Nodes with unread keys, by reason.", "kind", counts),
@@ -138,7 +142,7 @@ function lockFamilies(inventory: Inventory): Family[] {
     gauges("redlock_locks", "Confirmed locks seen on any node, by verdict.", "verdict", counts),
     gauges(
       "redlock_node_scan_age_seconds",
-      "Time since the last complete scan of all values began, or since the start before the first has ended.",
+      "Time since the last complete scan of all values began. Until a scan completes, time since the console started.",
       "node",
       inventory.progress.listPassAges().map(([node, ms]) => [node, secondsOf(ms)] as const),
     ),
@@ -152,7 +156,7 @@ function lockFamilies(inventory: Inventory): Family[] {
     ),
     gauge(
       "redlock_locks_may_be_missing",
-      "1 while the list may lack locks, as before a background scan has ended.",
+      "1 while the lock list may be incomplete, for example until a background scan ends.",
       // Users alert on this gauge, and the keys of an unchecked node are still read.
       Number(mayLackLocks(scan, ["unchecked_node"])),
     ),
@@ -181,7 +185,7 @@ function countedFamilies({ incidents, possibleOverlaps, actions, votes, extensio
     ],
     [
       "redlock_possible_overlaps_total",
-      "Locks acquired after a force-expire, with no activity of the old holder.",
+      "Locks acquired after a force-expire, where the previous holder showed no further activity.",
       possibleOverlaps,
     ],
     ["redlock_actions_total", "Console actions, by outcome.", actions],
@@ -198,7 +202,12 @@ function processFamilies(readDrops: ReadDrops): Family[] {
   const startedAt = Date.now() / MS_PER_S - process.uptime();
   const drops = DROP_LIMITS.map((limit) => ({ labels: { limit }, value: readDrops(limit) }));
   return [
-    { name: "redlock_dropped_total", type: "counter", help: "Items that a limit has dropped.", series: drops },
+    {
+      name: "redlock_dropped_total",
+      type: "counter",
+      help: "Items dropped because one of the console's queues was full.",
+      series: drops,
+    },
     { name: "process_cpu_seconds_total", type: "counter", help: "CPU time of the console process.", series: [cpu] },
     gauge("process_resident_memory_bytes", "Memory usage of the console process.", process.memoryUsage.rss()),
     gauge("nodejs_heap_size_used_bytes", "Used JavaScript heap of the console process.", heap.used_heap_size),

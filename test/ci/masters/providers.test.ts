@@ -85,7 +85,7 @@ test("docs/connecting.md has the table of these profiles; `--update` writes it",
     const missing = Object.entries(labels).flatMap(([key, label]) =>
       supports[key as keyof typeof labels] ? [] : label,
     );
-    const otherwise = evictionPolicy ? "Identify holders on some full servers" : "nothing";
+    const otherwise = evictionPolicy ? "Identify holders, if the node has too little free memory" : "nothing";
     return `| [${name}](${sources[0]}) | ${missing.join("; ") || otherwise} | ${evictionPolicy ? "yes" : "no"} |`;
   });
   const table = ["| Service | Missing | Evicts locks when full |", "|---|---|---|", ...rows].join("\n");
