@@ -15,28 +15,30 @@ export const LOCK_STATUS_TABLE = {
   },
   split: {
     label: "split",
-    meaning: "Several tokens, none with a quorum. It has no holder and may block all clients.",
-    action: "Wait for the keys to expire, or check that no client relies on them and force-expire them.",
+    meaning:
+      "The nodes have different tokens, and none has a quorum. Nobody holds the lock, but its keys may block everyone.",
+    action: "Wait for the keys to expire, or check that no process relies on them and force-expire them.",
   },
   stuck: {
     label: "stuck",
     meaning:
-      "Overdue, possibly deadlocked, or its holder is disconnected or unresponsive. The holder may still be working.",
+      "It is held too long, may be deadlocked, or has a disconnected or unresponsive holder. The holder may still be working.",
     action: "Follow the steps on the lock's page. Force-expire it only after its work has stopped.",
   },
   blocking: {
     label: "blocking",
-    meaning: "Other clients have been waiting for it. The holder may just be slow.",
+    meaning: "Other processes have been waiting for it. The holder may just be slow.",
     action: "Check that the holder is making progress.",
   },
   blocked: {
     label: "blocked by its queue",
-    meaning: "No key, but only the first waiter in its queue may acquire it.",
+    meaning: "Nobody holds it, but only the first waiter in its queue may acquire it.",
     action: "Check that the first waiter is still running.",
   },
   suspect: {
     label: "may be stuck",
-    meaning: "It is held unusually long, or another client may want it. A leader or a long job looks the same.",
+    meaning:
+      "It is held unusually long, or another process may be waiting for it. A leader or a long job looks the same.",
     action: "Check that the holder is making progress. If such holds are normal, add a rule.",
   },
   crash_loop: {
@@ -53,7 +55,7 @@ export const LOCK_STATUS_TABLE = {
   no_expiry: {
     label: "no TTL",
     meaning: "The key has no TTL and never expires.",
-    action: "Check that its work has stopped, then force-expire it. Make its client set a TTL.",
+    action: "Check that its work has stopped, then force-expire it. Make the application set a TTL.",
   },
   no_leader: {
     label: "no leader",
@@ -68,26 +70,27 @@ export const LOCK_STATUS_TABLE = {
   leftover: {
     label: "leftover",
     meaning: "Keys remain on less than a quorum of nodes, typically after a crash or a failed acquire.",
-    action: "Wait for the keys to expire. If they block other clients, follow the steps on the lock's page.",
+    action: "Wait for the keys to expire. If they block other processes, follow the steps on the lock's page.",
   },
   at_risk: {
     label: "at risk",
-    meaning: "Held, but one more node failure could admit another client, or it can no longer be extended.",
+    meaning:
+      "It is held, but either it can no longer be extended, or one more node failure could admit a second holder.",
     action: "Restore the nodes that are down, and restart no others.",
   },
   expiry: {
     label: "unusual TTL",
-    meaning: "The TTL is unusually long, above the maximum, or inconsistent.",
-    action: "Check the TTL that its client sets, and its unit.",
+    meaning: "The TTL is unusually long, exceeds the configured maximum, or differs between nodes.",
+    action: "Check the TTL that the application sets, and its unit.",
   },
   revoked: {
     label: "revoked",
-    meaning: "Revoked by an operator. It blocks other clients until it expires.",
+    meaning: "Revoked by an operator. Nobody can acquire it until it expires.",
     action: "Wait, or check that the old holder has stopped and force-expire it.",
   },
   held: {
     label: "held",
-    meaning: "One client holds it on a quorum of nodes.",
+    meaning: "One process holds it on a quorum of nodes.",
     action: "Nothing.",
   },
   possible: {

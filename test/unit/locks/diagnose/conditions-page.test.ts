@@ -28,10 +28,10 @@ function listStatuses(): string {
   return formatTable(["Status", "Meaning", "What to do"], rows);
 }
 
-/** The summary of a row with its own rating function already says when it is critical. */
+/** The summary of a row with its own rating function says when it is critical, or links to a section that does. */
 function describeCondition({ summary, rating }: ConditionRow): string {
-  if (rating === rateStuck) return `${summary} It is critical if over 10m remain, or over 30s with waiters.`;
-  return typeof rating !== "function" && rating.severity === "critical" ? `${summary} It is critical.` : summary;
+  if (rating === rateStuck) return `${summary} This can be critical: see [Absent holders](#absent-holders).`;
+  return typeof rating !== "function" && rating.severity === "critical" ? `${summary} This is critical.` : summary;
 }
 
 /** A condition without a label of its own appears on screen as a status, or under another condition's label. */

@@ -24,8 +24,7 @@ const ENDLESS_MS = 5 * 60_000;
 
 export const HELD_LONG: ConditionRow = {
   kind: "held_long",
-  summary:
-    "It is held for longer than [expected](concepts.md#families-and-expectations). It is critical with a rule, waiters or an extreme length.",
+  summary: "The lock has been held for longer than expected. This can be critical: see [Long holds](#long-holds).",
   detect: detectOverdue,
   worsensIn: (facts) => detectHeldFor(facts, findStuckLimitMs(facts.hold)),
   explainedBy: ["outage", "manual"],
@@ -64,7 +63,7 @@ export const STATED_AGE: ConditionRow = {
 
 export const RENEWED_LONG: ConditionRow = {
   kind: "renewed_long",
-  summary: `An unidentified holder has renewed it ${ENDLESS_RENEWALS} times and for ${formatDuration(ENDLESS_MS)}, and no hold time is known.`,
+  summary: `The holder has kept the lock for ${formatDuration(ENDLESS_MS)} and renewed it at least ${ENDLESS_RENEWALS} times. This is not reported for engine clients, or for a lock with a baseline or an expected hold time.`,
   detect: (facts) =>
     facts.holder === null &&
     facts.hold.renewals >= ENDLESS_RENEWALS &&

@@ -16,7 +16,8 @@ const FIND_DUPLICATE = "Look in the queue for a duplicate of the job, and remove
 
 export const TWO_HOLDERS: ConditionRow = {
   kind: "two_holders",
-  summary: "Two clients seem to hold the lock on different masters. It is critical if both report it.",
+  summary:
+    "Two processes seem to hold the lock at once, each on different nodes. This is critical if both are engine clients that report holding it.",
   appliesWhileFree: true,
   detect: ({ rivals }) => rivals != null,
   rating: ({ rivals }) => ({ status: null, severity: rivals?.second.client ? "critical" : "warning" }),
@@ -40,7 +41,7 @@ export const TWO_HOLDERS: ConditionRow = {
 export const LOST: ConditionRow = {
   kind: "lost",
   summary:
-    "A holder's keys are gone, and it may still rely on the lock. It is critical if its client still claims it while others can acquire it.",
+    "The lock's keys are gone, but its holder may still rely on it. This is critical if an engine client still reports holding the lock while other processes can acquire it.",
   appliesWhileFree: true,
   detect: ({ lost }) => lost !== null,
   rating: (facts) => ({
@@ -71,7 +72,7 @@ export const LOST: ConditionRow = {
 export const DIFFERENT_MASTERS: ConditionRow = {
   kind: "different_masters",
   summary:
-    "Clients of one family report [lists of masters](maintenance.md#change-the-list-of-masters) whose quorums need not intersect.",
+    "Two engine clients lock names of the same family, but use [different lists of nodes](maintenance.md#change-the-list-of-masters). Each could get a quorum for the same lock at the same time.",
   appliesWhileFree: true,
   detect: ({ listConflict }) => listConflict != null,
   rating: { status: null, severity: "warning" },

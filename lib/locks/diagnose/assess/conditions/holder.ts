@@ -35,7 +35,7 @@ const MAY_STILL_WORK = "A disconnected process may still be working.";
 
 export const TOKEN_RETURNED: ConditionRow = {
   kind: "token_returned",
-  summary: "A revoked or force-expired token was written again.",
+  summary: "An operator revoked or force-expired the lock, but the same token holds it again.",
   detect: (facts) => facts.hasReturned && isHeld(facts),
   rating: { status: "stuck", severity: "critical" },
   issue: "stuck",
@@ -55,7 +55,7 @@ export const TOKEN_RETURNED: ConditionRow = {
 
 export const HOLDER_DISCONNECTED: ConditionRow = {
   kind: "holder_disconnected",
-  summary: `The holder has been disconnected for ${formatDuration(ABSENT_MS)}.`,
+  summary: `The holder is an engine client that has been disconnected for ${formatDuration(ABSENT_MS)}.`,
   detect: (facts) => detectAbsence(facts, "disconnected"),
   explainedBy: ["outage"],
   rating: rateStuck,
@@ -76,7 +76,7 @@ export const HOLDER_DISCONNECTED: ConditionRow = {
 
 export const HOLDER_UNRESPONSIVE: ConditionRow = {
   kind: "holder_unresponsive",
-  summary: `The holder has been unresponsive for ${formatDuration(ABSENT_MS)}.`,
+  summary: `The holder is an engine client that is connected, but has been unresponsive for ${formatDuration(ABSENT_MS)}.`,
   detect: (facts) => detectAbsence(facts, "unresponsive"),
   explainedBy: ["outage"],
   rating: rateStuck,
@@ -103,7 +103,8 @@ export const HOLDER_UNRESPONSIVE: ConditionRow = {
 
 export const CONNECTION_CLOSED: ConditionRow = {
   kind: "connection_closed",
-  summary: `The holder's connection [closed unexpectedly](stuck-locks.md). It is critical once clients have then waited or been refused for ${formatDuration(BLOCKING_MS)}, over ${formatDuration(CLEARS_SOON_MS)} remain, and the holder has missed a renewal or is overdue (after ${formatDuration(CLOSED_OVERDUE_MS)} without a baseline).`,
+  summary:
+    "A trace identified the holder's connection, and that connection has closed unexpectedly. This can be critical: see [Closed connections](#closed-connections).",
   detect(facts) {
     const { status, cause, closedAt } = facts.connection ?? {};
     if (status !== "closed" || cause !== "unexpected" || !isHeld(facts)) return false;
@@ -133,7 +134,8 @@ export const CONNECTION_CLOSED: ConditionRow = {
 
 export const STOPPED_RENEWING: ConditionRow = {
   kind: "stopped_renewing",
-  summary: "A regular renewal is late. It can become critical once clients wait or a third of the TTL has passed.",
+  summary:
+    "The lock is normally renewed at regular intervals, and a renewal is late. This can be critical: see [Absent holders](#absent-holders).",
   detect: detectStoppedRenewal,
   worsensIn: detectLongPause,
   explainedBy: ["outage"],

@@ -91,7 +91,8 @@ export const AT_RISK: ConditionRow = {
 
 export const UNEVEN_EXPIRY: ConditionRow = {
   kind: "uneven_expiry",
-  summary: "The nodes' TTLs differ by over 5%. A warning while it blocks clients.",
+  summary:
+    "The lock's expiry times on different nodes are more than 5% of its TTL apart. This is a warning for as long as the keys keep others from acquiring the lock.",
   detect: ({ unevenForMs }) =>
     unevenForMs !== null && (unevenForMs >= UNEVEN_LASTS_MS || Math.max(RECHECK_MS_MIN, UNEVEN_LASTS_MS - unevenForMs)),
   rating: ({ verdict }) => ({ status: "expiry", severity: verdict.freeFromMs === 0 ? null : "warning" }),

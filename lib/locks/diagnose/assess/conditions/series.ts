@@ -38,7 +38,8 @@ const LEADER_ENDS: Readonly<Record<NonNullable<HoldRecord["end"]>, string>> = {
 
 export const CRASH_LOOP: ConditionRow = {
   kind: "crash_loop",
-  summary: "Three holders died within 15 minutes, each within five of its start. Critical if anyone waited.",
+  summary:
+    "Within 15 minutes, three engine clients died while holding the lock. Each process had run for at most five minutes. This is critical if another process was waiting for the lock.",
   appliesWhileFree: true,
   detect: ({ series }) => series?.crashLoop != null,
   rating: ({ series }, found) => ({
@@ -65,7 +66,8 @@ export const CRASH_LOOP: ConditionRow = {
 
 export const NO_LEADER: ConditionRow = {
   kind: "no_leader",
-  summary: `A leader's lock stays free. It is critical ${formatDuration(NO_LEADER_LONG_MS)} after its last hold, unless that was seen to be released.`,
+  summary:
+    "A lock that a leader should always hold stays free. This can be critical: see [Missing leaders](#missing-leaders).",
   appliesWhileFree: true,
   detect: (facts) => rateVacancy(facts) !== null,
   rating: (facts) => ({ status: "no_leader", severity: rateVacancy(facts) }),
@@ -91,7 +93,8 @@ export const NO_LEADER: ConditionRow = {
 
 export const EXPIRING: ConditionRow = {
   kind: "expiring",
-  summary: "Holds repeatedly expire without a release. It is critical if two holders overlapped.",
+  summary:
+    "The lock repeatedly expires instead of being released. This is critical if one holder was still working when the next acquired the lock.",
   appliesWhileFree: true,
   detect: ({ series }) => series?.expiries != null,
   rating: ({ series }) => ({ status: "expiring", severity: series?.expiries?.hasOverlap ? "critical" : "warning" }),

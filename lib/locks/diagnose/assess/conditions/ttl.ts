@@ -24,8 +24,7 @@ const SUSPECT_JUMP_FACTOR = 50;
 
 export const NO_EXPIRY: ConditionRow = {
   kind: "no_expiry",
-  summary:
-    "A key has no TTL. It is critical if one is expected, as on several masters or in a family that always had one. Otherwise the lock is judged by its age.",
+  summary: "The lock's key has no TTL, so it never expires. This can be critical: see [Missing TTLs](#missing-ttls).",
   detect: ({ verdict }) => verdict.noExpiry,
   worsensIn: detectMissingTtl,
   rating: rateNoExpiry,
@@ -54,7 +53,7 @@ export const NO_EXPIRY: ConditionRow = {
 
 export const LONG_EXPIRY: ConditionRow = {
   kind: "long_expiry",
-  summary: "The TTL is ten times the typical one, or over a year. It is at most a warning.",
+  summary: "The TTL is at least ten times the usual TTL of such locks, or is longer than a year.",
   detect(facts, found) {
     if (lastsOverYear(facts)) return true;
     if (facts.heldMs === null || (facts.purpose === "leader" && !hasUnexplained(found, ...ABANDONED))) return false;
@@ -96,7 +95,8 @@ export const LONG_EXPIRY: ConditionRow = {
 
 export const ABOVE_MAX_TTL: ConditionRow = {
   kind: "above_max_ttl",
-  summary: "The TTL exceeds a configured `REDLOCK_MAX_TTL_MS`. A warning while it blocks clients.",
+  summary:
+    "You have set `REDLOCK_MAX_TTL_MS`, and the lock's TTL exceeds it. This is a warning for as long as the keys keep others from acquiring the lock.",
   detect: ({ maxTtlMs, hold: { fullMs } }) => maxTtlMs !== null && fullMs !== null && fullMs > maxTtlMs,
   rating: ({ verdict }) => ({ status: "expiry", severity: verdict.freeFromMs === 0 ? null : "warning" }),
   issue: "expiry",

@@ -41,8 +41,7 @@ const THREAD_LAYOUTS: readonly string[] = ["redisson-lock", "redisson-write"];
 
 export const DEADLOCK: ConditionRow = {
   kind: "deadlock",
-  summary:
-    "Responsive clients have waited for each other's locks for 5s, or in doubtful cases five minutes. Redisson's threads need 45s and a trace.",
+  summary: "Two or more holders are [waiting for each other's locks](#deadlocks).",
   detect: ({ deadlock }) => deadlock !== null,
   explainedBy: ["outage"],
   rating: { status: "stuck", severity: "critical" },
@@ -58,7 +57,8 @@ export const DEADLOCK: ConditionRow = {
 
 export const QUEUE_STALLED: ConditionRow = {
   kind: "queue_stalled",
-  summary: `Clients have waited behind one holder for ${formatDuration(BLOCKING_MS)} and longer than 99% of the normal holds. Without a baseline, or if one Redisson thread is the only owner seen, it can become critical after ${formatDuration(BLOCKING_STUCK_MS)}. Behind a revoked lock with over ${formatDuration(CLEARS_SOON_MS)} left, any wait is a warning.`,
+  summary:
+    "Other processes have waited unusually long behind the same holder. This can be critical: see [Stalled queues](#stalled-queues).",
   detect: (facts, found) => facts.waiting !== null && facts.waiting.longestMs >= findWaitLimitMs(facts, found),
   explainedBy: ["outage"],
   // How serious the wait is. In order:
@@ -102,7 +102,7 @@ export const QUEUE_STALLED: ConditionRow = {
 
 export const CLIENTS_REFUSED: ConditionRow = {
   kind: "clients_refused",
-  summary: "Clients were refused throughout a trace.",
+  summary: "Throughout a trace, other connections kept trying to acquire the lock and failing.",
   detect: (facts, found) =>
     facts.trace?.isBlocking === true &&
     facts.heldMs !== null &&
@@ -124,7 +124,8 @@ export const CLIENTS_REFUSED: ConditionRow = {
 
 export const ACCESSED: ConditionRow = {
   kind: "accessed",
-  summary: "Some client keeps accessing the key, and no hold time is known. It may only be reading.",
+  summary:
+    "Some process keeps accessing the key. It may be waiting for the lock, or only reading it. This is reported only for a lock with neither a baseline nor an expected hold time.",
   detect: ({ isAccessed, waiting, trace, hold }) =>
     isAccessed && !waiting?.count && !trace?.isBlocking && !hasBaseline(hold),
   explainedBy: ["outage"],
