@@ -21,7 +21,7 @@ export const CLUSTER_SETTINGS = {
   }),
   passwordFile: optional("REDLOCK_PASSWORD_FILE", schema.text, {
     value: "FILE",
-    help: "password for nodes whose URLs have none; reread for each connection",
+    help: "file with the password for nodes whose URLs have none; reread for each connection",
     show: maskUnlessPath,
   }),
   tlsCa: optional("REDLOCK_TLS_CA", schema.text, {
@@ -45,13 +45,13 @@ export const CLUSTER_SETTINGS = {
   }),
   layouts: setting("REDLOCK_LAYOUTS", layouts, [], {
     value: "JSON|FILE",
-    help: "lock formats of your own clients",
+    help: "lock formats of libraries that the console does not know",
     defaultText: "built-in layouts",
     show: (list) => list.map(({ id, pattern }) => `${id} for ${pattern}`).join(", "),
   }),
   nodeTimeoutMs: optional("REDLOCK_NODE_TIMEOUT_MS", schema.duration(1, 10_000), {
     value: "MS",
-    help: "timeout of a vote, for all nodes; 50 to 1000 ms unless set",
+    help: "time to wait for a node's reply to a lock request; if unset, it varies from 50 to 1000 ms",
     defaultText: "adapts to each node's round-trip time",
   }),
   idleCheckMs: setting("REDLOCK_IDLE_CHECK_MS", schema.duration(1000, 3_600_000), 10_000, {
@@ -60,15 +60,15 @@ export const CLUSTER_SETTINGS = {
   }),
   maxTtlMs: setting("REDLOCK_MAX_TTL_MS", schema.duration(10, schema.DAY_MS), 60_000, {
     value: "MS",
-    help: "longest TTL in use, and the length of a quarantine; once set, longer TTLs are refused",
+    help: "longest TTL that your applications use; the restart guard keeps a restarted node from voting for this long; if you set it, the console refuses requests for longer TTLs",
   }),
   clockErrorMs: setting("REDLOCK_CLOCK_ERROR_MS", schema.duration(0, 60_000), 0, {
     value: "MS",
-    help: "maximum clock error of a node; twice this is subtracted from every validity",
+    help: "maximum clock error of a node; a lock's validity is shortened by twice this value",
   }),
   guard: optional("REDLOCK_GUARD", schema.oneOf("full", "connection", "off"), {
     value: "MODE",
-    help: "restart guard: full (in each vote), connection (once per connection; unsafe behind a proxy) or off",
+    help: "when the restart guard checks whether a node has restarted: full (in each vote), connection (once per connection; unsafe behind a proxy) or off",
     defaultText: "off; full on the embedded cluster",
   }),
   readOnly: setting("REDLOCK_READ_ONLY", schema.boolean, false, { help: "reject all changes" }),
@@ -76,12 +76,12 @@ export const CLUSTER_SETTINGS = {
     help: "find the connection of each holder with a continuous MONITOR",
   }),
   showValues: optional("REDLOCK_SHOW_VALUES", schema.boolean, {
-    help: "let admins read the values of keys; a saved connection has its own option",
+    help: "let admins read the values of keys; a connection saved in the browser has its own option for this",
     defaultText: "0; 1 on the embedded cluster",
   }),
   environment: optional("REDLOCK_ENVIRONMENT", schema.environmentName, {
     value: "NAME",
-    help: "name in the header; `production` requires extra confirmation in dialogs",
+    help: "environment name shown in the page header; `production` requires extra confirmation in dialogs",
   }),
 };
 
@@ -114,7 +114,7 @@ export const CONSOLE_SETTINGS = {
   }),
   consoleUrl: optional("REDLOCK_CONSOLE_URL", schema.publicUrl, {
     value: "URL",
-    help: "running console that commands ask, with any base path",
+    help: "URL of the running console that commands send their requests to, including any base path",
     defaultText: "commands connect directly",
   }),
   token: optional("REDLOCK_TOKEN", schema.text, {
@@ -135,7 +135,7 @@ export const CONSOLE_SETTINGS = {
   }),
   publicUrl: optional("REDLOCK_PUBLIC_URL", schema.publicUrl, {
     value: "URL",
-    help: "external URL with any base path, for alert links and single sign-on",
+    help: "URL at which users open the console, including any base path; used for alert links and single sign-on",
     defaultText: "`http://HOST:PORT`",
   }),
   trustedProxies: setting("REDLOCK_TRUSTED_PROXIES", schema.networks, [], {

@@ -10,7 +10,7 @@ export const clients: Command = {
   isRead: true,
   readsAll: true,
   takes: "[ID]",
-  summary: "List client processes with their status, or show what one holds and waits for.",
+  summary: "List engine clients with their status, or show what one holds and waits for.",
   async run({ words: [id], output, signal }, session) {
     await readAllKeys(session, output, signal);
     const answer =

@@ -9,7 +9,7 @@ import { formatMoment } from "../time-range";
 export const holder: Command = {
   isRead: true,
   takes: "TOKEN",
-  summary: "List the present and recorded holds of a full token or client ID. With -, read it from standard input.",
+  summary: "List the current and past holds of a full lock token or client ID. If TOKEN is -, read standard input.",
   readsAll: true,
   async run({ words: [given = ""], output, signal }, session) {
     const token = (given === "-" ? await text(process.stdin) : given).trim();

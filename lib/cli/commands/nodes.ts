@@ -83,7 +83,7 @@ export const undrain: Command = {
 };
 
 export const bootstrap: Command = {
-  summary: "Declare that no lock is held, so that all nodes vote immediately.",
+  summary: "Declare that no lock is held, so that quarantined nodes vote immediately.",
   options: {
     reason: reasonOption,
     "no-lock-is-held": { type: "boolean", help: "required confirmation" },

@@ -57,7 +57,7 @@ export const forceExpire = takeAway("force-expire", {
 });
 
 export const revoke = takeAway("revoke", {
-  summary: "Revoke a lock: its holder cannot extend it, and other clients are blocked until it expires.",
+  summary: "Revoke a lock: its holder cannot extend it, and nobody can acquire it until it expires.",
   question: "Revoke this lock?",
 });
 

@@ -14,7 +14,7 @@ const SORTS = new Map<unknown, (row: PatternStats) => number>([
 
 export const stats: Command = {
   isRead: true,
-  summary: "Rank families by waiting, holds, busy time or expiries, as a console has recorded them.",
+  summary: "Rank lock families by their recorded waiting, number of holds, time held or expiries.",
   options: {
     ...rangeOptions("1h"),
     pattern: { type: "string", takes: "FAMILY", help: "one family of the table, with its holders and examples" },

@@ -24,7 +24,7 @@ const CLIENTS_SHOWN = 3;
 export const trace: Command = {
   takes: "[NAME]",
   summary:
-    "Use MONITOR on one node to list the commands that clients send to a lock, or without NAME the keys that they are refused.",
+    "Use MONITOR on one node to list the commands sent to a lock. Without NAME, list the keys that applications fail to acquire.",
   options: {
     duration: { type: "string", takes: "TIME", help: "how long to trace (default: 5s, or one renewal; at most 30s)" },
     node: { type: "string", takes: "NODE", help: "without NAME, the node to trace (default: the first that responds)" },

@@ -27,7 +27,7 @@ export const why: Command = {
   isRead: true,
   takes: "NAME",
   summary:
-    "Say what is wrong with a lock and what to do, or why a job ran twice. A part of its name or a job's ID finds it.",
+    "Say what is wrong with a lock and what to do, or why a job ran twice. NAME can also be a part of the name, or a job's ID.",
   options: {
     verbose: { type: "boolean", help: "also print the waiters, each node's answer and the recorded holds" },
     ...EXACT_OPTION,

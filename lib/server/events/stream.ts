@@ -34,7 +34,7 @@ const SNAPSHOT_PAUSE_MS = 500;
  */
 const events = endpoint("GET /events", {
   summary:
-    "Server-sent events: snapshot, locks, cluster, action, incident; limit restricts them to one page of locks, and with adds issues, families, the review or alerts",
+    "Follow locks, nodes, actions and incidents as server-sent events; `limit` restricts the stream to one page of locks, and `with` adds issues, families, the review of possible locks or alerts",
   query: eventsQuerySchema,
   answer: null,
   async run({ query, headers }, context: HttpContext) {

@@ -173,7 +173,7 @@ export const listClients = endpoint("GET /clients", {
 });
 
 export const readClient = endpoint("GET /clients/{id}", {
-  summary: "Get a client with the locks that it holds and waits for",
+  summary: "Get an engine client with the locks that it holds and waits for",
   params: z.object({ id: z.string().max(64).describe("Client ID, from `GET /clients`.") }),
   answer: clientDetailSchema,
   async run({ params }, context: ActionContext) {
@@ -199,7 +199,7 @@ export const readHoldTimes = endpoint("GET /locks/{id}/hold-times", {
 });
 
 export const listIncidents = endpoint("GET /incidents", {
-  summary: "List detected overlaps and quorum outages, and on request reruns of jobs, newest first",
+  summary: "List incidents, newest first: overlapping holds, quorum outages and, if requested, jobs that ran again",
   query: incidentsQuerySchema,
   answer: incidentListSchema,
   async run({ query }, context: ActionContext) {

@@ -47,7 +47,7 @@ export type RevokeAnswer = z.infer<typeof revokeAnswerSchema>;
  * nothing was changed.
  */
 export const revoke = endpoint("POST /locks/{id}/revoke", {
-  summary: "Revoke a lock: replace the given token and keep the TTL",
+  summary: "Revoke a lock: overwrite its token so that its holder cannot extend it, and keep the TTL",
   role: "operator",
   changes: { names: ({ params }) => [params.resource] },
   errors: ["lock_changed", "layout_refused", "quorum_unreachable"],

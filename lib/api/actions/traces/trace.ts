@@ -54,7 +54,7 @@ type Traced = Extract<TraceAnswer, { kind: "traced" }> & { readonly node: string
 type Concluded = Traced & { readonly startedAt: number; readonly conclusions: readonly StoredConclusion[] };
 
 export const trace = endpoint("POST /locks/{id}/trace", {
-  summary: "List the commands that clients send to a lock, with MONITOR",
+  summary: "Use MONITOR to list the commands that applications send to a lock",
   role: "admin",
   changes: { names: ({ params }) => [params.resource] },
   errors: ["trace_busy", "trace_unavailable", "quorum_unreachable"],
@@ -96,7 +96,7 @@ export const trace = endpoint("POST /locks/{id}/trace", {
 });
 
 export const traceRefused = endpoint("POST /trace", {
-  summary: "Find the keys that clients keep failing to take, with MONITOR",
+  summary: "Use MONITOR to find the keys that applications keep failing to acquire",
   role: "admin",
   errors: ["not_found", "trace_busy", "trace_unavailable", "quorum_unreachable"],
   body: z.strictObject({
