@@ -142,6 +142,13 @@ async function testConnection(page) {
   }
 }
 
+async function runQuorumScenario(page) {
+  await page.getByRole("radio", { name: /Quorum loss/ }).check();
+  await page.getByRole("button", { name: "Run", exact: true }).click();
+  await page.getByRole("region", { name: "Result" }).getByText("As expected").waitFor();
+  await page.evaluate(() => window.scrollTo(0, 0));
+}
+
 async function takeScreenshots(tab) {
   await send("POST", "/api/v1/demonstration", { running: true });
   const stuck = await findStuckLock();
@@ -164,6 +171,9 @@ async function takeScreenshots(tab) {
     await page.getByRole("button", { name: /^Force-expire 12 locks/ }).waitFor();
     await wait(1500); // let the families follow
   });
+  await tab.emulateMedia({ colorScheme: "dark" });
+  await photograph(tab, "lock-dark", "/locks/reports%3Adaily-sales");
+  await tab.emulateMedia({ colorScheme: "light" });
   await tab.setViewportSize({ width: 1280, height: 860 });
   await photograph(tab, "insights-light", "/insights", (page) => page.getByRole("table").waitFor());
   for (const node of ["a", "b"]) await send("POST", `/api/v1/cluster/nodes/${node}/faults`, { fault: "stop" });
@@ -177,7 +187,10 @@ async function takeScreenshots(tab) {
   });
   await tab.setViewportSize({ width: 1280, height: 860 });
   for (const node of ["a", "b"]) await send("DELETE", `/api/v1/cluster/nodes/${node}/faults`);
+  await wait(10_000); // let History record the nodes' return
+  await photograph(tab, "history-light", "/history");
   await send("POST", "/api/v1/demonstration", { running: false });
+  await photograph(tab, "lab-light", "/lab?predict=0", runQuorumScenario);
   await photograph(tab, "connect-light", "/locks", testConnection);
   await photograph(tab, "present-light", "/stage", showContention);
 }
