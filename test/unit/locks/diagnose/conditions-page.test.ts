@@ -6,14 +6,10 @@ import { formatDuration, LOCK_STATUS_TABLE, PURPOSES } from "@/lib/contract";
 import type { ConditionRow } from "@/lib/locks/diagnose/assess/conditions/row";
 import { rateStuck } from "@/lib/locks/diagnose/assess/conditions/stuck";
 import { CONDITIONS } from "@/lib/locks/diagnose/assess/conditions/table";
+import { formatTable } from "../../../support/markdown-table";
 import { withMarkedText } from "../../../support/marked-text.mjs";
 
 const PAGE = resolve("docs/conditions.md");
-
-function formatTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const formatRow = (cells: readonly string[]) => `| ${cells.join(" | ")} |`;
-  return [formatRow(head), `|${"---|".repeat(head.length)}`, ...rows.map(formatRow)].join("\n");
-}
 
 function formatLabel(label: string, apiName: string): string {
   return label === apiName ? `**${label}**` : `**${label}** (\`${apiName}\`)`;
