@@ -6,14 +6,10 @@ import { formatDuration, LOCK_STATUS_TABLE, PURPOSES } from "@/lib/contract";
 import type { ConditionRow } from "@/lib/locks/diagnose/assess/conditions/row";
 import { rateStuck } from "@/lib/locks/diagnose/assess/conditions/stuck";
 import { CONDITIONS } from "@/lib/locks/diagnose/assess/conditions/table";
+import { formatTable } from "../../../support/markdown-table";
 import { withMarkedText } from "../../../support/marked-text.mjs";
 
 const PAGE = resolve("docs/conditions.md");
-
-function formatTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const formatRow = (cells: readonly string[]) => `| ${cells.join(" | ")} |`;
-  return [formatRow(head), `|${"---|".repeat(head.length)}`, ...rows.map(formatRow)].join("\n");
-}
 
 function formatLabel(label: string, apiName: string): string {
   return label === apiName ? `**${label}**` : `**${label}** (\`${apiName}\`)`;
@@ -28,10 +24,10 @@ function listStatuses(): string {
   return formatTable(["Status", "Meaning", "What to do"], rows);
 }
 
-/** The summary of a row with its own rating function already says when it is critical. */
+/** The summary of a row with its own rating function says when it is critical, or links to a section that does. */
 function describeCondition({ summary, rating }: ConditionRow): string {
-  if (rating === rateStuck) return `${summary} It is critical if over 10m remain, or over 30s with waiters.`;
-  return typeof rating !== "function" && rating.severity === "critical" ? `${summary} It is critical.` : summary;
+  if (rating === rateStuck) return `${summary} This can be critical: see [Absent holders](#absent-holders).`;
+  return typeof rating !== "function" && rating.severity === "critical" ? `${summary} This is critical.` : summary;
 }
 
 /** A condition without a label of its own appears on screen as a status, or under another condition's label. */
