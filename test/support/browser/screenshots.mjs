@@ -46,7 +46,11 @@ async function photograph(page, name, path, before) {
   await wait(1500); // let the stream's first snapshot arrive
   await page.getByText("Loading…").first().waitFor({ state: "hidden" });
   if (before) await before(page);
-  await page.screenshot({ path: join(FOLDER, `${name}.png`), animations: "disabled" });
+  const picture = await page.screenshot({ animations: "disabled" });
+  // The package contains the pictures, and a palette makes them much smaller.
+  await sharp(picture)
+    .png({ palette: true, dither: 0 })
+    .toFile(join(FOLDER, `${name}.png`));
   console.log(`public/screenshots/${name}.png`);
 }
 
