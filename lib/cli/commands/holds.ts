@@ -61,7 +61,7 @@ export function printHolds({ holds, hasMore, gaps, readAt }: HoldList, output: O
   if (hasMore) output.note("There are older holds: raise --limit, or set --to.");
   for (const { from, until, reason } of gaps) {
     const period = `from ${formatMoment(from)} to ${formatMoment(until)}`;
-    output.note(reason === undefined ? `No console was observing ${period}.` : `Gap ${period}: ${plain(reason)}`);
+    output.note(reason === undefined ? `No observations are on record ${period}.` : `Gap ${period}: ${plain(reason)}`);
   }
 }
 

@@ -175,7 +175,8 @@ function describeCoverage(steps: readonly Slice[], rangeMs: number): Pick<Stats,
     all.some(({ inferred }) => inferred > 0) &&
       "Short holds are estimated from the servers' change notifications. They have no holder, and are listed only for families with up to 30 a minute.",
     isPartial && "Short holds could not always be counted. Figures marked partial leave them out.",
-    unobservedMs >= UNOBSERVED_MS_MIN && `No console was recording for ${formatDuration(unobservedMs)} of this range.`,
+    unobservedMs >= UNOBSERVED_MS_MIN &&
+      `No observations are on record for ${formatDuration(unobservedMs)} of this range.`,
     polledMs > 0 &&
       `Short holds may be missing for ${formatDuration(polledMs)} of this range, when a server sent no change notifications.`,
     skipped > 0 && `${skipped.toLocaleString("en-US")} holds of busy families are counted, but not stored one by one.`,

@@ -61,7 +61,7 @@ describe("one reading is no all-clear", () => {
 
 describe("recorded holds", () => {
   test("stats and holds print what a console stored, and show continues the current hold", async () => {
-    expect(await run(["stats"])).toMatchObject({ code: 3, out: "", err: expect.stringContaining("No console") });
+    expect(await run(["stats"])).toMatchObject({ code: 3, out: "", err: expect.stringContaining("No observations") });
     const fingerprint = await lockByOther("billing:1", TOKEN);
     const now = Date.now();
     const base = (resource: string, pattern: string, token: string, ago: number): HoldRecord => ({

@@ -33,7 +33,7 @@ test("after a bulk action was killed, why names it and the gap for a lock that i
 
   const why = await cli.run(["why", deleted]);
   expect(why.out).toMatch(/Gap from .*: A force-expire of this lock by .* has no outcome in the audit log/);
-  expect(why.out).toContain("No console was observing");
+  expect(why.out).toContain("No observations are on record");
   expect(why.out).not.toMatch(/none was observed/i);
   const { gaps } = holdListSchema.parse(JSON.parse((await cli.run(["holds", deleted, "--json"])).out));
   expect(gaps).toContainEqual(expect.objectContaining({ until: intent?.at, unfinishedAction: intent?.correlationId }));

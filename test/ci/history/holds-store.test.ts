@@ -70,7 +70,7 @@ describeStores("holds", (newPlace) => {
         },
       ]);
       expect(patterns[1]?.holdMs.p50).toBeCloseTo(1000, -2);
-      expect([sampled, notes.join()]).toEqual([false, expect.stringContaining("No console was recording")]);
+      expect([sampled, notes.join()]).toEqual([false, expect.stringContaining("No observations are on record")]);
     }
     const { patterns } = await readStats(store, { from: now - HOUR_MS, to: now }, now, "orders:*");
     expect(patterns).toMatchObject([{ examples: { expired: [{ resource: "orders:slow", heldMs: 30_000 }] } }]);

@@ -94,7 +94,9 @@ test("a part of its name finds two short runs of a task, and the time before the
   expect([overlaps, succession?.cause.kind]).toEqual([[], "successive"]);
   expect(await askWhy(started, "digest")).toMatch(/does not remember that the work was done/);
   const hourAgo = Date.now() - 3_600_000;
-  expect(await askWhy(started, "digest", { from: hourAgo, to: hourAgo + 60_000 })).toMatch(/No console was observing/);
+  expect(await askWhy(started, "digest", { from: hourAgo, to: hourAgo + 60_000 })).toMatch(
+    /No observations are on record/,
+  );
 });
 
 test("a lost hold is one incident that counts its successors, and one flush is one alert", async () => {

@@ -69,6 +69,6 @@ test("the unrecorded time is that of the range in the answer", async () => {
   ] as const) {
     const { from, notes } = await readStats(store, { from: BURST_AT, to, isTrimmed }, to);
     expect(to - from).toBe(shown * 60_000);
-    expect(notes).toContain(`No console was recording for ${unrecorded}m of this range.`);
+    expect(notes).toContain(`No observations are on record for ${unrecorded}m of this range.`);
   }
 });
