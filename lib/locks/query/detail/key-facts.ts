@@ -105,11 +105,12 @@ function describeAge(facts: LockFacts): KeyFact {
   const { hold, holder, isSampled, now } = facts;
   const normal = describeNormalAge(facts);
   const caption = normal.slice(", ".length);
-  if (holder?.heldMs != null) return known(formatTime(holder.heldMs) + normal, { durationMs: holder.heldMs, caption });
+  if (holder?.heldMs != null)
+    return known(formatTime(holder.heldMs) + normal, { durationMs: Math.floor(holder.heldMs), caption });
   const statedMs = measureStatedAgeMs(facts);
   if (statedMs !== null)
     return known(`About ${formatTime(statedMs)}, according to its value${normal}`, {
-      durationMs: statedMs,
+      durationMs: Math.floor(statedMs),
       precision: "estimate",
       caption,
     });
@@ -258,7 +259,7 @@ function describePreviousHold({ recentHolds, readAt, isSampled }: LockFacts): Ke
   const isLowerBound = !hold.isStartExact || hold.isTtlLowerBound === true;
   const length = atLeast(formatDuration(durationMs), isLowerBound);
   const precision = isLowerBound || ended.at(-2)?.overwrite ? "lower_bound" : undefined;
-  const tile = { durationMs, precision, endedAt, caption: describeHoldEnd(hold) } as const;
+  const tile = { durationMs: Math.round(durationMs), precision, endedAt, caption: describeHoldEnd(hold) } as const;
   const when = ended.at(-2)?.overwrite ? `${length} after its last write` : `after ${length}`;
   const end = `${capitalize(describeHoldEnd(hold))} ${when}, ${ago}`;
   // A release and another client's deletion look the same. Only a client of this engine would report the difference.
