@@ -3,6 +3,7 @@
 import "server-only";
 
 export { getCliProgram } from "@/lib/config";
+export { boot } from "./boot";
 export { openSingleCluster, type Runtime } from "./console";
 export { BootError, type Config, clusterConfigsOf } from "./env";
 export { api, apiOf, notFound, onlyGet, openApi, type RouteHandler, routeOf } from "./http/api";
@@ -10,6 +11,6 @@ export { firstList } from "./http/first-list";
 export { behindLogin, liveness, metrics, readiness } from "./http/health";
 export { clustersOfPages, loginPage, mayConnect, type PageProps, pageApi, titled } from "./http/page";
 export { singleSignOn } from "./http/single-sign-on";
-export { boot, getCluster, getConsole } from "./instance";
+export { getCluster, getConsole } from "./instance";
 export { createOutboundFetch } from "./outbound-fetch";
 export { storePlaceOf } from "./record";

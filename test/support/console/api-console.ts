@@ -7,6 +7,7 @@ import { acquireAnswerSchema } from "@/lib/api/actions";
 import { type AuditEntry, clusterSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { getCluster } from "@/lib/server";
+import { openInstance } from "@/lib/server/boot";
 import { getConsoleHandle } from "@/lib/server/http/console-handle";
 import { restoreEnvironment } from "../environment.mjs";
 import { startRedisServers, type TestServer, type TestServers } from "../servers/redis-server";
@@ -73,6 +74,7 @@ async function startConsole(dataDir: string, prepare: Prepare, onEnd: (stop: () 
   process.env.REDLOCK_DATA_DIR = dataDir;
   process.env.REDLOCK_LOG_LEVEL = "error";
   await prepare(process.env);
+  await openInstance();
   await getCluster();
 }
 

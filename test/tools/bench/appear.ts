@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { getCluster, getConsole } from "@/lib/server";
+import { openInstance } from "@/lib/server/boot";
 import { callApi } from "../../support/console/api";
 import { type BenchRow, percentile, rounded, sleep } from "./support/bench";
 
@@ -51,6 +52,7 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
   const dataDir = mkdtempSync(join(tmpdir(), "redlock-bench-data-"));
   process.env.REDLOCK_DATA_DIR = dataDir;
   process.env.REDLOCK_LOG_LEVEL = "error";
+  await openInstance();
   const runtime = await getCluster();
   try {
     await sleep(2000);

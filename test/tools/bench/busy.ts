@@ -6,6 +6,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { getCluster, getConsole } from "@/lib/server";
+import { openInstance } from "@/lib/server/boot";
 import { callApi } from "../../support/console/api";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
@@ -51,6 +52,7 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
   process.env.REDLOCK_LOG_LEVEL = "error";
   await fill(servers, locks, 0);
   const judged = countJudgements();
+  await openInstance();
   const runtime = await getCluster();
   const busy = Array.from({ length: availableParallelism() }, () => spawn(process.execPath, ["-e", "for(;;);"]));
   try {
