@@ -79,7 +79,7 @@ function quorumFamilies({ n, quorum, voting, nodes }: Cluster): Family[] {
     gauge("redlock_unavailable_nodes", "Nodes that are down or refuse all writes.", counted - available),
     gauge(
       "redlock_quorum_reachable",
-      "1 while enough nodes vote for the console to acquire a lock.",
+      "1 if enough nodes can vote that the console could acquire a lock.",
       Number(isReachable),
     ),
     gauge("redlock_quorum", "Nodes that must grant a lock.", quorum),

@@ -39,7 +39,8 @@ export const LOCK_STATUS_TABLE = {
     label: "may be stuck",
     meaning:
       "It is held unusually long, or another process may be waiting for it. A leader or a long job looks the same.",
-    action: "Check that the holder is making progress. If such holds are normal, add a rule.",
+    action:
+      "Check that the holder is making progress. If such holds are normal, add a rule with their expected hold time.",
   },
   crash_loop: {
     label: "crash loop",
