@@ -123,6 +123,6 @@ export function installSentence(output) {
     return `npm has no write permission. Take ownership of this directory and the npm cache (\`npm config get cache\`), then retry.\n${tail}`;
   }
   if (/\bENOSPC\b/.test(output))
-    return `The disk is full: dependencies need about 1.3 GB. Free disk space, then retry.\n${tail}`;
+    return `The disk is full: dependencies need up to 1.3 GB. Free disk space, then retry.\n${tail}`;
   return `Dependencies could not be installed. Fix the npm error below, then retry.\n${tail}`;
 }
