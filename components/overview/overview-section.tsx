@@ -79,12 +79,12 @@ function Overview({ cluster, list }: Props): ReactNode {
       <UnreadNotice cluster={cluster} />
       <DiscoveryNote cluster={cluster} />
       {awaitsIssue && (
-        <p className="grid min-h-14 place-items-center rounded-xl border border-line bg-panel text-mute md:min-h-44">
+        <p className="grid min-h-14 place-items-center rounded-xl border border-line bg-panel text-mute md:min-h-47">
           The demonstration's next issue will appear here.
         </p>
       )}
       {hasPanel && (
-        <div className="grid grid-cols-1 overflow-clip rounded-xl border border-line bg-panel md:min-h-44 md:grid-cols-[minmax(17rem,1fr)_minmax(0,2.1fr)]">
+        <div className="grid grid-cols-1 overflow-clip rounded-xl border border-line bg-panel md:min-h-47 md:grid-cols-[minmax(17rem,1fr)_minmax(0,2.1fr)]">
           <div className={clsx("relative border-line md:border-r", isOpen && "max-md:hidden")}>
             <IssueList list={list} selectedId={cause?.id ?? null} onSelect={choose} onOpen={open} />
           </div>
