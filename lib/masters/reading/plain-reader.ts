@@ -125,6 +125,8 @@ export class PlainReader {
     isRequested: boolean,
   ): Promise<readonly Bytes[] | null> {
     const key = keyArgument(resource);
+    // The key was deleted after TYPE. The commands for an unmeasured key may be refused, which would disable its type.
+    if (size === 0) return [];
     if (type === "set" && size > ELEMENTS_MAX) return [];
     if (bytes !== null && bytes * Math.min(1, ELEMENTS_MAX / size) > LOCK_BYTES_MAX) return null;
     // No layout is a list.
