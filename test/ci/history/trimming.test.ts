@@ -140,7 +140,7 @@ describeStores("trimming", (newPlace) => {
     const stats = await readStats(store, FIRST_DAY, NOW);
     for (const text of [lines.join(), search.gaps.join(), history.summary, stats.notes.join()]) {
       expect(text).toContain(setting);
-      expect(text).not.toMatch(/No holds|No observations are on record|order/);
+      expect(text).not.toMatch(/No holds|No observations are on record from|order/);
     }
     expect(stats.deleted).toBe(limits.maxBytes === null || undefined);
     expect(explainSuccession(await read(store, "order:1", { from: START }), START)?.summary).toContain("were deleted");

@@ -131,11 +131,26 @@ describe("in a checkout whose tools are scripts", () => {
   });
 
   test.each([
-    { CI: "", code: 0, outcome: "skipped", sum: "7 passed, 0 failed, 3 skipped" },
-    { CI: "1", code: 1, outcome: "failed", sum: "7 passed, 3 failed" },
+    {
+      CI: "",
+      code: 0,
+      outcome: "skipped",
+      ending: ["", "1 skipped: no browser", "2 skipped: no Redis 7 or later", "7 passed, 0 failed, 3 skipped"],
+    },
+    {
+      CI: "1",
+      code: 1,
+      outcome: "failed",
+      ending: [
+        "failed: test/e2e/a.spec.ts › no browser",
+        "failed: test/integration/api/b.test.ts › no Redis 7 or later",
+        "failed: test/isolated/c.test.ts › no Redis 7 or later",
+        "7 passed, 3 failed",
+      ],
+    },
   ])(
     "without a browser and Redis 7, other tests run and the rest are $outcome (CI=$CI)",
-    async ({ CI, code, outcome, sum }) => {
+    async ({ CI, code, ending }) => {
       write("bin/redis-server", SERVER);
       for (const file of ["e2e/a.spec.ts", "integration/api/b.test.ts", "isolated/c.test.ts"])
         write(`test/${file}`, "");
@@ -151,12 +166,7 @@ describe("in a checkout whose tools are scripts", () => {
       const result = await run("process.exitCode = await runTests(process.env.HOME);", { CI, TMPDIR });
       expect(readdirSync(TMPDIR)).toEqual([]);
       expect(result.code, result.stderr).toBe(code);
-      expect(result.stdout.trim().split("\n").slice(-4)).toEqual([
-        `${outcome}: test/e2e/a.spec.ts › no browser`,
-        `${outcome}: test/integration/api/b.test.ts › no Redis 7 or later`,
-        `${outcome}: test/isolated/c.test.ts › no Redis 7 or later`,
-        sum,
-      ]);
+      expect(result.stdout.trim().split("\n").slice(-4)).toEqual(ending);
     },
   );
 });
