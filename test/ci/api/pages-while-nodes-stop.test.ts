@@ -12,7 +12,9 @@ test("pages between which two nodes stop, and one comes back, bring every lock o
     for (let index = 0; index < LOCKS; index += 1) writes.set(`lock:${index}`, TOKEN, "PX", 600_000);
     await writes.exec();
   });
-  await until(async () => (await console.list("?limit=1")).total === LOCKS, "every lock to be listed", 20_000);
+  // A lock that was read only on node a can count as a single-node lock, which stays held when the other nodes stop.
+  const countOnAllNodes = async () => (await console.list("?limit=1&q=node:a+node:b+node:c")).total;
+  await until(async () => (await countOnAllNodes()) === LOCKS, "every lock to be read on every node", 20_000);
 
   const first = await console.list("?limit=1000");
   await Promise.all([console.server("b").kill(), console.server("c").kill()]);
