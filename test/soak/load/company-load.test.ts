@@ -84,6 +84,7 @@ interface Load {
 
 /** By work done, and before the cores are occupied: in a fixed time, a starved console would fill them only during the measurement. */
 async function fillBoundedLists({ console, clients, answered }: Load): Promise<void> {
+  await clients.fillExpiredHolds();
   const filled = new AbortController();
   const people = Array.from({ length: PEOPLE }, (_, index) =>
     useLocks(console, answered, `lock:person:${index}`, filled.signal),
@@ -129,7 +130,7 @@ async function areRight(console: RunningConsole, query: string, pages: readonly 
 
 /** Whether the first rows of the page Locks are those of a new request, once the user has asked for the present order. */
 async function isRight(console: RunningConsole, page: Page | undefined): Promise<boolean> {
-  await page?.getByRole("button", { name: /new locks?$|^Sort again$/ }).click();
+  await page?.getByRole("button", { name: /new locks?$/ }).click();
   const { locks } = await console.get<LockList>(`/api/v1/locks?sort=resource&limit=${ROWS}`);
   const rows = (await page?.locator("[data-row]").allInnerTexts()) ?? [];
   return locks.every(

@@ -1,11 +1,15 @@
 import type { Lock } from "@/lib/engine/core";
 import { Redlock } from "@/lib/engine/redis";
+import { sleep } from "../../tools/bench/support/bench";
 import { paced } from "../paced";
 
 const CLIENTS = 4;
 const NAMES = 200;
 /** So many writes give each name the 12 past holds that the console keeps. Filling those lists later would look like a leak. */
 export const WRITES_TO_FILL = NAMES * 5 * 12;
+/** The expired holds that the console keeps of each name, in addition to the latest holds. */
+const KEPT_EXPIRIES = 6;
+const EXPIRING_TTL_MS = 2000;
 const TTL_MS = 60_000;
 const HOLD_MS = 10 * TTL_MS;
 /** While nodes come back. */
@@ -51,6 +55,20 @@ export function startClients(masters: readonly string[]) {
         busy.delete(name);
       });
       return { writes, granted };
+    },
+    /**
+     * Fills the console's list of expired holds for each name. Locks also expire while the idle heap is measured, and
+     * the console keeps more holds of a name that has expired, which would look like a leak.
+     */
+    async fillExpiredHolds() {
+      for (let round = 0; round < KEPT_EXPIRIES; round += 1) {
+        await Promise.all(
+          Array.from({ length: NAMES }, (_, name) =>
+            clients[name % CLIENTS]?.acquire([`lock:orders:${name}`], EXPIRING_TTL_MS, { retryCount: RETRIES }),
+          ),
+        );
+        await sleep(1.5 * EXPIRING_TTL_MS);
+      }
     },
     /** Acquires locks that last for as long as a busy machine may need to compare them. */
     hold: (count: number) =>
