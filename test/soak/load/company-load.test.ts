@@ -128,9 +128,10 @@ async function areRight(console: RunningConsole, query: string, pages: readonly 
   await until(agree, `the pages of "${query}" to show the locks as they are`);
 }
 
-/** Whether the first rows of the page Locks are those of a new request, once the user has asked for the present order. */
+/** Whether the first rows of the page Locks are those of a new request, once the user has asked for any new locks. */
 async function isRight(console: RunningConsole, page: Page | undefined): Promise<boolean> {
-  await page?.getByRole("button", { name: /new locks?$/ }).click();
+  // The button exists only while a lock has no row, and can disappear at any moment.
+  await page?.getByRole("button", { name: /new locks?$/ }).evaluateAll(([button]: HTMLElement[]) => button?.click());
   const { locks } = await console.get<LockList>(`/api/v1/locks?sort=resource&limit=${ROWS}`);
   const rows = (await page?.locator("[data-row]").allInnerTexts()) ?? [];
   return locks.every(
