@@ -16,6 +16,7 @@ export {
 export {
   getCliProgram,
   getInvocation,
+  getThreadPoolSize,
   listIgnoredLines,
   listOverriddenTargets,
   listTargetFlags,

@@ -200,3 +200,8 @@ function readFile({ root, file, env, isOptional, errors, warnings }: FileRequest
     return [];
   }
 }
+
+/** The number of threads in libuv's pool, which the console's launchers enlarge. */
+export function getThreadPoolSize(): number {
+  return Number(process.env.UV_THREADPOOL_SIZE) || 4;
+}

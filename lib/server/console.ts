@@ -4,11 +4,11 @@ import type { Access } from "@/lib/access";
 import type { Alerts } from "@/lib/alerts";
 import { type ActionContext, type Caller, type ConsoleServices, releaseOwnLock } from "@/lib/api/actions";
 import { ANONYMOUS, createCaller } from "@/lib/api/run-endpoint";
-import { getCliProgram, getInvocation } from "@/lib/config";
+import { getCliProgram, getInvocation, getThreadPoolSize } from "@/lib/config";
 import { type ClusterSummary, countDropsFromNow, type ReadDrops } from "@/lib/contract";
 import { type EmbeddedCluster, programFile } from "@/lib/embedded";
 import { type Clock, type Clocks, waitAtMost } from "@/lib/engine/core";
-import { systemClock } from "@/lib/engine/redis";
+import { nameLookups, systemClock } from "@/lib/engine/redis";
 import { Lab } from "@/lib/lab";
 import { Scheduler } from "@/lib/locks";
 import { accessOf } from "./access";
@@ -66,6 +66,7 @@ interface ConsoleOptions extends ClusterOptions {
  */
 export async function openConsole(config: Config, options: ConsoleOptions = {}): Promise<ConsoleRuntime> {
   configureLog(config);
+  nameLookups.setThreadPoolSize(getThreadPoolSize());
   const { clocks = SYSTEM_CLOCKS } = options;
   const clusters: ClusterRuntime[] = [];
   const requests = new Requests();

@@ -63,8 +63,7 @@ export function targetOf(client: GivenClient): Target {
     const endpoint = parseNodeUrl(client);
     const node = nodeOf(endpoint);
     const createClient: ClientFactory = (safe) => {
-      // Older versions of ioredis default to IPv4.
-      const own = node.createClient({ ...safe, family: 0, lazyConnect: true });
+      const own = node.createClient({ ...safe, lazyConnect: true });
       runInRealTime(own);
       if (!safe.lazyConnect) startConnecting(own);
       return own;

@@ -3,6 +3,7 @@
 // keys have expired. A node that is down or hung is reported at once. Nothing rejects.
 // Two layers below the algorithm: the connection (connection, follow) and the node (scripts, guard, health, identity, voting). voting-node.ts puts them together.
 
+export { nameLookups } from "./connection/name-lookups";
 export type { TimeLimits } from "./connection/node-limits";
 export { maskUrl, type NodeEndpoint, parseNodeUrl } from "./connection/node-url";
 export { fingerprintOf, fingerprintOfBytes } from "./fingerprint";

@@ -13,7 +13,7 @@ import { NoTouch } from "../reading/no-touch";
 import type { MemberInfo } from "./topology";
 
 const CLUSTER_DOWN = "CLUSTERDOWN The cluster is down";
-const NETWORK_CAUSES: readonly CauseCode[] = ["host_name", "not_listening", "silent", "other"];
+const NETWORK_CAUSES: readonly CauseCode[] = ["host_name", "name_lookup", "not_listening", "silent", "other"];
 
 /** The connections to one server of a cluster, and its health. */
 export class Member extends VotingNode {

@@ -14,6 +14,7 @@ const ADDRESSES_SHOWN = 6;
 const NOT_REDIS = "It does not respond like a Redis server. Check the port, and use rediss:// if it needs TLS.";
 const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
   host_name: "Host name not found. Check its spelling.",
+  name_lookup: "The name lookup failed or timed out. Check the DNS server, and that the host is running.",
   not_listening: "Connection refused. Check the host and port, and that the server is running.",
   other: "The host is unreachable, or the connection timed out. Check the address and firewalls.",
   silent: "No response before the timeout. Check the port and firewalls, and use rediss:// if it needs TLS.",
@@ -47,7 +48,7 @@ const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
   no_sentinel_majority:
     "No majority of the Sentinels names this master. Check their addresses, certificates, password and the name.",
 };
-const UNREACHABLE: readonly ProbeFailure["code"][] = ["not_listening", "other", "silent", "busy"];
+const UNREACHABLE: readonly ProbeFailure["code"][] = ["name_lookup", "not_listening", "other", "silent", "busy"];
 
 const WARNINGS: readonly ((server: Server) => string | false)[] = [
   ({ reachesShards, unreachableShards = [] }) => !reachesShards && describeUnreadShards(unreachableShards),

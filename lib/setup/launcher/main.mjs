@@ -1,5 +1,4 @@
-#!/usr/bin/env node
-// The installed command `redlock-console`. As in ../main.mjs, the version of Node is checked before any other file is loaded.
+// Starts the installed command for main.cjs. As in ../main.mjs, the version of Node is checked before any other file is loaded.
 
 import { PACKAGE_RANGE, unsupportedNodeSentence } from "../node-version.mjs";
 

@@ -9,7 +9,7 @@ import { ensureCliBundle } from "@/lib/setup/cli-bundle.mjs";
 
 const folder = mkdtempSync(join(tmpdir(), "redlock-console-launcher-"));
 const installed = join(folder, "console");
-const MAIN = join(installed, "lib/setup/launcher/main.mjs");
+const MAIN = join(installed, "lib/setup/launcher/main.cjs");
 for (const path of ["lib/setup", "package.json"]) cpSync(path, join(installed, path), { recursive: true });
 symlinkSync(dirname(await ensureCliBundle(process.cwd(), "all")), join(installed, "commands"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -11,6 +11,7 @@ export type CauseCode =
   | "database"
   | "not_listening"
   | "host_name"
+  | "name_lookup"
   | "busy"
   | "silent"
   | "cert_expired"
@@ -52,6 +53,8 @@ export function isCertificateCause({ code }: Cause): boolean {
 
 /** Has no duration, because a cause is stored and shown for as long as the outage lasts. See `MasterStatus.lastAnswerMsAgo`. */
 export const SILENT: Cause = { code: "silent", text: "no response" };
+
+export const LOOKUP_TIMED_OUT: Cause = { code: "name_lookup", text: "name lookup timed out" };
 
 /** Carries a cause through a socket or ioredis. */
 export class CauseError extends Error {

@@ -20,7 +20,7 @@ const REASONS: Readonly<Record<string, Cause>> = {
   EHOSTUNREACH: { code: "other", text: "host unreachable" },
   ENETUNREACH: { code: "other", text: "network unreachable" },
   ENOTFOUND: { code: "host_name", text: "host name not found" },
-  EAI_AGAIN: { code: "host_name", text: "DNS lookup failed" },
+  EAI_AGAIN: { code: "name_lookup", text: "DNS lookup failed" },
   ENOENT: { code: "not_listening", text: "no such socket" },
   EACCES: { code: "other", text: "no permission to open the socket" },
 };

@@ -1,4 +1,4 @@
-import { connect, Socket } from "node:net";
+import { connect, type LookupFunction, Socket } from "node:net";
 import { checkServerIdentity, connect as connectTls, type PeerCertificate, TLSSocket } from "node:tls";
 import { AbstractConnector, type RedisOptions } from "ioredis";
 import { passwordIn, secureContextOf } from "../../node-files";
@@ -7,6 +7,7 @@ import { clearTimeout, setTimeout, wallNow } from "../timers";
 import { serverName } from "./address";
 import { CauseError } from "./cause";
 import { CONNECT_TIMEOUT_MS } from "./client-options";
+import { openWithLookup } from "./socket-lookup";
 
 /** How long a server that accepted the connection has for the TLS handshake, milliseconds. Shorter than `connectTimeout`, whose error says less. */
 const HANDSHAKE_MS = 1500;
@@ -67,12 +68,17 @@ export function fileConnector(tlsFiles: NodeFiles & ServerIdentity): NonNullable
       const { path, tls, masterOf } = this.#options;
       if (path !== undefined) return connect({ path });
       const { host, port = 6379 } = masterOf?.place() ?? this.#options;
-      const socket = tls === undefined ? connect({ host, port }) : this.#openTls({ host, port });
+      const socket = openWithLookup((lookup) =>
+        tls === undefined ? connect({ host, port, lookup }) : this.#openTls({ host, port }, lookup),
+      );
       masterOf?.watch(socket);
       return socket;
     }
 
-    #openTls({ host = "localhost", port }: { readonly host?: string | undefined; readonly port: number }): TLSSocket {
+    #openTls(
+      { host = "localhost", port }: { readonly host?: string | undefined; readonly port: number },
+      lookup: LookupFunction,
+    ): TLSSocket {
       const { servername = host, fingerprint } = tlsFiles;
       // Members of a cluster may announce addresses, and share the certificate of the host in the URL.
       const { tls } = this.#options;
@@ -83,6 +89,7 @@ export function fileConnector(tlsFiles: NodeFiles & ServerIdentity): NonNullable
         ...serverName(servername),
         host,
         port,
+        lookup,
         secureContext,
         // Otherwise `connect` verifies the server.
         rejectUnauthorized: solePin === undefined,

@@ -1,6 +1,6 @@
 import { Redis } from "ioredis";
 import { type NodeId, nodeId } from "@/lib/engine/core";
-import { maskUrl, type NodeFiles, readNodeUrl } from "../../node-url";
+import { maskUrl, readNodeUrl } from "../../node-url";
 import { addressOf, serverName } from "./address";
 import { type FileOptions, fileConnector, PasswordFile } from "./file-connector";
 import { type SentinelEndpoint, Sentinels } from "./sentinels";
@@ -37,41 +37,41 @@ export function parseNodeUrl(text: string): NodeEndpoint {
   if ("problem" in read) throw new RangeError(`Invalid node URL: ${read.problem}`);
   const { place, database, label, servername, fingerprint } = read;
   const files = { ...read.files, servername, fingerprint };
-  const login = { ...loginOf(read, files.password_file, files), db: database };
+  const Connector = fileConnector(files);
+  const login = { ...loginOf(read, files.password_file), db: database, Connector };
   if ("path" in place) {
     const { path } = place;
     return { id: nodeId(label || path), address: path, place: path, database, connect: { path, ...login } };
   }
   if ("sentinels" in place) {
-    const ownLogin = loginOf(place, files.sentinel_password_file, files);
+    const ownLogin = loginOf(place, files.sentinel_password_file);
     const sentinels = place.sentinels.map(({ host, port }) => ({
       address: addressOf(host, port),
-      connect: { host, port, ...ownLogin, ...tlsOf(place.isTls, host, files) },
+      connect: { host, port, ...ownLogin, ...tlsOf(place.isTls, host), Connector },
     }));
-    const connect = { ...login, ...(place.isTls ? { tls: {} } : {}), Connector: fileConnector(files) };
+    const connect = { ...login, ...(place.isTls ? { tls: {} } : {}) };
     const group = `${BEHIND_SENTINELS}${place.name} of ${sentinels.map(({ address }) => address).sort()}`;
     return { id: nodeId(label || place.name), address: place.name, place: group, database, connect, sentinels };
   }
   const { host, port, isTls } = place;
   const address = addressOf(host, port);
-  const connect = { host, port, ...login, ...tlsOf(isTls, host, files) };
+  const connect = { host, port, ...login, ...tlsOf(isTls, host) };
   return { id: nodeId(label || address), address, place: address, database, connect };
 }
 
 function loginOf(
   { username, password }: { readonly username: string; readonly password: string },
   file: string | undefined,
-  files: NodeFiles,
 ): FileOptions {
   return {
     ...(username === "" ? {} : { username }),
     ...(password === "" ? {} : { password }),
-    ...(file === undefined ? {} : { passwordFile: new PasswordFile(file), Connector: fileConnector(files) }),
+    ...(file === undefined ? {} : { passwordFile: new PasswordFile(file) }),
   };
 }
 
-function tlsOf(isTls: boolean, host: string, files: NodeFiles): FileOptions {
-  return isTls ? { tls: serverName(host), Connector: fileConnector(files) } : {};
+function tlsOf(isTls: boolean, host: string): FileOptions {
+  return isTls ? { tls: serverName(host) } : {};
 }
 
 /** What a node needs of its URL. Connects to nothing yet. */

@@ -173,8 +173,11 @@ export class Transport {
   #ended(): void {
     this.#state = "down";
     if (this.#active.size === 0) return;
+    // The time of the attempt counts, so that the next one is already waiting when a slow name lookup ends.
+    const intervalMs = Math.min(PAUSE_MS_MIN * 2 ** this.#failures++, PAUSE_MS_MAX);
+    const pauseMs = Math.max(PAUSE_MS_MIN, this.#attemptedAt + intervalMs - performance.now());
     // Random, so that many clients do not reconnect at once.
-    this.#connectAfter(Math.min(PAUSE_MS_MIN * 2 ** this.#failures++, PAUSE_MS_MAX) * (0.75 + Math.random() / 4));
+    this.#connectAfter(pauseMs * (0.75 + Math.random() / 4));
     for (const user of [...this.#active]) user.ended();
   }
 

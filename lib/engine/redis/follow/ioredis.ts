@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import type { Command, Redis, RedisOptions } from "ioredis";
 import { FollowedClient, parseLogin } from "./followed-client";
+import { lookupConnector } from "./lookup-connector";
 
 const SENTINEL_OPTIONS: RedisOptions = {
   // Would open a connection to each Sentinel. The application's client detects the failover, and the engine follows it.
@@ -27,12 +28,26 @@ export function followIoredis(client: Redis): FollowedClient {
     create(options) {
       // Includes the Sentinels that the client has discovered since it was configured.
       const sentinels = Reflect.get(client, "connector")?.sentinelIterator?.sentinels ?? client.options.sentinels;
-      return client.duplicate({ ...SENTINEL_OPTIONS, sentinels, ...options });
+      const Connector = client.options.Connector ?? (sentinels ? undefined : lookupConnector());
+      const own = client.duplicate({ ...SENTINEL_OPTIONS, sentinels, Connector, ...options });
+      if (sentinels) scheduleSentinelLookups(own);
+      return own;
     },
   });
   observeLogins(client, followed);
   skipWaitForClosedSocket(client);
   return followed;
+}
+
+/** ioredis makes a client of its own for each Sentinel that it asks. */
+function scheduleSentinelLookups(own: Redis): void {
+  const connector: { connectToSentinel?(endpoint: unknown, options?: RedisOptions): unknown } = Reflect.get(
+    own,
+    "connector",
+  );
+  const connect = connector.connectToSentinel?.bind(connector);
+  if (connect === undefined) return;
+  connector.connectToSentinel = (endpoint, options) => connect(endpoint, { ...options, Connector: lookupConnector() });
 }
 
 function readAddress({ options: { host, port, path } }: Redis): RedisOptions {

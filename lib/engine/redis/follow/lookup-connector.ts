@@ -1,21 +1,41 @@
 import { connect, type NetConnectOpts, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
 import { AbstractConnector, type RedisOptions } from "ioredis";
-import { SAFE_OPTIONS } from "../connection/client-options";
+import { nameLookups } from "../connection/name-lookups";
+import { openWithLookup } from "../connection/socket-lookup";
 
-/** Connects with all the given socket options. Without TLS, ioredis passes on no `lookup` function, and the system's resolver may name another server. */
-export function lookupConnector(
-  options: Pick<RedisOptions, "host" | "port" | "path" | "family">,
-): RedisOptions["Connector"] {
+/**
+ * Connects as ioredis does, but resolves the host name through `nameLookups`. Without TLS, ioredis passes on no `lookup` function.
+ *
+ * @param socketOptions of the application. A `lookup` among them, or among its TLS options, is used instead: the system's resolver may name another server.
+ */
+export function lookupConnector(socketOptions: object = {}): RedisOptions["Connector"] {
   return class extends AbstractConnector {
-    constructor() {
-      super(SAFE_OPTIONS.disconnectTimeout);
+    readonly #options: RedisOptions;
+
+    constructor(given: unknown) {
+      const options = given as RedisOptions;
+      super(options.disconnectTimeout ?? 0);
+      this.#options = options;
     }
 
     override async connect(): Promise<Socket> {
-      this.stream = connect(options as NetConnectOpts).once("error", (error) => {
+      const { host, port, path, family, tls, connectTimeout } = this.#options;
+      const options = { ...(path ? { path } : { host, port, family }), ...socketOptions, ...Object(tls) };
+      this.connecting = true;
+      // A client that is closed right after its creation opens no socket.
+      await Promise.resolve();
+      if (!this.connecting) throw new Error("Connection is closed.");
+      const open: (options: NetConnectOpts) => Socket = tls ? connectTls : connect;
+      this.stream = openWithLookup((lookup) => open({ lookup, ...options }), connectTimeout).once("error", (error) => {
         this.firstError = error;
       });
       return this.stream;
     }
   };
+}
+
+/** The `dnsLookup` of an ioredis Cluster, which resolves its startup nodes before it opens any socket. */
+export function lookUpStartupNode(host: string, done: (error: Error | null, address: string) => void): void {
+  nameLookups.request(host, {}, ([error, address]) => done(error, String(address)));
 }

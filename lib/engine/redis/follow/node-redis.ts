@@ -126,7 +126,7 @@ function translateOptions({ options = {} }: NodeRedis, socket: SocketOptions): R
     ...tlsOptions
   } = socket;
   const secure = tls ? { ...serverName(host), ...tlsOptions } : undefined;
-  const Connector = socket.lookup && !tls ? lookupConnector({ ...socket, host, port, path, family }) : undefined;
+  const Connector = lookupConnector(socket.lookup && !tls ? { ...socket, host, port, path, family } : {});
   return { host, port, path, family, connectTimeout, username, password, tls: secure, Connector };
 }
 

@@ -1,3 +1,4 @@
+import dns from "node:dns";
 import { once } from "node:events";
 import type { Cluster, Redis, RedisOptions } from "ioredis";
 import { inBackground } from "../background";
@@ -8,6 +9,7 @@ import { isDropped, SUSPECT_AFTER_MS } from "../connection/dropped-socket";
 import { Subscriber } from "../connection/subscriber";
 import { withinLimit } from "../connection/time-limit";
 import { clearTimeout, performance, setTimeout } from "../timers";
+import { lookUpStartupNode, lookupConnector } from "./lookup-connector";
 import { runInRealTime, startConnecting } from "./real-time";
 
 /** How long an unanswered command keeps the process alive, milliseconds. */
@@ -86,9 +88,11 @@ export class SharedCluster {
     const { enableOfflineQueue: _queue, readOnly: _role, ...safe } = SAFE_OPTIONS;
     const configured = { ...given.options.redisOptions };
     const connectTimeout = Math.max(configured.connectTimeout ?? 0, CONNECT_TIMEOUT_MS);
+    const { dnsLookup } = given.options;
     const own = given.duplicate([], {
       // ioredis 5 replaces these options instead of merging them.
-      redisOptions: { ...configured, ...safe, connectTimeout, lazyConnect: true },
+      redisOptions: { Connector: lookupConnector(), ...configured, ...safe, connectTimeout, lazyConnect: true },
+      dnsLookup: dnsLookup === undefined || dnsLookup === dns.lookup ? lookUpStartupNode : dnsLookup,
       enableOfflineQueue: false,
       enableAutoPipelining: false,
       lazyConnect: true,

@@ -14,6 +14,7 @@ const STEPS: Readonly<Record<CauseCode, string>> = {
   database: "correct the database number in its URL to the one that all its clients use",
   not_listening: "correct its address, or start the server (after the longest TTL, if it has lost its keys)",
   host_name: "correct the host name in its URL",
+  name_lookup: "check the DNS server, and that the host or container with this name is running",
   busy: "wait for the running script, or use SCRIPT KILL, which fails its caller",
   silent: "check whether it is paused, overloaded or partitioned",
   cert_expired: "renew the server certificate",
