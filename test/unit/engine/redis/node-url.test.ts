@@ -37,9 +37,15 @@ describe("parseNodeUrl", () => {
 
   test("takes user and password, with their escapes undone, and shows them nowhere else", () => {
     const endpoint = parseNodeUrl("redis://loc%40l:p%3Ass%2Fword@h:1/2#a");
-    expect(endpoint.connect).toEqual({ host: "h", port: 1, db: 2, username: "loc@l", password: "p:ss/word" });
+    expect(endpoint.connect).toMatchObject({ host: "h", port: 1, db: 2, username: "loc@l", password: "p:ss/word" });
     expect(JSON.stringify({ ...endpoint, connect: null })).not.toMatch(/loc@l|p:ss/);
-    expect(parseNodeUrl("redis://:secret@h:1").connect).toEqual({ host: "h", port: 1, db: 0, password: "secret" });
+    expect(parseNodeUrl("redis://:secret@h:1").connect).toEqual({
+      host: "h",
+      port: 1,
+      db: 0,
+      password: "secret",
+      Connector: expect.any(Function),
+    });
   });
 
   test("rediss:// asks for TLS, and names the host to it only when it is a name", () => {
