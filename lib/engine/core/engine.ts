@@ -46,6 +46,8 @@ export interface EngineOptions {
   readonly settings?: Partial<Settings>;
   /** The `guard` option with which the nodes were made. A call may repeat it without a warning. */
   readonly guard?: object;
+  /** The longest TTL that the restart guard's quarantine is sure to cover. A longer one causes a warning. */
+  readonly guardedTtlMs?: number | undefined;
   /** Reports an option that was replaced or has no effect. */
   readonly warnOfOption?: OptionWarner;
   /** Called after each acquire, extension and release. An error that it throws is ignored. */

@@ -138,7 +138,8 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
     parse: integerFrom(-1, INTEGER_MAX),
     parseInCompat: integerFrom(-1, UNLIMITED),
     entries: { ...PER_LOCK, ...IN_COMPAT, extend: "strict" },
-    replace: clampTo(UNLIMITED),
+    // No count is below NaN, so node-redlock makes one attempt. A retry could run a job a second time.
+    replace: (value) => (Number.isNaN(value) ? 0 : clampTo(UNLIMITED)(value)),
   },
   retryDelay: {
     parse: numberFrom(0, TTL_MS_MAX),

@@ -160,7 +160,7 @@ export class RedlockEngine implements LockOperations {
     const found = holding?.engine ?? this.#findEngine();
     const engine = found instanceof Promise ? await found : found;
     const settings = holding?.settings ?? this.settings;
-    checkTtl(ttlMs, settings);
+    this.#checkTtl(ttlMs, settings);
     const outcome = await extendOnce(engine, { key: checkKey(key), holding, ttlMs, settings });
     this.#reportExtend(key, settings, outcome);
     if (holding === null && outcome.kind === "extended") {
@@ -179,7 +179,7 @@ export class RedlockEngine implements LockOperations {
    */
   async extend(lock: Lock, ttlMs: number, settings: CallSettings = NONE): Promise<Lock> {
     const holding = holdingOf(lock);
-    checkTtl(ttlMs, holding.settings);
+    this.#checkTtl(ttlMs, holding.settings);
     // Not the `retryCount` of the acquire: a lock from a single attempt should still survive one failed extension.
     const { retryCount } =
       settings === NONE
@@ -221,7 +221,7 @@ export class RedlockEngine implements LockOperations {
    */
   keepAlive(lock: Lock, ttlMs: number, options: KeepAliveOptions = {}): KeepAlive {
     const holding = holdingOf(lock);
-    checkTtl(ttlMs, holding.settings);
+    this.#checkTtl(ttlMs, holding.settings);
     const { onLost, onRetry, onExtend: listener } = this.#checkOptions("keepAlive", options, holding.settings);
     const onExtend = (outcome: ExtendOutcome): void => {
       this.#reportExtend(lock, holding.settings, outcome);
@@ -330,6 +330,7 @@ export class RedlockEngine implements LockOperations {
    */
   async takeOver(transfer: LockTransfer, ttlMs: number, options: Pick<CallSettings, "label"> = NONE): Promise<Lock> {
     const settings = settingsOfCall(this.settings, this.#checkOptions("takeOver", options));
+    this.#checkTtl(ttlMs, settings);
     const holding = await takeOverLock(await this.#findEngine(), transfer, ttlMs, settings);
     reportAcquired(holding, true);
     return new Lock(holding, this);
@@ -404,10 +405,22 @@ export class RedlockEngine implements LockOperations {
     return { nodes: breakers, lockNodes: nodes, timeLimit: new PollTimeouts(clock, breakers) };
   }
 
+  /** @throws RangeError or TypeError for a TTL that the settings do not allow */
+  #checkTtl(ttlMs: number, settings: Settings): void {
+    checkTtl(ttlMs, settings);
+    const { guardedTtlMs = Number.POSITIVE_INFINITY, warnOfOption } = this.#options;
+    if (ttlMs <= guardedTtlMs) return;
+    warnOfOption?.(
+      "guard ttl",
+      `Redlock options of guard: a TTL of ${ttlMs} is longer than guard.maxTtlMs, which is ${guardedTtlMs}. If the nodes ` +
+        "lose their data, a second client can acquire this lock while it is held. Set guard.maxTtlMs to the longest TTL in all clients.",
+    );
+  }
+
   /** @throws RangeError or TypeError for a bad argument */
   #callFor(given: Resources, ttlMs: number, options: CallSettings, settings: Settings): AcquireCall {
     const { signal, waitMs = 0, retryCount = this.settings.retryCount } = options;
-    checkTtl(ttlMs, settings);
+    this.#checkTtl(ttlMs, settings);
     this.#checkFencing(settings);
     const resources = checkResources(given);
     if (settings.fair) checkFair(this.#engine, resources);

@@ -7,7 +7,7 @@ import type { Engine } from "./engine";
 import { extendError, LockLostError, ShutdownError } from "./errors";
 import { extendOnce } from "./extension";
 import { checkKey, Holding, type LockTransfer } from "./lock";
-import { checkTtl, type Settings, TTL_MS_MAX } from "./options";
+import { type Settings, TTL_MS_MAX } from "./options";
 import type { ExtendOutcome } from "./outcomes";
 import { quorumWaitMs } from "./poll";
 import type { Token } from "./units";
@@ -27,7 +27,6 @@ export async function takeOverLock(
   const { resources, token } = key;
   const fence = transfer.fencingToken ?? null;
   if (fence !== null && !Number.isSafeInteger(fence)) throw new TypeError("fencingToken must be an integer or null");
-  checkTtl(ttlMs, settings);
   const { cancellations, clock, lines } = engine;
   if (lines.isShutDown) throw new ShutdownError();
 

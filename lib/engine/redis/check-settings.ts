@@ -1,6 +1,10 @@
-import { checkOptions, GUARDED_TTL_MS, TTL_MS_MAX } from "@/lib/engine/core";
+import { checkOptions, formatDuration, GUARDED_TTL_MS, TTL_MS_MAX } from "@/lib/engine/core";
+import { quarantineFor } from "./guard/guard";
 import { warnOfOption } from "./option-warning";
 import type { RedlockSettings } from "./settings";
+
+/** The ID under which `checkOptions` reports a replaced `guard.maxTtlMs`. */
+const LIMIT_WARNING = "guard guard.maxTtlMs";
 
 /**
  * The options of `new Redlock()` as they apply: valid, and with a guard that covers every TTL up to `maxTtlMs`.
@@ -14,16 +18,29 @@ export function checkSettings(given: RedlockSettings): RedlockSettings {
   const { mode } = settings.guard;
   const longestTtlMs = mode === "off" ? 0 : longestTtlToCover(maxTtlMs);
   const entry = maxTtlMs === undefined ? "guard" : "guardWithLimit";
-  const guard = { ...checkOptions(entry, settings.guard, warnOfOption, { longestTtlMs }), mode };
+  const warnings = new Map<string, string>();
+  const collect = (id: string, message: string): void => void warnings.set(id, message);
+  const guard = { ...checkOptions(entry, settings.guard, collect, { longestTtlMs }), mode };
   if (guard.maxTtlMs === undefined && longestTtlMs > GUARDED_TTL_MS) {
     guard.maxTtlMs = longestTtlMs;
-    warnOfOption(
-      "guard guard.maxTtlMs",
+    collect(
+      LIMIT_WARNING,
       `Redlock options of guard: guard.maxTtlMs must cover the longest TTL that maxTtlMs allows, but its default is ${GUARDED_TTL_MS}. Using ${longestTtlMs}.`,
     );
   }
+  for (const [id, message] of warnings) {
+    const isAboutQuarantine = id === LIMIT_WARNING && mode !== "off";
+    warnOfOption(id, isAboutQuarantine ? `${message} ${describeQuarantine(guard.maxTtlMs)}` : message);
+  }
   // With the guard there is always a limit: a node that restarts has no vote for as long as the longest lock can live.
   return { ...settings, guard, maxTtlMs: maxTtlMs ?? guard.maxTtlMs ?? (mode === "off" ? undefined : TTL_MS_MAX) };
+}
+
+function describeQuarantine(ttlMs = GUARDED_TTL_MS): string {
+  return (
+    `A node that restarts then cannot vote for ${formatDuration(quarantineFor(ttlMs))}. The nodes remember this limit: ` +
+    'to lower it, see "Shorten the quarantine" in docs/restart-guard.md.'
+  );
 }
 
 /** The largest `maxTtlMs` means no limit, and a quarantine of that length would never end. */

@@ -1,5 +1,5 @@
 import { channel } from "node:diagnostics_channel";
-import { RedlockClient } from "@/lib/engine/core";
+import { GUARDED_TTL_MS, RedlockClient } from "@/lib/engine/core";
 import { checkSettings } from "./check-settings";
 import { DatabaseNodes } from "./database-nodes";
 import type { GivenClient, IoredisClient } from "./given-clients";
@@ -53,7 +53,7 @@ export class Redlock extends RedlockClient {
     if (changed !== undefined)
       throw new TypeError(`${changed[0]} cannot be changed: remove it from the third argument`);
     const checked = checkSettings(settings);
-    const { guard: _guard, coalesce: _coalesce, ...engineSettings } = checked;
+    const { guard, coalesce: _coalesce, ...engineSettings } = checked;
     const identity = checked.identify === false ? undefined : new EngineIdentity(checked.clientName);
     const nodes = new DatabaseNodes([...given], checked);
     try {
@@ -66,6 +66,7 @@ export class Redlock extends RedlockClient {
         wallClock: Date.now,
         settings: engineSettings,
         guard: settings.guard,
+        guardedTtlMs: guard === undefined || guard.mode === "off" ? undefined : (guard.maxTtlMs ?? GUARDED_TTL_MS),
         warnOfOption,
         clientOf: (node) => nodes.current.clientOf(node),
         currentNodes: () => nodes.currentNodes(),

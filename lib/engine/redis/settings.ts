@@ -12,8 +12,8 @@ export interface RedlockSettings extends Partial<Settings> {
    * unsafe behind a proxy that can switch servers. "off" disables the guard.
    *
    * `maxTtlMs`: the longest TTL that any client uses, in milliseconds. If it is set, a longer TTL is refused. Otherwise
-   * 60,000 is assumed, and a longer TTL makes quarantines longer. If the client's own `maxTtlMs` is higher, the guard
-   * uses that, with a warning.
+   * 60,000 is assumed, and a longer TTL causes a warning. If the client's own `maxTtlMs` is higher, the guard uses
+   * that, with a warning.
    */
   readonly guard?: { readonly mode: GuardMode; readonly maxTtlMs?: number };
   /** Whether requests of the same turn of the event loop are sent to a node together. Default true. */

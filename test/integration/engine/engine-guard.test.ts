@@ -73,3 +73,38 @@ test.each([30, Number.NaN, 0, ""])(
     await flushAll();
   },
 );
+
+test("the manual's steps shorten a quarantine that a higher maxTtlMs had raised to a day", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const connect = (maxTtlMs: number): Redlock => {
+    const redlock = new Redlock(urls(), { maxTtlMs, guard: { mode: "full", maxTtlMs: 30_000 }, nodeTimeoutMs: 5000 });
+    onTestFinished(() => redlock.quit());
+    return redlock;
+  };
+  const restartAndReadQuarantine = async (redlock: Redlock, index: number): Promise<number> => {
+    await until(() => redlock.status()[2]?.isVoting === true, "the last node to vote");
+    await servers.servers[index]?.kill();
+    await servers.servers[index]?.restart();
+    const read = (): number => redlock.status()[index]?.quarantinedForMs ?? 0;
+    await until(() => read() > 0, "the quarantine");
+    return read();
+  };
+  const raised = connect(86_400_000);
+  await raised.bootstrap();
+  expect(await restartAndReadQuarantine(raised, 0)).toBeGreaterThan(80_000_000);
+  await raised.quit();
+  const lowered = connect(30_000);
+  await until(() => Number(lowered.status()[0]?.quarantinedForMs) > 80_000_000, "the stored limit to be read");
+  expect(await restartAndReadQuarantine(lowered, 1)).toBeGreaterThan(80_000_000);
+  await lowered.quit();
+
+  const program = connect(30_000);
+  expect(await program.bootstrap()).toMatchObject(Array(3).fill({ kind: "done" }));
+  await program.quit();
+  const application = connect(30_000);
+  await (await application.acquire(["shortened"], 30_000)).release();
+  expect(await restartAndReadQuarantine(application, 1)).toBeLessThanOrEqual(30_302);
+  await application.quit();
+  await flushAll();
+});

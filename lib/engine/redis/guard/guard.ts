@@ -59,7 +59,7 @@ export class Guard {
 
   /** How long a node that may have lost votes is quarantined, milliseconds; 0 without a guard. */
   get quarantineMs(): number {
-    return this.mode === "off" ? 0 : Math.ceil(this.#knownTtlMs * DRIFT_FACTOR) + GRAIN_MS;
+    return this.mode === "off" ? 0 : quarantineFor(this.#knownTtlMs);
   }
 
   /** A lock with this ttl was granted, or may have been. */
@@ -76,6 +76,11 @@ export class Guard {
   forgetTtls(): void {
     this.#knownTtlMs = this.maxTtlMs + this.#overlapMs;
   }
+}
+
+/** The length of a quarantine that outlasts every lock with this TTL, milliseconds. */
+export function quarantineFor(ttlMs: number): number {
+  return Math.ceil(ttlMs * DRIFT_FACTOR) + GRAIN_MS;
 }
 
 /** For masters without a restart guard. */
