@@ -41,7 +41,12 @@ const MONITOR = "*1\r\n$7\r\nMONITOR\r\n";
 const SUBSCRIBE = `*2\r\n$9\r\nSUBSCRIBE\r\n$${LIMITING_CHANNEL.length}\r\n${LIMITING_CHANNEL}\r\n`;
 /** Starts the reply to SUBSCRIBE: an array, or a push in RESP3. */
 const SUBSCRIBED = /^[*>]3/;
-const START_TIMEOUT_MS = 3000;
+const END_MESSAGE = "redlock-console:end-of-trace";
+const PING = `*2\r\n$4\r\nPING\r\n$${END_MESSAGE.length}\r\n${END_MESSAGE}\r\n`;
+/** A line of the reply to that PING, or of its refusal. */
+const PONG = /end-of-trace|^-/;
+/** How long the server has to confirm the start of a trace, and its end. */
+const REPLY_TIMEOUT_MS = 3000;
 /** After reading for this time, the trace lets other work run. With less, the lines of the console's own scan would pile up. */
 const SLICE_MS = 10;
 
@@ -59,6 +64,7 @@ export function monitor(
     let startedAt: number | null = null;
     let isSubscribed = limits.maySubscribe;
     let awaitsSubscription = limits.maySubscribe;
+    let awaitsPong = false;
     let bytes = 0;
     let busyMs = 0;
     const lines = new MonitorLines();
@@ -74,7 +80,7 @@ export function monitor(
     const giveUp = (): void => {
       if (startedAt === null) finish({ kind: "unanswered", reason: "no response" });
     };
-    let timer = setTimeout(() => setImmediate(giveUp), START_TIMEOUT_MS);
+    let timer = setTimeout(() => setImmediate(giveUp), REPLY_TIMEOUT_MS);
 
     function stop(): void {
       clearTimeout(quietTimer);
@@ -110,10 +116,17 @@ export function monitor(
       }
       startedAt = performance.now();
       clearTimeout(timer);
-      // After a stall, lines may be waiting in the socket.
-      if (Number.isFinite(limits.durationMs))
-        timer = setTimeout(() => setImmediate(() => end("duration")), limits.durationMs);
+      if (Number.isFinite(limits.durationMs)) timer = setTimeout(requestEnd, limits.durationMs);
       listener.started();
+    }
+    /**
+     * The reply to a PING follows every line that the server has buffered, so only that reply proves the trace complete.
+     * A server that is printing a large value sends nothing for seconds, and may then close the connection.
+     */
+    function requestEnd(): void {
+      awaitsPong = true;
+      socket.write(PING);
+      timer = setTimeout(() => setImmediate(() => end("connection_lost")), REPLY_TIMEOUT_MS);
     }
     /**
      * After a refused SUBSCRIBE the server's buffer is unlimited, so only a trace of limited duration goes on. Any other
@@ -150,6 +163,7 @@ export function monitor(
         if (socket.destroyed) break;
         if (SUBSCRIBED.test(line.head)) awaitsSubscription = false;
         if (startedAt === null) start(line.head);
+        else if (awaitsPong && !awaitsSubscription && PONG.test(line.head)) end("duration");
         else if (line.head.startsWith("-")) noteError();
         else if (listener.received(line) === "full") end("byte_limit");
       }

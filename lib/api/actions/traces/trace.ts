@@ -32,10 +32,12 @@ const EARLY_END = {
   byte_limit: "The trace ended early, because the node sent more than a trace can take. Clients may be missing.",
   cancelled: "The trace was canceled. Clients may be missing.",
   connection_lost:
-    "The trace ended early, because the connection was lost, or the server closed it when the console fell behind. Clients may be missing.",
+    "The trace is incomplete: the server stopped responding or closed the connection, as it does after a very large write or if the console falls behind. Commands and clients may be missing.",
 };
 const NONE_REFUSED =
   "No client was refused twice. One that waits on a channel or a queue, or retries less often, sends nothing that a trace can see.";
+const ON_REPLICA =
+  "This node is a replica. It sees only the writes that succeeded, all from its primary's address, and no refused attempts or reads. To see the clients, connect to the primary.";
 const REFUSED_MAX = 50;
 
 const durationSchema = z.number().int().min(1).max(TRACE_MS_MAX);
@@ -50,7 +52,7 @@ type Limits = {
   readonly keepsValues?: boolean;
 };
 type Target = { readonly master: Master; readonly reading?: KeyReading };
-type Traced = Extract<TraceAnswer, { kind: "traced" }> & { readonly node: string };
+type Traced = Extract<TraceAnswer, { kind: "traced" }> & { readonly node: string; readonly isReplica: boolean };
 type Concluded = Traced & { readonly startedAt: number; readonly conclusions: readonly StoredConclusion[] };
 
 export const trace = endpoint("POST /locks/{id}/trace", {
@@ -90,7 +92,7 @@ export const trace = endpoint("POST /locks/{id}/trace", {
       ...toCommandList(key, startedAt, keepsValues),
       conclusions: selectConclusions(traced, resource),
       ...{ clients: toClients(key), node, startedAt, durationMs: traced.durationMs, endedBy },
-      notes: [...notes, ...listTraceNotes(key)],
+      notes: traced.isReplica ? [...notes] : [...notes, ...listTraceNotes(key)],
     };
   },
 });
@@ -109,9 +111,6 @@ export const traceRefused = endpoint("POST /trace", {
     const chosen = masters.filter(({ id }) => id === (body.node ?? id));
     if (chosen.length === 0) throw new AppError("not_found", `Unknown node: ${body.node}.`);
     const targets = chosen.filter((master) => master.status().state !== "down").map((master) => ({ master }));
-    // A replica is sent only the writes that succeeded.
-    const isReplica = ({ master }: Target): number => Number(master.status().role === "replica");
-    targets.sort((a, b) => isReplica(a) - isReplica(b));
     const request = { resource: null, durationMs: body.durationMs, signal };
     const traced = await runTrace(context, request, async () => targets);
     const { keys, node, durationMs, endedBy, notes } = traced;
@@ -132,7 +131,11 @@ export const traceRefused = endpoint("POST /trace", {
       node,
       durationMs,
       endedBy,
-      notes: [...notes, ...(keys.length > 0 || traced.missesScripts ? [] : [NONE_REFUSED]), ...others],
+      notes: [
+        ...notes,
+        ...(keys.length > 0 || traced.missesScripts || traced.isReplica ? [] : [NONE_REFUSED]),
+        ...others,
+      ],
     };
   },
 });
@@ -245,12 +248,17 @@ async function runTrace(
   return traced;
 }
 
-/** On the first node that permits it. */
+function isReplica({ master }: Target): boolean {
+  return Boolean(master.status().replica);
+}
+
+/** On the first node that permits it. A replica is the last resort, since it is sent only the writes that succeeded. */
 async function traceFirst(targets: readonly Target[], limits: Limits, inventory: Inventory): Promise<Traced> {
   if (targets.length === 0) throw new AppError("quorum_unreachable", "Trace failed: no node could be read.");
   const refusals: string[] = [];
   let isRefused = false;
-  for (const { master, reading } of targets) {
+  for (const target of targets.toSorted((a, b) => Number(isReplica(a)) - Number(isReplica(b)))) {
+    const { master, reading } = target;
     const result = await master.trace?.({
       ...limits,
       reading,
@@ -259,8 +267,13 @@ async function traceFirst(targets: readonly Target[], limits: Limits, inventory:
     });
     if (result?.kind === "traced") {
       const { endedBy, risks } = result;
-      const notes = [...risks.slice(0, 1).map((risk) => describeRisk(master.id, risk)), ...result.notes];
-      return { ...result, node: master.id, notes: endedBy === "duration" ? notes : [EARLY_END[endedBy], ...notes] };
+      const notes = [
+        ...(endedBy === "duration" ? [] : [EARLY_END[endedBy]]),
+        ...(isReplica(target) ? [ON_REPLICA] : []),
+        ...risks.slice(0, 1).map((risk) => describeRisk(master.id, risk)),
+        ...result.notes,
+      ];
+      return { ...result, node: master.id, isReplica: isReplica(target), notes };
     }
     isRefused ||= result?.kind !== "unanswered";
     refusals.push(`node ${master.id}: ${result?.reason ?? "not supported"}`);

@@ -7,7 +7,7 @@ export const TRACE_MS_DEFAULT = 5000;
 export const TRACE_BYTES_MAX = 64 * 2 ** 20;
 
 /** Shown before a trace starts. */
-export const TRACE_COST = `A trace runs MONITOR on one node. This raises its CPU load and can halve the throughput of a busy server. The node sends every command, including its data, to the console until the trace ends or reaches ${TRACE_BYTES_MAX / 2 ** 20} MiB. The console keeps no values.`;
+export const TRACE_COST = `A trace runs MONITOR on one node. This raises its CPU load and can halve the throughput of a busy server. A large write blocks it while it prints the value, about a second for 5 MB of binary data. The node sends every command, including its data, to the console until the trace ends or reaches ${TRACE_BYTES_MAX / 2 ** 20} MiB. The console keeps no values.`;
 
 /** The target of a trace without a lock, in the audit log. */
 export const ALL_KEYS = "*";
