@@ -21,6 +21,7 @@ import {
   refusedInput,
 } from "@/lib/contract";
 import { isDatabaseFailure } from "@/lib/database";
+import { hashKeyName } from "@/lib/locks";
 
 type Context = ConsoleContext & { readonly cluster?: ClusterServices };
 
@@ -130,7 +131,11 @@ export function checkPermission(rule: Endpoint, { console, cluster, caller: { pe
 export function checkNames({ changes }: Endpoint, names: readonly string[], { person }: Caller): void {
   const refused = names.filter((name) => !mayChange(person, name));
   if (refused.length === 0 || (changes?.each === true && refused.length < names.length)) return;
-  throw new AppError("forbidden", `You do not have permission to change this lock: ${readableKey(refused[0] ?? "")}`);
+  const [name = ""] = refused;
+  const refusal = "You do not have permission to change this lock";
+  throw new AppError("forbidden", `${refusal}: ${readableKey(name)}`, {
+    logMessage: `${refusal}: ${hashKeyName(name)}`,
+  });
 }
 
 /** In place of a field, when the whole input is wrong. */

@@ -1,6 +1,7 @@
 // Finds the lock that someone means by a part of its name, or by its holder. Only `why` uses it: no command acts on a guess.
 
 import { AppError, type LockList, type LockState, mayLackLocks, SLOW_SCAN_GAPS } from "@/lib/contract";
+import { fingerprintOf } from "@/lib/engine/redis";
 import type { Past } from "./ran-twice";
 import { containsText, formatName, quoteName } from "./resource";
 import type { Session } from "./session";
@@ -65,14 +66,18 @@ function mayBeLock({ certainty, resemblance }: LockState): boolean {
   return certainty === "confirmed" || resemblance !== undefined;
 }
 
+/** A shorter text can occur in a random token by chance. */
+const CHANCE_FREE_LENGTH = 8;
+
 /** The search also finds a part of a holder's name or ID, which would take `12` for the job `8f3a12`. */
 function isHeldBy({ holder }: LockState, text: string): boolean {
   if (holder === null) return false;
   const word = text.toLowerCase();
   const names = [holder.fingerprint, holder.label, holder.client?.name].flatMap((name) => name?.toLowerCase() ?? []);
   const containing = names.filter((name) => name.includes(word));
-  // Without one, the console has matched the full token or client ID.
-  return containing.length === 0 || containing.some((name) => hasWholeWord(name, word));
+  if (containing.length > 0) return containing.some((name) => hasWholeWord(name, word));
+  // The console has matched the full token, a client ID, or a part of a name that it does not show.
+  return text.length >= CHANCE_FREE_LENGTH || fingerprintOf(text) === holder.fingerprint;
 }
 
 function hasWholeWord(text: string, word: string): boolean {

@@ -26,6 +26,7 @@ export * from "./logic/locks/purposes";
 export * from "./logic/locks/validity";
 export * from "./logic/names/compare-names";
 export * from "./logic/names/family";
+export { maskRandomParts } from "./logic/names/holder-name";
 export * from "./logic/names/readable-key";
 export * from "./logic/names/resource-id";
 export * from "./logic/search/exact-name";

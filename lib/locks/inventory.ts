@@ -75,7 +75,7 @@ export class Inventory {
     this.#held = new HeldFamilies(store);
     this.shared = new SharedWork(options.clock);
     this.freshness = new CatchUp(parts, this.shared);
-    this.names = new KnownNames(store, mirror.patterns);
+    this.names = new KnownNames(store, mirror.patterns, options.layouts);
     const { names, freshness } = this;
     const namesakes = new NamesakeReader(options);
     this.lookup = new LockLookup({

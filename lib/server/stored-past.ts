@@ -18,7 +18,8 @@ export async function loadStoredPast(
   const load = async (): Promise<void> => {
     if (!store.isAvailable) return;
     try {
-      inventory.record.restoreHolds(await readRecentHolds(store), await readLearned(store));
+      const holds = (await readRecentHolds(store)).map((hold) => inventory.names.showStoredHold(hold));
+      inventory.record.restoreHolds(holds, await readLearned(store));
       for (const action of ["lock.force_expired", "lock.revoked", "lock.traced"]) {
         const entries = await audit.list({ action, from: wallClock() - PERIOD_MS, limit: ENTRIES_MAX });
         for (const entry of entries.toReversed()) inventory.record.noteAction(entry, true);

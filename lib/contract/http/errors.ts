@@ -33,15 +33,18 @@ export class AppError extends Error {
   override readonly name = "AppError";
   readonly code: ErrorCode;
   readonly details: unknown;
+  /** The message for the log, without a key's name. */
+  readonly logMessage: string;
 
   constructor(
     code: ErrorCode,
     message: string,
-    options: { readonly details?: unknown; readonly cause?: unknown } = {},
+    options: { readonly details?: unknown; readonly cause?: unknown; readonly logMessage?: string } = {},
   ) {
     super(message, { cause: options.cause });
     this.code = code;
     this.details = options.details;
+    this.logMessage = options.logMessage ?? message;
   }
 
   /**

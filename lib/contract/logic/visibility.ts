@@ -1,9 +1,22 @@
-// Who may learn what about keys that are not locks. Their names can be session IDs or tokens, and the fingerprint of a short value reveals it.
+// Who sees a key's name, or text derived from its value. A name can be a session ID, a holder's name can be a token or a
+// password, and the fingerprint of a short value reveals it. These rules apply to output. Searches and removals work
+// with what was read and stored.
 
 import { hasDataWord, hasJobArguments } from "@/lib/masters/layouts";
 import { hasRole, mayChange, mayUse, type Person, type Rights } from "../schemas/access/person";
 import type { Cluster } from "../schemas/cluster/cluster-answer";
+import type { DoubleHolder } from "../schemas/history/incidents";
 import type { AuditEntry, LockState } from "../schemas/locks/answers";
+import { HASHED_NAME_PREFIX } from "../schemas/locks/key-value";
+import {
+  hasCredentials,
+  hasPrivateData,
+  isHostNamePart,
+  isOnlyRandom,
+  MASK,
+  maskRandomParts,
+  mayHaveToken,
+} from "./names/holder-name";
 
 export type Reader = Pick<Rights, "role" | "patterns">;
 
@@ -50,7 +63,65 @@ export function clusterFor(reader: Reader, cluster: Cluster): Cluster {
   return { ...cluster, nodes: cluster.nodes.map(({ cliArguments: _, ...node }) => node) };
 }
 
-/** The embedded nodes' audit log has the changes to every connection, whose addresses are only for those who may use it. */
-export function auditEntryFor(person: Pick<Person, "clusters">, entry: AuditEntry): AuditEntry {
-  return entry.action.startsWith("connection.") && !mayUse(person, entry.target) ? { ...entry, details: {} } : entry;
+/** A holder's name that was guessed from a lock's value, for a reader with `maySeeKey`. Null if it may be private data. */
+export function showGuessedName(name: string | null): string | null {
+  return name === null || hasPrivateData(name) ? null : name;
+}
+
+/**
+ * A holder's name that a declared layout has read, for every reader. The declaration may point at the token, so random
+ * parts are masked. Null if nothing else remains.
+ */
+export function showDeclaredName(name: string | null): string | null {
+  const masked = maskRandomParts(name ?? "", isHostNamePart);
+  return masked === "" || isOnlyRandom(masked) || hasCredentials(masked) ? null : masked;
+}
+
+/**
+ * A stored holder's name on a lock whose name a declared layout matches. Earlier releases stored it unmasked. A record
+ * does not say which layout read it, so shorter IDs stay, as built-in layouts show them.
+ */
+export function showStoredDeclaredName(name: string | null): string | null {
+  return name !== null && (mayHaveToken(name) || hasCredentials(name)) ? showDeclaredName(name) : name;
+}
+
+/** `showStoredDeclaredName` for both holders of an overlap, also in its texts. */
+export function maskDeclaredNames(incident: DoubleHolder): DoubleHolder {
+  const names = [incident.first, incident.second].flatMap(({ label, client }) => (client || !label ? [] : label));
+  const maskText = (text: string): string =>
+    names.reduce((rest, name) => rest.replaceAll(name, () => showStoredDeclaredName(name) ?? MASK), text);
+  return JSON.parse(JSON.stringify(incident), (field, value: unknown) => {
+    if (typeof value !== "string") return value;
+    if (field === "label") return names.includes(value) ? showStoredDeclaredName(value) : value;
+    return field === "text" || field === "nextStep" ? maskText(value) : value;
+  });
+}
+
+/** The fields of an audit entry's details that are derived from a key's value. */
+const VALUE_FIELDS: readonly string[] = ["fingerprint", "holdId", "isUnique", "client"];
+
+/**
+ * An audit entry as it is served. Every reader learns who acted on which name, but nothing about the value of a key
+ * that they may not see. An entry that hides a name has nothing about that key's value for anyone.
+ */
+export function auditEntryFor(person: Pick<Person, "clusters">, entry: AuditEntry, maySee: KeyFilter): AuditEntry {
+  const { action, target, details } = entry;
+  // The embedded nodes' audit log has the changes to every connection, whose addresses are only for those who may use it.
+  if (action.startsWith("connection.")) return mayUse(person, target) ? entry : { ...entry, details: {} };
+  if (!action.startsWith("lock.")) return entry;
+  const isTrace = action === "lock.traced";
+  const hidesTarget = (isTrace || action === "lock.value_read") && target.startsWith(HASHED_NAME_PREFIX);
+  const conceal = (part: unknown, isHidden: boolean): unknown => {
+    if (Array.isArray(part)) return part.map((each) => conceal(each, isHidden)).filter((each) => each !== undefined);
+    if (typeof part !== "object" || part === null) return part;
+    const { resource, nameHash, kind } = part as Readonly<Record<string, unknown>>;
+    const isKeyHidden = nameHash !== undefined || (typeof resource === "string" ? !maySee(resource) : isHidden);
+    const hides = hidesTarget || isKeyHidden;
+    // A trace of all keys names some that nobody acted on, and a conclusion about a data key describes its content.
+    const namesOtherKey = Boolean(resource) && resource !== target;
+    if (isTrace && ((isKeyHidden && namesOtherKey) || (hides && kind === "data_key"))) return undefined;
+    const fields = Object.entries(part).filter(([name]) => !hides || !VALUE_FIELDS.includes(name));
+    return Object.fromEntries(fields.map(([name, value]) => [name, conceal(value, hides)]));
+  };
+  return { ...entry, details: conceal(details, !maySee(target)) };
 }

@@ -4,6 +4,7 @@ import {
   maySeeKey,
   type Reader,
   type RecordedConnection,
+  showGuessedName,
   toApiConnection,
   type Waiting,
 } from "@/lib/contract";
@@ -108,7 +109,8 @@ export function addHolderDetails<Lock extends LockState>(
 ): Lock {
   const { holder, certainty, resource } = lock;
   if (reader === undefined || holder === null) return lock;
-  const label = holder.label === null && certainty === "confirmed" ? findHolderName(states, holder.fingerprint) : null;
+  const mayGuess = holder.label === null && certainty === "confirmed";
+  const label = mayGuess ? showGuessedName(findHolderName(states, holder.fingerprint)) : null;
   if ((label === null && !holder.connection) || !maySeeKey(reader, resource)) return lock;
   const { address = null, name = null, library = null } = connection ?? {};
   const named = { ...holder, connection: holder.connection && { ...holder.connection, address, name, library } };

@@ -1,11 +1,15 @@
 import {
+  type DoubleHolder,
   type HoldRecord,
   type KeyFilter,
   type KeyStanding,
   type LockState,
+  maskDeclaredNames,
   maySeeLock,
   type Reader,
+  showStoredDeclaredName,
 } from "@/lib/contract";
+import { hasLockWord, type Layouts } from "@/lib/masters/layouts";
 import type { LockStore } from "../diagnose/lock-store";
 import type { Patterns } from "../observe/mirror/patterns";
 import { isCoveredByCycles } from "../recognize/proofs";
@@ -14,10 +18,12 @@ import { isCoveredByCycles } from "../recognize/proofs";
 export class KnownNames {
   readonly #store: LockStore;
   readonly #patterns: Patterns;
+  readonly #layouts: Layouts;
 
-  constructor(store: LockStore, patterns: Patterns) {
+  constructor(store: LockStore, patterns: Patterns, layouts: Layouts) {
     this.#store = store;
     this.#patterns = patterns;
+    this.#layouts = layouts;
   }
 
   /** Every listed lock, as last read. */
@@ -54,6 +60,37 @@ export class KnownNames {
    */
   createKeyFilter(reader: Reader, unlisted: KeyStanding = "confirmed"): KeyFilter {
     return (resource) => this.maySee(reader, resource, this.#store.rows.all.get(resource)?.certainty ?? unlisted);
+  }
+
+  /**
+   * The filter for `auditEntryFor`. One can act on any key, so a name that is no longer listed counts as data, unless a
+   * hold in memory or the name itself suggests a lock.
+   */
+  createAuditFilter(reader: Reader): KeyFilter {
+    return (resource) => this.maySee(reader, resource, this.#findLastStanding(resource));
+  }
+
+  #findLastStanding(resource: string): KeyStanding {
+    const row = this.#store.rows.all.get(resource);
+    if (row !== undefined) return row.certainty;
+    const holds = this.#store.holds.table.list(resource).map(({ hold }) => hold);
+    if (holds.some(({ isConfirmed }) => isConfirmed)) return "confirmed";
+    return holds.some(({ isObserved }) => isObserved) || hasLockWord(resource) ? "possible" : "data";
+  }
+
+  /** A holder's name from the database, as every reader may see it. */
+  showStoredName(resource: string, name: string | null): string | null {
+    return this.#layouts.isDeclared(resource) ? showStoredDeclaredName(name) : name;
+  }
+
+  showStoredHold(hold: HoldRecord): HoldRecord {
+    return { ...hold, label: this.showStoredName(hold.resource, hold.label) };
+  }
+
+  showStoredIncident<Incident extends DoubleHolder>(incident: Incident): Incident {
+    return this.#layouts.isDeclared(incident.lock.resource)
+      ? { ...incident, ...maskDeclaredNames(incident) }
+      : incident;
   }
 
   maySee(reader: Reader, resource: string, known: KeyStanding): boolean {

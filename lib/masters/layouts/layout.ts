@@ -60,6 +60,11 @@ export interface Recognition {
   readonly confidence: Confidence;
   /** The holder, if the content shows it: host, process, thread or time. Never the token itself. */
   readonly holderLabel: string | null;
+  /**
+   * What a declared layout has read as the holder's name, which may be the token. It is only for searching and grouping.
+   * The console's mirror sets it, and masks `holderLabel`.
+   */
+  readonly unmaskedLabel?: string;
   /** The holder's host and process, without what differs between its locks; null = unknown. Defaults to `holderLabel`. */
   readonly holderProcess?: string | null;
   /** Set if one hold has a different owner on each node, as with Redisson: the part that is the same on all nodes. */

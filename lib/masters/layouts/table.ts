@@ -85,6 +85,8 @@ export interface Layouts {
   needsAnyValue(key: string): boolean;
   /** Whether the name alone suggests a lock, by a word or by a layout. */
   mayNameLock(key: string): boolean;
+  /** Whether an operator's layout describes this name, as a key of this type or else of any. */
+  isDeclared(key: string, type?: string): boolean;
   /** Whether a layout's clients lock on one server only, so that other nodes do not matter for such a lock. */
   isOneServer(layoutId: string): boolean;
   /** Whether a lock that was force-expired may be set again by its holder's next extension. */
@@ -133,6 +135,8 @@ export function layoutsWith(declared: readonly DeclaredLayout[]): Layouts {
     needsAnyValue: (key) => RECOGNISED_BY_NAME.test(key) || declaredMatchers.some((matches) => matches(key)),
     mayNameLock: (key) =>
       LOCK_LIKE_NAME.test(key) || LIBRARY_NAME.test(key) || declaredMatchers.some((matches) => matches(key)),
+    isDeclared: (key, type) =>
+      declared.some((layout, index) => layout.type === (type ?? layout.type) && declaredMatchers[index]?.(key)),
     isOneServer: (layoutId) => layouts.some(({ id, locksOn }) => id === layoutId && locksOn === "one_server"),
     mayReturn: (layoutId) => layouts.some(({ id, mayReturn }) => id === layoutId && mayReturn === true),
     waiters({ layoutId, key }) {

@@ -24,6 +24,8 @@ export interface Call extends Command {
   readonly inner: Command[];
   /** It ran more commands than `inner` has. */
   isTruncated: boolean;
+  /** It ran commands in another database, which `inner` lacks. */
+  usesOtherDatabase?: boolean;
   readonly isInTransaction?: boolean;
   readonly isFromConsole?: boolean;
 }
@@ -152,6 +154,7 @@ export class CallReader {
     this.#lateBytes = receivedAt - this.toOwnTime(serverAt) > LATE_MS ? this.#lateBytes + applicationBytes : 0;
     this.hidesScriptCalls = !Number.isInteger(Number(database));
     const isOtherDatabase = !this.hidesScriptCalls && Number(database) !== this.#database;
+    if (isOtherDatabase && address === "lua" && this.#script !== null) this.#script.usesOtherDatabase = true;
     if (isOtherDatabase && command.name !== "flushall" && command.name !== "swapdb") return;
     if (address === "lua") {
       this.showsScripts = true;

@@ -44,6 +44,7 @@ const PRINTED_BYTE_LENGTH_MAX = 4;
 const ARGUMENTS_MAX = 16;
 /** The most arguments of all inner commands of one script. */
 const INNER_ARGUMENTS_MAX = 48;
+const NUMBER = /^-?\d+(?:\.\d+)?$/;
 const KEY: SentArgument = { kind: "key" };
 const NO_COMMANDS: readonly SentCommand[] = [];
 const SCRIPT: SentArgument = { kind: "script" };
@@ -65,10 +66,15 @@ export function toSentCall(call: Call, key: string, keepsValues: boolean): SentC
   const mayShow =
     keepsValues &&
     !call.isTruncated &&
+    !call.usesOtherDatabase &&
     onKey.length > 0 &&
     declared.every((each) => each === key) &&
     !call.inner.some((command) => mayUseOtherKey(command, key));
-  const roles = args.map((_, index): ArgumentRole => (index < declared.length ? "key" : mayShow ? "value" : "unknown"));
+  const isOwn = mayShow ? createOwnArgumentTest(args.slice(declared.length), onKey) : () => false;
+  const roles = args.map((word, index): ArgumentRole => {
+    if (index < declared.length) return "key";
+    return isOwn(word) ? "value" : "unknown";
+  });
   const outer = reduce({ name: call.name, args }, roles, key, mayShow);
   const inner: SentCommand[] = [];
   let room = INNER_ARGUMENTS_MAX;
@@ -118,8 +124,17 @@ function namesKey(command: Command, key: string): boolean {
   return findRoles(command)?.some((role, index) => role === "key" && command.args[index] === key) ?? true;
 }
 
+/**
+ * Tests whether a script's argument is for the traced key. One that no command received may be for another key, in a
+ * branch that did not run. But a release or renewal only compares its token, so a single text beside numbers counts.
+ */
+function createOwnArgumentTest(args: readonly string[], onKey: readonly Command[]): (word: string) => boolean {
+  if (args.filter((word) => !NUMBER.test(word)).length <= 1) return () => true;
+  const received = new Set(onKey.flatMap((command) => command.args));
+  return (word) => received.has(word);
+}
+
 function mayUseOtherKey(command: Command, key: string): boolean {
-  // The trace does not receive the commands that follow in another database.
   if (["select", "scan", "keys"].includes(command.name)) return true;
   return findRoles(command)?.some((role, index) => role === "key" && command.args[index] !== key) ?? true;
 }

@@ -47,8 +47,12 @@ const events = endpoint("GET /events", {
       const reader = context.caller.person;
       const viewer = { clock, inventory, reader, writer };
       const filter = createReaderFilter(reader, inventory.names.createKeyFilter(reader));
+      const maySeeActedOn = inventory.names.createAuditFilter(reader);
       const send = (event: StreamEvent): void => {
-        const visible = event.name === "action" ? { ...event, data: auditEntryFor(reader, event.data) } : filter(event);
+        const visible =
+          event.name === "action"
+            ? { ...event, data: auditEntryFor(reader, event.data, maySeeActedOn) }
+            : filter(event);
         if (visible !== null) writer.send(visible);
       };
       // What happens before the snapshot is sent follows it.

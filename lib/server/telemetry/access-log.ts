@@ -47,7 +47,7 @@ export class AccessLog {
       path: formatLoggedPath(request),
       status: error.status,
       code: error.code,
-      reason: error.message,
+      reason: error.logMessage,
     });
   }
 

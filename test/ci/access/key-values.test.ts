@@ -10,6 +10,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { ENDPOINTS } from "@/lib/api/actions";
 import { readConnectionForm } from "@/lib/config";
 import { connectionBodySchema, STREAM_TOPICS } from "@/lib/contract";
+import { fingerprintOf } from "@/lib/engine/redis";
 import { getCluster, metrics } from "@/lib/server";
 import { callApi } from "../../support/console/api";
 import { startConsoleForTest } from "../../support/console/api-console";
@@ -20,6 +21,7 @@ import { recordIn } from "../../support/console/record";
 import { settled } from "../../support/console/settled";
 import { Authority } from "../../support/servers/certificates";
 import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
+import { until } from "../../support/until";
 
 const PLANTED = "qzxplantedqzx";
 const SESSION = "sess_qzxnameqzx";
@@ -105,6 +107,106 @@ test("a planted value appears in no log, database, stream or answer but the one 
   expect(places["/audit"]).toContain("lock.value_read");
   expect(Object.keys(places)).toContain("console.db");
   expect(Object.keys(places).filter((place) => places[place]?.includes(PLANTED))).toEqual([]);
+});
+
+const post = (name: string, path: string, body: object = {}) =>
+  callApi(path, { method: "POST", body, headers: as(name) });
+
+test("no answer or stream gives the holder ID of a hidden key to those who may not see the key", async () => {
+  const codes = {
+    "otp:traced": "483920",
+    "code:refused": "120934",
+    "otp:removed": "k7-771204",
+    "sess:bulk": "k7-90311",
+  };
+  for (const [key, code] of Object.entries(codes)) await server.client.set(key, code, "EX", 3600);
+  await server.client.set("orders:1", sha256("order").slice(0, 32), "EX", 3600);
+  const dataDir = await start();
+  await settled();
+  const toItem = async (resource: string) => ({
+    resource,
+    fingerprint: fingerprintOf((await server.client.get(resource)) ?? ""),
+  });
+  const [bulk, order] = [await toItem("sess:bulk"), await toItem("orders:1")];
+  const act = async (): Promise<void> => {
+    expect((await post("admin", "locks/otp:traced/trace", { durationMs: 1000 })).status).toBe(200);
+    for (const key of ["code:refused", "otp:removed"])
+      await post("admin", `locks/${key}/force-expire`, {
+        fingerprint: (await toItem(key)).fingerprint,
+        reason: "test",
+      });
+    await post("admin", "locks/bulk/force-expire", { items: [order, bulk], reason: "last" });
+  };
+  let acting: Promise<void> | undefined;
+  const events = await readEvents(
+    "events",
+    ({ name, data }) => {
+      acting ??= act();
+      return name === "action" && data.reason === "last";
+    },
+    as("viewer"),
+  );
+  await acting;
+  await settled();
+
+  const holderIds = Object.values(codes).map((code) => fingerprintOf(code));
+  const findIds = (text: string): string[] => holderIds.filter((id) => text.includes(id));
+  const read = async (name: string, url: string) => (await callApi(url, { headers: as(name) })).text();
+  expect(findIds(JSON.stringify(events))).toEqual([]);
+  for (const name of ["viewer", "admin of locks"]) {
+    for (const { path } of ENDPOINTS.filter(({ method }) => method === "GET"))
+      for (const url of new Set(Object.keys(codes).map((key) => path.replace(/\{\w+\}/, key))))
+        expect(findIds(await read(name, url.slice(1))), `${name}: ${url}`).toEqual([]);
+    expect(await read(name, "audit")).toContain(order.fingerprint);
+  }
+  expect(findIds(await read("operator", "audit"))).toEqual(holderIds.slice(1));
+  expect(findIds(JSON.stringify(await recordIn(dataDir)))).toEqual(holderIds);
+});
+
+test("the log has no key's name after a refused request to any endpoint", async () => {
+  const logged = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => logged.mockRestore());
+  const [fingerprint, reason, token] = [fingerprintOf(PLANTED), "test", "a".repeat(40)];
+  const bodies = [
+    {},
+    { fingerprint, reason },
+    { token },
+    { token, ttlMs: 1000 },
+    { text: "a note" },
+    { items: [{ resource: SESSION, fingerprint }], reason },
+    { resources: [SESSION], ttlMs: 1000 },
+    { pattern: SESSION, kind: "locks" },
+    { resource: SESSION, until: Date.now() + 60_000 },
+  ];
+  const withName = /^\/(locks|rules$|alerts\/mutes$)/;
+  for (const name of ["viewer", "admin of locks", "admin elsewhere"]) {
+    // A new console for each, since the log of refusals is limited.
+    await start({ REDLOCK_LOG_LEVEL: "debug" });
+    for (const { method, path } of ENDPOINTS.filter(({ path }) => withName.test(path)))
+      for (const body of method === "POST" ? bodies : [undefined])
+        await callApi(path.replace("{id}", SESSION).replace("{note}", "1").slice(1), {
+          method,
+          body,
+          headers: as(name),
+        });
+  }
+  const log = logged.mock.calls.join();
+  expect(log).not.toContain(SESSION);
+  expect(log).toContain(`change this lock: sha256:${sha256(SESSION)}`);
+  expect(log).toContain(`/locks/sha256:${sha256(SESSION)}/holds`);
+});
+
+test("a trace has letters for what a script writes to another database, also in a branch that does not run", async () => {
+  await start();
+  const script = `if redis.call("set", KEYS[1], ARGV[1], "NX") then redis.call("select", 1); redis.call("set", ARGV[2], ARGV[3]) end`;
+  const tracing = post("admin of locks", "locks/lock:script/trace", { durationMs: 1000, showValues: true });
+  await until(async () => /flags=O/.test(String(await server.client.client("LIST"))), "the trace");
+  for (const holder of ["worker-1", "refused-2"])
+    await server.client.eval(script, 1, "lock:script", holder, SESSION, PLANTED);
+  const text = await (await tracing).text();
+  expect(JSON.parse(text).data.commands).toMatchObject([{ effect: "acquired" }, { effect: "refused" }]);
+  expect(text).toContain("refused-2");
+  for (const secret of [SESSION, PLANTED]) expect(text).not.toContain(secret);
 });
 
 test("the audit log names who asked, and hashes a name that viewers may not see", async () => {

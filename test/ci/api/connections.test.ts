@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import { readEnvironment, readSettings, withDatabase } from "@/lib/config";
-import { auditEntryFor, type Person } from "@/lib/contract";
+import { auditEntryFor, EVERY_KEY, type Person } from "@/lib/contract";
 import { givePortBack, takePort } from "@/lib/embedded/ports";
 import { getCluster, metrics } from "@/lib/server";
 import { Connections } from "@/lib/server/connections/connections";
@@ -294,8 +294,8 @@ test("a node that turns out not to be Redis is not quoted, and its alert resolve
 test("the audit log has a connection's addresses only for those who may use it", async () => {
   await connect({});
   const [entry] = (await send("GET", "audit?action=connection.saved")).data.entries;
-  expect(auditEntryFor({ clusters: ["main"] }, entry).details).toEqual({});
-  expect(auditEntryFor({ clusters: ["main", "own"] }, entry).details).toMatchObject({ addresses: [a.url] });
+  expect(auditEntryFor({ clusters: ["main"] }, entry, EVERY_KEY).details).toEqual({});
+  expect(auditEntryFor({ clusters: ["main", "own"] }, entry, EVERY_KEY).details).toMatchObject({ addresses: [a.url] });
 });
 
 test("a pasted client certificate connects, and is deleted with its connection", async () => {

@@ -14,6 +14,7 @@ import {
   endpoint,
   explainOverlaps,
   explainSuccession,
+  groupedBy,
   type Hold,
   historyMomentSchema,
   historyQuerySchema,
@@ -32,6 +33,7 @@ import {
   maySeeKey,
   mayUse,
   momentQuerySchema,
+  type PatternStats,
   reviewSchema,
   statsQuerySchema,
   statsSchema,
@@ -127,7 +129,7 @@ export const listHolds = endpoint("GET /locks/{id}/holds", {
       };
     }
     const now = Math.round(wallClock());
-    const [list, found] = await Promise.all([
+    const [stored, found] = await Promise.all([
       readHolds(
         store,
         { ...query, ...recent, resource, showsAddresses: maySeeKey(context.caller.person, resource) },
@@ -136,10 +138,17 @@ export const listHolds = endpoint("GET /locks/{id}/holds", {
       ),
       readIncidentsOf(store, incidents.list(), resource, { from: query.from ?? 0, to: query.to ?? now }),
     ]);
+    const { names } = inventory;
+    const holds = stored.holds.map((hold) => ({ ...hold, label: names.showStoredName(resource, hold.label) }));
+    const list = { ...stored, holds };
     const isLeftToExpire = ({ client }: Hold): boolean =>
       rules.match(resource)?.intent === "expire" ||
       (client !== null && recent.holds.some((hold) => hold.isExcused && hold.client?.name === client.name));
-    const overlaps = explainOverlaps(found, list.holds, isLeftToExpire);
+    const overlaps = explainOverlaps(
+      found.map((each) => names.showStoredIncident(each)),
+      list.holds,
+      isLeftToExpire,
+    );
     return {
       ...list,
       holds: inventory.conclusions.annotate(resource, list.holds),
@@ -162,9 +171,20 @@ export const listStats = endpoint("GET /stats", {
     const { to = now } = query;
     const from = Math.min(query.from ?? Math.max(0, to - HOUR_MS), to);
     const range = { from, to, isTrimmed: query.trim !== undefined };
-    return readStats(store, range, now, query.pattern, keyFilterOf(context), inventory.familyOf);
+    const stats = await readStats(store, range, now, query.pattern, keyFilterOf(context), inventory.familyOf);
+    return { ...stats, patterns: stats.patterns.map((each) => showStoredHolders(each, context)) };
   },
 });
+
+/** Holders whose masked names are equal become one. */
+function showStoredHolders(stats: PatternStats, { cluster: { inventory } }: ActionContext): PatternStats {
+  const byName = groupedBy(stats.holders, ({ name }) => inventory.names.showStoredName(stats.pattern, name));
+  const holders = [...byName].flatMap(([name, own]) => {
+    const sum = (field: "holds" | "heldMs"): number => own.reduce((total, each) => total + (each[field] ?? 0), 0);
+    return name === null ? [] : { name, holds: sum("holds"), heldMs: sum("heldMs") };
+  });
+  return { ...stats, holders };
+}
 
 export const listClients = endpoint("GET /clients", {
   summary: "List client processes that use the engine, with their status",
@@ -205,9 +225,12 @@ export const listIncidents = endpoint("GET /incidents", {
   async run({ query }, context: ActionContext) {
     const list = await share(context, ["incidents", query], () => incidentList(context, query.include === "reruns"));
     const maySee = keyFilterOf(context);
+    const { names } = context.cluster.inventory;
     return {
       ...list,
-      incidents: list.incidents.filter((each) => each.kind === "outage" || maySee(each.lock.resource)),
+      incidents: list.incidents
+        .filter((each) => each.kind === "outage" || maySee(each.lock.resource))
+        .map((each) => (each.kind === "double_holder" ? names.showStoredIncident(each) : each)),
     };
   },
 });
@@ -247,10 +270,11 @@ export const listActions = endpoint("GET /audit", {
   summary: "List audit log entries, newest first",
   query: auditQuerySchema,
   answer: auditListSchema,
-  async run({ query }, { cluster: { audit }, caller }: ActionContext) {
+  async run({ query }, { cluster: { audit, inventory }, caller }: ActionContext) {
     // One more than requested, to know whether another page follows.
     const found = await audit.list({ ...query, limit: query.limit + 1 });
-    const entries = found.slice(0, query.limit).map((entry) => auditEntryFor(caller.person, entry));
+    const maySee = inventory.names.createAuditFilter(caller.person);
+    const entries = found.slice(0, query.limit).map((entry) => auditEntryFor(caller.person, entry, maySee));
     const nextCursor = found.length > entries.length ? (entries.at(-1)?.id ?? null) : null;
     const unreadable = await audit.unreadable();
     return { entries, nextCursor, ...(unreadable === null ? {} : { unreadable }) };
@@ -265,11 +289,17 @@ export const listHistory = endpoint("GET /history", {
   answer: historySchema,
   async run({ query }, context: ActionContext) {
     const { inventory, store, wallClock } = context.cluster;
-    return share(context, ["history", query], () => {
+    return share(context, ["history", query], async () => {
       const now = Math.round(wallClock());
       const to = query.to ?? now;
       const range = { ...query, from: Math.min(query.from ?? Math.max(0, to - DAY_MS), to), to };
-      return readHistory(store, range, now, keyFilterOf(context), inventory.familyOf);
+      const history = await readHistory(store, range, now, keyFilterOf(context), inventory.familyOf);
+      const events = history.events.map((event) =>
+        event.kind === "double_holder"
+          ? { ...event, incident: inventory.names.showStoredIncident(event.incident) }
+          : event,
+      );
+      return { ...history, events };
     });
   },
 });
@@ -286,7 +316,9 @@ export const readHistoryMoment = endpoint("GET /history/moment", {
       locks: moment.locks
         .filter(({ resource }) => maySee(resource))
         .map((lock) => ({ ...lock, family: context.cluster.inventory.familyOf(lock.resource) })),
-      doubleHolders: moment.doubleHolders.filter(({ lock }) => maySee(lock.resource)),
+      doubleHolders: moment.doubleHolders
+        .filter(({ lock }) => maySee(lock.resource))
+        .map((each) => context.cluster.inventory.names.showStoredIncident(each)),
     };
   },
 });

@@ -88,7 +88,7 @@ export const searchHolds = endpoint("POST /holds/search", {
         ...lockIdsOf(hold.resource),
         resource: hold.resource,
         ...(inventory.conclusions.annotate(hold.resource, [
-          toApiHold(closeAsUnknown(hold), maySeeKey(person, hold.resource)),
+          toApiHold(closeAsUnknown(inventory.names.showStoredHold(hold)), maySeeKey(person, hold.resource)),
         ])[0] as Hold),
       }));
     const missing = new Set([...(byHolder?.gaps ?? []), ...(byName?.gaps ?? [])]);

@@ -7,6 +7,7 @@ import type { ClientIdentity } from "../../schemas/holders/clients";
 import { type RecordedConnection, selectConnection, toApiConnection } from "../../schemas/holders/holder-connection";
 import type { Waiting } from "../../schemas/issues/impact";
 import type { Confirmation } from "../../schemas/locks/certainty";
+import { showGuessedName } from "../visibility";
 import type { Purpose } from "./purposes";
 
 /** A change of the verdict. `isOutage`: perhaps only the set of reachable nodes has changed. */
@@ -257,7 +258,7 @@ export function mergeHolds(stored: readonly HoldRecord[], recent: readonly HoldR
 /** The fields that the API returns. */
 export function toApiHold(hold: HoldRecord, maySeeKey: boolean): Hold {
   const connection = hold.client === null ? toApiConnection(selectConnection(hold.connections), maySeeKey) : null;
-  const label = hold.label ?? (maySeeKey ? hold.holderName : null);
+  const label = hold.label ?? (maySeeKey ? showGuessedName(hold.holderName) : null);
   const { fingerprint, client, startedAt, isStartExact, endedAt, end, ttlMs, renewals } = hold;
   const { releasedAt, holderLostAt, waits, conditions, actions, lostBy, mayBeLostBy, provenFrom, provenUntil } = hold;
   const validUntil = findValidUntil(hold);

@@ -25,6 +25,8 @@ export interface Searched<At> {
   readonly severity: LockState["severity"];
   readonly certainty: LockState["certainty"];
   readonly holder: LockState["holder"];
+  /** The holder's name before it was masked for `holder`. */
+  readonly unmaskedLabel?: string | undefined;
   /** The name in its value, which not everybody may search. */
   readonly holderName?: string | null;
   /** The host of its holder's connection, which not everybody may search either. */
@@ -162,7 +164,7 @@ function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test 
       return (lock) =>
         lock.holder !== null &&
         (startsWith(lock.holder.fingerprint, value) ||
-          contains(lock.holder.label ?? lock.holder.client?.name ?? null, value));
+          contains(lock.unmaskedLabel ?? lock.holder.label ?? lock.holder.client?.name ?? null, value));
     case "process:":
       return orName(word, ({ holder }) => {
         const client = holder?.client;

@@ -262,7 +262,8 @@ function findGroupKey(
     return severity === "critical" ? `client\0${holder?.client.id}` : `service\0${holder?.client.name}`;
   // Holders of one family that hang together have one cause, whatever their process.
   if ((kind === "stuck" || kind === "no_expiry") && !isForceExpireUnfinished) return `${kind}\0${family}\0`;
-  const { holderLabel, holderProcess = holderLabel } = (verdict.fingerprint === null ? null : layout) ?? {};
+  const named = verdict.fingerprint === null ? null : layout;
+  const { holderLabel, unmaskedLabel = holderLabel, holderProcess = unmaskedLabel } = named ?? {};
   // A TTL or a missing key is a matter of the code or the nodes, not of one client.
   const clientId = isForceExpireUnfinished ? holder?.client.id : undefined;
   return `${isForceExpireUnfinished ? "unfinished " : ""}${kind}\0${family}\0${clientId ?? holderProcess ?? ""}`;

@@ -228,6 +228,10 @@ export class LockRow implements Searched<Moment>, Proof {
     };
   }
 
+  get unmaskedLabel(): string | undefined {
+    return this.recognition?.unmaskedLabel;
+  }
+
   /** The part of the holder's name that its locks have in common. */
   get holderProcess(): string | null {
     if (this.fingerprint === null || this.recognition === null) return null;

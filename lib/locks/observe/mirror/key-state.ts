@@ -1,4 +1,4 @@
-import { escapeInvisible } from "@/lib/contract";
+import { escapeInvisible, showDeclaredName } from "@/lib/contract";
 import type { MonotonicMs, NodeId } from "@/lib/engine/core";
 import { fingerprintOfBytes, parseToken } from "@/lib/engine/redis";
 import { type KeyReading, toKeySample } from "@/lib/masters";
@@ -280,8 +280,9 @@ export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyConte
   const identity = layouts.identify(key);
   const owner = identity?.owner ?? value;
   const fingerprint = owner === null ? null : fingerprintOfBytes(owner);
+  const showHolder = layouts.isDeclared(key.key, key.type) ? maskHolder : escapeHolder;
   const recognition =
-    identity === null ? null : sharedRecognition(addSharers(escapeHolder(addRefusals(identity)), identity));
+    identity === null ? null : sharedRecognition(addSharers(showHolder(addRefusals(identity)), identity));
   const valueKind = classifyValue(value, recognition?.id);
   const valueForm = findValueForm(value);
   const valueShape = findValueShape(reading);
@@ -297,8 +298,8 @@ export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyConte
   return isUnparsed ? { ...content, holderName: null } : content;
 }
 
-function mayHideName({ id, holderLabel }: Recognition): boolean {
-  return holderLabel === null && !isRandomTokenLayout(id);
+function mayHideName({ id, holderLabel, unmaskedLabel }: Recognition): boolean {
+  return (unmaskedLabel ?? holderLabel) === null && !isRandomTokenLayout(id);
 }
 
 function addRefusals({ recognition, isRevocable, release }: Identity): Recognition {
@@ -326,11 +327,20 @@ function escapeHolder(recognition: Recognition): Recognition {
   };
 }
 
+/** Moves a declared layout's name for the holder aside, so that no answer, alert or text is made from it. */
+function maskHolder(recognition: Recognition): Recognition {
+  const { holderLabel } = recognition;
+  if (holderLabel === null) return recognition;
+  const unmaskedLabel = escapeInvisible(holderLabel);
+  return { ...recognition, holderLabel: showDeclaredName(unmaskedLabel), unmaskedLabel };
+}
+
 const RECOGNITION_FIELDS = Object.keys({
   id: 0,
   label: 0,
   confidence: 0,
   holderLabel: 0,
+  unmaskedLabel: 0,
   holderProcess: 0,
   group: 0,
   counts: 0,

@@ -107,7 +107,7 @@ export class LockLookup {
       // That can take seconds, in which the lock may have been renewed or released.
       if (clients.records.clients.size > 0) states = await this.#readKeys(resource);
     }
-    const earlier = await stored;
+    const earlier = (await stored).map((hold) => this.#setup.names.showStoredHold(hold));
     this.#resumeStoredHold(resource, states);
     freshness.publish(resource);
     if (mustPoll) await freshness.catchUpOnWaiters();
