@@ -164,6 +164,8 @@ function readAddresses(text: string, hasPassword: boolean): readonly string[] {
       "nodes",
       "A Unix socket needs a setting: start the console with its path in --nodes or REDLOCK_NODES. This form cannot name a file or socket.",
     );
+  if (urls.some((url) => readUrl(url).files.sentinel_password_file !== undefined))
+    refuse("nodes", "An address cannot name a file. Use ?sentinel_password=PASSWORD here, or use REDLOCK_NODES.");
   if (urls.some((url) => Object.keys(readUrl(url).files).length > 0))
     refuse("nodes", "An address cannot name a file or socket. Paste passwords and certificates, or use REDLOCK_NODES.");
   return urls;

@@ -45,8 +45,10 @@ const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
   tls: "The TLS handshake failed. Check the certificates on both sides.",
   is_sentinel:
     "This is a Sentinel. Replace all Sentinels with one address, sentinel://host:port,host2:port/NAME, with the name of their master.",
+  sentinel_login:
+    "A Sentinel refused the login (NOAUTH or WRONGPASS). The Password field is for the master. For the Sentinels' own password, add ?sentinel_password=PASSWORD to the address, and &sentinel_user=USER if they have a user.",
   no_sentinel_majority:
-    "No majority of the Sentinels names this master. Check their addresses, certificates, password and the name.",
+    "No majority of the Sentinels names this master. Check their addresses, certificates and the name.",
 };
 const UNREACHABLE: readonly ProbeFailure["code"][] = ["name_lookup", "not_listening", "other", "silent", "busy"];
 

@@ -205,6 +205,20 @@ test("a master behind Sentinel is found", async () => {
   expect((await connect({ nodes: `sentinel://127.0.0.1:${first?.port}/locks`, ...LOGIN })).data.outcome).toBe("passed");
 });
 
+test("Sentinels with their own password are told from a missing majority, and the advice works", async () => {
+  const sentinels = new TestSentinels();
+  onTestFinished(() => sentinels.stop());
+  const [first] = await sentinels.start("locks", [b]);
+  await first?.client.call("ACL", "SETUSER", "default", `>${SECRET}`);
+  const nodes = `sentinel://127.0.0.1:${first?.port}/locks`;
+  for (const query of ["", "?sentinel_password=wrong"])
+    await expectRefusal({ nodes: nodes + query, ...LOGIN }, /NOAUTH.*add \?sentinel_password=PASSWORD/);
+  await expectRefusal({ nodes: `${nodes}?sentinel_password_file=secret` }, /Use \?sentinel_password=PASSWORD/);
+  await expectRefusal({ nodes: `${nodes}-2?sentinel_password=${SECRET}` }, /No majority/);
+  const { data } = await connect({ nodes: `${nodes}?sentinel_password=${SECRET}&sentinel_user=default`, ...LOGIN });
+  expect(data.outcome).toBe("passed");
+});
+
 test("a password is in one private file, survives an edit, and never reaches a changed address", async () => {
   const { nodes, settings } = (await connect({ ...LOGIN, keyPatterns: `lock:* "it's *"` })).data.connection;
   const files = readdirSync(dataDir).filter((name) => statSync(join(dataDir, name)).isFile());

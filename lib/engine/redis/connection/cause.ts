@@ -1,5 +1,6 @@
 export type CauseCode =
   | "no_sentinel_majority"
+  | "sentinel_login"
   | "failover"
   | "protected_mode"
   | "max_clients"

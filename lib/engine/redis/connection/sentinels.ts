@@ -26,6 +26,7 @@ const FIRST_REPLIES_MS = 1000;
 const DISCOVERED_MAX = 32;
 
 const LOOPBACK = /^(127\.|::1$|localhost$)/i;
+const LOGIN_REFUSED = /^(NOAUTH|WRONGPASS)\b/;
 
 interface Place {
   readonly host: string;
@@ -237,8 +238,11 @@ export class Sentinels {
     const failures = this.#links.flatMap(({ connection }) => (connection.isUsable ? [] : [connection.cause]));
     // Without any connection, a certificate error is the thing to fix, and has its own next step.
     const certificate = failures.length === this.#links.length ? failures.find(isCertificateCause) : undefined;
+    const isLoginRefused = this.#links.some(({ connection, refusal }) =>
+      connection.isUsable ? LOGIN_REFUSED.test(refusal ?? "") : connection.cause.code === "login",
+    );
     return {
-      code: certificate?.code ?? "no_sentinel_majority",
+      code: certificate?.code ?? (isLoginRefused ? "sentinel_login" : "no_sentinel_majority"),
       text: `no majority of its Sentinels agrees on the master of ${this.name} (${replies.join(", ")})`,
     };
   }

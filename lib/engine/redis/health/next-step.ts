@@ -2,6 +2,7 @@ import type { Cause, CauseCode } from "../connection/cause";
 
 const STEPS: Readonly<Record<CauseCode, string>> = {
   no_sentinel_majority: "check that a majority of the Sentinels is reachable and agrees on the master",
+  sentinel_login: "give the Sentinels' own login in its URL, with sentinel_password and, if needed, sentinel_user",
   failover: "wait for the connection to the new master",
   protected_mode:
     "set a password for its default user and give it to its local clients, or disable protected-mode if only trusted hosts can reach it",
