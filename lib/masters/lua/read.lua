@@ -7,11 +7,11 @@
     ARGV[1]    1 if keys other than strings are expected
     ARGV[2]    one digit per key, 0 if it is optional; empty if none is
     ARGV[3]    1 if a short string is read when it has a TTL
-    ARGV[4]    1 if MEMORY USAGE may be tried
+    ARGV[4]    the commands that are not tried, separated by spaces
     ARGV[5]    1 if the elements of a collection that cannot be measured are copied
 
   Reply:
-    { number of keys handled, 1 if MEMORY USAGE is unavailable, index in KEYS, content, PTTL, ... }
+    { number of keys handled, { further refused command, ... }, index in KEYS, content, PTTL, ... }
     See includes/read-key.lua for the content.
 ]]
 --- @include "includes/read-key"
@@ -22,7 +22,7 @@ local TOKEN_BYTES_MIN, LAST_SHORT_BYTE = 16, '15'
 local SHORT_TOKEN_BYTES_MIN, TIME_DIGITS = 10, 13
 local MIXED, TIME = '%d[%a.]', string.rep('%d', TIME_DIGITS)
 local CALL_BYTES_MAX = 128 * 1024
-local reader = newReader(ARGV[1] == '1', ARGV[4] == '1', ARGV[5] == '1')
+local reader = newReader(ARGV[1] == '1', ARGV[4], ARGV[5] == '1')
 local required, readsExpiring = ARGV[2], ARGV[3] == '1'
 local tryCall, byte, find, keys = redis.pcall, string.byte, string.find, KEYS
 local OPTIONAL = byte('0')
@@ -37,7 +37,7 @@ local function isSkipped(key)
   return not (readsExpiring and call('PTTL', key) >= 0)
 end
 
-local readings, last = { #keys, 0 }, 2
+local readings, last = { #keys, reader.refused }, 2
 for index = 1, #keys do
   if byte(required, index) ~= OPTIONAL or not isSkipped(keys[index]) then
     readings[last + 1] = index
@@ -49,5 +49,4 @@ for index = 1, #keys do
     end
   end
 end
-if reader.isAvailable.MEMORY == false then readings[2] = 1 end
 return readings

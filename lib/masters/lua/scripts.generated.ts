@@ -95,27 +95,37 @@ local READ, TOO_LARGE, UNMEASURED = 0, 1, 2
 local ELEMENTS_MAX = 16
 local ELEMENT_BYTES_MAX = 4096
 local LOCK_BYTES_MAX = ELEMENTS_MAX * ELEMENT_BYTES_MAX
+local TRIMMED_BYTES_MAX = 2 * 1024 * 1024
 local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
 local SIZE_COMMANDS = { hash = 'HLEN', zset = 'ZCARD', list = 'LLEN', set = 'SCARD' }
 local COMPACT_ENCODINGS = { listpack = true, listpackex = true, ziplist = true, intset = true }
-local function newReader(isMixed, hasMemory, copiesUnmeasured)
+local function newReader(isMixed, refusedCommands, copiesUnmeasured)
+  local isAvailable = {}
+  for command in string.gmatch(refusedCommands, '%S+') do isAvailable[command] = false end
   return {
     isMixed = isMixed,
     copiesUnmeasured = copiesUnmeasured,
     copiedBytes = 0,
-    isAvailable = { MEMORY = hasMemory and nil },
-    isUnread = {}
+    isAvailable = isAvailable,
+    refused = {}
   }
 end
 local function callOptional(reader, command, ...)
   if reader.isAvailable[command] == nil and redis.acl_check_cmd then
     reader.isAvailable[command] = select(2, pcall(redis.acl_check_cmd, command, ...)) == true
+    if not reader.isAvailable[command] then table.insert(reader.refused, command) end
   end
   if reader.isAvailable[command] == false then return nil end
   local reply = redis.pcall(command, ...)
   if type(reply) ~= 'table' or not reply.err then return reply end
   reader.isAvailable[command] = false
+  table.insert(reader.refused, command)
   return nil
+end
+local function callNeeded(reader, command, ...)
+  local reply = callOptional(reader, command, ...)
+  if reply == nil then error('refused') end
+  return reply
 end
 local function keepSmall(reader, words)
   local isSmall = true
@@ -126,27 +136,27 @@ local function keepSmall(reader, words)
   return isSmall and words or nil
 end
 local function readField(reader, key, field)
-  local length = call('HSTRLEN', key, field)
+  local length = callNeeded(reader, 'HSTRLEN', key, field)
   if length == 0 or length > ELEMENT_BYTES_MAX then return '', length end
   reader.copiedBytes = reader.copiedBytes + length
-  return call('HGET', key, field), length
+  return callNeeded(reader, 'HGET', key, field), length
 end
 local function oneOfManyLocks(reader, key)
-  local fields = keepSmall(reader, callOptional(reader, 'HRANDFIELD', key, ELEMENTS_MAX) or {})
+  local fields = keepSmall(reader, callNeeded(reader, 'HRANDFIELD', key, ELEMENTS_MAX))
   if not fields then return nil end
   for _, field in ipairs(fields) do
     local name = string.match(field, '^([^:]+):')
     local owner = name and readField(reader, key, name) or ''
     if owner ~= '' then
       for _, count in ipairs({ name .. ':' .. owner .. ':lock_count', name .. ':lock_count' }) do
-        if call('HEXISTS', key, count) == 1 then return { name, owner, count, '1' } end
+        if callNeeded(reader, 'HEXISTS', key, count) == 1 then return { name, owner, count, '1' } end
       end
     end
   end
   return {}
 end
 local function readFieldByField(reader, key)
-  local fields, words, startBytes = keepSmall(reader, call('HKEYS', key)), {}, reader.copiedBytes
+  local fields, words, startBytes = keepSmall(reader, callNeeded(reader, 'HKEYS', key)), {}, reader.copiedBytes
   if not fields then return nil end
   for _, field in ipairs(fields) do
     if reader.copiedBytes - startBytes > ELEMENT_BYTES_MAX then break end
@@ -158,7 +168,7 @@ end
 local function readMemberByMember(reader, key, size)
   local words, startBytes = {}, reader.copiedBytes
   for index = 0, math.min(size, ELEMENTS_MAX) - 1 do
-    local pair = keepSmall(reader, call('ZRANGE', key, index, index, 'WITHSCORES'))
+    local pair = keepSmall(reader, callNeeded(reader, 'ZRANGE', key, index, index, 'WITHSCORES'))
     if not pair then return nil end
     words[#words + 1], words[#words + 2] = pair[1], pair[2]
     if reader.copiedBytes - startBytes > ELEMENT_BYTES_MAX then break end
@@ -166,10 +176,10 @@ local function readMemberByMember(reader, key, size)
   return words
 end
 local function readSmall(reader, key, kind, size, isTiny)
-  if kind == 'zset' then return keepSmall(reader, call('ZRANGE', key, 0, ELEMENTS_MAX - 1, 'WITHSCORES')) end
-  if kind == 'set' then return keepSmall(reader, call('SMEMBERS', key)) end
+  if kind == 'zset' then return keepSmall(reader, callNeeded(reader, 'ZRANGE', key, 0, ELEMENTS_MAX - 1, 'WITHSCORES')) end
+  if kind == 'set' then return keepSmall(reader, callNeeded(reader, 'SMEMBERS', key)) end
   if size > ELEMENTS_MAX then return oneOfManyLocks(reader, key) end
-  if isTiny then return keepSmall(reader, call('HGETALL', key)) end
+  if isTiny then return keepSmall(reader, callNeeded(reader, 'HGETALL', key)) end
   return readFieldByField(reader, key)
 end
 local function readUnmeasured(reader, key, kind, size)
@@ -187,7 +197,10 @@ local function readCollection(reader, key, kind, size)
   end
   local bytes = callOptional(reader, 'MEMORY', 'USAGE', key, 'SAMPLES', ELEMENTS_MAX)
   local mayBeLock = kind == 'hash' and reader.copiesUnmeasured
-  if bytes and bytes * math.min(1, ELEMENTS_MAX / size) > LOCK_BYTES_MAX and not mayBeLock then return TOO_LARGE end
+  if bytes and bytes * math.min(1, ELEMENTS_MAX / size) > LOCK_BYTES_MAX and not mayBeLock then
+    if kind ~= 'list' and bytes <= TRIMMED_BYTES_MAX then return nil end
+    return TOO_LARGE
+  end
   if kind == 'list' then return READ, {} end
   local isSmall = bytes and bytes <= LOCK_BYTES_MAX and (kind == 'zset' or size <= ELEMENTS_MAX)
   local isCompact = not isSmall and COMPACT_ENCODINGS[callOptional(reader, 'OBJECT', 'ENCODING', key) or '']
@@ -202,8 +215,9 @@ local function readCollection(reader, key, kind, size)
   return words and READ or TOO_LARGE, words
 end
 local function readElements(reader, key, kind)
-  local size = call(SIZE_COMMANDS[kind], key)
+  local size = callNeeded(reader, SIZE_COMMANDS[kind], key)
   local outcome, words = readCollection(reader, key, kind, size)
+  if not outcome then return { kind } end
   local found, bytes = { kind, size, outcome }, 0
   for _, word in ipairs(words or {}) do
     bytes = bytes + #word
@@ -213,9 +227,7 @@ local function readElements(reader, key, kind)
   return found
 end
 local function tryReadElements(reader, key, kind)
-  if reader.isUnread[kind] then return { kind } end
   local isRead, found = pcall(readElements, reader, key, kind)
-  reader.isUnread[kind] = not isRead
   return isRead and found or { kind }
 end
 local function readKey(reader, key)
@@ -237,7 +249,7 @@ local TOKEN_BYTES_MIN, LAST_SHORT_BYTE = 16, '15'
 local SHORT_TOKEN_BYTES_MIN, TIME_DIGITS = 10, 13
 local MIXED, TIME = '%d[%a.]', string.rep('%d', TIME_DIGITS)
 local CALL_BYTES_MAX = 128 * 1024
-local reader = newReader(ARGV[1] == '1', ARGV[4] == '1', ARGV[5] == '1')
+local reader = newReader(ARGV[1] == '1', ARGV[4], ARGV[5] == '1')
 local required, readsExpiring = ARGV[2], ARGV[3] == '1'
 local tryCall, byte, find, keys = redis.pcall, string.byte, string.find, KEYS
 local OPTIONAL = byte('0')
@@ -249,7 +261,7 @@ local function isSkipped(key)
   if length >= SHORT_TOKEN_BYTES_MIN and (find(head, MIXED) or length >= TIME_DIGITS and find(head, TIME)) then return false end
   return not (readsExpiring and call('PTTL', key) >= 0)
 end
-local readings, last = { #keys, 0 }, 2
+local readings, last = { #keys, reader.refused }, 2
 for index = 1, #keys do
   if byte(required, index) ~= OPTIONAL or not isSkipped(keys[index]) then
     readings[last + 1] = index
@@ -261,7 +273,6 @@ for index = 1, #keys do
     end
   end
 end
-if reader.isAvailable.MEMORY == false then readings[2] = 1 end
 return readings`);
 
 export const RELEASE_BY_RECIPE = script(`

@@ -5,7 +5,7 @@ import type { Bytes } from "@/lib/masters/layouts";
 const REFUSED_MS = 5 * 60_000;
 const REFUSED_COMMAND = /NOPERM.* to run |unknown command/i;
 
-/** Reads named fields of a hash. The Reader ACL allows only HMGET, and the Operator ACL only HGET. */
+/** Reads named fields of a hash. Of the ACLs of earlier releases, the Reader allows only HMGET, and the Operator only HGET. */
 export class FieldReader {
   readonly #refusedUntil = { HMGET: 0, HGET: 0 };
 

@@ -2,11 +2,16 @@ import { setBounded } from "@/lib/engine/core";
 import type { Argument } from "@/lib/engine/redis/node-api";
 import { globMatcher } from "@/lib/masters/layouts";
 import { ELEMENT_BYTES_MAX, ELEMENTS_MAX } from "../master";
-import { isRefusal } from "../refusal";
-import { type Ask, KEY_REFUSED, NoAnswer } from "./no-answer";
+import { type Ask, isCommandRejected } from "./no-answer";
 
 /** No elements are read if the first `ELEMENTS_MAX` take more memory than this: a lock is small. */
 export const LOCK_BYTES_MAX = ELEMENTS_MAX * ELEMENT_BYTES_MAX;
+
+/**
+ * A hash, set or sorted set that was trimmed keeps its large table for a time, and MEMORY USAGE cannot tell that from a
+ * large element. Up to this memory, enough for 130,000 former elements, one element is therefore copied to find out.
+ */
+export const TRIMMED_BYTES_MAX = 2 * 1024 * 1024;
 
 export const COLLECTION_SIZE_COMMANDS: Readonly<Record<string, string>> = {
   hash: "HLEN",
@@ -55,14 +60,6 @@ export class KeySizes {
     else this.#tooLargeUntil.delete(resource);
   }
 
-  mayTry(command: string): boolean {
-    return performance.now() >= (this.#refusedUntil.get(command) ?? 0);
-  }
-
-  noteRefused(command: string): void {
-    this.#refusedUntil.set(command, performance.now() + REFUSED_MS);
-  }
-
   /**
    * Sends a command that an ACL or a managed server may lack.
    *
@@ -70,14 +67,12 @@ export class KeySizes {
    * @throws NoAnswer
    */
   async askOptional(ask: Ask, command: string, ...args: readonly Argument[]): Promise<unknown> {
-    if (!this.mayTry(command)) return null;
+    if (performance.now() < (this.#refusedUntil.get(command) ?? 0)) return null;
     try {
       return await ask(command, ...args);
     } catch (error) {
-      const isAboutKey =
-        error instanceof NoAnswer && (error.says(KEY_REFUSED) || error.says(/^(?:WRONGTYPE|MOVED|ASK)\b/));
-      if (!(error instanceof NoAnswer) || isAboutKey || !isRefusal(error.reply)) throw error;
-      this.noteRefused(command);
+      if (!isCommandRejected(error)) throw error;
+      this.#refusedUntil.set(command, performance.now() + REFUSED_MS);
       return null;
     }
   }

@@ -1,9 +1,10 @@
 // Lets a reading of several commands treat a failed one as an exception.
 
 import type { Argument, Reply, Send } from "@/lib/engine/redis/node-api";
+import { isRefusal } from "../refusal";
 
 /** The server's error when the user may not read the key with any command. */
-export const KEY_REFUSED = /NOPERM.*access/i;
+export const KEY_REFUSED = /NOPERM.* to access /i;
 const COMMAND_REFUSED = /NOPERM|unknown command/i;
 
 /** Sends a command, and returns the value of its reply. @throws NoAnswer */
@@ -30,6 +31,12 @@ export function toAsk(send: Send): Ask {
     if (reply.kind !== "answer") throw new NoAnswer(reply);
     return reply.value;
   };
+}
+
+/** Whether the server rejected a command, so that another may work. A forbidden, replaced or moved key would fail all. */
+export function isCommandRejected(error: unknown): boolean {
+  if (!(error instanceof NoAnswer) || !isRefusal(error.reply)) return false;
+  return !error.says(KEY_REFUSED) && !error.says(/^(?:WRONGTYPE|MOVED|ASK)\b/);
 }
 
 /** Whether the server lacks the command, or the user may not run it on any key. */

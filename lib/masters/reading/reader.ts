@@ -21,8 +21,8 @@ import {
   type ScanAnswer,
   type ScanStep,
 } from "../master";
-import { KeySizes } from "./key-sizes";
-import { KEY_REFUSED, NoAnswer } from "./no-answer";
+import { COLLECTION_SIZE_COMMANDS, KeySizes } from "./key-sizes";
+import { NoAnswer } from "./no-answer";
 import type { NoTouch } from "./no-touch";
 import { PLAIN_ROUND_TRIPS_MAX, PlainReader, selectNames } from "./plain-reader";
 import { type ScanSelection, selectAll, selectByTtl } from "./scan-selection";
@@ -30,6 +30,9 @@ import { toRemainingMs } from "./ttl";
 
 /** After a refusal, scripts are tried again after this time, since an operator may have granted the right, milliseconds. */
 const SCRIPT_RETRY_MS = 60_000;
+
+/** A command that a script was refused is not tried in scripts for this time, since refusals add to the ACL log. */
+const COMMAND_RETRY_MS = 10 * 60_000;
 
 /** The most keys of one call of a script. */
 const CALL_KEYS_MAX = 250;
@@ -71,8 +74,10 @@ export class KeyReader {
   #plain: { readonly reader: PlainReader; readonly until: number } | null = null;
   /** The endpoint runs a script on one of its shards, where the keys of the others seem to be missing. */
   #isSharded = false;
-  /** The last script was refused because of a key that the user may not access. */
-  #isKeyRefused = false;
+  /** Reads the collections that the script leaves to ordinary commands. */
+  readonly #leftOutReader: PlainReader;
+  /** The commands that failed in scripts, and until when they are not tried there; monotonic milliseconds. */
+  readonly #refusedUntil = new Map<string, number>();
   /** EXISTS is not tried again after an error: each refusal is an entry in the server's ACL log. */
   #isExistsRefused = false;
   /** The request for the names of the next step of a scan. */
@@ -83,6 +88,7 @@ export class KeyReader {
     this.#noTouch = noTouch;
     this.#connection = connection;
     this.#limits = limits;
+    this.#leftOutReader = new PlainReader(connection, sizes);
   }
 
   /** Reads the given keys. A script reads each key at one instant. */
@@ -221,32 +227,25 @@ export class KeyReader {
     const known = this.#plainReaderInUse;
     if (known === null && !this.#isSharded) {
       const answer = await this.#readByScript(resources, request);
+      if (answer.kind === "readings") return this.#addLeftOut(answer, request);
       if (answer.kind !== "error") return answer;
-      this.#isKeyRefused = KEY_REFUSED.test(answer.reason);
     }
     const reader = known ?? new PlainReader(this.#connection, this.#sizes);
     const answer = await this.#readPlainly(reader, resources, request);
     if (known === null && answer.kind === "readings") this.#plain = { reader, until: now + SCRIPT_RETRY_MS };
-    if (answer.kind !== "readings" || !this.#isKeyRefused || this.#isSharded) return answer;
-    return { ...answer, readings: await this.#addElements(answer.readings, request) };
+    return answer;
   }
 
-  /**
-   * Reads by script the collections whose elements the plain reader could not read. The script needs fewer permissions
-   * for them, and one forbidden key must not make the others unreadable.
-   */
-  async #addElements(readings: readonly KeyReading[], { isRequested }: ReadOptions): Promise<readonly KeyReading[]> {
-    const isRefused = ({ type, elements }: KeyReading): boolean =>
-      elements === null && ["hash", "zset", "set"].includes(type);
-    const unread = readings.filter((reading) => isRefused(reading) || this.#mayBeLargeLock(reading));
-    if (unread.length === 0) return readings;
-    const answer = await this.#readByScript(
-      unread.map(({ resource }) => resource),
-      { isRequested },
-    );
-    if (answer.kind !== "readings") return readings;
-    const byName = new Map(answer.readings.filter(exists).map((reading) => [reading.resource, reading]));
-    return readings.map((reading) => byName.get(reading.resource) ?? reading);
+  /** Reads by ordinary commands the collections whose content the script left out. */
+  async #addLeftOut(scripted: Extract<ReadAnswer, { kind: "readings" }>, options: ReadOptions): Promise<ReadAnswer> {
+    const names = scripted.readings
+      .filter(({ type, elements }) => elements === null && type in COLLECTION_SIZE_COMMANDS)
+      .map(({ resource }) => resource);
+    if (names.length === 0) return scripted;
+    const answer = await this.#readPlainly(this.#leftOutReader, names, options);
+    if (answer.kind !== "readings") return answer;
+    const byName = new Map(answer.readings.map((reading) => [reading.resource, reading]));
+    return { ...scripted, readings: scripted.readings.map((reading) => byName.get(reading.resource) ?? reading) };
   }
 
   /** Whether a hash that was too large to read whole may be a declared lock with a large field. */
@@ -323,19 +322,23 @@ export class KeyReader {
     copiesUnmeasured: boolean,
   ): Promise<(Extract<ScriptAnswer, { kind: "scripted" }> & { readonly handled: number }) | Fault> {
     const required = filter === undefined ? "" : resources.map((name) => (filter.mustRead(name) ? "1" : "0")).join("");
-    const triesMemory = this.#sizes.mayTry("MEMORY");
+    const now = performance.now();
+    const refused = [...this.#refusedUntil].flatMap(([command, until]) => (now < until ? command : []));
     const args = [
       Number(this.#isMixed),
       required,
-      ...[filter?.readsExpiring === true, triesMemory, copiesUnmeasured].map(Number),
+      Number(filter?.readsExpiring === true),
+      refused.join(" "),
+      Number(copiesUnmeasured),
     ];
     const reply = await runScript(this.#connection.send, READ, { keys: resources.map(keyArgument), args });
     if (reply.kind !== "answer") return faultOf(reply);
     if (!Array.isArray(reply.value)) return UNEXPECTED;
-    const [handled, lacksMemory, ...words] = reply.value.map(wordOf);
+    const [handled, newlyRefused, ...words] = reply.value.map(wordOf);
     if (typeof handled !== "number" || handled < 1) return UNEXPECTED;
     if (filter === undefined && words.length !== 3 * handled) return UNEXPECTED;
-    if (triesMemory && lacksMemory === 1) this.#sizes.noteRefused("MEMORY");
+    for (const command of Array.isArray(newlyRefused) ? newlyRefused : [])
+      this.#refusedUntil.set(String(command), now + COMMAND_RETRY_MS);
     const readings: KeyReading[] = [];
     const unmeasured = new Set<string>();
     for (let at = 0; at < words.length; at += 3) {

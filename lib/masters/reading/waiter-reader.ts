@@ -1,7 +1,7 @@
 import { type Connection, faultOf, type Reply, UNEXPECTED } from "@/lib/engine/redis/node-api";
 import type { Bytes, WaiterSource } from "@/lib/masters/layouts";
 import { ELEMENT_BYTES_MAX, WAITERS_MAX, type WaiterAnswer } from "../master";
-import { KeySizes, LOCK_BYTES_MAX } from "./key-sizes";
+import { KeySizes, LOCK_BYTES_MAX, TRIMMED_BYTES_MAX } from "./key-sizes";
 import { type Ask, NoAnswer, toAsk } from "./no-answer";
 
 type Queue = Extract<WaiterSource, { kind: "list" | "sorted_set" }>;
@@ -57,7 +57,8 @@ async function readQueue(ask: Ask, { kind, key: name }: Queue, sizes: KeySizes):
   if (typeof count !== "number") return UNEXPECTED;
   const memory = count === 0 ? 0 : await sizes.measure(ask, key, WAITERS_MAX);
   const isSmall = memory === null ? await sizes.isCompact(ask, key) : memory <= LOCK_BYTES_MAX;
-  const isLarge = memory !== null && memory * Math.min(1, WAITERS_MAX / count) > LOCK_BYTES_MAX;
+  const mayBeTrimmed = kind === "sorted_set" && memory !== null && memory <= TRIMMED_BYTES_MAX;
+  const isLarge = memory !== null && !mayBeTrimmed && memory * Math.min(1, WAITERS_MAX / count) > LOCK_BYTES_MAX;
   if (!isSmall && (isLarge || sizes.wasTooLarge(name))) return TOO_LARGE;
   const readRange = async (first: number, last: number): Promise<readonly Buffer[]> =>
     (await (kind === "list"

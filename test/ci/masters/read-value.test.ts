@@ -76,7 +76,7 @@ async function expectKeys(): Promise<void> {
   expect((await readOnly("queue")).pairs.flat()).toEqual(["0", "x".repeat(1024), "1", "web-1"]);
   expect((await readOnly("large:hash")).notes).toMatch(/^Showing ([1-9]\d+ of 12,000 fields|0 of .*\+hscan)/);
   expect((await readOnly("large:set")).notes).toBe("Showing 100 of 5,000 members.");
-  expect((await readOnly("huge:set")).notes).toMatch(/^Showing 0 of 12,000 members.*needs \+sscan/);
+  expect((await readOnly("huge:set")).notes).toMatch(/^Showing \d{3} of 12,000 members\.$/);
   await expectStartOfList();
   expect((await readOnly("stream")).notes).toBe("A value of type stream cannot be shown.");
   expect(await read("missing")).toMatchObject({ values: [], unread: [] });
@@ -108,12 +108,21 @@ describe("one server", () => {
     ]);
   });
 
-  test("a Reader, who could only transfer all of it, learns which permissions help", async () => {
+  test("a user who could only transfer all of it learns which permissions help", async () => {
+    const missing = ["-hkeys", "-hrandfield", "-hstrlen", "-hget"];
+    await addUser(server, "Reader", missing);
     await connectAs("Reader");
     const grants = /needs (.*)\.$/.exec((await readOnly("sess_2")).notes)?.[1] ?? "";
     onTestFinished(() => addUser(server, "Reader"));
-    await addUser(server, "Reader", grants.split(" "));
+    await addUser(server, "Reader", [...missing, ...grants.split(" ")]);
     expect((await readOnly("sess_2")).pairs).toContainEqual(["pid", "web-1|4101"]);
+  });
+
+  test("a user who may not scan a huge set learns which permission helps", async () => {
+    onTestFinished(() => addUser(server, "Reader"));
+    await addUser(server, "Reader", ["-sscan"]);
+    await connectAs("Reader");
+    expect((await readOnly("huge:set")).notes).toMatch(/^Showing 0 of 12,000 members.*needs \+sscan/);
   });
 
   test("through Sentinel", async () => {

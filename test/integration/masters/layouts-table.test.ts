@@ -4,7 +4,7 @@ import { type MasterNode, toKeySample } from "@/lib/masters";
 import { isHelperKey, KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { MasterWorld } from "../../support/engine/test-master";
 import type { TestServer } from "../../support/servers/redis-server";
-import { addRedisUser, REDIS_USERS, type RedisUser } from "../../support/servers/redis-users";
+import { addRedisUser, REDIS_USERS } from "../../support/servers/redis-users";
 
 // Every client of other languages that the console knows, with all the keys it writes: one of them is the lock, and a release takes away
 // what the client itself would.
@@ -15,8 +15,7 @@ const nodes = new Map<string, MasterNode>();
 beforeAll(async () => {
   server = await world.server();
   nodes.set("default user", await world.connected(server.url));
-  for (const user of Object.keys(REDIS_USERS) as RedisUser[])
-    nodes.set(user, await world.connected(await addRedisUser(server, user)));
+  for (const user of REDIS_USERS) nodes.set(user, await world.connected(await addRedisUser(server, user)));
 });
 beforeEach(() => server.client.flushall());
 afterAll(() => world.clear());
@@ -195,7 +194,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   },
 };
 
-const CASES = ["default user", ...Object.keys(REDIS_USERS)].flatMap((user) =>
+const CASES = ["default user", ...REDIS_USERS].flatMap((user) =>
   Object.entries(ROWS).map(([name, row]) => [name, user, row] as const),
 );
 
@@ -223,7 +222,7 @@ test.each(CASES)(
       return;
     }
     if (release?.kind !== "recipe") throw new Error(`no recipe: ${JSON.stringify(release)}`);
-    if (user === "Reader") return;
+    if (user.endsWith("Reader")) return;
     expect(await node.releaseLock(release.recipe)).toEqual({ kind: "done" });
     expect((await client.keys("*")).sort()).toEqual([...leaves].sort());
   },

@@ -33,6 +33,16 @@ export function userOnPage(role: Role, server: ServerVersion, page = readFileSyn
   return user;
 }
 
+/** The rules of each row in the page's tables of permissions to add and to remove, such as `["+eval", "+evalsha"]`. */
+export function listAdjustments(page = readFileSync(PAGE, "utf8")): readonly (readonly string[])[] {
+  const rulesIn = (cell: string): string[] =>
+    [...cell.matchAll(/`([+&][^`]+)`/g)].flatMap(([, rules = ""]) => rules.replaceAll("\\|", "|").split(" "));
+  const rows = [...page.matchAll(/^\| (.+) \| (.+) \|$/gm)].map(([, first = "", second = ""]) =>
+    first.startsWith("`+") ? rulesIn(first).map((rule) => rule.replace("+", "-")) : rulesIn(second),
+  );
+  return rows.filter((rules) => rules.length > 0);
+}
+
 /** @param servers for instance `Redis 7.0 to 8.2, Valkey 9.0 and later` */
 function isAmong(servers: string, { name, version }: ServerVersion): boolean {
   const own = minorOf(version);

@@ -10,6 +10,17 @@ import { onStage } from "./stage";
 /** How the operator's page limits a user to some locks. */
 const SOME_KEYS = ["~orders:*", "~redlock:{guard}:*"];
 
+/** Rights that change nothing, and that only some servers, keys or settings need. The steps here may not use them. */
+const SITUATIONAL_READS = {
+  "a node without RESP3": ["client|id"],
+  "a Redis Cluster": ["cluster|info", "cluster|nodes", "cluster|slots", "asking", "pubsub|shardnumsub"],
+  "reading by ordinary commands": ["hmget", "hscan"],
+  "reading by script": ["hget", "hexists"],
+  "large or unmeasured collections": ["object|encoding", "hkeys", "srandmember", "sscan"],
+  "many short locks": ["exists"],
+  "a process that keeps trying to acquire a lock": ["object|idletime"],
+};
+
 interface Uses {
   /** Of the console. */
   readonly env: Readonly<Record<string, string>>;
@@ -40,7 +51,11 @@ const USES: Readonly<Record<Role, Uses>> = {
 export async function tryRights(program: string, role: Role, user: readonly string[]): Promise<void> {
   const { everything, withSomeKeys } = USES[role];
   const used = await playAll(program, role, user, everything);
-  const rights = user.filter((word) => word.startsWith("+")).map((word) => word.slice(1));
+  const situational = Object.values(SITUATIONAL_READS).flat();
+  const rights = user
+    .filter((word) => word.startsWith("+"))
+    .map((word) => word.slice(1))
+    .filter((right) => !situational.includes(right));
   // Redis 6.0 counts a command with all its subcommands.
   const unused = rights.filter((right) => !used.has(right) && !used.has(right.replace(/\|.*/, "")));
   same(unused, [], "rights that are never used");
@@ -84,10 +99,8 @@ async function playAll(
         });
       }
       const refused = await refusals(stage.servers);
-      // NO-TOUCH and EXISTS are optional grants.
-      const harmful = refused.filter(
-        (refusal) => !harmless.includes(refusal) && !/client\|no-touch|command exists/.test(refusal),
-      );
+      // NO-TOUCH is an optional grant.
+      const harmful = refused.filter((refusal) => !harmless.includes(refusal) && !refusal.includes("client|no-touch"));
       same(harmful, [], "what the servers refused");
       const stats = await everywhere(stage.servers, (client) => client.info("commandstats"));
       for (const [, command = ""] of stats.join("\n").matchAll(/^cmdstat_([^:]+):/gm)) called.add(command);
@@ -109,8 +122,9 @@ async function refusals(servers: readonly TestServer[]): Promise<readonly string
   return [...new Set(texts)].sort();
 }
 
-/** Runs an ACL command on every server. @returns the users there are then */
+/** Runs an ACL command on every server. @returns the users there are then, with sorted rules: Redis 7.0 lists them in any order */
 async function usersAfter(servers: readonly TestServer[], ...command: readonly string[]): Promise<readonly unknown[]> {
   await everywhere(servers, (client) => client.call("ACL", ...command));
-  return everywhere(servers, (client) => client.call("ACL", "LIST"));
+  const lists = await everywhere(servers, (client) => client.call("ACL", "LIST"));
+  return lists.map((users) => (users as string[]).map((rules) => rules.split(" ").sort().join(" ")));
 }

@@ -1,4 +1,4 @@
-import { type KeyTtl, toKeySample } from "@/lib/masters";
+import { toKeySample } from "@/lib/masters";
 import { isHelperKey } from "@/lib/masters/layouts";
 import type { Interest } from "../interest";
 import type { ColumnScan, ColumnSetup } from "./column";
@@ -22,10 +22,12 @@ export class OutOfScopeKeys {
   /** A key that matches no pattern, one that looks like a lock if there is any. */
   #other: { readonly key: string; readonly isLock: boolean } | null = null;
   /**
-   * Whether each key of the last sample looks like a lock; null for a helper key or one that the patterns keep. It is
-   * cached because reading a key again would change its idle time.
+   * Whether each key of the last sample looks like a lock; null for a helper key. It is cached because reading a key
+   * again would change its idle time.
    */
   #sample = new Map<string, boolean | null>();
+  /** The Redis user may not read other keys. That ends the sampling, since each refusal adds to the server's ACL log. */
+  #isRestricted = false;
   #looking: Promise<void> | null = null;
 
   constructor(setup: OutOfScopeKeysSetup) {
@@ -54,27 +56,46 @@ export class OutOfScopeKeys {
 
   async #look(): Promise<void> {
     const { master, patterns } = this.#setup;
-    const other = patterns.unmatched.length === 0 ? null : await this.#findOther();
+    const other = patterns.unmatched.length === 0 || this.#isRestricted ? null : await this.#findOther();
     // Without a reply the last known state is kept.
     this.#databases = (await master.keyspace()) ?? this.#databases ?? null;
     this.#other = other;
   }
 
   async #findOther() {
-    const { master, layouts, patterns } = this.#setup;
-    const needsContent = ({ resource }: KeyTtl): boolean => !this.#sample.has(resource);
-    const answer = await master.scan({ cursor: "0", match: "*", count: SAMPLE_KEYS, needsContent });
-    if (answer.kind !== "page") return this.#other;
-    const sample = new Map(answer.skipped?.map(({ resource }) => [resource, this.#sample.get(resource) ?? null]));
-    for (const reading of answer.readings) {
-      const isOther = !isHelperKey(reading.resource, reading.type) && !patterns.keeps(reading.resource, true);
-      const recognition = layouts.identify(toKeySample(reading))?.recognition;
-      // `counts` is left out if a key on one node is enough to count as a lock.
-      sample.set(reading.resource, isOther ? recognition !== undefined && recognition.counts === undefined : null);
+    const { master, layouts } = this.#setup;
+    const names = await this.#listOtherNames();
+    if (names === null) return this.#other;
+    const sample = new Map([...this.#sample].filter(([name]) => names.has(name)));
+    const unread = [...names].filter((name) => !sample.has(name));
+    // The batches start with one key, so that a restricted user is refused few of them.
+    for (let count = 1; unread.length > 0; count *= 2) {
+      const answer = await master.read(unread.splice(0, count));
+      if (answer.kind !== "readings") return this.#other;
+      this.#isRestricted = answer.readings.some(({ type }) => type === "unknown");
+      if (this.#isRestricted) return null;
+      for (const reading of answer.readings.filter(({ type }) => type !== "none")) {
+        const recognition = layouts.identify(toKeySample(reading))?.recognition;
+        // `counts` is left out if a key on one node is enough to count as a lock.
+        const isLock = recognition !== undefined && recognition.counts === undefined;
+        sample.set(reading.resource, isHelperKey(reading.resource, reading.type) ? null : isLock);
+      }
     }
     this.#sample = sample;
     const others = [...sample].flatMap(([key, isLock]) => (isLock === null ? [] : { key, isLock }));
     return others.find(({ isLock }) => isLock) ?? others[0] ?? null;
+  }
+
+  /** Some names that the patterns do not keep, without reading any key; null without a reply. */
+  async #listOtherNames(): Promise<ReadonlySet<string> | null> {
+    const { master, patterns } = this.#setup;
+    const names = new Set<string>();
+    const isKnown = (name: string): boolean => {
+      if (!isHelperKey(name) && !patterns.keeps(name, true)) names.add(name);
+      return true;
+    };
+    const answer = await master.scan({ cursor: "0", match: "*", count: SAMPLE_KEYS, isKnown });
+    return answer.kind === "page" ? names : null;
   }
 
   #patternScan(): ColumnScan | null {

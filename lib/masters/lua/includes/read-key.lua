@@ -6,9 +6,10 @@
     { type, size, READ, word, ... }  a collection, cut at ELEMENTS_MAX and ELEMENT_BYTES_MAX; a list has no words
     { type, size, TOO_LARGE }        a collection whose elements are too large for a lock
     { type, size, UNMEASURED }       a collection whose elements may have any size; only without `copiesUnmeasured`
-    { type }                         any other type, a long string, or content that the user may not read
+    { type }                         any other type, a long string, or a collection that is left to ordinary commands
 
   The server serves nobody while a script copies bytes, so a collection is measured before its elements are copied.
+  collection-reader.ts reads those that need a refused command, and those that may only seem large.
 ]]
 
 local call = redis.call
@@ -16,6 +17,8 @@ local READ, TOO_LARGE, UNMEASURED = 0, 1, 2
 local ELEMENTS_MAX = 16
 local ELEMENT_BYTES_MAX = 4096
 local LOCK_BYTES_MAX = ELEMENTS_MAX * ELEMENT_BYTES_MAX
+-- Up to this memory, a collection may seem large because it was trimmed: see key-sizes.ts.
+local TRIMMED_BYTES_MAX = 2 * 1024 * 1024
 -- One byte more is copied, which shows that a string is longer.
 local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
 local SIZE_COMMANDS = { hash = 'HLEN', zset = 'ZCARD', list = 'LLEN', set = 'SCARD' }
@@ -23,13 +26,15 @@ local COMPACT_ENCODINGS = { listpack = true, listpackex = true, ziplist = true, 
 
 -- Unless `isMixed`, keys are read as strings without asking for their type. The server counts a wrong guess as an
 -- error, so guessing ends at the first key of another type.
-local function newReader(isMixed, hasMemory, copiesUnmeasured)
+local function newReader(isMixed, refusedCommands, copiesUnmeasured)
+  local isAvailable = {}
+  for command in string.gmatch(refusedCommands, '%S+') do isAvailable[command] = false end
   return {
     isMixed = isMixed,
     copiesUnmeasured = copiesUnmeasured,
     copiedBytes = 0,
-    isAvailable = { MEMORY = hasMemory and nil },
-    isUnread = {}
+    isAvailable = isAvailable,
+    refused = {}
   }
 end
 
@@ -38,12 +43,21 @@ end
 local function callOptional(reader, command, ...)
   if reader.isAvailable[command] == nil and redis.acl_check_cmd then
     reader.isAvailable[command] = select(2, pcall(redis.acl_check_cmd, command, ...)) == true
+    if not reader.isAvailable[command] then table.insert(reader.refused, command) end
   end
   if reader.isAvailable[command] == false then return nil end
   local reply = redis.pcall(command, ...)
   if type(reply) ~= 'table' or not reply.err then return reply end
   reader.isAvailable[command] = false
+  table.insert(reader.refused, command)
   return nil
+end
+
+-- Runs a command without which the script cannot read this collection. `tryReadElements` catches the error.
+local function callNeeded(reader, command, ...)
+  local reply = callOptional(reader, command, ...)
+  if reply == nil then error('refused') end
+  return reply
 end
 
 -- Counts copied words. Returns them, or nil if one is too long to belong to a lock.
@@ -58,15 +72,15 @@ end
 
 -- A long value is not copied, and is returned as an empty one.
 local function readField(reader, key, field)
-  local length = call('HSTRLEN', key, field)
+  local length = callNeeded(reader, 'HSTRLEN', key, field)
   if length == 0 or length > ELEMENT_BYTES_MAX then return '', length end
   reader.copiedBytes = reader.copiedBytes + length
-  return call('HGET', key, field), length
+  return callNeeded(reader, 'HGET', key, field), length
 end
 
--- Redisson can keep many locks in one hash, with three fields each. Returns one of them. Needs Redis 6.2.
+-- Redisson can keep many locks in one hash, with three fields each. Returns one of them.
 local function oneOfManyLocks(reader, key)
-  local fields = keepSmall(reader, callOptional(reader, 'HRANDFIELD', key, ELEMENTS_MAX) or {})
+  local fields = keepSmall(reader, callNeeded(reader, 'HRANDFIELD', key, ELEMENTS_MAX))
   if not fields then return nil end
   for _, field in ipairs(fields) do
     local name = string.match(field, '^([^:]+):')
@@ -74,7 +88,7 @@ local function oneOfManyLocks(reader, key)
     if owner ~= '' then
       -- As Redisson names it today, and as it did before.
       for _, count in ipairs({ name .. ':' .. owner .. ':lock_count', name .. ':lock_count' }) do
-        if call('HEXISTS', key, count) == 1 then return { name, owner, count, '1' } end
+        if callNeeded(reader, 'HEXISTS', key, count) == 1 then return { name, owner, count, '1' } end
       end
     end
   end
@@ -82,7 +96,7 @@ local function oneOfManyLocks(reader, key)
 end
 
 local function readFieldByField(reader, key)
-  local fields, words, startBytes = keepSmall(reader, call('HKEYS', key)), {}, reader.copiedBytes
+  local fields, words, startBytes = keepSmall(reader, callNeeded(reader, 'HKEYS', key)), {}, reader.copiedBytes
   if not fields then return nil end
   for _, field in ipairs(fields) do
     if reader.copiedBytes - startBytes > ELEMENT_BYTES_MAX then break end
@@ -95,7 +109,7 @@ end
 local function readMemberByMember(reader, key, size)
   local words, startBytes = {}, reader.copiedBytes
   for index = 0, math.min(size, ELEMENTS_MAX) - 1 do
-    local pair = keepSmall(reader, call('ZRANGE', key, index, index, 'WITHSCORES'))
+    local pair = keepSmall(reader, callNeeded(reader, 'ZRANGE', key, index, index, 'WITHSCORES'))
     if not pair then return nil end
     words[#words + 1], words[#words + 2] = pair[1], pair[2]
     if reader.copiedBytes - startBytes > ELEMENT_BYTES_MAX then break end
@@ -105,10 +119,10 @@ end
 
 -- Reads a collection that is known to be small. `isTiny`: all of it fits into the reply.
 local function readSmall(reader, key, kind, size, isTiny)
-  if kind == 'zset' then return keepSmall(reader, call('ZRANGE', key, 0, ELEMENTS_MAX - 1, 'WITHSCORES')) end
-  if kind == 'set' then return keepSmall(reader, call('SMEMBERS', key)) end
+  if kind == 'zset' then return keepSmall(reader, callNeeded(reader, 'ZRANGE', key, 0, ELEMENTS_MAX - 1, 'WITHSCORES')) end
+  if kind == 'set' then return keepSmall(reader, callNeeded(reader, 'SMEMBERS', key)) end
   if size > ELEMENTS_MAX then return oneOfManyLocks(reader, key) end
-  if isTiny then return keepSmall(reader, call('HGETALL', key)) end
+  if isTiny then return keepSmall(reader, callNeeded(reader, 'HGETALL', key)) end
   return readFieldByField(reader, key)
 end
 
@@ -120,7 +134,7 @@ local function readUnmeasured(reader, key, kind, size)
   return readSmall(reader, key, kind, size, false)
 end
 
--- Returns READ and the words, or why there are none.
+-- Returns READ and the words, or why there are none. Returns nothing to leave the key to ordinary commands.
 local function readCollection(reader, key, kind, size)
   if size > ELEMENTS_MAX and kind == 'set' then return READ, {} end
   if size > ELEMENTS_MAX and kind == 'hash' then
@@ -132,7 +146,10 @@ local function readCollection(reader, key, kind, size)
   local bytes = callOptional(reader, 'MEMORY', 'USAGE', key, 'SAMPLES', ELEMENTS_MAX)
   -- A hash may be large because of its values alone, which are measured one by one.
   local mayBeLock = kind == 'hash' and reader.copiesUnmeasured
-  if bytes and bytes * math.min(1, ELEMENTS_MAX / size) > LOCK_BYTES_MAX and not mayBeLock then return TOO_LARGE end
+  if bytes and bytes * math.min(1, ELEMENTS_MAX / size) > LOCK_BYTES_MAX and not mayBeLock then
+    if kind ~= 'list' and bytes <= TRIMMED_BYTES_MAX then return nil end
+    return TOO_LARGE
+  end
   -- No layout is a list.
   if kind == 'list' then return READ, {} end
   -- The samples of a sorted set are the members that are read. Those of a large hash are other fields.
@@ -150,8 +167,9 @@ local function readCollection(reader, key, kind, size)
 end
 
 local function readElements(reader, key, kind)
-  local size = call(SIZE_COMMANDS[kind], key)
+  local size = callNeeded(reader, SIZE_COMMANDS[kind], key)
   local outcome, words = readCollection(reader, key, kind, size)
+  if not outcome then return { kind } end
   local found, bytes = { kind, size, outcome }, 0
   for _, word in ipairs(words or {}) do
     bytes = bytes + #word
@@ -161,11 +179,8 @@ local function readElements(reader, key, kind)
   return found
 end
 
--- The server writes each refusal to its ACL log, so a refused type is not tried again in this call.
 local function tryReadElements(reader, key, kind)
-  if reader.isUnread[kind] then return { kind } end
   local isRead, found = pcall(readElements, reader, key, kind)
-  reader.isUnread[kind] = not isRead
   return isRead and found or { kind }
 end
 
