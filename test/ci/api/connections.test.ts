@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import { readEnvironment, readSettings, withDatabase } from "@/lib/config";
-import { auditEntryFor, type Person } from "@/lib/contract";
+import { auditEntryFor, EVERY_KEY, type Person } from "@/lib/contract";
 import { givePortBack, takePort } from "@/lib/embedded/ports";
 import { getCluster, metrics } from "@/lib/server";
 import { Connections } from "@/lib/server/connections/connections";
@@ -205,6 +205,20 @@ test("a master behind Sentinel is found", async () => {
   expect((await connect({ nodes: `sentinel://127.0.0.1:${first?.port}/locks`, ...LOGIN })).data.outcome).toBe("passed");
 });
 
+test("Sentinels with their own password are told from a missing majority, and the advice works", async () => {
+  const sentinels = new TestSentinels();
+  onTestFinished(() => sentinels.stop());
+  const [first] = await sentinels.start("locks", [b]);
+  await first?.client.call("ACL", "SETUSER", "default", `>${SECRET}`);
+  const nodes = `sentinel://127.0.0.1:${first?.port}/locks`;
+  for (const query of ["", "?sentinel_password=wrong"])
+    await expectRefusal({ nodes: nodes + query, ...LOGIN }, /NOAUTH.*add \?sentinel_password=PASSWORD/);
+  await expectRefusal({ nodes: `${nodes}?sentinel_password_file=secret` }, /Use \?sentinel_password=PASSWORD/);
+  await expectRefusal({ nodes: `${nodes}-2?sentinel_password=${SECRET}` }, /No majority/);
+  const { data } = await connect({ nodes: `${nodes}?sentinel_password=${SECRET}&sentinel_user=default`, ...LOGIN });
+  expect(data.outcome).toBe("passed");
+});
+
 test("a password is in one private file, survives an edit, and never reaches a changed address", async () => {
   const { nodes, settings } = (await connect({ ...LOGIN, keyPatterns: `lock:* "it's *"` })).data.connection;
   const files = readdirSync(dataDir).filter((name) => statSync(join(dataDir, name)).isFile());
@@ -294,8 +308,8 @@ test("a node that turns out not to be Redis is not quoted, and its alert resolve
 test("the audit log has a connection's addresses only for those who may use it", async () => {
   await connect({});
   const [entry] = (await send("GET", "audit?action=connection.saved")).data.entries;
-  expect(auditEntryFor({ clusters: ["main"] }, entry).details).toEqual({});
-  expect(auditEntryFor({ clusters: ["main", "own"] }, entry).details).toMatchObject({ addresses: [a.url] });
+  expect(auditEntryFor({ clusters: ["main"] }, entry, EVERY_KEY).details).toEqual({});
+  expect(auditEntryFor({ clusters: ["main", "own"] }, entry, EVERY_KEY).details).toMatchObject({ addresses: [a.url] });
 });
 
 test("a pasted client certificate connects, and is deleted with its connection", async () => {
