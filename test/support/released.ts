@@ -13,6 +13,7 @@ export const RELEASES = [
   "bac308f9",
   "a9934156",
   "114e282e",
+  "83ed57fb",
 ] as const;
 export type Release = (typeof RELEASES)[number];
 

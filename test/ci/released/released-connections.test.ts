@@ -19,8 +19,8 @@ import { findPsql, startPostgres } from "../../support/servers/postgres";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { takeOverWallClock } from "../../support/wall-clock";
 
-const SAMPLES = ["e468cdce", "79b0ec9b", "f283c8aa", "bac308f9", "a9934156", "114e282e"].flatMap((release) =>
-  ["sqlite", "postgres"].map((kind) => [release, kind]),
+const SAMPLES = ["e468cdce", "79b0ec9b", "f283c8aa", "bac308f9", "a9934156", "114e282e", "83ed57fb"].flatMap(
+  (release) => ["sqlite", "postgres"].map((kind) => [release, kind]),
 );
 
 async function readRecords(cluster: string, possibleLock?: LockState): Promise<object> {
