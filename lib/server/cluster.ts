@@ -53,7 +53,7 @@ export interface ClusterOptions {
 /** Connects to the masters of a cluster. Unreachable masters are not an error: the pages show them. @throws BootError */
 export function openCluster(
   console: ConsoleServices & { readonly tracing: Tracing; readonly clocks: Clocks; readonly scheduler: Scheduler },
-  { config, store, audit, rules, storedRules }: OpenRecord,
+  { config, store, audit, rules, storedRules, isClusterRemoved }: OpenRecord,
   embedded: EmbeddedCluster | null,
   { readsAll = true, measures = true, clientName = CONSOLE_CLIENT_NAME }: ClusterOptions,
   holdings: Holdings = new Holdings(),
@@ -146,6 +146,7 @@ export function openCluster(
       cluster,
       onClusterChange,
       config,
+      isClusterRemoved,
     });
   };
   return {

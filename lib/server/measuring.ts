@@ -13,7 +13,7 @@ import {
 } from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
 import { limitHeapGrowth } from "./heap-growth";
-import { storePlaceOf } from "./record";
+import { type OpenRecord, storePlaceOf } from "./record";
 import { log } from "./telemetry/log";
 
 /** Locks with a problem that are written each time: the worst ones. */
@@ -29,6 +29,7 @@ const MEGABYTE = 1024 * 1024;
 
 interface MeasuringParts
   extends Clocks,
+    Pick<OpenRecord, "isClusterRemoved">,
     Pick<ClusterRuntime, "store" | "inventory" | "incidents" | "recorder" | "config"> {
   readonly cluster: ClusterRuntime["status"];
   /** @returns unsubscribes */
@@ -224,12 +225,15 @@ function measurementOf({ inventory, cluster, incidents, wallClock }: MeasuringPa
   };
 }
 
-async function trimmed({ store, config, wallClock }: MeasuringParts, clockLeadMs: number): Promise<void> {
+async function trimmed(
+  { store, config, wallClock, isClusterRemoved }: MeasuringParts,
+  clockLeadMs: number,
+): Promise<void> {
   const { storeMaxMb } = config;
   const retentionMs = config.retentionMs + clockLeadMs;
   const maxBytes = storeMaxMb === null ? null : storeMaxMb * MEGABYTE;
   await trimHistory(store, wallClock() - retentionMs);
-  const deleted = await trimStore(store, wallClock(), { retentionMs, maxBytes });
+  const deleted = await trimStore(store, wallClock(), { retentionMs, maxBytes }, isClusterRemoved);
   if (deleted > 0)
     log("warn", `The database exceeded REDLOCK_STORE_MAX_MB, so the oldest ${deleted} audit log entries were deleted.`);
 }

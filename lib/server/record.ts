@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import { join } from "node:path";
+import { readSavedConnections } from "@/lib/config";
 import { type AuditEntry, setBounded } from "@/lib/contract";
 import {
   addRows,
@@ -44,6 +45,8 @@ export interface OpenRecord {
   /** Already loaded, unless the database is unavailable. */
   readonly rules: LockRules;
   readonly storedRules: StoredRules;
+  /** Whether the cluster with this stored name is neither in the settings nor a saved connection. */
+  readonly isClusterRemoved: (cluster: string) => boolean;
 }
 
 /** The database, and the clusters that use it. */
@@ -66,7 +69,9 @@ export async function openRecords(config: Config, clocks: Clocks, name: string, 
   const oldRecord = join(config.dataDir, "audit.jsonl");
   // Provisional until the database is read. No query can use it before then.
   let continued = configs[0]?.id ?? ONLY_CLUSTER;
-  const createParts = (each: ClusterConfig): Omit<OpenRecord, "audit" | "spool"> => {
+  const isClusterRemoved = (cluster: string): boolean =>
+    listConfiguredIds(config)?.every((id) => storedClusterName(id, continued) !== cluster) ?? false;
+  const createParts = (each: ClusterConfig): Omit<OpenRecord, "audit" | "spool" | "isClusterRemoved"> => {
     const own = store.forCluster(() => storedClusterName(each.recordId, continued));
     const rules = new LockRules(null);
     return { config: each, store: own, rules, storedRules: new StoredRules(own, (loaded) => rules.replace(loaded)) };
@@ -105,6 +110,7 @@ export async function openRecords(config: Config, clocks: Clocks, name: string, 
     return {
       ...parts,
       spool,
+      isClusterRemoved,
       audit: await DatabaseAuditLog.open(parts.store, hasOldRecord ? oldRecord : null, fallback),
     };
   };
@@ -116,6 +122,19 @@ export async function openRecords(config: Config, clocks: Clocks, name: string, 
       return complete(parts);
     },
   };
+}
+
+/**
+ * The `recordId` of each configured cluster, whether or not it is open; null if the saved connections cannot be read.
+ * Those are read each time, because they change at run time. They also count while the settings name other nodes.
+ */
+function listConfiguredIds({ clusters, nodes, dataDir }: Config): (string | null)[] | null {
+  const fromSettings = clusters?.map(({ id }) => id) ?? [nodes === null ? EMBEDDED_CLUSTER : null];
+  try {
+    return [...fromSettings, ...readSavedConnections(dataDir).map(({ id }) => id)];
+  } catch {
+    return null;
+  }
 }
 
 /** Logs each outage and recovery once. */

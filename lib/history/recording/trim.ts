@@ -16,9 +16,11 @@ export interface StoreLimits {
   readonly maxBytes: number | null;
 }
 
+type IsRemoved = (cluster: string) => boolean;
+
 /** Measurements of the last hour are kept in any case, milliseconds. */
 const KEPT_MS = 60 * 60 * 1000;
-/** A cluster without a measurement for this long counts as removed. */
+/** A cluster without a measurement for this long is not watched by any console. */
 const UNWATCHED_MS = 10 * 60 * 1000;
 /** How much of a table of PostgreSQL is read to estimate its size. */
 const SAMPLE_BYTES = 16 * 1024 * 1024;
@@ -40,17 +42,28 @@ const TABLES = [
  * holds of the busiest families, their other holds, all holds, measurements, and the oldest actions. Each stage covers
  * all clusters that share the limit. One trim runs at a time, or each would make room for the same excess.
  *
+ * @param isRemoved whether a cluster, given by its stored name, is known to be no longer configured
  * @returns number of deleted actions
  * @throws WriteFailure
  */
-export function trimStore(store: Store, now: number, limits: StoreLimits): Promise<number> {
-  return store.runInTurn(() => trim(store, now, limits));
+export function trimStore(
+  store: Store,
+  now: number,
+  limits: StoreLimits,
+  isRemoved: IsRemoved = () => false,
+): Promise<number> {
+  return store.runInTurn(() => trim(store, now, limits, isRemoved));
 }
 
-async function trim(store: Store, now: number, { retentionMs, maxBytes }: StoreLimits): Promise<number> {
+async function trim(
+  store: Store,
+  now: number,
+  { retentionMs, maxBytes }: StoreLimits,
+  isRemoved: IsRemoved,
+): Promise<number> {
   await deleteExpired(store, now, retentionMs);
   const stores = await listStoresSharingLimit(store);
-  for (const other of stores.slice(1)) await expireIfUnwatched(other, now, retentionMs);
+  for (const other of stores.slice(1)) await expireIfUnwatched(other, now, retentionMs, isRemoved);
   if (maxBytes === null) return 0;
 
   // The size in PostgreSQL is an estimate, so measuring again after it has fit could start the next stage by chance.
@@ -75,11 +88,14 @@ async function trim(store: Store, now: number, { retentionMs, maxBytes }: StoreL
   return (await measureExcess()) > 0 ? deleteOldestActions(store, now) : 0;
 }
 
-/** Applies the retention period to a cluster that no console trims anymore, such as a removed connection. */
-async function expireIfUnwatched(store: Store, now: number, retentionMs: number): Promise<void> {
+/**
+ * Applies the retention period to a cluster that no console trims now. Only a removed one also loses its alerts and
+ * silences: after a long stop, a configured cluster looks just as unwatched until it has been opened.
+ */
+async function expireIfUnwatched(store: Store, now: number, retentionMs: number, isRemoved: IsRemoved): Promise<void> {
   const watchedUntil = (await findLastRunEnd(store)) ?? 0;
   if (now - watchedUntil < UNWATCHED_MS) return;
-  if (watchedUntil < now - retentionMs) {
+  if (watchedUntil < now - retentionMs && isRemoved(store.owner.cluster)) {
     // These rows have the addresses of holders, and only a console that watches the cluster replaces them.
     const names = ["possible holders", "alerts"].map((name) => `${name} ${store.owner.cluster}`);
     await store.write((transaction) => transaction.deleteFrom("store_values").where("name", "in", names).execute());

@@ -48,7 +48,7 @@ describeStores("a removed connection", (newPlace) => {
     const place = await newPlace();
     const store = await open(place);
     const countAll = () => Promise.all(["main", "recent", "shop"].map((cluster) => countAddresses(store, cluster)));
-    await trimStore(store, NOW, LIMITS);
+    await trimStore(store, NOW, LIMITS, (cluster) => cluster !== "main");
     if (place.kind === "postgres") {
       // Another console may watch it, with a longer retention period.
       expect(await countAll()).toEqual([4, 4, 4]);

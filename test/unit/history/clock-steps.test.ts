@@ -30,6 +30,7 @@ function startRecording(world: VirtualAlerts, store: Store = world.store): () =>
     recorder: new HoldRecorder(store, wallClock),
     cluster: () => world.cluster,
     onClusterChange: () => () => undefined,
+    isClusterRemoved: () => false,
   }).stop;
 }
 
