@@ -82,6 +82,7 @@ function Row({ row, startedAt }: { readonly row: TraceCommand; readonly startedA
         {[...inner.entries()].map(([index, call]) => (
           <div key={index} className="pl-4 text-mute">
             <Call of={call} />
+            {call.isInvalid && " (invalid)"}
           </div>
         ))}
         {row.hasMoreInner && <div className="pl-4 text-mute">…</div>}

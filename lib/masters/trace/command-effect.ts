@@ -10,6 +10,7 @@ export interface CommandEffect {
    * - created, overwrote: a write found no key, or replaced its value
    * - mismatch: the command compared the key's value with another one, and changed nothing
    * - no_key: it would have changed the key, but there was none
+   * - invalid: Redis rejects its arguments, so it changed nothing
    * - unknown: its result depends on something that the trace did not see
    */
   readonly kind:
@@ -24,6 +25,7 @@ export interface CommandEffect {
     | "shortened_ttl"
     | "mismatch"
     | "no_key"
+    | "invalid"
     | "unknown";
   /** With `deleted`, `overwrote` and `mismatch`: the key's value before the command, if known. It is secret. */
   readonly value?: string | undefined;

@@ -3,7 +3,7 @@
 import { inferEffect } from "./command-effect";
 import { CommandRows } from "./command-rows";
 import type { Change } from "./key-model";
-import type { KeyUse } from "./key-uses";
+import { isInvalid, type KeyUse } from "./key-uses";
 import { MismatchedReleaseFinder } from "./mismatched-releases";
 import { ReleaseScripts } from "./release-scripts";
 import type { SentCall } from "./sent-call";
@@ -17,8 +17,8 @@ export class CommandLog {
 
   /** @param change undefined for a script that did not run */
   add(use: KeyUse, sent: SentCall, change: Change | undefined): void {
-    if (change === undefined) {
-      this.rows.add({ use, sent, effect: null, value: undefined });
+    if (change === undefined || isInvalid(use)) {
+      this.rows.add({ use, sent, effect: isInvalid(use) ? { kind: "invalid" } : null, value: undefined });
       return;
     }
     const isRelease =

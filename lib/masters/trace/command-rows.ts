@@ -21,7 +21,7 @@ export interface CommandRow {
 interface KeptRow extends CommandRow {
   /** Equal for commands that count as repeats. It is emptied when no more can follow. */
   signature: string;
-  /** It is a refusal or a read. */
+  /** It is a failed command or a read. */
   readonly isRetry: boolean;
   /** Shared by the rows between two changes of the key. */
   readonly period: { retries: number };
@@ -32,6 +32,7 @@ const ROWS_MAX = 1000;
 const RETRY_ROWS_KEPT = 100;
 const ROW_BYTES = 250;
 const NEVER_REPEATED: readonly unknown[] = ["acquired", "created", "deleted"];
+const FAILED: readonly unknown[] = ["refused", "invalid"];
 
 export class CommandRows {
   /** The number of commands whose rows were dropped. */
@@ -65,7 +66,7 @@ export class CommandRows {
       this.#open.clear();
       this.#period = { retries: 0 };
     }
-    const [period, isRetry] = [this.#period, isRead || effect?.kind === "refused"];
+    const [period, isRetry] = [this.#period, isRead || FAILED.includes(effect?.kind)];
     const row = { at, until: at, count: 1, address, sent, argumentsVary: false, effect, signature, isRetry, period };
     period.retries += Number(isRetry);
     this.#rows.push(row);
@@ -86,12 +87,12 @@ export class CommandRows {
   }
 }
 
-/** Repeats may have new tokens, but not the key's own value in place of another. Refused ones may also vary their TTL. */
+/** Repeats may have new tokens, but not the key's own value in place of another. Failed ones may also vary their TTL. */
 function toSignature({ use, sent, effect, value }: Parameters<CommandRows["add"]>[0]): string {
   const toShape = ({ name, args }: SentCommand): string =>
     `${name} ${args.map((each) => {
       if (each.kind === "value") return each.id === value ? "own" : "";
-      return each.kind === "keyword" || (each.kind === "ttl" && effect?.kind !== "refused") ? each.text : each.kind;
+      return each.kind === "keyword" || (each.kind === "ttl" && !FAILED.includes(effect?.kind)) ? each.text : each.kind;
     })}`;
   const context = [use.address, use.script?.id, effect?.kind, value === undefined, sent.isInTransaction];
   return [...context, toShape(sent), ...sent.inner.map(toShape)].join();

@@ -14,7 +14,8 @@ type Syntax = (args: readonly string[]) => ArgumentRole[];
 /** By keyword: the role of the argument that follows it, if it takes one. */
 type Options = Readonly<Record<string, ArgumentRole | null>>;
 
-const INTEGER = /^-?\d{1,19}$/;
+/** A TTL is shown even if Redis rejects it. Other text in its position may be a misplaced value. */
+const NUMBER = /^[+-]?(?:\d{1,21}(?:\.\d{1,20})?(?:e[+-]?\d{1,2})?|nan|inf(?:inity)?)$/i;
 const TTLS: Options = { ex: "ttl", px: "ttl", exat: "ttl", pxat: "ttl" };
 const COMPARISONS: Options = { ifeq: "value", ifne: "value", ifdeq: "value", ifdne: "value" };
 const CONDITIONS: Options = { nx: null, xx: null, gt: null, lt: null };
@@ -30,9 +31,7 @@ function inOrder(fixed: readonly ArgumentRole[], options: Options = {}, rest: Ar
       roles.push("keyword");
       if (next !== null) roles.push(next);
     }
-    return args.map((word, index) =>
-      roles[index] === "ttl" && !INTEGER.test(word) ? "value" : (roles[index] ?? rest),
-    );
+    return args.map((word, index) => (roles[index] === "ttl" && !NUMBER.test(word) ? "value" : (roles[index] ?? rest)));
   };
 }
 

@@ -1,6 +1,7 @@
 // What each Redis command does to a key that may be a lock.
 
 import type { Command } from "./calls";
+import { isInvalidCommand } from "./invalid-commands";
 
 /** What one command does to one key, as far as its arguments show. */
 export interface Effect {
@@ -16,6 +17,7 @@ export interface Effect {
    * - probe: asks only whether there is a key
    * - count, change: alters the content, and leaves a key
    * - unknown: may have done anything
+   * - invalid: does nothing, because Redis rejects its arguments
    * - other: is treated as having no effect on the lock, such as PTTL
    */
   readonly kind:
@@ -31,6 +33,7 @@ export interface Effect {
     | "count"
     | "change"
     | "unknown"
+    | "invalid"
     | "other";
   /** The value or member, as MONITOR prints it. */
   readonly value?: string;
@@ -150,12 +153,15 @@ const BY_NAME = new Map(
 );
 const parseUnknown = onKey("unknown");
 
-export function listEffects({ name, args }: Command, now: number): Effect[] {
+export function listEffects(command: Command, now: number): Effect[] {
+  const { name, args } = command;
   if (args.length === 0) return [];
+  const isInvalid = isInvalidCommand(command, now);
   return [(BY_NAME.get(name) ?? parseUnknown)(args, now)].flat().map((effect) => {
     const { key, kind, ttlMs = NO_TTL } = effect;
-    // MONITOR also prints a command that the server rejects for its TTL.
-    return Number.isNaN(ttlMs) || (ttlMs <= 0 && kind !== "expire") ? { key, kind: "unknown" } : effect;
+    if (isInvalid) return { key, kind: "invalid" };
+    // A write with an expiry in the past may delete the key.
+    return ttlMs <= 0 && kind !== "expire" ? { key, kind: "unknown" } : effect;
   });
 }
 
@@ -165,7 +171,7 @@ export function affectsAllKeys({ name }: Command): boolean {
 
 /** The word after an option; undefined without that option. */
 function readOption(options: readonly string[], name: string): string | undefined {
-  const index = options.findIndex((word) => word.length === name.length && word.toLowerCase() === name);
+  const index = options.findLastIndex((word) => word.length === name.length && word.toLowerCase() === name);
   return index < 0 ? undefined : (options[index + 1] ?? "");
 }
 

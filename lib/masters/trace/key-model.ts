@@ -7,7 +7,8 @@
 // call, and `script.tokens` the arguments that may be tokens. A `tenure` is a `ReplayedHold`.
 
 import type { Effect } from "./commands";
-import { hasEffect, isLikeRefusedScript, type KeyUse, mayBeToken } from "./key-uses";
+import { hasEffect, isInvalid, isLikeRefusedScript, type KeyUse, mayBeToken } from "./key-uses";
+import { releasesByTtl } from "./library-releases";
 import { compareHolders } from "./same-holder";
 
 /** A key as it was read. Values are as MONITOR prints them. */
@@ -17,6 +18,8 @@ export interface Snapshot {
   readonly expiresAt: number;
   /** The key may have changed between this reading and the first use. */
   readonly mayBeStale?: boolean;
+  /** Its library may release by setting a last TTL, and may have done so before this reading. */
+  readonly mayHaveLastTtl?: boolean;
 }
 
 /** One hold as the model infers it: a period in which the key had one holder, or one group of shared holders. */
@@ -25,8 +28,10 @@ export interface ReplayedHold {
   /** Its expiry, or when it was deleted. */
   until: number;
   isDeleted: boolean;
-  /** The next hold began although this one was not deleted: it expired, or another holder overwrote it. */
+  /** The next hold began although this one was not released: it expired, or another holder overwrote it. */
   isLapsed: boolean;
+  /** Its holder released it by setting a last TTL, or may have before the trace. Its expiry is then no fault. */
+  lastTtl?: "set" | "possible" | undefined;
   /** The previous hold has `isLapsed` set. */
   followsLapse: boolean;
   /** The connection whose write replaced or created the key, also if that did not count as an acquire. */
@@ -74,6 +79,8 @@ export interface HoldTotals {
 
 /** Within this time of an expiry, the model cannot tell whether the key was still there. */
 const EXPIRY_ERROR_MS = 25;
+/** A last TTL that is meant to keep the expiry can still move it by this much, through the delay of its command. */
+const LAST_TTL_ERROR_MS = 100;
 /** The commands of one renewal follow each other within this time. */
 const RENEWAL_MS_MAX = 1000;
 /** Matches `host:pid`, a value that identifies its holder although it may be too short for a token. */
@@ -132,6 +139,17 @@ function meetsTtlConditions({ ttlConditions = [], ttlMs = NEVER }: Effect, remai
   return ttlConditions.every((name) => isMet[name]);
 }
 
+/**
+ * Whether the holder releases by setting a last TTL. Older versions of ShedLock write a new time into the value with
+ * it, possibly over another connection of their pool.
+ */
+function isLastTtl({ key, kind, value, ttlMs = NEVER }: Effect, held: ReplayedHold, at: number): boolean {
+  if (ttlMs === NEVER || at + ttlMs > held.until + LAST_TTL_ERROR_MS) return false;
+  const [own = value] = held.values;
+  const isByHolder = kind === "expire" || own === value || compareHolders(own, value) === "same";
+  return isByHolder && releasesByTtl(key, own);
+}
+
 /** A TTL counts as shortened if it loses over half, since renewals can vary a little. */
 function compareTtls(beforeMs: number, afterMs: number): Change["ttlChange"] {
   if (afterMs === beforeMs) return null;
@@ -146,6 +164,8 @@ export class KeyModel {
   lateTtls = 0;
   /** A write had an effect that the model cannot infer. */
   hasUnknownWrite = false;
+  /** Some holder released by setting a last TTL. */
+  hasLastTtl = false;
   /** True from an unknown write until the traffic shows the state of the key again. */
   #isUnsure = false;
   #earlier: HoldTotals = { count: 0, heldMs: 0, expired: 0, displaced: 0 };
@@ -175,7 +195,9 @@ export class KeyModel {
   constructor(first: Snapshot | null, rememberedMax: number = REMEMBERED_MAX) {
     this.#rememberedMax = rememberedMax;
     this.#mayStartBeStale = first?.mayBeStale === true;
-    if (first !== null) this.#startHold(0, first.expiresAt, first.values);
+    if (first === null) return;
+    const hold = this.#startHold(0, first.expiresAt, first.values);
+    if (first.mayHaveLastTtl) hold.lastTtl = "possible";
   }
 
   /**
@@ -197,12 +219,12 @@ export class KeyModel {
 
   sumHolds(at: number): HoldTotals {
     if (this.latest === undefined) return this.#earlier;
-    const { from, until, isDeleted } = this.latest;
+    const { from, until, isDeleted, lastTtl } = this.latest;
     const { count, heldMs, expired, displaced } = this.#earlier;
     return {
       count: count + 1,
       heldMs: heldMs + Math.max(0, Math.min(until, at) - from),
-      expired: expired + Number(!isDeleted && until <= at),
+      expired: expired + Number(!isDeleted && lastTtl === undefined && until <= at),
       displaced,
     };
   }
@@ -238,6 +260,7 @@ export class KeyModel {
   }
 
   #apply(use: KeyUse): void {
+    if (isInvalid(use)) return;
     const count = this.#steps.length;
     const isComparing = hasEffect(use, "compare");
     const isChecked = this.#comparing.has(use.address) || isComparing;
@@ -315,6 +338,7 @@ export class KeyModel {
       // no holder remains.
       const tenure = held ?? this.latest;
       if (tenure === undefined || (kind === "leave" && !tenure.values.delete(value) && tenure.values.size > 0)) return;
+      if (tenure.lastTtl === "possible") tenure.lastTtl = undefined;
       this.#note({ kind: held ? "deleted" : "missed", use, tenure, isChecked: isChecked || kind === "leave" });
       if (held && (kind !== "leave" || held.values.size === 0)) Object.assign(held, { until: use.at, isDeleted: true });
     } else if (kind === "write" || kind === "join") this.#applyWrite(effect, use, note);
@@ -327,10 +351,13 @@ export class KeyModel {
       !held.addresses.has(use.address) &&
       mayBeToken(value) &&
       held.values.size > 0 &&
-      !held.values.has(value)
+      !held.values.has(value) &&
+      !isLastTtl(effect, held, use.at)
     )
       note("acquired", this.#startByWrite(effect, use, held));
     else if (held && (kind === "expire" || kind === "update")) {
+      held.lastTtl = isLastTtl(effect, held, use.at) ? "set" : undefined;
+      this.hasLastTtl ||= held.lastTtl === "set";
       if (kind === "update") {
         held.values.clear();
         held.values.add(value);
@@ -485,7 +512,7 @@ export class KeyModel {
     this.#earlier = { ...this.sumHolds(from), displaced: this.#earlier.displaced + Number(isDisplaced) };
     if (before !== undefined) {
       before.until = Math.min(before.until, from);
-      before.isLapsed = !before.isDeleted;
+      before.isLapsed = !before.isDeleted && (before.lastTtl !== "set" || isDisplaced);
     }
     const tenure = {
       from,

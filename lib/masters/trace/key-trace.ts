@@ -9,7 +9,8 @@ import type { CommandLog } from "./command-log";
 import type { CommandRow } from "./command-rows";
 import { type Change, findOutcomes, KeyModel, type Snapshot, type Step } from "./key-model";
 import type { Role } from "./key-roles";
-import { estimateBytes, hasEffect, isWrite, type KeyUse, mayBeToken, shorten } from "./key-uses";
+import { estimateBytes, hasEffect, isInvalid, isWrite, type KeyUse, mayBeToken, shorten } from "./key-uses";
+import { releasesByTtl } from "./library-releases";
 import { findMistakes, type Mistake } from "./mistakes";
 import { type Deleter, findDeleter } from "./mutual-deletes";
 import type { FindName } from "./same-holder";
@@ -51,12 +52,14 @@ export interface KeyTraceSummary {
   readonly isTruncated: boolean;
   /** The key existed at the end, and nothing shows that it was acquired or deleted during the trace. */
   readonly hasSameHolder: boolean;
-  /** Who deleted it without a comparison; null if nobody did. */
+  /** Who deleted it without a comparison; null if nobody did, or if that is how its library releases. */
   readonly plainDeleter: Deleter | null;
   /** Holders that tried to release or renew a lock that had ended without a deletion. */
   readonly lateHolders: number;
-  /** Holds that ended with their TTL. */
+  /** Holds that ended with their TTL, without a release. */
   readonly expiries: number;
+  /** A holder released by setting a last TTL, as its library does. */
+  readonly hasLastTtl: boolean;
   /** The key changed in a way that the steps do not explain. */
   readonly isUncertain: boolean;
   /** The refusals of all connections, including those that `clients` omits. */
@@ -200,9 +203,11 @@ export class KeyTrace {
       clients,
       isTruncated: totals.hasMoreUsers,
       hasSameHolder: isThere && isUnchanged && !totals.hasChangedHands,
-      plainDeleter: totals.hasPlainDelete ? findDeleter(totals.deletes.window, findName) : null,
+      plainDeleter:
+        totals.hasPlainDelete && !totals.deletes.isByWorkers ? findDeleter(totals.deletes.window, findName) : null,
       lateHolders: totals.lateHolders,
       expiries: expired,
+      hasLastTtl: model.hasLastTtl,
       isUncertain: model.hasUnknownWrite || this.#hasOpaqueScript || displaced > 0,
       refused: totals.refused,
     };
@@ -217,15 +222,16 @@ export class KeyTrace {
   #replayShare(share: number, last: Snapshot | null, at: number): Replay {
     const listUses = (pending: readonly Pending[]): KeyUse[] =>
       pending.map(({ use }) => use).filter(({ script }) => !(script?.isOpaque && this.#context.showsScripts()));
-    const uses = listUses(this.#pending);
+    const uses = listUses(this.#pending).filter((use) => !isInvalid(use));
     if (this.#replay === undefined) {
       const firstAt = uses[0]?.at ?? at;
       const before = this.#context.readBefore(firstAt);
       const first = before === undefined ? guessStart(uses, last, at) : toSnapshot(before, 0);
       const value = before?.value ?? null;
       const mayBeStale = this.#context.mayBeStale?.(firstAt);
+      const mayHaveLastTtl = before && releasesByTtl(escapeBytes(before.resource), first?.values[0]);
       this.#replay = {
-        model: new KeyModel(first && { ...first, mayBeStale }),
+        model: new KeyModel(first && { ...first, mayBeStale, mayHaveLastTtl }),
         totals: new StepTotals(),
         first,
         wasRead: before !== undefined,

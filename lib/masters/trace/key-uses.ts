@@ -1,6 +1,6 @@
-// Splits a call into what it did to each key. Calls with the same `unit` belong to one transaction. Three kinds of
-// effect do not count as writes: `probe` asks whether the key exists, `compare` reads its holder, and `other` is
-// treated as having no effect on the lock.
+// Splits a call into what it did to each key. Calls with the same `unit` belong to one transaction. Four kinds of
+// effect do not count as writes: `probe` asks whether the key exists, `compare` reads its holder, `invalid` was
+// rejected, and `other` is treated as having no effect on the lock.
 
 import { hash } from "node:crypto";
 import { isUnlockKey } from "../layouts";
@@ -88,6 +88,11 @@ export function listKeyUses(call: Call): KeyUse[] {
   for (const effect of effects) if (!byKey.get(effect.key)?.push(effect)) byKey.set(effect.key, [effect]);
   for (const [key, own] of byKey)
     if (own.splice(EFFECTS_MAX).some(isWrite) || call.isTruncated) own.push({ key, kind: "unknown" });
+  // A script that failed before it wrote a key was not refused, and its token did not mismatch.
+  const hasFailed = effects.at(-1)?.kind === "invalid";
+  for (const [key, own] of byKey)
+    if (!own.some(isWrite) && (hasFailed || own.some(({ kind }) => kind === "invalid")))
+      byKey.set(key, [{ key, kind: "invalid" }]);
   return Array.from(byKey, ([key, effects]) => ({ key, address, at, unit, effects, script }));
 }
 
@@ -148,7 +153,12 @@ export function isOwnAction({ script }: KeyUse): boolean {
 }
 
 export function isWrite({ kind }: Effect): boolean {
-  return kind !== "probe" && kind !== "compare" && kind !== "other";
+  return kind !== "probe" && kind !== "compare" && kind !== "other" && kind !== "invalid";
+}
+
+/** Redis rejected the command, or a command of the script, and the key stayed as it was. */
+export function isInvalid({ effects }: KeyUse): boolean {
+  return effects.length > 0 && effects.every(({ kind }) => kind === "invalid");
 }
 
 export function hasEffect({ effects }: KeyUse, ...kinds: readonly Effect["kind"][]): boolean {

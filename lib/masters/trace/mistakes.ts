@@ -51,9 +51,8 @@ export function findMistakes(
   if (data) return [data];
   const separate = model.lateTtls > 0 ? ({ kind: "separate_expire", count: model.lateTtls } as const) : null;
   const holds = model.sumHolds(durationMs);
-  const unchecked = model.hasUnknownWrite
-    ? null
-    : (totals.deletes.judge() ?? findMutualDeletes(totals.deletes.window, findName));
+  const mutual = totals.deletes.isByWorkers ? null : findMutualDeletes(totals.deletes.window, findName);
+  const unchecked = model.hasUnknownWrite ? null : (totals.deletes.judge() ?? mutual);
   // A longer TTL does not help a holder whose value was overwritten.
   const isOverwritten =
     log?.writes.hasOverwrites ||

@@ -5,6 +5,7 @@ import type { Bytes } from "../layouts";
 import { type Call, type Command, copyText, isScript, unescapeBytes } from "./calls";
 import { type ArgumentRole, findRoles } from "./command-syntax";
 import { affectsAllKeys } from "./commands";
+import { isInvalidCommand } from "./invalid-commands";
 import { shorten } from "./key-uses";
 
 /** An argument that may be a secret. */
@@ -28,6 +29,8 @@ export interface SentCommand {
   /** In capitals. */
   readonly name: string;
   readonly args: readonly SentArgument[];
+  /** Set on a script's command that Redis rejects. */
+  readonly isInvalid?: true;
 }
 
 export interface SentCall extends SentCommand {
@@ -82,7 +85,7 @@ export function toSentCall(call: Call, key: string, keepsValues: boolean): SentC
     const reduced = reduce(command, findRoles(command), key, mayShow);
     room -= Math.max(1, reduced.args.length);
     if (room < 0) break;
-    inner.push(reduced);
+    inner.push(isInvalidCommand(command, call.serverAt) ? { ...reduced, isInvalid: true } : reduced);
   }
   const hasMoreInner = call.isTruncated || inner.length < onKey.length;
   return {
@@ -155,7 +158,8 @@ function reduce(command: Command, roles: readonly ArgumentRole[] | null, key: st
     if (args.length >= ARGUMENTS_MAX && !(isKey && !args.includes(KEY))) count("omitted");
     else if (isKey) args.push(KEY);
     else if (role === "key") count("other_keys");
-    else if (role === "keyword" || role === "ttl") args.push({ kind: role, text: copyText(word.toUpperCase()) });
+    else if (role === "keyword") args.push({ kind: role, text: copyText(word.toUpperCase()) });
+    else if (role === "ttl") args.push({ kind: role, text: copyText(word) });
     else args.push(toSentValue(word, mayShow && role === "value"));
   }
   // An array that was filled by `push` has spare capacity, which its copy lacks.

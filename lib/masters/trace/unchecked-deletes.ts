@@ -7,6 +7,7 @@
 // came when the key was gone or had another holder.
 
 import type { Step } from "./key-model";
+import { isReleasedByWorker } from "./library-releases";
 
 /**
  * Why a deletion probably did not come from the holder.
@@ -48,6 +49,8 @@ const MOMENTS_MAX = 1000;
 
 /** Judges the deletions in a sliding window of steps. */
 export class UncheckedDeleteFinder {
+  /** The key is the lock of a queued job, which any worker may delete. Only a deletion after an expiry is suspect. */
+  isByWorkers = false;
   #window: Step[] = [];
   #judgedUntil = Number.NEGATIVE_INFINITY;
   #found: UncheckedDeletes | null = null;
@@ -57,6 +60,8 @@ export class UncheckedDeleteFinder {
   }
 
   add(steps: readonly Step[]): void {
+    const deletion = steps.findLast(({ kind, tenure }) => kind === "deleted" && tenure.values.size > 0);
+    if (deletion) this.isByWorkers ||= isReleasedByWorker(deletion.use.key, [...deletion.tenure.values][0]);
     this.#window = dropIdleRefusals(this.#window).concat(steps);
     if (this.#window.length <= 3 * CONTEXT_STEPS) return;
     this.judge(this.#window.at(-CONTEXT_STEPS)?.use.at);
@@ -65,7 +70,7 @@ export class UncheckedDeleteFinder {
 
   /** Judges the deletions up to this time that were not judged yet, and returns all findings so far. */
   judge(until: number = Number.POSITIVE_INFINITY): UncheckedDeletes | null {
-    const found = findUncheckedDeletes(this.#window, this.#judgedUntil, until);
+    const found = findUncheckedDeletes(this.#window, this.#judgedUntil, until, this.isByWorkers);
     this.#judgedUntil = Math.max(this.#judgedUntil, until);
     if (found !== null) {
       const { count = 0, moments = [], after = found.after } = this.#found ?? {};
@@ -96,7 +101,12 @@ function dropIdleRefusals(steps: readonly Step[]): Step[] {
  * Finds the unchecked deletions after `from` and up to `until` that probably removed another client's lock; null
  * without a suspect. The other steps serve as evidence. `after` is the suspicion of the first suspect.
  */
-function findUncheckedDeletes(steps: readonly Step[], from: number, until: number): UncheckedDeletes | null {
+function findUncheckedDeletes(
+  steps: readonly Step[],
+  from: number,
+  until: number,
+  isByWorkers: boolean,
+): UncheckedDeletes | null {
   const turns = linkByConnection(steps);
   const deletions = turns.filter(({ kind, isChecked }) => kind === "deleted" && !isChecked);
   // The holds whose holder later found its key gone.
@@ -126,6 +136,7 @@ function findUncheckedDeletes(steps: readonly Step[], from: number, until: numbe
     // hold before this one had, and the holder missed its key or the connection has no earlier step.
     const hasLapsed = before !== undefined && before.kind !== "refused" && before.tenure.isLapsed;
     if (isSure && (hasLapsed || (tenure.followsLapse && (isMissed || before === undefined)))) return "expired";
+    if (isByWorkers) return null;
     // `refused`: a refused client deleted the lock. Unless the holder missed its key, the timing must be that of a
     // cleanup, and the clients must not seem to use pools.
     if (before?.kind === "refused" && (isMissed || (isSure && isCleanUp(turn) && !isPooled))) return "refused";
@@ -136,7 +147,7 @@ function findUncheckedDeletes(steps: readonly Step[], from: number, until: numbe
   if (after === undefined) return null;
   // Once there is a suspect, and unless the clients use pools, deletions by other non-holders count too: a holder whose
   // lock was deleted goes on to delete that of its successor.
-  const found = due.filter((turn) => suspect(turn) !== null || (!isPooled && isFromNonHolder(turn)));
+  const found = due.filter((turn) => suspect(turn) !== null || (!isPooled && !isByWorkers && isFromNonHolder(turn)));
   return { kind: "unchecked_delete", count: found.length, moments: found.map(({ use }) => use.at), after };
 }
 

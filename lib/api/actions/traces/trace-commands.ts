@@ -47,6 +47,7 @@ export function toCommandList(key: TracedKey, startedAt: number, showsValues: bo
   const toCall = (sent: SentCommand): TraceCommand["inner"][number] => ({
     command: sent.name,
     args: sent.args.map(toArgument),
+    ...(sent.isInvalid && { isInvalid: true }),
   });
   const moments = new Map(key.mistakes.map((each) => [each.kind, new Set("moments" in each ? each.moments : [])]));
 

@@ -38,7 +38,7 @@ export function listTraceNotes(key: TracedKey): string[] {
 function describeHolds(key: TracedKey): string | null {
   const { mistakes, commands, lateHolders, expiries } = key;
   if (key.hasOverwrites || mistakes.some(({ kind }) => kind === "mismatched_release")) return null;
-  if (expiries > 0 && commands.some(({ effect }) => effect?.kind === "shortened_ttl"))
+  if (expiries > 0 && !key.hasLastTtl && commands.some(({ effect }) => effect?.kind === "shortened_ttl"))
     return `A command shortened the TTL, and the lock expired ${countOf(expiries, "time")}. If that command is meant as a renewal, check its unit: two clients could work at once.`;
   if (lateHolders > 0) {
     const late = `${countOf(lateHolders, "holder")} tried to release or renew the lock after losing it, so two clients could work at once.`;

@@ -16,6 +16,7 @@ const EFFECTS: Readonly<Record<NonNullable<TraceCommand["effect"]>, string>> = {
   mismatch: "did not match",
   no_key: "no key",
   unknown: "unknown",
+  invalid: "invalid",
 };
 
 /** A longer cell does not widen its column. */
@@ -58,7 +59,8 @@ export function formatTraceCommands(list: CommandList, startedAt: number): strin
         formatCall(row) + (row.isInTransaction ? " (in MULTI)" : ""),
         describeTraceEffect(row, startedAt) + (row.conclusion === undefined ? "" : " (see conclusion)"),
       ],
-      ...[...row.inner.map(formatCall), ...(row.hasMoreInner ? ["…"] : [])].map((text) => ["", "", `  ${text}`]),
+      ...row.inner.map((call) => ["", "", `  ${formatCall(call)}`, call.isInvalid ? EFFECTS.invalid : ""]),
+      ...(row.hasMoreInner ? [["", "", "  …"]] : []),
     ]),
   ];
   const widths = [0, 1, 2].map((column) =>

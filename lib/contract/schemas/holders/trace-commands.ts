@@ -41,7 +41,14 @@ const commandSchema = z
     name: z.string().nullable().describe("Name from CLIENT SETNAME; null if unset."),
     ...callFields,
     inner: z
-      .array(z.strictObject(callFields).meta({ title: "TraceInnerCommand" }))
+      .array(
+        z
+          .strictObject({
+            ...callFields,
+            isInvalid: z.literal(true).optional().describe("Present if Redis rejects the command's arguments."),
+          })
+          .meta({ title: "TraceInnerCommand" }),
+      )
       .describe("The commands that a script ran on the key."),
     hasMoreInner: z.boolean().describe("The script ran too many commands to list them all."),
     isInTransaction: z.boolean().describe("The command ran between MULTI and EXEC."),
@@ -59,6 +66,7 @@ const commandSchema = z
         "mismatch",
         "no_key",
         "unknown",
+        "invalid",
       ])
       .meta({ title: "TraceEffect" })
       .nullable()
