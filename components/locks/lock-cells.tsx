@@ -4,9 +4,9 @@ import {
   describeHoldEnd,
   describeLibrary,
   describeRenewing,
-  escapeInvisible,
   formatDuration,
   formatValidityNote,
+  getHolderName,
   getLockPath,
   getSecondaryVerdict,
   type LockState,
@@ -89,21 +89,12 @@ export const StatusDetails = memo(function StatusDetails({ lock }: Props): React
   );
 });
 
-/** The name that an unidentified holder's token reveals; null for none. */
-export function getHolderLabel(lock: LockState): string | null {
-  const { holder, resemblance } = lock;
-  // A random value can match a token format by chance.
-  if (holder === null || (isPossibleLock(lock) && resemblance === "token")) return null;
-  return holder.shortLabel === undefined ? holder.label : holder.shortLabel;
-}
-
 /** The holder's name, if it has one, and the most telling thing about it. */
 export function summarizeHolder(lock: LockState): { readonly name: string | null; readonly detail: string | null } {
   const { client, connection } = lock.holder ?? {};
-  if (client)
-    return { name: client.name, detail: client.status === "responsive" ? `on ${client.host}` : client.status };
+  const name = getHolderName(lock);
+  if (client) return { name, detail: client.status === "responsive" ? `on ${client.host}` : client.status };
   const host = getHost(connection);
-  const name = getHolderLabel(lock) ?? (connection?.name ? escapeInvisible(connection.name) : host);
   if (connection?.status === "closed") return { name, detail: "disconnected" };
   return { name, detail: host !== null && host !== name ? `on ${host}` : null };
 }

@@ -2,9 +2,8 @@ import type { ComponentProps, ReactNode } from "react";
 import type { Advice, LockDetail, LockState } from "@/lib/contract";
 import { Button } from "../ui/button";
 import { openOverlay } from "../ui/overlay";
-import { ActionDialog } from "./actions/action-dialog";
+import { LockDialog } from "./actions/lock-dialog";
 import { ACTIONS } from "./actions/outcomes";
-import { toActionItems } from "./actions/targets";
 import { RequestReleaseDialog } from "./request-release";
 
 export interface QuickAction {
@@ -45,9 +44,9 @@ export function listQuickActions(lock: LockState & Pick<LockDetail, "holding">):
   const { id, resource, holder, holding, actions } = lock;
   const forced = (["force-expire", "revoke"] as const).map((verb) => ({
     kind: verb,
-    label: ACTIONS[verb].label,
+    label: verb === "force-expire" && lock.missedKeys ? "Finish force-expire" : ACTIONS[verb].label,
     disabledReason: actions[verb === "revoke" ? verb : "force_expire"].reason,
-    open: () => openOverlay(<ActionDialog verb={verb} items={toActionItems(lock)} />),
+    open: () => openOverlay(<LockDialog verb={verb} lock={lock} />),
   }));
   if (holder?.client == null) return forced;
   const target = {

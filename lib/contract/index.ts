@@ -17,6 +17,7 @@ export * from "./logic/drops";
 export * from "./logic/lab/lab-events";
 export * from "./logic/locks/chosen-purpose";
 export * from "./logic/locks/hold-record";
+export * from "./logic/locks/holder-label";
 export * from "./logic/locks/library-name";
 export * from "./logic/locks/lock-order";
 export * from "./logic/locks/lock-status";
@@ -48,6 +49,7 @@ export {
   formatNodesFlag,
   lockWord,
 } from "./logic/wording/shell-command";
+export * from "./logic/wording/situations";
 export * from "./logic/wording/trace-clients";
 export * from "./logic/wording/trace-commands";
 export * from "./schemas/access/emergency";
@@ -83,6 +85,7 @@ export { KEY_FACT_LABELS, type KeyFact, type KeyFacts } from "./schemas/locks/ke
 export * from "./schemas/locks/key-search";
 export * from "./schemas/locks/key-value";
 export * from "./schemas/locks/notes";
+export * from "./schemas/locks/situation";
 export * from "./schemas/recognition/discovery";
 export * from "./schemas/recognition/families";
 export * from "./schemas/recognition/review";

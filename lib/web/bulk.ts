@@ -16,6 +16,8 @@ export interface BulkItem {
   readonly id: string;
   readonly resource: string;
   readonly fingerprint: string;
+  /** Limits the force-expire of one lock to the nodes that an earlier one missed. */
+  readonly nodes?: string[];
   /** Its value names the holder. */
   readonly isNamed?: boolean;
   /** From the dry run, for a lock without a unique token. */
@@ -138,11 +140,11 @@ export async function takeAway(
   item: BulkItem,
   { reason, dryRun }: Pick<BulkBody, "reason" | "dryRun">,
 ): Promise<BulkReport> {
-  const { id, fingerprint, expiry, holdId } = item;
+  const { id, fingerprint, expiry, holdId, nodes } = item;
   try {
     const answer = await call(`POST /locks/{id}/${verb}`, {
       params: { id },
-      body: { fingerprint, expiry, holdId, reason, dryRun },
+      body: { fingerprint, expiry, holdId, reason, dryRun, ...(nodes && { nodes }) },
     });
     const result = report(item, outcomeOf(answer), null, answer);
     if (!dryRun) forgetOwnLocks([result]);

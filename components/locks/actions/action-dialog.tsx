@@ -1,9 +1,8 @@
 import { type ReactNode, useState } from "react";
 import { countOf, type LockStatusKind, mayLackLocks } from "@/lib/contract";
-import { type BulkItem, readLock, type TakeAwayVerb, useCluster } from "@/lib/web";
+import { type BulkItem, type TakeAwayVerb, useCluster } from "@/lib/web";
 import { Button } from "../../ui/button";
-import { Dialog } from "../../ui/dialog";
-import { Options, SelectField } from "../../ui/field";
+import { CloseButton, Dialog, DialogActions } from "../../ui/dialog";
 import { closeOverlay } from "../../ui/overlay";
 import { useReasonFields } from "../../ui/reasoned-form";
 import { ResourceName } from "../../ui/resource-name";
@@ -14,22 +13,31 @@ import { ActionForm } from "./action-form";
 import { ActionResult } from "./action-result";
 import { ACTIONS, isApplied, isOverridable, OUTCOME_LOOKS } from "./outcomes";
 import { Progress } from "./progress";
-import { type ActionItem, toActionItems } from "./targets";
 import { useActionRun } from "./use-action-run";
 
 type Props = {
   readonly verb: TakeAwayVerb;
-  /** Read once, on opening, so that the action never hits a later holder. */
-  readonly items: readonly ActionItem[];
+  /** Fixed when the operator chose them, so that the action never hits a later holder. A new array starts over. */
+  readonly items: readonly BulkItem[];
   /** If given, a lock with any other status is skipped. */
   readonly statuses?: LockStatusKind[];
   /** Called with the IDs of the locks that a retry would not change. */
-  readonly onDone?: (ids: readonly string[]) => void;
+  readonly onDone?: ((ids: readonly string[]) => void) | undefined;
+  /** The remaining fields are for a dialog about a lock, rather than about a holder. It has no item until a token is chosen. */
+  readonly resource?: string;
+  readonly chooser?: ReactNode;
+  /** Leads to another target. It is shown below the preview. */
+  readonly alternative?: ReactNode;
+  /** Replaces `items`. Resolves to false if the lock has no token. */
+  readonly onPreviewCurrentHolder?: () => Promise<boolean>;
 };
 
 /** Force-expires or revokes one or many locks: preview, confirmation and result. */
-export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Props): ReactNode {
-  const [items, setItems] = useState(initialItems);
+export function ActionDialog(props: Props): ReactNode {
+  const { verb, statuses, onDone, chooser, alternative, onPreviewCurrentHolder } = props;
+  const [retry, setRetry] = useState<{ readonly of: Props["items"]; readonly items: Props["items"] } | null>(null);
+  const items = retry?.of === props.items ? retry.items : props.items;
+  const setItems = (next: readonly BulkItem[]): void => setRetry({ of: props.items, items: next });
   // The lock and token of the last attempt, if a check could not tell whether they had a new holder.
   const [doubted, setDoubted] = useState<BulkItem | null>(null);
   const { step, confirm } = useActionRun(verb, items, statuses, (reports) => {
@@ -40,20 +48,25 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
   const fields = useReasonFields();
   const { problem, act } = useAct();
   const only = items.length === 1 ? items[0] : undefined;
+  const resource = props.resource ?? only?.resource;
+  const isFinishing = only?.nodes !== undefined;
   const isConfirmable = step.kind === "preview" && step.hadTargets;
-  const results = step.kind === "done" ? step.reports : step.kind === "preview" && !isConfirmable ? step.preview : null;
-  const previewCurrentHolder = async (item: ActionItem): Promise<void> => {
-    const current = item.tokens ? toActionItems(await readLock(item.id)) : [];
+  const hasNoTarget = step.kind === "preview" && !isConfirmable && items.length > 0;
+  const results = step.kind === "done" ? step.reports : hasNoTarget ? step.preview : null;
+  // After an old key has gone, the current holder is not what the operator came for.
+  const followsHolder = onPreviewCurrentHolder !== undefined && !isFinishing;
+  const previewAgain = async (item: BulkItem): Promise<void> => {
+    const isReplaced = followsHolder && (await onPreviewCurrentHolder());
     if (step.kind === "preview") setDoubted(step.preview[0]?.isInDoubt ? item : null);
-    setItems(current.length > 0 ? current : [item]);
+    if (!isReplaced) setItems([item]);
   };
   const latest = (step.kind === "preview" ? step.preview : results)?.[0];
   const isInDoubt = step.kind === "preview" ? latest?.isInDoubt : doubted !== null;
   const newPreview = only !== undefined && (isInDoubt || latest?.outcome === "changed") && (
     <>
       <Problem text={problem} />
-      <Button onClick={() => act(() => previewCurrentHolder(only))}>
-        {!isInDoubt && only.tokens ? "Preview current holder" : "Preview again"}
+      <Button onClick={() => act(() => previewAgain(only))}>
+        {!isInDoubt && followsHolder ? "Preview current holder" : "Preview again"}
       </Button>
     </>
   );
@@ -64,27 +77,32 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
     step.kind === "running" ? step.total : step.kind === "loading" ? 0 : step.preview.filter(isApplied).length;
   const cluster = useCluster().data;
   const isProduction = cluster?.environment === "production";
-  const isListIncomplete = only === undefined && cluster !== undefined && mayLackLocks(cluster);
+  const isListIncomplete = items.length > 1 && cluster !== undefined && mayLackLocks(cluster);
   return (
     <Dialog
       // A typed confirmation needs room beside the reason.
-      isWide={only === undefined || isProduction}
+      isWide={resource === undefined || isProduction}
       title={
         <>
-          {ACTIONS[verb].label}{" "}
-          {only ? <ResourceName name={only.resource} /> : countOf(targetCount || items.length, "lock")}
+          {isFinishing ? "Finish the force-expire of" : ACTIONS[verb].label}{" "}
+          {resource === undefined ? countOf(targetCount || items.length, "lock") : <ResourceName name={resource} />}
         </>
       }
-      description={ACTIONS[verb].description}
+      description={isFinishing ? "Deletes only the keys that it missed." : ACTIONS[verb].description}
       // Closing during the action would hide its result.
       onClose={() => step.kind !== "running" && closeOverlay()}
     >
       <div className="flex flex-col gap-3">
-        {only && (step.kind === "loading" || step.kind === "preview") && (
-          <Target item={only} onToken={(fingerprint) => setItems([{ ...only, fingerprint }])} />
+        {(step.kind === "loading" || step.kind === "preview") && chooser}
+        {items.length === 0 && (
+          <DialogActions>
+            <CloseButton>Cancel</CloseButton>
+          </DialogActions>
         )}
         {(step.kind === "loading" || isConfirmable) && <OutdatedValueWarnings items={items} />}
-        {step.kind === "loading" && <Progress label="Loading preview…" done={step.done} total={items.length} />}
+        {step.kind === "loading" && items.length > 0 && (
+          <Progress label="Loading preview…" done={step.done} total={items.length} />
+        )}
         {isConfirmable && isListIncomplete && (
           <p className="text-mute">Not every key was read, so the list may lack similar locks.</p>
         )}
@@ -95,6 +113,7 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
             offersOverride={doubted !== null && doubted.fingerprint === only?.fingerprint}
             fields={fields}
             newPreview={newPreview}
+            alternative={alternative}
             onConfirm={confirm}
           />
         )}
@@ -107,28 +126,5 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
         )}
       </div>
     </Dialog>
-  );
-}
-
-type TargetProps = { readonly item: ActionItem; readonly onToken: (fingerprint: string) => void };
-
-function Target({ item: { tokens = [], fingerprint, holderName }, onToken }: TargetProps): ReactNode {
-  if (tokens.length < 2) {
-    return (
-      <p className="wrap-anywhere">
-        <span className="text-mute">Holder</span> <bdi className="font-semibold">{holderName}</bdi>{" "}
-        <code className="text-mute">{fingerprint}</code>
-      </p>
-    );
-  }
-  return (
-    <SelectField
-      label="Token"
-      hint="The nodes have different tokens. Only this one is affected."
-      value={fingerprint}
-      onChange={onToken}
-    >
-      <Options of={tokens.map((token) => [token.fingerprint, `${token.fingerprint} · ${token.description}`])} />
-    </SelectField>
   );
 }

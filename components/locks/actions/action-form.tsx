@@ -1,15 +1,17 @@
 import { type ReactNode, useState } from "react";
-import { tallyConnections } from "@/lib/contract";
+import { compareSituations } from "@/lib/contract";
 import { type BulkReport, type TakeAwayVerb, useCluster } from "@/lib/web";
 import { type Command, lockWord } from "../../ui/command-line";
 import { ReasonedForm, type ReasonFields } from "../../ui/reasoned-form";
 import { DatabaseNotice } from "../database-notice";
 import { useBlockedReason } from "../use-blocked-reason";
-import { ActionWarning, ConnectionLine, findSharedCautions, listCautions, RemainingValidity } from "./cautions";
+import { ConnectionLine, findSharedWarnings, listWarnings } from "./cautions";
+import { keepButtonsInPlace } from "./keep-buttons";
 import { LocksTable } from "./locks-table";
 import { NodeResults } from "./node-results";
 import { ACTIONS, confirmationFor, isApplied, OUTCOME_LOOKS } from "./outcomes";
 import { PreviewNotice } from "./preview-notice";
+import { Situation } from "./situation";
 
 type Props = {
   readonly verb: TakeAwayVerb;
@@ -19,6 +21,8 @@ type Props = {
   readonly fields: ReasonFields;
   /** The button that previews the current holder, if the previewed hold may have ended. */
   readonly newPreview: ReactNode;
+  /** Leads to another target. */
+  readonly alternative: ReactNode;
   readonly onConfirm: (reason: string, ignoresExpiry: boolean) => void;
 };
 
@@ -26,7 +30,15 @@ type Props = {
 const BULK_BODY = "-m-1 flex flex-col gap-3 overflow-y-auto p-1 sm:max-h-[max(14rem,100dvh-23.5rem)]";
 
 /** The result of the dry run, and the form that confirms the action. */
-export function ActionForm({ verb, preview, offersOverride, fields, newPreview, onConfirm }: Props): ReactNode {
+export function ActionForm({
+  verb,
+  preview,
+  offersOverride,
+  fields,
+  newPreview,
+  alternative,
+  onConfirm,
+}: Props): ReactNode {
   const [ignoresExpiry, setIgnoresExpiry] = useState(false);
   const only = preview.length === 1 ? preview[0] : undefined;
   const targets = preview.filter(isApplied);
@@ -38,6 +50,10 @@ export function ActionForm({ verb, preview, offersOverride, fields, newPreview, 
   const isDatabaseDown = Boolean(cluster?.databaseOutage);
   const expected = confirmationFor(targets.length, cluster?.environment ?? null);
   const { label, look, reasons } = ACTIONS[verb];
+  const oldKeys = only?.item.nodes?.length ?? 0;
+  const singleLabel = oldKeys === 0 ? label : `Delete the old ${oldKeys === 1 ? "key" : "keys"}`;
+  // A command cannot be limited to some nodes, and a new holder may have the old value.
+  const hasCommand = !isDatabaseDown && (oldKeys === 0 || only?.answer?.mayRepeat !== true);
   const toCommand = ({ item, answer }: BulkReport): Command => {
     return [
       verb,
@@ -59,9 +75,9 @@ export function ActionForm({ verb, preview, offersOverride, fields, newPreview, 
       }
       fields={fields}
       blocked={blocked}
-      action={{ label: only ? label : `${label} ${targets.length.toLocaleString("en-US")}`, look }}
+      action={{ label: only ? singleLabel : `${label} ${targets.length.toLocaleString("en-US")}`, look }}
       templates={reasons}
-      commands={isDatabaseDown ? [] : targets.map(toCommand)}
+      commands={hasCommand ? targets.map(toCommand) : []}
       onAct={(reason) => onConfirm(reason, ignoresExpiry)}
     >
       <DatabaseNotice>
@@ -69,9 +85,16 @@ export function ActionForm({ verb, preview, offersOverride, fields, newPreview, 
           ? "Only force-expire has an emergency command."
           : "Submit to get an emergency command to run on the console's host. If the database is back by then, the action is applied."}
       </DatabaseNotice>
-      {only && (isInDoubt || !isApplied(only)) && <PreviewNotice report={only}>{newPreview}</PreviewNotice>}
-      {only && <ActionWarning verb={verb} reports={targets} />}
-      {only?.answer && isApplied(only) && <ConnectionLine answer={only.answer} />}
+      <div ref={only && keepButtonsInPlace} className={only ? "flex flex-col gap-3" : BULK_BODY}>
+        {only && (isInDoubt || !isApplied(only)) && <PreviewNotice report={only}>{newPreview}</PreviewNotice>}
+        {!isInDoubt && <Situation reports={targets} />}
+        {only === undefined && <BulkPreview verb={verb} preview={preview} />}
+        {only && isApplied(only) && !isInDoubt && <NodeResults report={only} />}
+        {only?.answer && isApplied(only) && only.answer.situation?.kind !== "old_keys" && (
+          <ConnectionLine answer={only.answer} />
+        )}
+        {alternative}
+      </div>
       {offersOverride && targets.length > 0 && (
         <label className="flex items-center gap-2">
           <input type="checkbox" checked={ignoresExpiry} onChange={(event) => setIgnoresExpiry(event.target.checked)} />
@@ -79,12 +102,6 @@ export function ActionForm({ verb, preview, offersOverride, fields, newPreview, 
           holder's lock.
         </label>
       )}
-      <div className={only ? "contents" : BULK_BODY}>
-        {!only && <ActionWarning verb={verb} reports={targets} />}
-        {!isInDoubt && <RemainingValidity reports={targets} />}
-        {only === undefined && <BulkPreview verb={verb} preview={preview} />}
-        {only && isApplied(only) && !isInDoubt && <NodeResults report={only} />}
-      </div>
     </ReasonedForm>
   );
 }
@@ -92,34 +109,27 @@ export function ActionForm({ verb, preview, offersOverride, fields, newPreview, 
 export function BulkPreview({ verb, preview }: Pick<Props, "verb" | "preview">): ReactNode {
   const targets = preview.filter(isApplied);
   const skipped = preview.filter((report) => !isApplied(report));
-  const countCautions = ({ answer }: BulkReport): number => (answer === null ? 0 : listCautions(answer).length);
+  const countWarnings = ({ answer }: BulkReport): number => (answer === null ? 0 : listWarnings(answer).length);
   // A warning that most keys share must not bury the keys that have others too.
-  const flagged = targets.filter((one) => countCautions(one) > 0).sort((a, b) => countCautions(b) - countCautions(a));
+  const sorted = targets.toSorted(
+    (a, b) => compareSituations(a.answer?.situation, b.answer?.situation) || countWarnings(b) - countWarnings(a),
+  );
+  const [red, others] = [sorted.filter(isRed), sorted.filter((report) => !isRed(report))];
   const only = targets.length === 1 ? targets[0]?.answer : null;
-  const stated = only ? listCautions(only) : [...findSharedCautions(targets).keys()];
-  const possible = targets.filter(({ answer }) => answer?.warnings?.some(({ kind }) => kind === "may_not_be_lock"));
+  const stated = only ? listWarnings(only) : [...findSharedWarnings(targets).keys()];
   return (
     <>
       <p className="flex flex-wrap gap-x-4">
         <b>
           {targets.length.toLocaleString("en-US")} {OUTCOME_LOOKS[verb === "revoke" ? "revoked" : "expired"].will}
         </b>
-        {skipped.length > 0 && <span>{skipped.length.toLocaleString("en-US")} skipped, listed first</span>}
-        {flagged.length > 0 && flagged.length < targets.length && (
-          <b className="text-risk">
-            {flagged.length.toLocaleString("en-US")} with warnings, listed {skipped.length > 0 ? "next" : "first"}
-          </b>
-        )}
-        {possible.length > 0 && (
-          <b className="text-bad">
-            {possible.length.toLocaleString("en-US")} may not be {possible.length === 1 ? "a lock" : "locks"}
-          </b>
-        )}
-        {tallyConnections(targets.map(({ answer }) => answer?.connection)).map((text) => (
-          <span key={text}>{text}</span>
-        ))}
+        {skipped.length > 0 && <span>{skipped.length.toLocaleString("en-US")} skipped</span>}
       </p>
-      <LocksTable stated={stated} reports={[...new Set([...skipped, ...flagged, ...targets])]} isPreview />
+      <LocksTable stated={stated} reports={[...red, ...skipped, ...others]} isPreview />
     </>
   );
+}
+
+function isRed({ answer }: BulkReport): boolean {
+  return answer?.situation?.tone === "danger";
 }

@@ -44,7 +44,7 @@ export function ActionResult({ reports, preview, children }: Props): ReactNode {
         )}
       </div>
       <EmergencySteps offers={offers} />
-      <RemainingValidity reports={reports.filter(isApplied)} />
+      <RemainingValidity reports={reports.filter((each) => isApplied(each) && each.item.nodes === undefined)} />
       {only ? (
         <NodeResults report={only} />
       ) : (

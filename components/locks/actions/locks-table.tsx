@@ -1,9 +1,9 @@
-import { readableKey } from "@/lib/contract";
+import { listStatements, readableKey } from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
 import { Paged } from "../../ui/paged";
 import { ShortName } from "../../ui/short-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
-import { ConnectionLine, listCautions } from "./cautions";
+import { listWarnings } from "./cautions";
 import { detailOf, isApplied, OUTCOME_LOOKS } from "./outcomes";
 
 type Props = {
@@ -29,7 +29,9 @@ export function LocksTable({ reports, isPreview = false, stated = [] }: Props) {
             <thead className="sticky top-0 bg-raised">
               <tr>
                 <ColumnHead className="w-2/5 sm:w-1/3">Lock</ColumnHead>
-                <ColumnHead className="w-22 max-sm:hidden">Holder ID</ColumnHead>
+                <ColumnHead className={`max-sm:hidden ${isPreview ? "w-1/4" : "w-22"}`}>
+                  {isPreview ? "Holder" : "Holder ID"}
+                </ColumnHead>
                 <ColumnHead>{isPreview ? "Preview" : "Result"}</ColumnHead>
               </tr>
             </thead>
@@ -49,21 +51,38 @@ function Row({ report, isPreview, stated }: { readonly report: BulkReport } & Re
   const { item, outcome, answer } = report;
   const look = OUTCOME_LOOKS[outcome];
   const detail = detailOf(report);
+  const situation = answer?.situation;
   return (
     <tr className="border-line border-b align-top last:border-b-0">
       <th scope="row" aria-label={readableKey(item.resource)} className="px-2.5 text-left align-top font-normal">
         <ShortName name={item.resource} />
       </th>
-      <Cell className="align-top font-mono text-[12.5px] text-mute max-sm:hidden">{item.fingerprint}</Cell>
+      <Cell className="align-top max-sm:hidden">
+        {situation?.holder ? (
+          <bdi className="block truncate">{situation.holder}</bdi>
+        ) : (
+          <code className="text-[12.5px] text-mute">{item.fingerprint}</code>
+        )}
+      </Cell>
       <Cell isWrapping className="align-top">
-        <span className={`font-semibold ${isPreview && isApplied(report) ? "text-ink" : look.color}`}>
-          {isPreview ? look.will : look.did}
-        </span>
-        {detail !== "" && <span className="text-mute"> · {detail}</span>}{" "}
-        {isPreview && answer !== null && <ConnectionLine answer={answer} />}
+        {situation && outcome !== "partial" && isApplied(report) ? null : (
+          <>
+            <span className={`font-semibold ${isPreview && isApplied(report) ? "text-ink" : look.color}`}>
+              {isPreview ? look.will : look.did}
+            </span>
+            {detail !== "" && <span className="text-mute"> · {detail}</span>}{" "}
+          </>
+        )}
+        {situation && isApplied(report) && (
+          <span className={situation.tone === "danger" ? "font-semibold text-bad" : undefined}>
+            {listStatements(situation)
+              .map(({ label }) => label)
+              .join(", ")}
+          </span>
+        )}
         {isPreview &&
           answer !== null &&
-          listCautions(answer)
+          listWarnings(answer)
             .filter((text) => !stated.includes(text))
             .map((text) => (
               <p key={text} className="wrap-anywhere text-[13px] text-risk">

@@ -20,9 +20,9 @@ import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
 import { useBlockedReason } from "../use-blocked-reason";
 import { BulkPreview } from "./action-form";
 import { ActionResult } from "./action-result";
-import { ActionWarning, RemainingValidity } from "./cautions";
 import { ACTIONS } from "./outcomes";
 import { Progress } from "./progress";
+import { Situation } from "./situation";
 
 /** Opens the preview of a force-expire or revoke of the locks that match, also beyond the loaded rows. */
 export function openMatchesDialog(verb: TakeAwayVerb, filter: ListFilter): void {
@@ -105,8 +105,7 @@ function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
           {text}
         </p>
       ))}
-      <ActionWarning verb={verb} reports={reports} />
-      <RemainingValidity reports={reports} />
+      <Situation reports={reports} />
       {reports.length > 0 && <BulkPreview verb={verb} preview={reports} />}
     </ReasonedForm>
   );

@@ -1,7 +1,8 @@
 import type { ReactNode } from "react";
-import { labelNodeResult } from "@/lib/contract";
+import { groupedBy, joinWithAnd, labelNodeResult, listStatements } from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
 import { TimeLeft } from "../../ui/time-left";
+import { Availability } from "./cautions";
 import { AWAITING_PREVIEW, getCountdownStart } from "./outcomes";
 
 const COLORS = {
@@ -17,17 +18,18 @@ const SUMMARIES = {
   revoked: { will: "Replaces the token", did: "Replaced the token" },
 } as const;
 
-/** What an action on one lock will do, or did: one line for the nodes that it changes, and one for each other node. */
+/** What an action on one lock will do, or did: one line for the nodes that it changes, and one for each other result. */
 export function NodeResults({ report }: { readonly report: BulkReport }): ReactNode {
   const { answer } = report;
   if (answer === null) return null;
-  const { nodes, dryRun } = answer;
+  const { nodes, dryRun, situation, freeFromMs } = answer;
+  const isOldKey = report.item.nodes !== undefined;
   const applied = nodes.filter(({ result }) => result in SUMMARIES);
   const kind = applied[0]?.result === "revoked" ? "revoked" : "deleted";
   const where =
-    applied.length === nodes.length && nodes.length > 1
+    applied.length === nodes.length && nodes.length > 1 && !isOldKey
       ? `all ${nodes.length} nodes`
-      : applied.map(({ node }) => node).join(", ");
+      : joinWithAnd(applied.map(({ node }) => node));
   const ttls = applied.flatMap(({ remainingMs }) => remainingMs ?? []);
   const hasNoTtl =
     ttls.length < applied.length && (kind === "deleted" || answer.warnings?.some((each) => each.kind === "no_ttl"));
@@ -42,26 +44,46 @@ export function NodeResults({ report }: { readonly report: BulkReport }): ReactN
       />
     </span>
   );
+  const action = SUMMARIES[kind][dryRun ? "will" : "did"];
+  const statements = situation ? listStatements(situation).map((each) => each.kind) : [];
+  // The TTL of a holder that renews says nothing about when the lock ends.
+  const showsTtl = (dryRun || kind === "revoked") && !(kind === "deleted" && statements.includes("alive"));
+  const isDelayed = dryRun && freeFromMs !== 0 && !isOldKey && !statements.includes("no_quorum");
+  const others = nodes.filter((each) => !applied.includes(each) || each.reason !== null);
+  const alike = groupedBy(others, ({ result, reason, isRefused }) => JSON.stringify([result, reason, isRefused]));
   return (
     <ul aria-label={`${dryRun ? "Preview" : "Result"} per node`} className="wrap-anywhere grid gap-1">
       {applied.length > 0 && (
         <li>
-          {SUMMARIES[kind][dryRun ? "will" : "did"]} on {where}
-          {(dryRun || kind === "revoked") && (hasNoTtl ? showTtl(null) : ttls.length > 0 && showTtl(Math.max(...ttls)))}
+          {isOldKey ? action.replace("the key", "the old key") : action} on {where}
+          {situation && !isOldKey && (
+            <span className="text-mute">
+              {" · holder "}
+              <bdi>{situation.holder}</bdi> <code>{report.item.fingerprint}</code>
+            </span>
+          )}
+          {showsTtl && (hasNoTtl ? showTtl(null) : ttls.length > 0 && showTtl(Math.max(...ttls)))}
         </li>
       )}
-      {nodes
-        .filter((each) => !applied.includes(each) || each.reason !== null)
-        .map(({ node, result, remainingMs, reason, isRefused }) => (
-          <li key={node}>
-            <b className="font-semibold">{node}:</b>{" "}
+      {[...alike].map(([key, group]) => {
+        const [{ result, reason, isRefused }] = group;
+        const known = group.flatMap(({ remainingMs }) => remainingMs ?? []);
+        return (
+          <li key={key}>
+            <b className="font-semibold">{group.map(({ node }) => node).join(", ")}:</b>{" "}
             <span className={COLORS[result]}>{labelNodeResult({ result, isRefused }, dryRun)}</span>
             {reason !== null && <span className="text-mute"> · {reason}</span>}
             {result !== "gone" &&
-              remainingMs !== null &&
-              showTtl(remainingMs, result === "unreachable" ? "estimated TTL " : "TTL ")}
+              known.length > 0 &&
+              showTtl(Math.max(...known), result === "unreachable" ? "estimated TTL " : "TTL ")}
           </li>
-        ))}
+        );
+      })}
+      {isDelayed && (
+        <li>
+          <Availability answer={answer} takenAt={getCountdownStart(report)} />
+        </li>
+      )}
     </ul>
   );
 }

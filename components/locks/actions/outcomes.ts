@@ -6,16 +6,14 @@ export const ACTIONS = {
     label: "Force-expire",
     running: "Force-expiring…",
     look: "danger",
-    description: "Deletes the keys now.",
-    risk: "If the old process is still running, two workers may do this job at once.",
+    description: "Deletes the keys now. It stops no process.",
     reasons: ["holder crashed", "wrong TTL", "left over from a deploy"],
   },
   revoke: {
     label: "Revoke",
     running: "Revoking…",
     look: "primary",
-    description: "Stops renewals and keeps the TTL. Other clients are blocked until it ends.",
-    risk: "A revoke stops no process, so two workers may still do this job at once.",
+    description: "Stops renewals and keeps the TTL, which blocks other clients until it ends. It stops no process.",
     reasons: ["job is hung", "holder crashed", "left over from a deploy"],
   },
 } as const;

@@ -1,36 +1,45 @@
-import type { LockState } from "@/lib/contract";
-import type { BulkItem } from "@/lib/web";
+// Which token a dialog begins with. A default never deletes a holder that the operator did not come for.
+
+import { getHolderLabel, type LockState } from "@/lib/contract";
+import type { BulkItem, TakeAwayVerb } from "@/lib/web";
 import { formatProcess } from "../../clients/client-identity";
-import { getHolderLabel } from "../lock-cells";
 import { tokensOf } from "../pips";
 
-interface TokenChoice {
+export interface TokenChoice {
   readonly fingerprint: string;
   /** Whose token it is and where, such as `current holder · worker on web-1, PID 7 · nodes a, b, c`. */
   readonly description: string;
 }
 
-export interface ActionItem extends BulkItem {
-  /** All tokens on the nodes, the holder's first. Absent if the operator chose a holder rather than a lock. */
-  readonly tokens?: readonly TokenChoice[];
-  /** Name of the client that owns the first token. */
-  readonly holderName?: string | null;
+/** The lock that an operator has opened a dialog for, as it was at that moment. */
+export interface LockTargets extends Pick<BulkItem, "id" | "resource"> {
+  /** All tokens on the nodes, the holder's first. */
+  readonly tokens: readonly TokenChoice[];
+  /** The token that holds the lock; null if none does. */
+  readonly holder: string | null;
+  /** The only token, or the keys that an earlier force-expire missed. Null if the operator must choose. */
+  readonly initial: BulkItem | null;
 }
 
-/** The lock with its current holder; empty if no node has a token. */
-export function toActionItems(lock: LockState): readonly ActionItem[] {
-  const { id, resource, nodes, holder } = lock;
-  const fingerprints = tokensOf(nodes, holder?.fingerprint ?? null);
-  const [fingerprint] = fingerprints;
-  if (fingerprint === undefined) return [];
+export function listTargets(lock: LockState, verb: TakeAwayVerb): LockTargets {
+  const { id, resource, nodes, holder, missedKeys } = lock;
   const name = holder?.client ? `${holder.client.name} on ${formatProcess(holder.client)}` : getHolderLabel(lock);
   const isHeld = lock.verdict === "held" || lock.verdict === "at_risk";
-  const tokens = fingerprints.map((token): TokenChoice => {
+  const tokens = tokensOf(nodes, holder?.fingerprint ?? null).map((token): TokenChoice => {
     const isListed = token === holder?.fingerprint;
-    const role = isHeld && isListed ? "current holder" : null;
+    const otherRole = token === missedKeys?.fingerprint ? "force-expired earlier" : null;
     const places = nodes.flatMap((reading) => (reading.fingerprint === token ? reading.node : []));
-    const facts = [role, isListed ? name : null, `${places.length === 1 ? "node" : "nodes"} ${places.join(", ")}`];
+    const where = `${places.length === 1 ? "node" : "nodes"} ${places.join(", ")}`;
+    const facts = [isHeld && isListed ? "current holder" : otherRole, isListed ? name : null, where];
     return { fingerprint: token, description: facts.filter((fact) => fact !== null).join(" · ") };
   });
-  return [{ id, resource, fingerprint, tokens, holderName: fingerprint === holder?.fingerprint ? name : null }];
+  const [only] = tokens.length === 1 ? tokens : [];
+  const whole = only ? { id, resource, fingerprint: only.fingerprint } : null;
+  const missed = verb === "force-expire" ? toMissedKeysItem(lock) : null;
+  return { id, resource, tokens, holder: isHeld ? (holder?.fingerprint ?? null) : null, initial: missed ?? whole };
+}
+
+/** The target that finishes an earlier force-expire; null if that missed no key. */
+function toMissedKeysItem({ id, resource, missedKeys }: LockState): BulkItem | null {
+  return missedKeys ? { id, resource, fingerprint: missedKeys.fingerprint, nodes: missedKeys.nodes } : null;
 }

@@ -31,7 +31,7 @@ export function useActionRun(
 ): ActionRun {
   const [step, setStep] = useState<Step>({ kind: "loading", done: 0 });
   // One lock must not appear as a bulk action in the audit log, but only a bulk action checks the status.
-  const send = items.length === 1 && statuses === undefined ? sendEach : bulkTakeAway;
+  const send = items.length <= 1 && statuses === undefined ? sendEach : bulkTakeAway;
   useEffect(() => {
     const request = new AbortController();
     setStep({ kind: "loading", done: 0 });

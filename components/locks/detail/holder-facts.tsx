@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import {
   describeHolder,
   findChosenPurpose,
+  getHolderLabel,
   KEY_FACT_LABELS,
   type KeyFact,
   type LockDetail,
@@ -15,7 +16,6 @@ import { ClockTime } from "../../ui/clock-time";
 import { CopyButton } from "../../ui/copy-button";
 import { Link } from "../../ui/link";
 import { TextWithDurations, TimeLeft, TimeSince } from "../../ui/time-left";
-import { getHolderLabel } from "../lock-cells";
 import { ValiditySentence } from "../validity-note";
 import { Facts } from "./facts";
 import { LockWaiters } from "./lock-waiters";

@@ -4,6 +4,7 @@ import { findCommonHolder, getBulkLimit, type TakeAwayVerb } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { openOverlay } from "../../ui/overlay";
 import { ActionDialog } from "../actions/action-dialog";
+import { LockDialog } from "../actions/lock-dialog";
 import { openMatchesDialog } from "../actions/matches-dialog";
 import { useBlockedReason } from "../use-blocked-reason";
 import type { SelectAll, Selection } from "./selection";
@@ -23,10 +24,14 @@ export function SelectionBar({ rows, selection, all }: Props) {
   const [limit, holder] = [getBulkLimit(items), findCommonHolder(items)];
   const tooMany = size > limit ? `the limit is ${count(limit)} locks; select all matches instead` : null;
   const blocked = useBlockedReason() ?? tooMany;
-  const open = (verb: TakeAwayVerb): void =>
-    isMatches
-      ? openMatchesDialog(verb, all.filter)
-      : openOverlay(<ActionDialog verb={verb} items={items} onDone={selection.drop} />);
+  const open = (verb: TakeAwayVerb): void => {
+    const [item] = size === 1 ? items : [];
+    // One lock gets the dialog of its row, which chooses among several tokens.
+    const lock = rows.find(({ id, holder }) => id === item?.id && holder?.fingerprint === item.fingerprint);
+    if (isMatches) openMatchesDialog(verb, all.filter);
+    else if (lock) openOverlay(<LockDialog verb={verb} lock={lock} onDone={selection.drop} />);
+    else openOverlay(<ActionDialog verb={verb} items={items} onDone={selection.drop} />);
+  };
   // The button that selects all matches goes away when it is pressed.
   const focus = useCallback(
     (button: HTMLElement | null) => (isMatches ? button?.focus({ preventScroll: true }) : undefined),

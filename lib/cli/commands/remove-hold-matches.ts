@@ -3,6 +3,7 @@ import {
   applyPlan,
   BULK_ITEMS_MAX,
   type CommandWord,
+  compareSituations,
   countOf,
   DEFAULT_STATUSES,
   describeOmissions,
@@ -13,7 +14,9 @@ import {
   LOCK_STATUSES,
   type LockStatusKind,
   listSkippedByStatus,
+  listStatements,
   listStillBlocked,
+  listUnstatedWarnings,
   MATCHES_MAX,
   type MatchesPlan,
   planMatches,
@@ -22,7 +25,6 @@ import {
   sendInBatches,
   splitExclusions,
   type Target,
-  tallyConnections,
 } from "@/lib/contract";
 import { type Arguments, EXIT, type Output, UsageError, type Values } from "../command";
 import { reportGaps } from "../gaps";
@@ -37,7 +39,8 @@ import {
 import { ask } from "../question";
 import { formatName } from "../resource";
 import type { Session } from "../session";
-import { plain, printTable } from "../text";
+import { formatSituations } from "../situation-text";
+import { plain, printTable, table } from "../text";
 import { readSearchOptions, SEARCH_OPTIONS } from "./list";
 import { reasonOf } from "./nodes";
 import { applyPreviewId, formatPreviewId, PREVIEW_ID } from "./preview-id";
@@ -104,13 +107,15 @@ export async function takeAwayMatches(verb: Verb, given: Arguments, session: Ses
     connected,
     skipped,
     excluded,
-    targets,
+    targets: targets.map((target) => ({ ...target, situation: found.dryRuns.get(target.resource)?.answer?.situation })),
   };
   const { notes, warnings } = describeOmissions(found, plan);
 
+  const answers = targets.flatMap(({ resource }) => found.dryRuns.get(resource)?.answer ?? []);
+  for (const line of formatSituations(answers)) output.note(line);
   // Standard output has only the result.
-  if (reason === null) output.answer(preview, () => printPlan(verb, plan, notes, output));
-  else printPlan(verb, plan, notes, { ...output, print: output.note });
+  if (reason === null) output.answer(preview, () => printPlan(verb, plan, found.dryRuns, notes, output));
+  else printPlan(verb, plan, found.dryRuns, notes, { ...output, print: output.note });
   const terms = findHistoryTerms(session, [search.q, ...splitExclusions(search.exclude ?? "")].join(" "));
   const limits = [
     describeUnknownHolders(found.rechecked),
@@ -119,8 +124,7 @@ export async function takeAwayMatches(verb: Verb, given: Arguments, session: Ses
     session.direct !== null && (terms.length > 0 || statuses.some(({ isIncluded }) => !isIncluded)) && READING_LIMITS,
   ];
   for (const text of limits) if (text) output.note(plain(text));
-  const answers = targets.flatMap(({ resource }) => found.dryRuns.get(resource)?.answer ?? []);
-  printCautions(verb, answers, output);
+  printCautions(answers, output);
   for (const text of warnings) output.note(`Warning: ${plain(text)}`);
   const isIncomplete = (await reportGaps(session, output, !found.isScanComplete)) || beyondLimit > 0;
   if (reason === null) {
@@ -228,7 +232,13 @@ async function isCountConfirmed(
   return (await ask(`To ${verb} ${countOf(count, "hold")}, type ${count}:`, target, signal)) === String(count);
 }
 
-function printPlan(verb: Verb, plan: MatchesPlan, notes: readonly string[], output: Output): void {
+function printPlan(
+  verb: Verb,
+  plan: MatchesPlan,
+  dryRuns: ReadonlyMap<string, Result>,
+  notes: readonly string[],
+  output: Output,
+): void {
   const { targets, statuses, included } = plan;
   const rows = statuses.flatMap(({ status, isIncluded, families }) =>
     families.map(({ family, count }) => [
@@ -251,24 +261,27 @@ function printPlan(verb: Verb, plan: MatchesPlan, notes: readonly string[], outp
   printTable(["FAMILY", "STATUS", "HOLDS", "INCLUDED"], rows, output);
   for (const note of notes) output.print(plain(note));
   // A family's name hides its IDs, so only the names show whose locks these are.
-  const names = targets.map(({ resource }) => formatName(resource)).sort();
+  const names = targets
+    .map(({ resource }) => ({ name: formatName(resource), situation: dryRuns.get(resource)?.answer?.situation }))
+    .sort((a, b) => compareSituations(a.situation, b.situation) || (a.name < b.name ? -1 : 1));
   if (names.length > 0) output.print("Included:");
-  for (const name of names.slice(0, NAMES_MAX)) output.print(`  ${name}`);
+  const listed = names.slice(0, NAMES_MAX).map(({ name, situation }) => {
+    const labels = situation ? listStatements(situation).map(({ label }) => label) : [];
+    return [name, plain(situation?.holder ?? ""), labels.join(", ")];
+  });
+  for (const line of table(listed)) output.print(`  ${line}`);
   if (names.length > NAMES_MAX) output.print(`  and ${names.length - NAMES_MAX} more, which --dry-run --json lists`);
   output.print(`${countOf(targets.length, "hold")} will be ${DONE[verb]}.`);
 }
 
 /** Each text once, with the number of holds that it is about. */
-function printCautions(verb: Verb, answers: readonly NonNullable<Result["answer"]>[], output: Output): void {
-  for (const text of tallyConnections(answers.map(({ connection }) => connection))) output.note(text);
-  const texts = answers.flatMap(({ warnings = [], check }) => [
-    ...warnings.map(({ text }) => `Warning: ${text}`),
-    ...(check == null ? [] : [check]),
+function printCautions(answers: readonly NonNullable<Result["answer"]>[], output: Output): void {
+  const texts = answers.flatMap((answer) => [
+    ...listUnstatedWarnings(answer).map(({ text }) => `Warning: ${text}`),
+    ...(answer.situation === undefined && answer.check != null ? [answer.check] : []),
   ]);
   for (const [text, { length }] of groupedBy(texts, (text) => text))
     output.note(`${plain(text)} (${countOf(length, "hold")})`);
-  if (verb === "force-expire" && answers.some(({ oldHolderMayActForMs }) => oldHolderMayActForMs !== 0))
-    output.note("Old holders may overlap with the next ones, unless the resource checks fencing tokens.");
 }
 
 function isApplied({ answer }: Result): boolean {

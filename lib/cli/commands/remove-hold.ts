@@ -2,18 +2,22 @@ import type { ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
 import {
   DRY_RUN,
   describeRefusals,
+  joinWithAnd,
   labelNodeResult,
   listStillBlocked,
+  listUnstatedWarnings,
+  lockWord,
   resourceIdOf,
   summarizeConnection,
 } from "@/lib/contract";
 import { describeClients } from "../client-text";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
-import { createEmergencyCall, noteEmergencyAudit } from "../emergency";
+import { createEmergencyCall, noteEmergencyAudit, noteEmergencyTarget } from "../emergency";
 import { ask } from "../question";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION, noteSimilarKeys } from "../similar-keys";
+import { formatSituations } from "../situation-text";
 import { plain, printTable, time } from "../text";
 import { reasonOf } from "./nodes";
 import { MATCHES_OPTIONS, takeAwayMatches } from "./remove-hold-matches";
@@ -86,6 +90,7 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
       let expiry = typeof values.expiry === "string" ? values.expiry : undefined;
       let holdId = typeof values.hold === "string" ? values.hold : undefined;
       const call = values.emergency === true ? createEmergencyCall(session) : session.call;
+      if (values.emergency === true) await noteEmergencyTarget(output);
       const act = (dryRun: boolean) => {
         const body = { fingerprint, expiry, holdId, reason, dryRun };
         return call(`POST /locks/{id}/${verb}`, { params: { id: resourceIdOf(resource) }, body, signal });
@@ -98,22 +103,28 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
           await session.direct.cluster.inventory.start();
           preview = await act(true);
         }
+        for (const line of formatSituations([preview])) output.note(line);
         if (isDryRun) {
           output.answer(preview, () => printAnswer(verb, preview, output));
           printCautions(preview, output);
+          noteOtherTokens({ verb, resource }, preview, session, output);
           if (preview.holdId !== undefined)
             output.note(`To confirm this preview, add: --holder ${fingerprint} --hold ${preview.holdId}`);
           return EXIT.done;
         }
         printAnswer(verb, preview, output);
         printCautions(preview, output);
+        noteOtherTokens({ verb, resource }, preview, session, output);
         expiry ??= preview.expiry;
         holdId = preview.holdId;
         if (!(await isConfirmed(question, session.target, signal))) return EXIT.refused;
       }
       // If this dry run is refused, the action reports the refusal and records it in the audit log.
       const unconfirmed = mustAsk ? null : await act(true).catch(() => null);
-      if (unconfirmed !== null) printCautions({ ...unconfirmed, dryRun: false }, output);
+      if (unconfirmed !== null) {
+        for (const line of formatSituations([unconfirmed])) output.note(line);
+        printCautions({ ...unconfirmed, dryRun: false }, output);
+      }
       const answer = await act(false);
       output.answer(answer, () => printAnswer(verb, answer, output));
       // The preview cannot know of a failed wake-up.
@@ -191,19 +202,42 @@ function printAnswer(
   ]);
   printTable(["NODE", dryRun ? "PREVIEW" : "RESULT", "TTL", ""], rows, output);
   if (connection) output.print(plain(summarizeConnection(connection)));
-  output.print(
-    `Old holder may consider the lock valid for: ${oldHolderMayActForMs === null ? "no known limit" : time(oldHolderMayActForMs)}`,
-  );
-  if (verb === "force-expire" && oldHolderMayActForMs !== 0)
-    output.print("It may overlap with the next holder, unless the resource checks fencing tokens.");
+  // Before the action, a short validity would make a holder that renews look harmless.
+  if (!dryRun) {
+    const validity = oldHolderMayActForMs === null ? "no known limit" : time(oldHolderMayActForMs);
+    output.print(`Old holder may consider the lock valid for: ${validity}`);
+    if (verb === "force-expire" && oldHolderMayActForMs !== 0)
+      output.print("It may overlap with the next holder, unless the resource checks fencing tokens.");
+  }
   output.print(`Available in: ${freeFromMs === null && hasNoTtl ? "never, unless force-expired" : time(freeFromMs)}`);
   const doubt = listStillBlocked({ warnings }).length > 0 ? ", but clients may still be blocked" : "";
   if (!dryRun) output.print(`Outcome: ${OUTCOME_LABELS[outcome]}${doubt}`);
 }
 
-function printCautions({ warnings = [], check, dryRun }: ForceExpireAnswer | RevokeAnswer, output: Output): void {
-  for (const { text } of warnings) output.note(`Warning: ${plain(text)}`);
-  if (dryRun && check != null) output.note(plain(check));
+function printCautions(answer: ForceExpireAnswer | RevokeAnswer, output: Output): void {
+  const { check, dryRun, situation } = answer;
+  for (const { text } of listUnstatedWarnings(answer)) output.note(`Warning: ${plain(text)}`);
+  if (dryRun && situation === undefined && check != null) output.note(plain(check));
+}
+
+const OTHER_TOKENS = {
+  holder: "the current holder's token",
+  force_expired: "the token of an earlier force-expire",
+  other: "another token",
+} as const;
+
+/** Names each token that the action leaves alone, with the command that previews its removal instead. */
+function noteOtherTokens(
+  { verb, resource }: { readonly verb: Verb; readonly resource: string },
+  { situation }: ForceExpireAnswer | RevokeAnswer,
+  session: Session,
+  output: Output,
+): void {
+  for (const { fingerprint, nodes, role } of situation?.otherTokens ?? []) {
+    const words = [role === "force_expired" ? "force-expire" : verb, lockWord(resource), "--holder", fingerprint];
+    output.note(plain(`This leaves ${OTHER_TOKENS[role]}, ${fingerprint}, on ${joinWithAnd(nodes)}.`));
+    output.note(`To preview its removal instead: ${session.formatCommand([...words, "--dry-run"])}`);
+  }
 }
 
 export async function isConfirmed(question: string, target: string, signal: AbortSignal): Promise<boolean> {

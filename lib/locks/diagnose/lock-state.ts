@@ -35,7 +35,7 @@ export function toLockState(
   { states, known, confirmedBy, facts, assessment }: AssessedLock,
   context: ViewContext,
 ): LockState {
-  const { resource, verdict, layout, hold } = facts;
+  const { resource, verdict, layout, hold, missedKeys } = facts;
   const { fingerprint } = verdict;
   const lastRenewedAt = hold.rhythm?.lastAt ?? hold.lastRenewedAt;
   const keys = states.map(({ key }) => key);
@@ -69,6 +69,11 @@ export function toLockState(
     heldForAtLeastMs: rounded(verdict.heldForAtLeastMs),
     holderValidityMs: measureHolderValidityMs(facts),
     formerHolder: describeFormerHolder(facts),
+    missedKeys: missedKeys && {
+      fingerprint: missedKeys.fingerprint,
+      nodes: [...missedKeys.nodes],
+      forceExpiredAt: toEpoch(missedKeys.at, context),
+    },
     freeFromMs: rounded(verdict.freeFromMs),
     noExpiry: verdict.noExpiry,
     purpose: facts.purpose,

@@ -17,6 +17,7 @@ import type { ResourceFacts } from "../holds/baselines/baselines";
 import {
   findForcedClaims,
   findMarkerProof,
+  findMissedKeys,
   hasReturned,
   isForceExpireUnfinished,
   listForced,
@@ -490,6 +491,7 @@ export class LockStore {
       readings ??= states.map((state) => readingView(state, context, known));
       return readings;
     };
+    const missedKeys = findMissedKeys(forced, { verdict, nodes, now, hold });
     const facts: LockFacts = {
       resource,
       now,
@@ -543,7 +545,8 @@ export class LockStore {
       isData: this.conclusions.hasFoundData(resource) && states.some(({ key }) => key && key.valueKind !== "token"),
       isAccessed: this.accesses.isAccessed(resource, { fingerprint, firstSeenAt }),
       hasReturned: hasReturned(holds, fingerprint, states),
-      isForceExpireUnfinished: isForceExpireUnfinished(forced, { verdict, nodes, now, hold }),
+      missedKeys,
+      isForceExpireUnfinished: isForceExpireUnfinished(missedKeys, { verdict, nodes, now, hold }),
       rule,
       areRulesLoaded: rules?.isLoaded !== false,
       previous: before?.firstSeenAt === firstSeenAt ? before.assessment : null,

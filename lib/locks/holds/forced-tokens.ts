@@ -99,24 +99,54 @@ interface CurrentLock {
   readonly hold: { readonly lastRenewedAt: number | null };
 }
 
+/** The keys that a force-expire should have removed. `at` is the time of that action. */
+export interface MissedKeys {
+  readonly fingerprint: string;
+  readonly nodes: readonly string[];
+  readonly at: number;
+}
+
+/** The keys that the latest unfinished force-expire has missed; undefined if no node has any. */
+export function findMissedKeys(forced: Forced, lock: CurrentLock): MissedKeys | undefined {
+  for (const removal of forced) {
+    const { action, fingerprint, at } = removal;
+    const nodes = action === "force_expire" ? listMissedNodes(removal, lock) : [];
+    if (fingerprint !== null && nodes.length > 0) return { fingerprint, nodes, at };
+  }
+  return undefined;
+}
+
 /**
- * Whether the lock consists only of keys that a force-expire should have removed. The lock must be unrenewed since
- * then, and each of its keys must have the removed token, expire no later than that would have, and be on one of these:
- * - a node that the force-expire could not reach
+ * The nodes that still have the key that a force-expire was aimed at. A later hold can have the same value, so the key
+ * must also have the recorded expiry. It is on one of these:
+ * - a node that the force-expire could not reach. Its key may expire earlier, since the node may have missed renewals,
+ *   or have no TTL. Such a key counts only while the nodes from which the token was deleted show it to be unused.
  * - a node that seems to have restarted from an older snapshot: its key was deleted, and is back with the old expiry.
  *   This case counts only while the keys are too few to hold the lock.
  */
-export function isForceExpireUnfinished(forced: Forced, { verdict, nodes, now, hold }: CurrentLock): boolean {
-  const token = findForceExpire(forced, verdict.fingerprint);
-  if (token === undefined || (hold.lastRenewedAt ?? token.at) > token.at) return false;
-  const expiresAt = token.tokenExpiresAt ?? Number.POSITIVE_INFINITY;
-  const isHeld = verdict.kind === "held" || verdict.kind === "at_risk";
-  return nodes().every(({ node, reading, fingerprint, remainingMs }) => {
-    if (reading !== "token") return true;
-    const endsAt = now + (remainingMs ?? Number.POSITIVE_INFINITY);
-    if (fingerprint !== token.fingerprint || endsAt > expiresAt + EXPIRY_READING_ERROR_MS) return false;
-    const result = token.nodes.find((each) => each.node === node)?.result;
-    const isRestored = result === "deleted" && !isHeld && Math.abs(endsAt - expiresAt) <= EXPIRY_READING_ERROR_MS;
-    return result === "unreachable" || isRestored;
-  });
+function listMissedNodes(removal: TokenRemoval, { verdict, nodes, now }: CurrentLock): string[] {
+  const expiresAt = removal.tokenExpiresAt ?? Number.POSITIVE_INFINITY;
+  const endOf = ({ remainingMs }: Reading): number => now + (remainingMs ?? Number.POSITIVE_INFINITY);
+  const resultOn = (key: Reading): string | undefined => removal.nodes.find(({ node }) => node === key.node)?.result;
+  const hasToken = ({ fingerprint }: Reading): boolean => fingerprint === removal.fingerprint;
+  const hasOldExpiry = (key: Reading): boolean => Math.abs(endOf(key) - expiresAt) <= EXPIRY_READING_ERROR_MS;
+
+  const cleared = nodes().filter((key) => resultOn(key) === "deleted" && key.reading !== "unknown");
+  const isUnused = cleared.length > 0 && cleared.every((key) => !hasToken(key) || hasOldExpiry(key));
+  const holdsLock =
+    verdict.fingerprint === removal.fingerprint && (verdict.kind === "held" || verdict.kind === "at_risk");
+  const isMissed = (key: Reading): boolean => {
+    if (resultOn(key) === "deleted") return hasOldExpiry(key) && !holdsLock;
+    return resultOn(key) === "unreachable" && (hasOldExpiry(key) || (isUnused && endOf(key) <= expiresAt));
+  };
+  return nodes().flatMap((key) => (key.reading === "token" && hasToken(key) && isMissed(key) ? key.node : []));
+}
+
+/** Whether the lock consists only of keys that a force-expire has missed, and was not renewed since. */
+export function isForceExpireUnfinished(
+  missed: MissedKeys | undefined,
+  { verdict, nodes, hold }: CurrentLock,
+): boolean {
+  if (missed?.fingerprint !== verdict.fingerprint || (hold.lastRenewedAt ?? missed.at) > missed.at) return false;
+  return nodes().every(({ node, reading }) => reading !== "token" || missed.nodes.includes(node));
 }

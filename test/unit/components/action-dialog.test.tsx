@@ -2,7 +2,7 @@ import { act, screen, waitFor, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { ActionDialog } from "@/components/locks/actions/action-dialog";
-import { toActionItems } from "@/components/locks/actions/targets";
+import { LockDialog } from "@/components/locks/actions/lock-dialog";
 import { LockActions } from "@/components/locks/detail/lock-actions";
 import { openOverlay } from "@/components/ui/overlay";
 import type { ForceExpireAnswer } from "@/lib/api/actions";
@@ -27,7 +27,7 @@ function answerTo({ body }: SeenRequest, over: Partial<ForceExpireAnswer> = {}):
 }
 
 function Dialog() {
-  return <ActionDialog verb="force-expire" items={toActionItems(detail)} />;
+  return <LockDialog verb="force-expire" lock={detail} />;
 }
 
 function stub(forceExpire: (request: SeenRequest) => Answer, environment: string | null = null) {
@@ -41,14 +41,14 @@ function stub(forceExpire: (request: SeenRequest) => Answer, environment: string
 }
 
 describe("force-expire", () => {
-  it("runs dry on opening and says what will happen on every node, and until when the old holder may act", async () => {
+  it("runs dry on opening and says what will happen on every node", async () => {
     const seen = stub((request) => answerTo(request));
     show(<Dialog />);
     const nodes = await screen.findByRole("list", { name: "Preview per node" });
-    expect(nodes.textContent).toContain("Deletes the key on a, b, c");
+    expect(nodes.textContent).toContain("Deletes the key on a, b and c");
     expect(within(nodes).getByText("no key")).toBeTruthy();
     expect(within(nodes).getByText(/connection refused/)).toBeTruthy();
-    expect(screen.getByText(/old holder may consider the lock valid/i).textContent).toMatch(/15\.\ds/);
+    expect(screen.queryByText(/old holder/i)).toBeNull();
     expect(seen.filter(({ method }) => method === "POST").map(({ body }) => body.dryRun)).toEqual([true]);
   });
 
@@ -95,27 +95,32 @@ describe("force-expire", () => {
     expect(screen.queryByText(/unreachable|down:/i)).toBeNull();
   });
 
-  it("says which of several tokens is the current holder's, and acts on the chosen one", async () => {
+  it("previews none of several tokens until one is chosen, and says which is the current holder's", async () => {
     const seen = stub((request) => answerTo(request));
     const lock = lockDetail(lockView("at_risk", [token, token, token, ["ad062c19", 90_000], "?"]));
-    show(<ActionDialog verb="force-expire" items={toActionItems(lock)} />);
+    show(<LockDialog verb="force-expire" lock={lock} />);
     expect((await screen.findAllByRole("option")).map(({ textContent }) => textContent)).toEqual([
+      "Choose a token",
       expect.stringMatching(/^1c77d0ab · current holder .*nodes a, b, c$/),
       "ad062c19 · node d",
     ]);
+    expect(screen.queryByLabelText("Reason")).toBeNull();
+    expect(seen.filter(({ method }) => method === "POST")).toEqual([]);
     await userEvent.selectOptions(screen.getByLabelText("Token"), "ad062c19");
     await waitFor(() => expect(seen.findLast(({ method }) => method === "POST")?.body.fingerprint).toBe("ad062c19"));
   });
 
-  it("shows the check and the warnings, except one that the dialog prevents", async () => {
+  it("shows the situation and the warnings, except one that the dialog prevents", async () => {
     const warnings = [
       { kind: "unchecked_release" as const, text: "No comparison." },
       { kind: "constant_value" as const, text: "Not a unique token.", isPrevented: true as const },
     ];
-    stub((request) => answerTo(request, { warnings, check: "Check that it has stopped.", mayRepeat: true }));
+    const statement = { kind: "alive", tone: "danger", fact: "It is alive.", check: "Check it.", label: "" } as const;
+    const situation = { ...statement, further: [], holder: null, otherTokens: [] };
+    stub((request) => answerTo(request, { warnings, situation, mayRepeat: true }));
     show(<Dialog />);
     expect((await screen.findByRole("list", { name: "Warnings" })).textContent).toBe(
-      "If the old process is still running, two workers may do this job at once.No comparison.Check that it has stopped.",
+      "It is alive. Check it.No comparison.",
     );
     expect(screen.queryByRole("checkbox")).toBeNull();
   });
@@ -170,7 +175,8 @@ describe("force-expire", () => {
     await userEvent.type(screen.getByLabelText("Reason"), "worker crashed");
     await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
     const nodes = await screen.findByRole("list", { name: "Result per node" });
-    expect(nodes.textContent).toContain("Deleted the key on a, b, c");
+    expect(nodes.textContent).toContain("Deleted the key on a, b and c");
+    expect(screen.getByText(/old holder may consider the lock valid/i).textContent).toMatch(/1\d\.\ds/);
     expect(screen.getByText(/Down: e/)).toBeTruthy();
     expect(seen.filter(({ method }) => method === "POST").at(-1)?.body).toEqual({
       fingerprint: "1c77d0ab",
@@ -234,7 +240,7 @@ describe("force-expire", () => {
 
   it.each([1, 2])("says that nothing was changed when the preview of %i locks times out", async (count) => {
     stubApi({ [`POST ${path}/force-expire`]: timeOut, "POST /locks/bulk/force-expire": timeOut });
-    const items = toActionItems(detail).flatMap((item) => [item, { ...item, id: "other", resource: "other" }]);
+    const items = [detail.id, "other"].map((id) => ({ id, resource: id, fingerprint: token[0] }));
     show(<ActionDialog verb="force-expire" items={items.slice(0, count)} />);
     expect((await screen.findByRole("alert")).textContent).toMatch(/failed.*Nothing was changed/i);
     const { textContent } = screen.getByRole("dialog");

@@ -5,8 +5,7 @@ import userEvent from "@testing-library/user-event";
 import { type ReactNode, useState } from "react";
 import { useSWRConfig } from "swr";
 import { afterEach, expect, it } from "vitest";
-import { ActionDialog } from "@/components/locks/actions/action-dialog";
-import { toActionItems } from "@/components/locks/actions/targets";
+import { LockDialog } from "@/components/locks/actions/lock-dialog";
 import { LockSection } from "@/components/locks/detail/lock-section";
 import { openOverlay } from "@/components/ui/overlay";
 import type { LockDetail } from "@/lib/contract";
@@ -84,7 +83,7 @@ function openLock(first: LockDetail = FIRST) {
       return send;
     },
     async openDialog(): Promise<HTMLElement> {
-      act(() => openOverlay(<ActionDialog verb="force-expire" items={toActionItems(server.lock)} />));
+      act(() => openOverlay(<LockDialog verb="force-expire" lock={server.lock} />));
       const dialog = await screen.findByRole("dialog");
       await within(dialog).findByLabelText("Reason");
       return dialog;

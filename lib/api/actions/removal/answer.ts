@@ -1,7 +1,7 @@
 // The fields that the responses of force-expire and revoke share.
 
 import * as z from "zod";
-import { holderConnectionSchema } from "@/lib/contract";
+import { holderConnectionSchema, situationSchema } from "@/lib/contract";
 
 const warningSchema = z
   .strictObject({
@@ -70,6 +70,9 @@ export type NodeResult = z.infer<typeof nodeResultSchema>;
 
 export const removalAnswerFields = {
   dryRun: z.boolean().describe("True if this is only a preview, and nothing was changed."),
+  situation: situationSchema
+    .optional()
+    .describe("What the console saw of the targeted token, and what to check. Only in a dry run."),
   oldHolderMayActForMs: remainingMs
     .nullable()
     .describe("Validity left to the old holder, at most (ms); null if no end is known. Its work may go on longer."),

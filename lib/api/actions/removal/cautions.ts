@@ -55,10 +55,7 @@ export interface Cautions {
 
 export function describeCautions(context: ActionContext, request: RemovalRequest, target: VerifiedTarget): Cautions {
   const { fingerprint, client, identity, scope, detail, expiresAt, holdId, isWatched } = target;
-  const caution =
-    findDoubt(target) ??
-    (detail.confirmedBy === "cycles" ? MAY_BE_VERSION : null) ??
-    (detail.confirmedBy === "trace" && detail.renewals === 0 ? MAY_DEDUPLICATE : null);
+  const caution = findDataWarning(target);
   const warnings: Warning[] = caution === null ? [] : [{ kind: "may_not_be_lock", text: caution }];
   warnings.push(...warnOfLaterHolds(scope, isWatched, expiresAt));
   if (identity?.recognition.ignoresToken) warnings.push(UNCHECKED_RELEASE);
@@ -76,6 +73,16 @@ export function describeCautions(context: ActionContext, request: RemovalRequest
     connection,
     mayBeConnected: needsOptIn(context, client, connection && detail.holderState) || undefined,
   };
+}
+
+/** `findDoubt`, or else the warning for a key that only weak evidence has confirmed as a lock. */
+export function findDataWarning(target: Target): string | null {
+  const { confirmedBy, renewals } = target.detail;
+  return (
+    findDoubt(target) ??
+    (confirmedBy === "cycles" ? MAY_BE_VERSION : null) ??
+    (confirmedBy === "trace" && renewals === 0 ? MAY_DEDUPLICATE : null)
+  );
 }
 
 /** Why the key may not be a lock; null if it is one. */

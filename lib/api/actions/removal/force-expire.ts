@@ -105,7 +105,7 @@ export async function forceExpireHold(
   const target = await verifyTarget(context, request, found);
   const selected = nodes === "all" ? target.nodes : selectNodes(target.nodes, nodes);
 
-  const before = captureStateBefore(context, request, target);
+  const before = captureStateBefore(context, request, target, { verb: "force-expire", selected });
   const queue = await findBlockingQueue(context, target);
   const deletion = await deleteKeys(context, request, target, selected);
 
@@ -161,7 +161,13 @@ async function deleteKeys(
 function reportDeletion(
   { fingerprint, dryRun }: RemovalRequest,
   target: VerifiedTarget,
-  { cautions, oldHolderMayActForMs, auditToken, queue }: StateBefore & { readonly queue: FairQueue | undefined },
+  {
+    situation,
+    cautions,
+    oldHolderMayActForMs,
+    auditToken,
+    queue,
+  }: StateBefore & { readonly queue: FairQueue | undefined },
   { selected, results, wakeFailures }: Deletion,
 ): Done<ForceExpireAnswer> {
   const keysFreeMs = freeFromMs(target, results);
@@ -172,6 +178,7 @@ function reportDeletion(
   const answer = {
     outcome: outcomeOf(target, selected, results),
     dryRun,
+    situation,
     oldHolderMayActForMs,
     freeFromMs: keysFreeMs === null || queueFreeMs === null ? null : Math.max(keysFreeMs, queueFreeMs),
     nodes: results,

@@ -1,19 +1,28 @@
 // Step 4 of a removal: what the response and the audit log say about it.
 
+import type { RemovalSituation } from "@/lib/contract";
 import { type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
 import { boundValidityMs } from "@/lib/locks";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
-import { type Cautions, describeCautions, findDoubt } from "./cautions";
+import { type Cautions, describeCautions, findDataWarning, findDoubt } from "./cautions";
 import type { TargetNode } from "./read-target";
 import type { RemovalRequest } from "./request";
+import { describeSituation, type SituationFacts } from "./situation";
 import type { VerifiedTarget } from "./verify-target";
 
 /** The part of a report that describes the lock before the change. */
 export interface StateBefore {
+  /** Only for a dry run. */
+  readonly situation: RemovalSituation | undefined;
   readonly cautions: Cautions;
   readonly oldHolderMayActForMs: number | null;
   readonly auditToken: { readonly tokenExpiresAt?: number | null };
+}
+
+interface Change {
+  readonly verb: SituationFacts["verb"];
+  readonly selected: readonly TargetNode[];
 }
 
 /** Call it before the change, which alters what the console knows of the holder. */
@@ -21,12 +30,26 @@ export function captureStateBefore(
   context: ActionContext,
   request: RemovalRequest,
   target: VerifiedTarget,
+  change: Change,
 ): StateBefore {
   return {
+    situation: request.dryRun ? describeSituation(toSituationFacts(target, change)) : undefined,
     cautions: describeCautions(context, request, target),
     oldHolderMayActForMs: oldHolderMayActForMs(context, target),
     auditToken: auditToken(target, context.cluster.wallClock()),
   };
+}
+
+function toSituationFacts(target: VerifiedTarget, { verb, selected }: Change): SituationFacts {
+  const { fingerprint, detail, client, isOneServer, counted } = target;
+  const nodes = counted.map((node) => ({
+    id: node.master.id,
+    isReadable: node.reading.kind !== "unknown",
+    hasTarget: node.hasTarget,
+    isSelected: selected.includes(node),
+    fingerprint: node.reading.kind === "token" ? node.reading.fingerprint : null,
+  }));
+  return { verb, fingerprint, lock: detail, client, dataWarning: findDataWarning(target), isOneServer, nodes };
 }
 
 /**

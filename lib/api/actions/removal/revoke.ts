@@ -78,7 +78,7 @@ export async function revokeHold(context: ActionContext, request: RemovalRequest
   if (swappable === null) throw new AppError("layout_refused", NOT_SWAPPABLE);
 
   const replacement = Buffer.from(revokedValue(context.cluster.newToken()));
-  const before = captureStateBefore(context, request, target);
+  const before = captureStateBefore(context, request, target, { verb: "revoke", selected: nodes });
   const results = await changeNodes(context, target, nodes, {
     done: "revoked",
     apply: ({ master }, expiresAt) => master.compareAndSwap(resource, swappable, replacement, expiresAt),
@@ -93,7 +93,7 @@ export async function revokeHold(context: ActionContext, request: RemovalRequest
 function reportSwap(
   { fingerprint, dryRun }: RemovalRequest,
   target: VerifiedTarget,
-  { cautions, oldHolderMayActForMs, auditToken }: StateBefore,
+  { situation, cautions, oldHolderMayActForMs, auditToken }: StateBefore,
   { results, replacement }: { readonly results: NodeResult[]; readonly replacement: Buffer },
 ): Done<RevokeAnswer> {
   const { nodes, counted } = target;
@@ -105,6 +105,7 @@ function reportSwap(
   const answer: RevokeAnswer = {
     outcome: !results.some(mayHaveChanged) ? "none" : isRevoked && isEnough ? "revoked" : "partial",
     dryRun,
+    situation,
     oldHolderMayActForMs,
     freeFromMs: freeFromMs(target, results),
     nodes: results,

@@ -15,6 +15,7 @@ import { epochMs, remainingMs } from "../numbers";
 import { ruleSchema } from "../recognition/rules";
 import { certaintyCountFields, certaintySchema, confirmationSchema } from "./certainty";
 import { keyFactsSchema } from "./key-facts";
+import { missedKeysSchema } from "./situation";
 import { lockStatusSchema, purposeSchema, verdictCountsSchema, verdictSchema } from "./states";
 
 // Schemas of the API's answers. Strict, so that tests find fields that are not documented.
@@ -192,6 +193,9 @@ export const lockSchema = z
       .describe(
         "A holder whose keys were lost or removed, and who may still rely on the lock; absent if none is known.",
       ),
+    missedKeys: missedKeysSchema
+      .optional()
+      .describe("Keys that an earlier force-expire missed. To delete them, send their `fingerprint` and `nodes`."),
     freeFromMs: remainingMs
       .nullable()
       .describe(

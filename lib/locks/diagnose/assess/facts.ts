@@ -19,6 +19,7 @@ import type {
 import type { Verdict } from "@/lib/engine/core";
 import type { Recognition } from "@/lib/masters/layouts";
 import type { ResourceFacts } from "../../holds/baselines/baselines";
+import type { MissedKeys } from "../../holds/forced-tokens";
 import type { ListConflict } from "../../holds/list-conflicts";
 import type { Overlap } from "../../holds/overlaps";
 import type { Occurrence, SeriesFacts } from "../../holds/series";
@@ -134,6 +135,7 @@ export interface LockFacts {
   readonly isAccessed: boolean;
   /** A token that an operator took away was written again. */
   readonly hasReturned: boolean;
+  readonly missedKeys?: MissedKeys | undefined;
   /** Every key is one that a force-expire was meant to delete. */
   readonly isForceExpireUnfinished: boolean;
   readonly rule: Rule | null;

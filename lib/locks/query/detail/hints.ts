@@ -57,17 +57,10 @@ export function describeSharing(facts: LockFacts): string[] {
   return hints;
 }
 
-/** Hints about force-expired tokens that remain on some nodes while another client holds the lock. */
-export function describeForcedLeftovers(
-  { verdict, holder, nodes }: LockState,
-  wasForced: (fingerprint: string) => boolean,
-): string[] {
-  if (verdict !== "held" && verdict !== "at_risk") return [];
-  const others = new Set(
-    nodes.flatMap(({ fingerprint }) => fingerprint ?? []).filter((token) => token !== holder?.fingerprint),
-  );
-  return [...others].filter(wasForced).map((token) => {
-    const places = nodes.flatMap(({ node, fingerprint }) => (fingerprint === token ? node : []));
-    return `The force-expired token ${token} remains on ${places.join(", ")}. To delete it, force-expire that token, not the current holder's.`;
-  });
+/** A hint about keys that a force-expire has missed, while another client holds the lock. */
+export function describeMissedKeys({ verdict, holder, missedKeys }: LockState): string[] {
+  if (missedKeys === undefined || (verdict !== "held" && verdict !== "at_risk")) return [];
+  const { fingerprint, nodes } = missedKeys;
+  if (fingerprint === holder?.fingerprint) return [];
+  return [`The force-expired token ${fingerprint} remains on ${nodes.join(", ")}. The lock has a new holder.`];
 }

@@ -20,7 +20,6 @@ import { listActionOutcomes } from "../../diagnose/issues/action-outcomes";
 import { type AssessedLock, addHolderDetails, toLockState } from "../../diagnose/lock-state";
 import { LockStore } from "../../diagnose/lock-store";
 import { buildBlockingTree } from "../../diagnose/waits/blocking";
-import { findForceExpire, listForced } from "../../holds/forced-tokens";
 import { hasSharerOf } from "../../holds/sharers";
 import { CLIENTS_MS_MAX, type HolderFacts } from "../../observe/clients/directory";
 import type { ClientRegistry } from "../../observe/clients/registry";
@@ -35,7 +34,7 @@ import type { KnownNames } from "../known-names";
 import type { PossibleLocks } from "../review/review";
 import { describeAlsoHeld } from "./also-held";
 import { type DetailSources, detailOf } from "./detail";
-import { describeForcedLeftovers } from "./hints";
+import { describeMissedKeys } from "./hints";
 import { describeKeyFacts, HIDDEN_FACTS } from "./key-facts";
 import type { OpenedKeys, SampledKeyFacts } from "./opened-keys";
 import { addTracedWaiters, describeTrace, needsLongestTrace, suggestTraceMs } from "./trace";
@@ -157,7 +156,6 @@ export class LockLookup {
       showsAddresses,
       holderName: shownHolder?.isValue ? shownHolder.label : null,
     };
-    const wasForced = (token: string): boolean => findForceExpire(listForced(facts.holds), token) !== undefined;
     const detail = await detailOf({ ...assessed, facts }, holds, context, options);
     const maySeeAddresses = reader === undefined || maySeeKey(reader, resource);
     const identifications = options.masters.map(({ id }) => tracing.describe(id));
@@ -168,7 +166,7 @@ export class LockLookup {
       refusals: facts.refusals
         ? { count: facts.refusals.count, hosts: showsAddresses ? [...facts.refusals.hosts] : [] }
         : undefined,
-      hints: [...detail.hints, ...describeForcedLeftovers(lock, wasForced)],
+      hints: [...detail.hints, ...describeMissedKeys(lock)],
       blocking: buildBlockingTree(lock, store.rows.all, clients),
       identityNote: notes.join(" ") || null,
       waiters: addTracedWaiters(

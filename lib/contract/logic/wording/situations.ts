@@ -1,0 +1,80 @@
+// What the dialogs and the command line show of the situations in a preview.
+
+import { groupedBy } from "../../helpers/maps";
+import { type RemovalSituation, SITUATION_KINDS, type SituationStatement } from "../../schemas/locks/situation";
+
+type Kind = SituationStatement["kind"];
+type Line = Pick<SituationStatement, "kind" | "tone" | "fact" | "check">;
+
+/** The situation already says what these warnings say. */
+const STATED_WARNINGS: readonly string[] = ["may_not_be_lock", "connection_open"];
+
+/** Each gets the number of locks, as in "2 of these 13", and whether that number is one. */
+const COUNTED: Readonly<Record<Kind, (share: string, isOne: boolean) => string>> = {
+  may_be_data: (share) => `${share} keys may not be locks.`,
+  no_quorum: (share) => `No quorum: too few nodes can be reached for ${share} locks.`,
+  alive: (share, isOne) => `${share} holders ${isOne ? "is" : "are"} alive.`,
+  absent: (share, isOne) =>
+    `${share} holders ${isOne ? "has" : "have"} disconnected or stopped responding or renewing, but may still be working.`,
+  possibly_active: (share) => `${share} holders showed activity, and may be working.`,
+  old_keys: (share, isOne) => `${share} targets ${isOne ? "is" : "are"} left from an earlier force-expire.`,
+  unknown: (share, isOne) => `The console cannot tell whether ${share} holders ${isOne ? "is" : "are"} working.`,
+  successor: (share) => `${share} holders acquired the lock after an earlier force-expire.`,
+};
+
+export function listStatements(situation: RemovalSituation): readonly SituationStatement[] {
+  return [situation, ...situation.further];
+}
+
+/** A preview's warnings without those that its situation states. A console before 0.10 sends no situation. */
+export function listUnstatedWarnings<Warning extends { readonly kind: string }>({
+  situation,
+  warnings = [],
+}: {
+  readonly situation?: RemovalSituation | undefined;
+  readonly warnings?: readonly Warning[] | undefined;
+}): readonly Warning[] {
+  return warnings.filter(({ kind }) => situation === undefined || !STATED_WARNINGS.includes(kind));
+}
+
+/** Sorts the most dangerous situations first. A lock counts with every statement, so a key that may be data can still be alive. */
+export function compareSituations(a: RemovalSituation | undefined, b: RemovalSituation | undefined): number {
+  const isAlive = (each?: RemovalSituation): number =>
+    Number(each && listStatements(each).some(({ kind }) => kind === "alive")) || 0;
+  const rank = (each?: RemovalSituation): number =>
+    each ? SITUATION_KINDS.indexOf(each.kind) : SITUATION_KINDS.length;
+  return isAlive(b) - isAlive(a) || rank(a) - rank(b);
+}
+
+/** The lines that begin a preview: the statements about one lock, or a count of each kind about several. */
+export function summarizeSituations(situations: readonly RemovalSituation[]): readonly Line[] {
+  const [first] = situations;
+  if (first === undefined) return [];
+  if (situations.length === 1) return listStatements(first);
+  const total = situations.length.toLocaleString("en-US");
+  // A holder that is alive also counts as connected, which needs no line of its own.
+  const counted = situations.flatMap((situation) =>
+    listStatements(situation).filter(
+      (each, index) => index === 0 || each.tone === "danger" || each.kind === "successor",
+    ),
+  );
+  const byKind = groupedBy(counted, ({ kind }) => kind);
+  const lines = SITUATION_KINDS.flatMap((kind): Line[] => {
+    const own = byKind.get(kind);
+    if (own === undefined) return [];
+    const share = `${own.length.toLocaleString("en-US")} of these ${total}`;
+    return [
+      { kind, tone: own[0].tone, fact: COUNTED[kind](share, own.length === 1), check: CONSEQUENCES[kind] ?? null },
+    ];
+  });
+  const last = lines.at(-1);
+  if (last === undefined || counted.every(({ kind }) => kind === "old_keys")) return lines;
+  const check = [last.check, "Check that the work under each lock has ended."].filter(Boolean).join(" ");
+  return [...lines.slice(0, -1), { ...last, check }];
+}
+
+const CONSEQUENCES: Readonly<Partial<Record<Kind, string>>> = {
+  may_be_data: "If one is a session, credential or cache entry, this action destroys its value permanently.",
+  no_quorum: "Keys on the other nodes stay, and the holders may still be working.",
+  alive: "Two workers may then do the same job.",
+};

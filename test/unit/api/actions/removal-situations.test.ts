@@ -1,0 +1,152 @@
+// Crosses what became of a holder with what became of the nodes. Every fact of a preview must be true, and the dialog's
+// default must spare a successor.
+
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { listTargets } from "@/components/locks/actions/targets";
+import { type ActionContext, forceExpire } from "@/lib/api/actions";
+import { listStatements, type SituationStatement } from "@/lib/contract";
+import { fingerprintOf } from "@/lib/engine/redis";
+import { inputOf } from "../../../support/fakes/action-input";
+import { type FakeMaster, fakeMasters } from "../../../support/fakes/fake-master";
+import { runs } from "../../../support/soak";
+import { until } from "../../../support/until";
+import { contextOver } from "./context-over";
+
+const LOCK = "lock:report";
+const TTL_MS = 600_000;
+const HOLDERS = ["alive", "hung", "killed", "succeeded", "none"] as const;
+const NODES = ["all up", "a minority down", "no quorum", "returned with old keys"] as const;
+/** The values of the first holder and of its successor. */
+const VALUES = [
+  ["0b6f3c1e-52a7-4d19-9c4e-7a81d2f0b351", "c41d77e0-9a3b-4f52-8e16-05b9f3a6d2c8"],
+  ["worker-2:32586", "worker-7:40112"],
+  ["worker-2:32586", "worker-2:32586"],
+] as const;
+
+const variation = fc.record({
+  values: fc.constantFrom(...VALUES),
+  order: fc.shuffledSubarray([0, 1, 2, 3, 4], { minLength: 5 }),
+  minority: fc.integer({ min: 1, max: 2 }),
+});
+
+async function startWorld(order: readonly number[]) {
+  const masters = fakeMasters(5);
+  const base = contextOver(masters);
+  const { inventory } = base.cluster;
+  const context: ActionContext = {
+    ...base,
+    cluster: { ...base.cluster, onAction: (entry) => inventory.record.noteAction(entry) },
+  };
+  await inventory.start();
+  const shuffled = order.map((index) => masters[index] as FakeMaster);
+  return {
+    masters,
+    stop: () => inventory.stop(),
+    readLock: () => inventory.lookup.detail(LOCK, context.caller.person),
+    act: (body: object) => forceExpire.run(inputOf({ resource: LOCK }, { reason: "ended", ...body } as never), context),
+    async write(value: string, ttlMs: number, on = masters) {
+      for (const master of on) if (master.fault === null) master.put(LOCK, value, ttlMs);
+      await inventory.refresh([LOCK]);
+    },
+    async stopNodes(count: number) {
+      for (const [index, master] of shuffled.entries()) {
+        master.fault = index < count ? { kind: "unreachable", reason: "connection refused" } : null;
+        master.say({});
+      }
+      await inventory.refresh([LOCK]);
+      return shuffled.slice(0, count);
+    },
+  };
+}
+
+test.each(HOLDERS.flatMap((holder) => NODES.map((nodes) => [holder, nodes] as const)))(
+  "a holder that is %s, with %s",
+  async (holder, nodes) => {
+    const property = fc.asyncProperty(variation, async ({ values: [first, next], order, minority }) => {
+      const world = await startWorld(order);
+      try {
+        const isReturned = nodes === "returned with old keys";
+        await world.write(first, TTL_MS);
+        await until(async () => (await world.readLock()).verdict === "held", "the first hold");
+        const missed = isReturned ? await world.stopNodes(minority) : [];
+        const wasRemoved = isReturned || holder === "succeeded" || holder === "none";
+        if (wasRemoved) await world.act({ fingerprint: fingerprintOf(first), dryRun: false });
+
+        // After an outage, the holder under test is the successor of the one that was removed.
+        const current = holder === "none" ? null : wasRemoved ? next : first;
+        const renewals = holder === "alive" || holder === "hung" ? 4 : 0;
+        // Each step raises the TTL as much as seconds of real time would.
+        for (let step = 1; current !== null && step <= 1 + renewals; step += 1)
+          if (wasRemoved || renewals > 0) await world.write(current, TTL_MS + 5000 * step);
+        if (holder === "hung")
+          await until(async () => (await world.readLock()).holderState?.renewal !== "renewing", "a late renewal");
+        const downCount = { "all up": 0, "a minority down": minority, "no quorum": 3, "returned with old keys": 0 }[
+          nodes
+        ];
+        const down = await world.stopNodes(downCount);
+        await until(
+          async () =>
+            (await world.readLock()).nodes.filter(({ reading }) => reading === "unknown").length === downCount,
+          "the nodes' states",
+        );
+
+        const lock = await world.readLock();
+        const { initial } = listTargets(lock, "force-expire");
+        if (current === null && !isReturned) return expect(initial).toBeNull();
+        expect(initial?.nodes?.toSorted()).toEqual(isReturned ? missed.map(({ id }) => id).sort() : undefined);
+        const target = { fingerprint: initial?.fingerprint, nodes: initial?.nodes };
+        const { situation, holdId } = await world.act({ ...target, dryRun: true });
+        const kinds = listStatements(situation ?? expect.unreachable()).map(({ kind }) => kind);
+
+        const isTrue: Record<SituationStatement["kind"], boolean> = {
+          may_be_data: lock.certainty === "possible",
+          no_quorum: downCount === 3,
+          alive: holder === "alive" && !isReturned,
+          absent: renewals > 0 && !isReturned,
+          possibly_active: renewals > 0 && !isReturned,
+          old_keys: isReturned,
+          unknown: !isReturned,
+          successor: wasRemoved && !isReturned,
+        };
+        expect(kinds.filter((kind) => !isTrue[kind])).toEqual([]);
+        expect(kinds.includes("no_quorum")).toBe(downCount === 3);
+        expect(kinds.includes("old_keys")).toBe(isReturned);
+        const text = JSON.stringify(situation);
+        for (const { id } of downCount === 3 ? down : []) expect(text).toMatch(new RegExp(`Keys on [^.]*\\b${id}\\b`));
+        expect(text.includes("The lock has a new holder")).toBe(isReturned && current !== null);
+
+        await world.act({ ...target, holdId, dryRun: false });
+        const kept = world.masters.filter(({ keys }) => keys.has(LOCK));
+        const successorsNodes = world.masters.filter((master) => !missed.includes(master));
+        if (isReturned) expect(kept).toEqual(current === null ? [] : successorsNodes);
+      } finally {
+        await world.stop();
+      }
+    });
+    await fc.assert(property, { numRuns: runs(3, 20), endOnFailure: true });
+  },
+);
+
+test("several tokens have no default where the console has no record of a force-expire", async () => {
+  const world = await startWorld([0, 1, 2, 3, 4]);
+  await world.write(VALUES[0][0], TTL_MS, world.masters.slice(4));
+  await world.write(VALUES[0][1], TTL_MS, world.masters.slice(0, 4));
+  const lock = await world.readLock();
+  await world.stop();
+  for (const verb of ["force-expire", "revoke"] as const)
+    expect(listTargets(lock, verb)).toMatchObject({ initial: null, tokens: { length: 2 } });
+});
+
+test("a key that was written again on a missed node is not taken for the old one", async () => {
+  const world = await startWorld([0, 1, 2, 3, 4]);
+  const [value] = VALUES[2];
+  await world.write(value, TTL_MS);
+  await world.stopNodes(1);
+  await world.act({ fingerprint: fingerprintOf(value), dryRun: false });
+  await world.stopNodes(0);
+  await world.write(value, TTL_MS / 2);
+  const { missedKeys } = await world.readLock();
+  await world.stop();
+  expect(missedKeys).toBeUndefined();
+});
