@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import {
   ANONYMOUS,
   checkNames,
@@ -71,8 +71,14 @@ export async function openDirectSession(
   const runtime = await openSingleCluster(config, caller, { ...options, only, embeddedNodes });
   const { audit, rules, store } = runtime.cluster;
   if (store.isNew) noteNewDatabase(storePlaceOf(config), given.output);
-  if (given.values.emergency === true && store.isAvailable && (await audit.problem()) === null)
-    given.output.note(plain(`The ${describeDatabase(storePlaceOf(config))} works, so the audit entries go there.`));
+  if (given.values.emergency === true) {
+    const database = describeDatabase(storePlaceOf(config));
+    const works = store.isAvailable && (await audit.problem()) === null;
+    const place = works
+      ? `The ${database} works, so the audit entries go there.`
+      : `The audit entries will wait in ${resolve(config.dataDir)} for the ${database}.`;
+    given.output.note(plain(`${place} If the console has other settings, its audit log will lack this action.`));
+  }
   if (!rules.isLoaded) {
     given.output.note(`Warning: rules and recorded holds are not loaded. ${plain(store.failure?.message ?? "")}`);
   }

@@ -14,21 +14,6 @@ export function createEmergencyCall(session: Session): Session["call"] {
   };
 }
 
-/** Says where an emergency action will be recorded, since a shell often lacks the console's settings. */
-export async function noteEmergencyTarget(output: Output): Promise<void> {
-  const [{ describeDatabase }, { storePlaceOf }] = await Promise.all([
-    import("@/lib/database"),
-    import("@/lib/server"),
-  ]);
-  const { config } = readSettings();
-  output.note(
-    plain(
-      `This action will be recorded in ${describeDatabase(storePlaceOf(config))}, through the data folder ${resolve(config.dataDir)}. ` +
-        "If the console uses others, its audit log will lack the action: pass its settings with --env-file.",
-    ),
-  );
-}
-
 /** Says where the audit entries of an emergency action are. */
 export async function noteEmergencyAudit(session: Session, output: Output): Promise<void> {
   const { AUDIT_SPOOL_FOLDER, listPendingFiles } = await import("@/lib/history");

@@ -12,7 +12,7 @@ import {
 } from "@/lib/contract";
 import { describeClients } from "../client-text";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
-import { createEmergencyCall, noteEmergencyAudit, noteEmergencyTarget } from "../emergency";
+import { createEmergencyCall, noteEmergencyAudit } from "../emergency";
 import { ask } from "../question";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
@@ -90,7 +90,6 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
       let expiry = typeof values.expiry === "string" ? values.expiry : undefined;
       let holdId = typeof values.hold === "string" ? values.hold : undefined;
       const call = values.emergency === true ? createEmergencyCall(session) : session.call;
-      if (values.emergency === true) await noteEmergencyTarget(output);
       const act = (dryRun: boolean) => {
         const body = { fingerprint, expiry, holdId, reason, dryRun };
         return call(`POST /locks/{id}/${verb}`, { params: { id: resourceIdOf(resource) }, body, signal });

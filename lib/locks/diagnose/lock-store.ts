@@ -491,7 +491,7 @@ export class LockStore {
       readings ??= states.map((state) => readingView(state, context, known));
       return readings;
     };
-    const missedKeys = findMissedKeys(forced, { verdict, nodes, now, hold });
+    const missedKeys = findMissedKeys(holds, { verdict, nodes, now, hold });
     const facts: LockFacts = {
       resource,
       now,

@@ -13,6 +13,8 @@ const detailsSchema = z
      * key may be data.
      */
     tokenExpiresAt: z.number().nullable().optional().catch(undefined),
+    /** The same where `tokenExpiresAt` is missing. It only recognizes the keys that the action missed. */
+    keyExpiresAt: z.number().nullable().optional().catch(undefined),
     client: z.unknown().optional(),
     stillBlocked: z
       .object({ kinds: z.array(z.enum(STILL_BLOCKED_KINDS)), forMs: z.number().nullable() })
@@ -60,10 +62,12 @@ export function readAction(
   const done = { action, at: entry.at - epochOffsetMs, actor, reason };
   const nodes = details.nodes.filter(isRemoved).map(({ node }) => node);
   const tokenExpiresAt = details.tokenExpiresAt && details.tokenExpiresAt - epochOffsetMs;
+  const keyExpiresAt = details.keyExpiresAt && details.keyExpiresAt - epochOffsetMs;
   return {
     fingerprint: details.fingerprint,
     action: nodes.length > 0 ? { ...done, nodes } : done,
-    tokenRemoval: action === "request_release" ? null : { ...details, ...done, id, outcome, tokenExpiresAt },
+    tokenRemoval:
+      action === "request_release" ? null : { ...details, ...done, id, outcome, tokenExpiresAt, keyExpiresAt },
   };
 }
 

@@ -85,6 +85,9 @@ function openLock(first: LockDetail = FIRST) {
     async openDialog(): Promise<HTMLElement> {
       act(() => openOverlay(<LockDialog verb="force-expire" lock={server.lock} />));
       const dialog = await screen.findByRole("dialog");
+      // Several tokens have no default.
+      const tokens = within(dialog).queryByLabelText<HTMLSelectElement>("Token");
+      if (tokens) await userEvent.selectOptions(tokens, tokens.options[1]?.value ?? "");
       await within(dialog).findByLabelText("Reason");
       return dialog;
     },

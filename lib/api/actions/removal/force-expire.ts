@@ -102,7 +102,7 @@ export async function forceExpireHold(
   const { resource, nodes = "all", dryRun } = request;
   const found = await readTarget(context, request, request.allowsNumber);
 
-  const target = await verifyTarget(context, request, found);
+  const target = await verifyTarget(context, request, found, nodes);
   const selected = nodes === "all" ? target.nodes : selectNodes(target.nodes, nodes);
 
   const before = captureStateBefore(context, request, target, { verb: "force-expire", selected });

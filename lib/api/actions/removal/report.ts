@@ -17,7 +17,7 @@ export interface StateBefore {
   readonly situation: RemovalSituation | undefined;
   readonly cautions: Cautions;
   readonly oldHolderMayActForMs: number | null;
-  readonly auditToken: { readonly tokenExpiresAt?: number | null };
+  readonly auditToken: { readonly tokenExpiresAt: number | null } | { readonly keyExpiresAt: number | null };
 }
 
 interface Change {
@@ -80,13 +80,14 @@ function remainingOf({ reading }: TargetNode): number {
 }
 
 /**
- * The expiry tells a key that outlives the action from a renewed one. Left out unless this is a confirmed lock with a
- * unique token.
+ * The expiry tells a key that outlives the action from a renewed one. It is `tokenExpiresAt` only for a confirmed
+ * lock with a unique token.
  */
 function auditToken(target: VerifiedTarget, now: number): StateBefore["auditToken"] {
-  if (target.scope === "constant" || findDoubt(target) !== null) return {};
-  const expiresAt = Math.round(now + findLongestTtlMs(target));
-  return { tokenExpiresAt: Number.isFinite(expiresAt) ? expiresAt : null };
+  const end = Math.round(now + findLongestTtlMs(target));
+  const expiresAt = Number.isFinite(end) ? end : null;
+  const isToken = target.scope !== "constant" && findDoubt(target) === null;
+  return isToken ? { tokenExpiresAt: expiresAt } : { keyExpiresAt: expiresAt };
 }
 
 /** Infinite if a key has no TTL. */

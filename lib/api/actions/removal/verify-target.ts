@@ -25,14 +25,20 @@ export interface VerifiedTarget extends Target, VerifiedHold {
   reverify(master: Master): Promise<VerifiedTarget["expiresAt"] | null>;
 }
 
-/** @throws AppError lock_changed, record_unavailable, status_changed */
+/**
+ * @param selected the nodes to change. Only their keys are verified, since a later hold with the same value may have the others.
+ * @throws AppError lock_changed, record_unavailable, status_changed
+ */
 export async function verifyTarget(
   context: ActionContext,
   request: RemovalRequest,
   target: Target,
+  selected: readonly string[] | "all" = "all",
 ): Promise<VerifiedTarget> {
   const { resource, nodes, scope, detail } = target;
-  const masters = nodes.filter(({ hasTarget }) => hasTarget).map(({ master }) => master);
+  const holding = nodes.filter(({ hasTarget }) => hasTarget).map(({ master }) => master);
+  const changed = holding.filter(({ id }) => selected === "all" || selected.includes(id));
+  const masters = changed.length > 0 ? changed : holding;
   const value = { scope, masters, quorum: quorumOf(nodes.length) };
   const hold = await verifyHold(context, request, value, detail.notFreeSince !== undefined);
   // Last, and with the newest assessment too, since a slow node can delay each earlier step.

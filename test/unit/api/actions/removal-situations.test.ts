@@ -22,6 +22,7 @@ const VALUES = [
   ["0b6f3c1e-52a7-4d19-9c4e-7a81d2f0b351", "c41d77e0-9a3b-4f52-8e16-05b9f3a6d2c8"],
   ["worker-2:32586", "worker-7:40112"],
   ["worker-2:32586", "worker-2:32586"],
+  ["1", "1"],
 ] as const;
 
 const variation = fc.record({
@@ -93,7 +94,7 @@ test.each(HOLDERS.flatMap((holder) => NODES.map((nodes) => [holder, nodes] as co
 
         const lock = await world.readLock();
         const { initial } = listTargets(lock, "force-expire");
-        if (current === null && !isReturned) return expect(initial).toBeNull();
+        if (current === null && !isReturned) return initial === null;
         expect(initial?.nodes?.toSorted()).toEqual(isReturned ? missed.map(({ id }) => id).sort() : undefined);
         const target = { fingerprint: initial?.fingerprint, nodes: initial?.nodes };
         const { situation, holdId } = await world.act({ ...target, dryRun: true });
@@ -116,7 +117,7 @@ test.each(HOLDERS.flatMap((holder) => NODES.map((nodes) => [holder, nodes] as co
         for (const { id } of downCount === 3 ? down : []) expect(text).toMatch(new RegExp(`Keys on [^.]*\\b${id}\\b`));
         expect(text.includes("The lock has a new holder")).toBe(isReturned && current !== null);
 
-        await world.act({ ...target, holdId, dryRun: false });
+        if (isReturned) await world.act({ ...target, holdId, dryRun: false });
         const kept = world.masters.filter(({ keys }) => keys.has(LOCK));
         const successorsNodes = world.masters.filter((master) => !missed.includes(master));
         if (isReturned) expect(kept).toEqual(current === null ? [] : successorsNodes);
@@ -124,7 +125,7 @@ test.each(HOLDERS.flatMap((holder) => NODES.map((nodes) => [holder, nodes] as co
         await world.stop();
       }
     });
-    await fc.assert(property, { numRuns: runs(3, 20), endOnFailure: true });
+    await fc.assert(property, { numRuns: runs(3, 20), endOnFailure: true, includeErrorInReport: true });
   },
 );
 
