@@ -8,6 +8,7 @@ import {
   describeRenewing,
   getLockPath,
   type LockDetail,
+  offersRemoval,
   readableKey,
 } from "@/lib/contract";
 import { type Timed, useIssueLock } from "@/lib/web";
@@ -16,7 +17,7 @@ import { DeadlockCycle } from "../locks/detail/deadlock-cycle";
 import { isAboutSeries } from "../locks/detail/evidence-words";
 import { Fold } from "../locks/detail/fold";
 import { OldHolderWarning } from "../locks/detail/holder-facts";
-import { NextStep } from "../locks/detail/lock-advice";
+import { NextStep, NextStepText } from "../locks/detail/lock-advice";
 import { getCycle } from "../locks/detail/lock-diagnosis";
 import { LockEvidence } from "../locks/detail/lock-evidence";
 import { LockNotes } from "../locks/detail/lock-notes";
@@ -143,6 +144,12 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
         <NextStep advice={advice}>
           <CopyCommand advice={advice} />
         </NextStep>
+      )}
+      {/* The button is about the lock on display, even where the issue's advice is not. */}
+      {lock !== undefined && hasAction && offersRemoval(lock.advice) && !(advice && offersRemoval(advice)) && (
+        <p>
+          <NextStepText advice={lock.advice} />
+        </p>
       )}
       <FollowedList followed={followed} label="Action result" isInline />
       {cause.kind === "lost" && cause.locks > 1 && <AffectedLocks cause={cause} />}

@@ -28,7 +28,7 @@ const COMMANDS: Partial<Record<AdviceButton, AdvisedCommand>> = {
   force_expire: {
     label: "Only after the check above, preview and confirm the force-expire",
     verb: "force-expire",
-    options: [["--reason", "its holder has stopped"]],
+    options: [["--reason", "its work has ended"]],
   },
   request_release: {
     label: "To request a release",
@@ -46,7 +46,7 @@ export async function describeAdvisedCommand(lock: LockDetail, session: Session)
   const mayBeRunning = lock.holderState === undefined || hasSignOfRunning(lock.holderState);
   const [button] = buttons;
   const row = button && COMMANDS[button];
-  // The steps for a running holder begin with stopping it.
+  // A holder that shows signs of running is more likely still at work.
   if (row === undefined || (button === "force_expire" && lock.advice.action !== "force_expire" && mayBeRunning))
     return [];
   const refusal = await findChangeRefusal(session, `POST /locks/{id}/${row.verb}`, [lock.resource]);

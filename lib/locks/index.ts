@@ -3,7 +3,7 @@
 export { hashKeyName } from "./common/hash-key-name";
 export { Scheduler, SLICE_MS } from "./common/scheduler";
 export { boundValidityMs } from "./diagnose/assess/actions";
-export { explainFairQueue, PAUSE_ATTEMPTS, processExited, workStopped } from "./diagnose/assess/phrases";
+export { explainFairQueue, PAUSE_ATTEMPTS, workEnded, workStopped } from "./diagnose/assess/phrases";
 export { IncidentLog } from "./diagnose/incidents/incident-log";
 export { concealName } from "./diagnose/waits/conclusions";
 export { type FairQueue, readFairQueues } from "./diagnose/waits/fair-queues";

@@ -1,15 +1,15 @@
 import type { ReactNode } from "react";
-import type { Advice } from "@/lib/contract";
+import { type Advice, offersRemoval } from "@/lib/contract";
 import { TextWithDurations } from "../../ui/time-left";
 import { Fold } from "./fold";
 
-/** The next thing to do. The reason and the other steps fold, followed by `children`. */
+/** The next thing to do. The other steps fold, followed by `children`. */
 export function NextStep({ advice, children }: { readonly advice: Advice; readonly children?: ReactNode }): ReactNode {
-  const { reason, summary = reason, check, nextStep = check ?? summary, steps = [] } = advice;
+  const { check, steps = [] } = advice;
   return (
     <div className="wrap-anywhere">
       <p className="mr-2 inline">
-        <AdviceText text={nextStep} />
+        <NextStepText advice={advice} />
       </p>
       {(steps.length > 0 || check !== null) && (
         <Fold label="All steps">
@@ -21,6 +21,12 @@ export function NextStep({ advice, children }: { readonly advice: Advice; readon
       )}
     </div>
   );
+}
+
+/** The next step with its check. Beside a removal, the caveats come first. */
+export function NextStepText({ advice }: { readonly advice: Advice }): ReactNode {
+  const { reason, summary = reason, check, nextStep = check ?? summary } = advice;
+  return <AdviceText text={offersRemoval(advice) ? `${summary} ${nextStep}`.trim() : nextStep} />;
 }
 
 /** The server's advice: why, then its steps in order. Its check is always one of them. */

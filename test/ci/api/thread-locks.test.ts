@@ -110,6 +110,7 @@ test("nested calls in a long job get both explanations, and no step takes the lo
   expect(advice.buttons).not.toContain("force_expire");
   expect(advice.steps?.filter((step) => /stop|restart|force-expire/i.test(step))).toEqual([
     expect.stringMatching(/Only if repeated dumps .* outside the locked code, or its logs show no progress/),
+    expect.stringMatching(/^If .* has ended, and no other process continues it, .*force-expire/),
   ]);
   expect(diagnosis?.facts.join(" ")).toMatch(/last changed .+ ago/);
 });

@@ -133,7 +133,7 @@ test("operators and webhooks learn where a holder is, and viewers only whether i
   socket.destroy();
   await expect.poll(readStatus).toBe("closed");
   await expectNoIdentity(viewer, id);
-  expect((await expire({ dryRun: true })).answer.check).toContain("has exited");
+  expect((await expire({ dryRun: true })).answer.check).toContain("has ended");
   expect((await expire({ skipConnected: true })).error.code).toBe("status_changed");
   expect((await expire({ skipConnected: true, includeClosed: true })).answer.outcome).toBe("expired");
   await expectNoIdentity(viewer, id);

@@ -269,6 +269,26 @@ describe("the Overview", () => {
     expect(await screen.findByRole("dialog", { name: /Revoke.*first/ })).toBeTruthy();
   });
 
+  it.each([1, 2])("shows the caveat and the check beside a force-expire, in an issue of %i locks", async (locks) => {
+    const [summary, nextStep] = ["It may still be working.", "If its work has ended, force-expire."];
+    const steps = ["Read its logs.", nextStep];
+    const advice: Advice = {
+      action: "investigate",
+      reason: "",
+      check: null,
+      summary,
+      nextStep,
+      steps,
+      buttons: ["force_expire"],
+    };
+    const general: Advice = { action: "investigate", reason: "Open each lock.", check: null };
+    await open({ now: [{ ...first, kind: "stuck", locks, advice: locks === 1 ? advice : general }] }, { advice });
+    const issue = screen.getByRole("article", { name: "first" });
+    await within(issue).findByRole("button", { name: /^Force-expire/ });
+    expect(issue.textContent).toContain(`${summary} ${nextStep}`);
+    expect(issue.textContent).not.toContain("Read its logs.");
+  });
+
   it.each([
     [undefined, "Force-expire first…"],
     [true, "Force-expire 2 locks…"],

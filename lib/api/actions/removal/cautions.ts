@@ -1,7 +1,7 @@
 // What the operator should know before a removal. Nothing here refuses one.
 
 import { describeClient, type HolderClient, type HolderConnection, type LockDetail } from "@/lib/contract";
-import { processExited, type ValueScope, workStopped } from "@/lib/locks";
+import { type ValueScope, workEnded, workStopped } from "@/lib/locks";
 import type { ActionContext } from "../context";
 import type { Warning } from "./answer";
 import { NO_TTL } from "./hold-decision";
@@ -113,7 +113,7 @@ function chooseCheck(
   if (purpose === "unique") return CHECK_QUEUE;
   // Such a lock outlives the process that acquired it, which may be a console or a command.
   if (purpose === "expire") return workStopped("whoever uses this lock");
-  if (client?.status === "disconnected") return processExited(describeClient(client));
-  if (connection?.status === "closed") return processExited("the holder's process");
+  if (client?.status === "disconnected") return workEnded(describeClient(client));
+  if (connection?.status === "closed") return workEnded("the holder's process");
   return workStopped(client ? describeClient(client) : "the holder");
 }

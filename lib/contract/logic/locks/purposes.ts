@@ -16,7 +16,7 @@ export interface PurposeRow {
   readonly impact: string | null;
   /** The first step for an overdue hold, where the general advice would mislead. */
   readonly firstStep: string | null;
-  /** What to do if that step finds work that hangs. */
+  /** The last resort for work that hangs and cannot be canceled. */
   readonly ifItHangs?: string;
   /** Null if the length of a hold says nothing: it is then not learned, and only a rule limits it. */
   readonly age: AgeLimits | null;
@@ -70,7 +70,7 @@ export const PURPOSES: Readonly<Record<Purpose, PurposeRow>> = {
     meaning: "A worker has the job. Without this key, the queue runs the job again.",
     impact: "The job has not finished, and no other worker can take it.",
     firstStep: "Look for the job in its worker's log.",
-    ifItHangs: "stop that worker with its children: the lock then expires, and the queue gives the job to another one.",
+    ifItHangs: "stop that worker with its children. Once the lock expires, the queue gives the job to another one.",
     age: RUNNING_WORK,
     needsTtl: true,
     ignores: ["accessed"],
@@ -80,7 +80,7 @@ export const PURPOSES: Readonly<Record<Purpose, PurposeRow>> = {
     meaning: "A scheduled task is running, and its next runs are skipped meanwhile.",
     impact: "This task's runs are being skipped.",
     firstStep: "Check on each scheduler host whether the task is still running.",
-    ifItHangs: "stop it with its children.",
+    ifItHangs: "stop the task's process with its children.",
     age: { ...RUNNING_WORK, byFamily: "none", isUnbounded: true, probeMs: 10 },
     needsTtl: false,
     ignores: REFUSALS,

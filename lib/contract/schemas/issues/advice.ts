@@ -49,7 +49,10 @@ export const adviceSchema = z
       .nullable()
       .describe("What to verify before acting; null if nothing. Never null for `revoke` and `force_expire`."),
     summary: z.string().optional().describe("Why the action is advised, without the steps."),
-    nextStep: z.string().optional().describe("The first step in one sentence. A removal always comes with its check."),
+    nextStep: z
+      .string()
+      .optional()
+      .describe("What to do next, for a reader who sees no other step. A removal always comes with its check."),
     steps: z
       .array(z.string())
       .optional()
@@ -104,6 +107,11 @@ export function labelAdvice({ action, steps }: Advice, lock: Observed): string |
   return action === "none" && (isUnknown || (isHeld && lock.rulesUnavailable) || steps !== undefined)
     ? null
     : ADVICE_LABELS[action];
+}
+
+/** Whether the advice has a button that takes the lock away. Its `summary` and `nextStep` must then be in view. */
+export function offersRemoval({ buttons = [] }: Advice): boolean {
+  return buttons.includes("force_expire") || buttons.includes("revoke");
 }
 
 /** How advice and alerts name a process. */

@@ -8,7 +8,6 @@
 import { type Advice, capitalize, expectsRenewal, isImpliedIntent, PURPOSES, RESTART_WAITERS } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { measureHolderValidityMs } from "../../holds/validity";
-import { findRefusal } from "./actions";
 import { findConditionRow, listEvidenceKinds } from "./assess";
 import { CLEARS_SOON_MS } from "./conditions/stuck";
 import type { DataSign } from "./data-signs";
@@ -23,28 +22,26 @@ import {
   measureTimeLeft,
 } from "./facts";
 import { findHolderState } from "./holder-state";
-import { listHolderSteps } from "./holder-steps";
+import { listHolderSteps, toSearch } from "./holder-steps";
 import { offerRules } from "./offer-rules";
 import { adviseOnEndedHolds, countExpiries, hasEndedHolds, listApplicationSteps } from "./past-advice";
 import {
-  addStep,
+  describeRemoval,
   EXPIRES_SOON_MS,
   escapeClientText,
   explainFairQueue,
-  forceExpire,
-  investigate,
+  isStoppedOrFenced,
   nameHolder,
-  none,
-  type SafeAdvice,
-  wait,
-  workStopped,
+  ONLY_IF_BLOCKED,
+  ONLY_IF_LOCK,
 } from "./phrases";
+import { forceExpire, investigate, none, type Plan, type Step, toAdvice, toStep, wait } from "./plan";
 import { type AdviceRow, type Situation, toSituation } from "./situation";
 import { describeAgeDoubt } from "./stated-age";
 import { adviseWithSteps, CHECK_NAME, describeNormalUse } from "./without-issue";
 
 /** The advice for a key that may be data, by the sign of that. No step stops or removes anything. */
-const ADVICE_FOR_DATA: Readonly<Record<DataSign, SafeAdvice>> = {
+const ADVICE_FOR_DATA: Readonly<Record<DataSign, Plan>> = {
   hidden: investigate("This key is not a lock that you have permission to inspect. Ask an operator to open it."),
   rule: none("A rule marks this key as not a lock."),
   trace: investigate(
@@ -126,13 +123,17 @@ const PAST_OR_FREE_ADVICE: readonly AdviceRow[] = [
       !facts.verdict.noExpiry,
     advise(situation) {
       const { facts } = situation;
-      const { summary, steps = [] } = adviseOn("expiring")(situation);
-      return investigate(
-        `It keeps expiring and being taken again. ${summary}`,
-        ...(facts.certainty === "confirmed" ? [] : [CHECK_NAME]),
-        ...steps,
-        ...(isHeld(facts) ? ["Go on only if work is blocked.", ...listHolderSteps(facts)] : []),
-      );
+      const { caveats, steps } = adviseOn("expiring")(situation);
+      return {
+        action: "investigate",
+        caveats: ["It keeps expiring and being taken again.", ...caveats],
+        ...(facts.certainty !== "confirmed" && { proviso: ONLY_IF_LOCK }),
+        steps: [
+          ...(facts.certainty === "confirmed" ? [] : [CHECK_NAME]),
+          ...steps,
+          ...(isHeld(facts) ? [toSearch("Go on only if work is blocked."), ...listHolderSteps(facts)] : []),
+        ],
+      };
     },
   },
   {
@@ -179,19 +180,19 @@ const PAST_OR_FREE_ADVICE: readonly AdviceRow[] = [
       !facts.verdict.noExpiry &&
       hasUnexplained(raised, "queue_stalled") &&
       !expiresSoon(facts),
-    advise: () =>
+    advise: ({ facts }) =>
       forceExpire(
         "The lock was revoked, and blocks other clients until it expires. The old holder may consider it valid until then.",
-        workStopped("the old holder"),
+        describeRemoval(facts, isStoppedOrFenced("the old holder")),
       ),
   },
   {
     when: ({ facts }) => facts.isRevoked && !facts.verdict.noExpiry,
     advise({ facts }) {
-      const waitForExpiry = "Wait until it expires: the old holder may consider it valid until then.";
+      const waitForExpiry = "Let it expire: the old holder may consider it valid until then.";
       if (measureTimeLeft(facts) <= CLEARS_SOON_MS) return wait(`The lock was revoked. ${waitForExpiry}`);
-      const check = "Only if clients cannot wait, and the old holder's work has stopped";
-      const removal = { check, action: "force-expire.", buttons: ["force_expire"] } as const;
+      const check = "clients cannot wait, and the old holder's work has stopped";
+      const removal: Step = { check, isStrict: true, action: "force-expire", buttons: ["force_expire"] };
       return { ...investigate("The lock was revoked.", waitForExpiry, removal), action: "wait" };
     },
   },
@@ -209,7 +210,8 @@ const WITHOUT_CONDITION: readonly AdviceRow[] = [
     advise({ facts }) {
       const isNormal =
         facts.purpose === "expire" || (facts.certainty === "confirmed" && describeNormalUse(facts) !== null);
-      return listApplicationSteps(facts).reduce(addStep, isNormal ? investigate("") : adviseWithSteps(facts, true));
+      const plan = isNormal ? investigate("") : adviseWithSteps(facts, true);
+      return { ...plan, steps: [...plan.steps, ...listApplicationSteps(facts).map(toStep)] };
     },
   },
   {
@@ -221,7 +223,9 @@ const WITHOUT_CONDITION: readonly AdviceRow[] = [
   {
     when: ({ facts }) => isHolderUnreachable(facts) && expiresSoon(facts),
     advise: ({ facts }) =>
-      wait(`The holder is ${facts.holder?.client.status}. Wait: the lock expires soon unless it is renewed.`),
+      wait(
+        `Leave the lock alone: its holder is ${facts.holder?.client.status}, and it expires soon unless it is renewed.`,
+      ),
   },
   {
     when: ({ facts }) => isHolderUnreachable(facts) || (isUnverified(facts) && !expiresSoon(facts)),
@@ -244,7 +248,7 @@ const WITHOUT_CONDITION: readonly AdviceRow[] = [
 const WITH_CONDITION: readonly AdviceRow[] = [
   {
     when: ({ facts }) => expiresSoon(facts) && !facts.hasReturned && !expectsRenewal(findHolderState(facts)),
-    advise: () => wait("Wait: the lock is about to expire, and no recent renewal was seen."),
+    advise: () => wait("Leave the lock alone: it is about to expire, and no recent renewal was seen."),
   },
   {
     when: ({ facts }) => !facts.areRulesLoaded,
@@ -269,7 +273,7 @@ const WITH_CONDITION: readonly AdviceRow[] = [
       facts.purpose === "unique" &&
       worst !== undefined &&
       ["stuck", "client", "deadlock"].includes(findConditionRow(worst).issue),
-    advise: (situation) => addCaveat(investigate("", ...listHolderSteps(situation.facts)), situation),
+    advise: (situation) => withDoubt(investigate("", ...listHolderSteps(situation.facts)), situation),
   },
   ...ESCALATION,
 ];
@@ -284,21 +288,18 @@ const TABLE: readonly AdviceRow[] = [
 export function advise(facts: LockFacts, assessment: Assessment): Advice {
   const situation = toSituation(facts, assessment);
   const row = TABLE.find(({ when }) => when(situation));
-  const advice = row?.advise(situation) ?? addCaveat(adviseOnWorst(situation), situation);
-  // Advice to revoke or force-expire always has a `check`: what to verify first. If the console would refuse the
-  // removal, the advice becomes that check and the reason for the refusal.
-  const refusal = advice.check === null ? undefined : findRefusal(facts);
-  const allowed = refusal === undefined ? advice : investigate("", advice.check ?? "", refusal);
+  const plan = row?.advise(situation) ?? withDoubt(adviseOnWorst(situation), situation);
   const rules =
     assessment.issue !== null && facts.areRulesLoaded && !facts.isRevoked ? offerRules(facts, situation.raised) : null;
-  return addTtlOption(rules === null ? allowed : addStep(allowed, rules), situation);
+  const steps = rules === null ? plan.steps : [...plan.steps, rules];
+  return toAdvice({ ...plan, steps: steps.length === 0 ? [] : [...steps, ...listTtlSteps(situation)] });
 }
 
-/** Ends the steps for a lock without a TTL with the library's option that sets one. */
-function addTtlOption(advice: SafeAdvice, { facts, dataSign }: Situation): SafeAdvice {
+/** The last step for a lock without a TTL: the library's option that sets one. */
+function listTtlSteps({ facts, dataSign }: Situation): Step[] {
   const option = (facts.layout ?? facts.key?.recognition)?.usage?.ttlOption;
-  if (option === undefined || !facts.verdict.noExpiry || dataSign !== null || advice.steps === undefined) return advice;
-  return addStep(advice, `To give later locks a TTL, set ${option} to more than the longest work takes.`);
+  if (option === undefined || !facts.verdict.noExpiry || dataSign !== null) return [];
+  return [{ text: `To give later locks a TTL, set ${option} to more than the longest work takes.` }];
 }
 
 function only(applies: AdviceRow["when"], rows: readonly AdviceRow[]): AdviceRow[] {
@@ -310,21 +311,21 @@ function adviseOn(kind: ConditionKind): AdviceRow["advise"] {
 }
 
 /** The worst condition's own advice, or without one the steps for any held key. */
-function adviseOnWorst(situation: Situation): SafeAdvice {
+function adviseOnWorst(situation: Situation): Plan {
   const { facts, series, worst } = situation;
   const condition = (facts.isRevoked ? undefined : series) ?? worst;
   return condition === undefined ? adviseWithSteps(facts, false) : adviseOn(condition.kind)(situation);
 }
 
-/** Prefixes a caveat if the hold may be in normal use, or if only its cycles suggest that the key is a lock. */
-function addCaveat(advice: SafeAdvice, { facts, worst }: Situation): SafeAdvice {
-  const doubt =
-    worst?.severity === null
-      ? `${describeAgeDoubt(facts)}, so it may be in normal use. Act only if work is blocked.`
-      : facts.confirmedBy === "cycles" && "It behaves like a lock, but so can a cache's version key.";
-  if (doubt === false) return advice;
-  const summary = advice.steps && `${doubt} ${advice.summary}`.trim();
-  return { ...advice, reason: `${doubt} ${advice.reason}`, summary };
+/** The plan with a further caveat if the hold may be in normal use, or if only its cycles suggest that it is a lock. */
+function withDoubt(plan: Plan, { facts, worst }: Situation): Plan {
+  if (worst?.severity === null) {
+    const doubt = `${describeAgeDoubt(facts)}, so it may be in normal use.`;
+    return { ...plan, caveats: [doubt, ONLY_IF_BLOCKED, ...plan.caveats], proviso: ONLY_IF_BLOCKED };
+  }
+  if (facts.confirmedBy !== "cycles") return plan;
+  const caveats = ["It behaves like a lock, but so can a cache's version key.", ...plan.caveats];
+  return { ...plan, caveats, proviso: ONLY_IF_LOCK };
 }
 
 /** Whether a console has recorded a kind of evidence for this hold that the current assessment lacks. */

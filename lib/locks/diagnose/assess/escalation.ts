@@ -6,8 +6,9 @@ import { expectsRenewal } from "@/lib/contract";
 import { listActions } from "./actions";
 import { hasUnexplained, type LockFacts } from "./facts";
 import { findHolderState } from "./holder-state";
-import { listHolderSteps } from "./holder-steps";
-import { investigate, nameHolder, prefixReason, type SafeAdvice, wait, workStopped } from "./phrases";
+import { listHolderSteps, listWorkSteps } from "./holder-steps";
+import { isStoppedOrFenced, nameHolder } from "./phrases";
+import { investigate, type Plan, type Step, wait } from "./plan";
 import type { AdviceRow, Situation } from "./situation";
 
 /** How long a holder gets to clean up before a release request counts as ignored. */
@@ -29,16 +30,17 @@ export const ESCALATION: readonly AdviceRow[] = [
   },
   {
     when: (s) => wouldRevokeHelp(s) && hasUnexplained(s.conditions, "deadlock"),
-    advise: ({ facts }) =>
-      prefixReason(
-        "Possible deadlock.",
-        stopOrRevoke(facts, "The holder cannot be asked to release. Ending one hold breaks the cycle."),
-      ),
+    advise: ({ facts }) => ({
+      fact: "Possible deadlock.",
+      ...stopOrRevoke(facts, "The holder cannot be asked to release. Ending one hold breaks the cycle."),
+    }),
   },
   {
     when: (s) => wouldRevokeHelp(s) && isOverdue(s),
-    advise: ({ facts }) =>
-      prefixReason("The lock has been renewed for unusually long while others wait.", stopOrRevoke(facts, "")),
+    advise: ({ facts }) => ({
+      fact: "The lock has been renewed for unusually long while others wait.",
+      ...stopOrRevoke(facts, ""),
+    }),
   },
 ];
 
@@ -76,29 +78,34 @@ function findRequestAgeMs({ holder }: LockFacts): number | null {
   return holder?.client.status === "responsive" ? holder.releaseRequestedMsAgo : null;
 }
 
-function adviseRequest({ facts, conditions }: Situation): SafeAdvice {
+function adviseRequest({ facts, conditions }: Situation): Plan {
   if (!hasUnexplained(conditions, "deadlock"))
-    return prefixReason(
-      "The holder responds, but has kept others waiting for a long time.",
-      investigate("", ...listHolderSteps(facts)),
-    );
-  return prefixReason(
-    "Possible deadlock.",
-    investigate("", {
-      check: "If the logs of these processes show no progress",
-      action: `request a release from ${nameHolder(facts)}: that interrupts its job, and breaks the cycle.`,
-      buttons: ["request_release"],
-    }),
-  );
+    return {
+      fact: "The holder responds, but has kept others waiting for a long time.",
+      ...investigate("", ...listHolderSteps(facts)),
+    };
+  return {
+    fact: "Possible deadlock.",
+    ...investigate(
+      "",
+      {
+        check: "the logs of the deadlocked processes show no progress",
+        action: `request a release from ${nameHolder(facts)}: that interrupts its job, and breaks the cycle`,
+        buttons: ["request_release"],
+      },
+      ...listWorkSteps(facts),
+    ),
+  };
 }
 
-function stopOrRevoke(facts: LockFacts, summary: string): SafeAdvice {
-  const check = workStopped(nameHolder(facts));
-  const advice = investigate(summary, ...listHolderSteps(facts), {
-    look: `If you cannot stop it: ${check}`,
-    check: "If so",
-    action: "revoke.",
+function stopOrRevoke(facts: LockFacts, caveat: string): Plan {
+  const check = isStoppedOrFenced(nameHolder(facts));
+  const revoke: Step = {
+    look: "If you cannot stop it, a revoke remains.",
+    check,
+    action: "revoke",
+    brief: `If the work hangs, cancel it; revoke only if ${check}.`,
     buttons: ["revoke"],
-  });
-  return { ...advice, action: "revoke", check };
+  };
+  return { ...investigate(caveat, ...listHolderSteps(facts), revoke), action: "revoke" };
 }

@@ -1,4 +1,4 @@
-// The steps of advice about a holder: how to find it, then remove its lock if it is gone, or stop it if it hangs.
+// The steps of advice about a holder: how to find its work, and what to do if that has ended, hangs or makes progress.
 
 import {
   describeHolderSearch,
@@ -13,18 +13,21 @@ import { isRandomTokenLayout } from "@/lib/masters/layouts";
 import { findRefusal, listActions } from "./actions";
 import { type LockFacts, wasTraced } from "./facts";
 import { findHolderState } from "./holder-state";
-import { describeRemoval, escapeClientText, nameHolder, nameHost, processExited, type Step } from "./phrases";
+import { describeRemoval, escapeClientText, hasEnded, nameHolder, nameHost } from "./phrases";
+import { type DestructiveStep, type HarmlessStep, type Step, toStep } from "./plan";
 
-/** Above this TTL, the advice adds a force-expire after the holder is stopped, since the expiry would take too long. */
+/** Up to this TTL, the lock of a holder that is stopped expires before a force-expire would help. */
 const SHORT_TTL_MS = 60_000;
 const JAVA_LAYOUT = /^(redisson|shedlock|spring)/;
-/** The layouts whose label for a holder is its host and PID. */
-const PROCESS_LAYOUT = /^(distributed-lock-net|phpredis-session)$/;
+/** The layouts whose label for a holder is its PID, usually with its host. */
+const PROCESS_LAYOUT = /^(distributed-lock-net|phpredis-session|node-resque-scheduler|rq-scheduler)$/;
 const JAVA_CLIENT = /lettuce|jedis|redisson/i;
 /**
  * The step that stops a holder. The process may be a whole server, and a surviving child would work without the lock.
  */
 const STOP = "stop the whole process with its children, which interrupts all its other work.";
+const IF_PROGRESS: Step = { text: "If the work is making progress, wait.", brief: null };
+const SKIPPED_RELEASE = "If its process still runs, its code skipped the release, as after a canceled request.";
 const LOOK_AT_VALUE = "look at the key's value, which may name it.";
 const TRACE_RENEWAL = "trace the lock to see who renews it (admin role)";
 const NOT_FOUND = "Finding nothing does not prove that it has exited";
@@ -33,82 +36,93 @@ const NOT_FOUND = "Finding nothing does not prove that it has exited";
 export const THREAD_DUMP = "`jcmd PID Thread.dump_to_file FILE` (before Java 21, `jstack PID`)";
 
 /**
- * The operator's steps, in order, from finding the holder to freeing the lock. `facts.holder` is set only for a known
- * client of the engine, and `facts.connection` only if a trace found the holder's connection. The first case that
- * applies decides:
- *
- * 1. The purpose has its own `firstStep`, and the lock is shared, unique, or has an unknown holder: that step, and
- *    usually a removal.
- * 2. The holder is disconnected: check that it has exited, and remove the lock.
- * 3. An operator holds it in a console: ask that operator.
- * 4. Otherwise: find the process, request a release if that is allowed and was not done yet, stop the process, and
- *    remove the lock. The removal is left out if the holder renews a short TTL, since the lock then expires soon.
+ * The operator's steps, in order, from finding the holder's work to freeing the lock. `facts.holder` is set only for a
+ * known client of the engine, and `facts.connection` only if a trace found the holder's connection.
  */
-export function listHolderSteps(facts: LockFacts): (string | Step)[] {
-  const { holder, connection, purpose, hold } = facts;
-  const { firstStep: look, ifItHangs } = PURPOSES[purpose];
-  const firstStep: string | Step | null = look && ifItHangs ? { look, check: "If it hangs", action: ifItHangs } : look;
-  // Removing a shared lock also takes it from its healthy holders. So removal is advised only for a key that merely
-  // counts its holders, since a dead holder stays in that count.
-  if (firstStep !== null && purpose === "shared")
-    return facts.layout?.sharers === undefined && findRefusal(facts) === undefined
-      ? [firstStep, describeRemoval(facts, "Only if that work has stopped")]
-      : [firstStep];
+export function listHolderSteps(facts: LockFacts): Step[] {
+  const { holder, connection, purpose } = facts;
+  const { firstStep } = PURPOSES[purpose];
+  if (firstStep !== null && purpose === "shared") {
+    // Removing a shared lock also takes it from its healthy holders. So removal is advised only for a key that merely
+    // counts its holders, since a dead holder stays in that count.
+    const isCount = facts.layout?.sharers === undefined && findRefusal(facts) === undefined;
+    const work = "the oldest holder's work";
+    const removal = isCount ? [describeRemoval(facts, hasEnded(work))] : [];
+    return [toSearch(firstStep), ...removal, describeCancel(facts, work), IF_PROGRESS];
+  }
   // The process that took a unique lock has only queued the job.
-  if (firstStep !== null && (purpose === "unique" || (holder === null && connection === undefined)))
-    return [firstStep, describeRemoval(facts, "Only if its work is gone")];
-  const state = summarizeHolder(findHolderState(facts), purpose);
-  if (state === "disconnected") return [describeExitCheck(facts), describeRemoval(facts, "If so")];
+  if (firstStep !== null && purpose === "unique")
+    return [toSearch(firstStep), describeRemoval(facts, "the job is not queued, delayed, retrying or running")];
+  if (firstStep !== null && holder === null && connection === undefined)
+    return [toSearch(firstStep), ...listWorkSteps(facts)];
+  if (summarizeHolder(findHolderState(facts), purpose) === "disconnected") {
+    const owner = nameProcess(facts) ?? "your application";
+    return [toSearch(`Look in the logs of ${owner} for the work that took the lock.`), ...listWorkSteps(facts)];
+  }
   const request: Step[] =
     listActions(facts).request_release.allowed && holder?.releaseRequestedMsAgo === null
       ? [
           {
-            check: "If it makes no progress",
-            action: "request a release, which interrupts its job.",
+            check: `${nameWork(facts)} makes no progress`,
+            action: "request a release, which interrupts its job",
             buttons: ["request_release"],
           },
         ]
       : [];
   // The holder's process is a console, which must not be stopped.
-  if (facts.isManual) return ["Ask the operator who acquired it in the console to release it.", ...request];
-  const steps: Step[] =
-    request.length > 0
-      ? [addBrief(`Find the process: ${nameHolder(facts)}.`, facts), ...request]
-      : [addBrief(describeSearch(facts), facts)];
-  const stop: Step =
-    request.length > 0
-      ? { check: "If it ignores the request and still makes no progress", action: STOP }
-      : {
-          look: describeThreadDump(facts),
-          check: "If it runs this job and makes no progress",
-          action: `cancel the job or end the child process that hangs. Failing that, ${STOP}`,
-        };
-  if ((state !== "renewing" && state !== "late") || hold.fullMs === null)
-    return [...steps, stop, describeRemoval(facts)];
+  if (facts.isManual) return [{ text: "Ask the operator who acquired it in the console to release it." }, ...request];
+  const search = request.length > 0 ? toSearch(`Find the process: ${nameHolder(facts)}.`) : describeSearch(facts);
+  const threadDump = describeThreadDump(facts);
+  return [search, ...(threadDump === "" ? [] : [toSearch(threadDump)]), ...request, ...listWorkSteps(facts)];
+}
+
+/**
+ * One step for each state of the work: it has ended, it hangs, or it makes progress. Evidence changes their order, but
+ * leaves none out. A holder that renews more likely hangs, and if its TTL is short, the removal gets no button.
+ */
+export function listWorkSteps(facts: LockFacts): Step[] {
+  const { purpose, hold } = facts;
+  const work = nameWork(facts);
+  const removal = describeWorkRemoval(facts);
+  const cancel = describeCancel(facts, work);
+  const state = summarizeHolder(findHolderState(facts), purpose);
+  if ((state !== "renewing" && state !== "late") || hold.fullMs === null) return [removal, cancel, IF_PROGRESS];
   // `fullMs` is the lock's full TTL. It is shown in whole seconds, rounded up unless it is less than 50 ms above one.
   const ttl = formatDuration(1000 * Math.max(1, Math.ceil(Math.round(hold.fullMs / 100) / 10)));
-  const rerun = purpose === "job" ? ", and the queue gives the job to another worker" : "";
-  steps.push({ ...stop, action: `${stop.action} The lock then frees itself within ${ttl}${rerun}.` });
-  return hold.fullMs > SHORT_TTL_MS ? [...steps, describeRemoval(facts)] : steps;
+  const timed = { ...cancel, note: `${cancel.note} The lock then frees itself within ${ttl}.` };
+  if (hold.fullMs <= SHORT_TTL_MS || "text" in removal) return [timed, { ...removal, buttons: [] }, IF_PROGRESS];
+  const brief = `If ${work} hangs, cancel it; only if ${hasEnded("it")}, ${removal.action}.`;
+  return [timed, { ...removal, brief }, IF_PROGRESS];
 }
 
-/** Adds the one sentence that stands for finding the holder. */
-function addBrief(step: string | Step, facts: LockFacts): Step {
+export function describeWorkRemoval(facts: LockFacts): Step {
+  return describeRemoval(facts, hasEnded(nameWork(facts)), SKIPPED_RELEASE);
+}
+
+function describeCancel({ purpose }: LockFacts, work: string): DestructiveStep {
+  return {
+    check: `${work} hangs`,
+    action: "cancel it, or end the child process that hangs",
+    note: `As a last resort, ${PURPOSES[purpose].ifItHangs ?? STOP}`,
+  };
+}
+
+/** A step that finds out what a later step's check asks. */
+export function toSearch(step: string | HarmlessStep): HarmlessStep {
+  return { ...toStep(step), brief: null };
+}
+
+function nameWork(facts: LockFacts): string {
+  const name = nameProcess(facts);
+  if (name !== null) return `the work of ${name}`;
+  // The locks of one connection share an issue, and one check.
+  return facts.connection === undefined ? "the work that took this lock" : "the holder's work";
+}
+
+function nameProcess(facts: LockFacts): string | null {
+  if (facts.holder !== null) return nameHolder(facts);
   const host = facts.connection && facts.showsAddresses ? `the process on ${nameHost(facts)}` : null;
-  const name = facts.holder === null ? (findStatedHolder(facts) ?? host) : nameHolder(facts);
-  const brief =
-    name === null
-      ? "Find the holder's process, and check whether it is still working."
-      : `Check whether ${name} is still making progress.`;
-  return typeof step === "string" ? { text: step, buttons: [], brief } : "text" in step ? { ...step, brief } : step;
-}
-
-export function describeExitCheck(facts: LockFacts): string {
-  if (facts.holder !== null) return processExited(nameHolder(facts));
-  const holder = facts.showsAddresses ? `the holder's process on ${nameHost(facts)}` : "the holder's process";
-  const name = findStatedHolder(facts);
-  if (name !== null) return `${processExited(holder)} The lock names ${name}.`;
-  return `${processExited(holder)} To identify it, look in your logs for the job that began and never finished.`;
+  return findStatedHolder(facts) ?? host;
 }
 
 /**
@@ -127,18 +141,22 @@ export function findStatedHolder({
   return name ? escapeClientText(name) : null;
 }
 
+export function describeSearch(facts: LockFacts): HarmlessStep {
+  return toSearch(chooseSearch(facts));
+}
+
 /**
  * How to find the holder's process, from the first source that is available: its client's PID, a comparison of several
  * traced holders, its connection, one traced address, the process that the lock names, and last the key's value, a new
  * trace or the logs. Commands take only numbers, so no text that a client chose reaches a shell.
  */
-export function describeSearch(facts: LockFacts): string | Step {
+function chooseSearch(facts: LockFacts): string | HarmlessStep {
   const { holder, trace, connection } = facts;
   if (holder !== null) {
     // BusyBox's ps cannot select a PID.
     const command = `ps -A -o pid,args | grep '^ *${holder.client.pid} '`;
     const text = `Find the process, ${nameHolder(facts)}. On its host, or inside its container: \`${command}\`. ${NOT_FOUND}: check its logs too.`;
-    return { text, buttons: [], command };
+    return { text, command };
   }
   const holders = trace?.clients?.filter(({ role }) => role === "holder") ?? [];
   const comparison = holders.length > 1 && facts.showsAddresses && describeHolderSearch(holders);
@@ -174,14 +192,14 @@ function mayNameHolder({ key, layout }: LockFacts): boolean {
   return key !== null && !key.clientTag && !layout?.holderLabel && !isRandomTokenLayout(layout?.id ?? "");
 }
 
-function describeSearchByPort({ showsAddresses }: LockFacts, host: string, address: string): string | Step {
+function describeSearchByPort({ showsAddresses }: LockFacts, host: string, address: string): string | HarmlessStep {
   const sourcePort = address.match(/:(\d+)$/)?.[1];
   if (sourcePort === undefined) return `Find the process on ${host}: search its logs for the lock.`;
   if (!showsAddresses) return "Find the process. The lock's page shows operators its host and the command.";
   // The server's port is left out, since the console may reach it through a tunnel. Alpine has only netstat.
   const command = `ss -tnp 'sport = :${sourcePort}' || netstat -tnp | awk '$4~/:${sourcePort}$/'`;
   const text = `Find the process. On ${host}: \`${command}\`. ${NOT_FOUND}: behind a proxy or NAT, search the logs for the lock instead.`;
-  return { text, buttons: [], command };
+  return { text, command };
 }
 
 /**

@@ -4,7 +4,7 @@
 import { findConditionRow } from "./assess";
 import { type Condition, type ConditionKind, hasUnexplained, type LockFacts } from "./facts";
 import { hasFailingRelease } from "./past-advice";
-import type { Step } from "./phrases";
+import type { Step } from "./plan";
 
 const MAY_BE_NORMAL: readonly ConditionKind[] = [
   "queue_stalled",

@@ -2,8 +2,16 @@
 
 import type { Deadlock } from "../waits/wait-graph";
 import { type LockFacts, wasTraced } from "./facts";
-import { describeSearch, describeThreadDump, listHolderSteps, THREAD_DUMP } from "./holder-steps";
-import { investigate, type SafeAdvice } from "./phrases";
+import {
+  describeSearch,
+  describeThreadDump,
+  describeWorkRemoval,
+  listHolderSteps,
+  listWorkSteps,
+  THREAD_DUMP,
+  toSearch,
+} from "./holder-steps";
+import { investigate, type Plan } from "./plan";
 
 const THREADS_NAMED_MAX = 4;
 
@@ -21,7 +29,7 @@ export function describeDeadlockDoubt({ threads }: Deadlock): string {
     : "A tryLock with a longer timeout would look the same.";
 }
 
-export function adviseOnDeadlock(facts: LockFacts): SafeAdvice {
+export function adviseOnDeadlock(facts: LockFacts): Plan {
   const { threads = [] } = facts.deadlock ?? {};
   if (threads.length === 0)
     return investigate("Possible deadlock that a release request cannot end.", ...listHolderSteps(facts));
@@ -30,12 +38,15 @@ export function adviseOnDeadlock(facts: LockFacts): SafeAdvice {
     .map(({ label, host }) => (facts.showsAddresses ? `${label} on ${host}` : label));
   return investigate(
     "Possible deadlock between threads, whose watchdog keeps their locks from expiring.",
-    `Check with ${THREAD_DUMP} that these threads wait in lock(), and not in a tryLock(), which gives up by itself: ${named.join("; ")}.`,
+    toSearch(
+      `Check with ${THREAD_DUMP} that these threads wait in lock(), and not in a tryLock(), which gives up by itself: ${named.join("; ")}.`,
+    ),
     {
-      check: "If they all do",
-      action:
-        "restart one of the processes, and no other. The deadlock is shown until its locks expire, and the other threads then continue.",
+      check: "thread dumps show that all deadlocked threads wait in lock()",
+      action: "restart one of the processes, and no other",
+      note: "The deadlock is shown until its locks expire, and the other threads then continue.",
     },
+    { ...describeWorkRemoval(facts), buttons: [] },
     "To prevent it, take these locks in the same order everywhere.",
   );
 }
@@ -44,16 +55,21 @@ export function adviseOnDeadlock(facts: LockFacts): SafeAdvice {
  * Advice for an overdue lock whose key is written by something other than plain renewals: nested acquires, refused
  * clients that extend the TTL, or possibly new holds with the same value. Null if none of these applies.
  */
-export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
+export function adviseOnTraffic(facts: LockFacts): Plan | null {
   if (facts.countChangedAt !== undefined)
     return investigate(
       "This is a long outer hold with nested calls, or a missing unlock(): both send the same commands.",
       describeSearch(facts),
-      `${describeThreadDump(facts)} If it is inside the locked code and makes progress, leave it alone.`.trim(),
+      toSearch(
+        `${describeThreadDump(facts)} If it is inside the locked code and makes progress, leave it alone.`.trim(),
+      ),
       {
-        check: "Only if repeated dumps show its thread outside the locked code, or its logs show no progress",
-        action: "stop the process. The lock then expires.",
+        check: "repeated dumps show the holder's thread outside the locked code, or its logs show no progress",
+        isStrict: true,
+        action: "stop the process",
+        note: "The lock then expires.",
       },
+      { ...describeWorkRemoval(facts), buttons: [] },
     );
   if (facts.refusals?.extendsTtl)
     return investigate(
@@ -67,9 +83,7 @@ export function adviseOnTraffic(facts: LockFacts): SafeAdvice | null {
   return investigate(
     `${ONE_OR_MANY_HOLDS} Only a trace tells a renewal from a release and a new acquire.`,
     { text: "Trace the lock (admin role), or turn on Identify holders.", buttons: ["trace"] },
-    {
-      check: "If nobody releases it and its holder makes no progress",
-      action: "stop its process: the lock then expires.",
-    },
+    // The work may be another one each time, so no removal is offered before the trace.
+    ...listWorkSteps(facts).map((step) => ({ ...step, buttons: [] })),
   );
 }

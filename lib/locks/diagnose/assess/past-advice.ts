@@ -3,7 +3,7 @@
 import { explainSuccession, type HoldRecord, toApiHold } from "@/lib/contract";
 import { suggestsData } from "@/lib/masters/layouts";
 import type { LockFacts } from "./facts";
-import { none, type SafeAdvice } from "./phrases";
+import { none, type Plan, type Step } from "./plan";
 
 export const COMPARE_TTL =
   "Compare the TTL with the time that the work takes, and look for crashes and failed releases in the logs.";
@@ -37,11 +37,12 @@ export function countExpiries(facts: LockFacts): number {
 }
 
 /** The step that precedes those for a hung job, since stopping a holder does not cure a TTL that is too short. */
-export function listExpirySteps(facts: LockFacts): string[] {
+export function listExpirySteps(facts: LockFacts): Step[] {
   const count = facts.hold.renewals > 0 || facts.verdict.noExpiry ? 0 : countExpiries(facts);
   if (count === 0 || hasFailingRelease(facts)) return [];
   const holds = count === 1 ? "previous hold" : "recent holds";
-  return [`Its ${holds} expired without a release, so the work may outlast the TTL. ${COMPARE_TTL}`];
+  const brief = `Its ${holds} expired without a release, so the work may outlast the TTL.`;
+  return [{ text: `${brief} ${COMPARE_TTL}`, brief }];
 }
 
 /** The latest hold that recently ran into its TTL without being meant to, also if others were released since. */
@@ -59,7 +60,7 @@ function findRecentExpiry(facts: LockFacts): HoldRecord | undefined {
  * Advice for a free lock with recorded holds. Those show that the name is right, so the advice does not question it.
  * An expiry was observed, so it comes before the causes that a deletion only leaves room for.
  */
-export function adviseOnEndedHolds(facts: LockFacts): SafeAdvice {
+export function adviseOnEndedHolds(facts: LockFacts): Plan {
   const free = "No client holds the lock now.";
   const expired = findRecentExpiry(facts);
   if (expired !== undefined) {

@@ -1,9 +1,7 @@
-// Types and helpers for building advice. An issue shows the same steps for one lock or many, so a step that removes
+// Phrases that several pieces of advice share. An issue shows the same steps for one lock or many, so a step that removes
 // locks does not say how many.
 
 import {
-  type Advice,
-  type AdviceButton,
   countOf,
   describeClient,
   escapeInvisible,
@@ -16,89 +14,10 @@ import { findForceExpire, listForced } from "../../holds/forced-tokens";
 import type { FairQueue } from "../waits/fair-queues";
 import { findRefusal } from "./actions";
 import type { LockFacts } from "./facts";
+import { formatCheck, investigate, type Plan, type Step } from "./plan";
 
 /** Waiting this long for a key to expire is quicker and safer than any action. */
 export const EXPIRES_SOON_MS = 10_000;
-
-/** Advice in which a revoke or force-expire always has a `check`, which the operator must make first. */
-export type SafeAdvice = Advice &
-  ({ readonly action: Exclude<Advice["action"], "revoke" | "force_expire"> } | { readonly check: string });
-
-type DestructiveButton = "request_release" | "revoke" | "force_expire";
-
-/** A step that stops no process and changes no key. */
-interface HarmlessStep {
-  readonly text: string;
-  /** The same in one sentence, if `text` has several. */
-  readonly brief?: string;
-  readonly buttons: readonly Exclude<AdviceButton, DestructiveButton>[];
-  readonly command?: string;
-  readonly needsValue?: true;
-}
-
-/**
- * A step that interrupts or stops a process, or takes a lock away. Its text joins `look`, `check` and `action`, as in
- * "Look for the process. Once it has exited, force-expire."
- */
-interface DestructiveStep {
-  /** Sentences on how to make the check. */
-  readonly look?: string;
-  readonly check: `${"If" | "Only if" | "Once"} ${string}`;
-  readonly action: string;
-  readonly buttons?: readonly DestructiveButton[];
-}
-
-export type Step = HarmlessStep | DestructiveStep;
-
-export const none = (reason: string): SafeAdvice => ({ action: "none", reason, check: null });
-export const wait = (reason: string): SafeAdvice => ({ action: "wait", reason, check: null });
-export const forceExpire = (reason: string, check: string): SafeAdvice => ({
-  action: "force_expire",
-  reason,
-  check,
-  summary: reason,
-  nextStep: `${check.replace(/\.$/, "")}; if so, force-expire.`,
-  steps: [check, "If so, force-expire."],
-  buttons: ["force_expire"],
-});
-
-/** @param summary may be empty where the steps explain themselves */
-export function investigate(summary: string, ...steps: readonly (string | Step)[]): SafeAdvice {
-  return steps.reduce<SafeAdvice>(addStep, { action: "investigate", reason: summary, check: null });
-}
-
-/**
- * Prefixes the advice's `reason` with a fact from the diagnosis, because `reason` is also shown on its own. `summary`
- * is shown with the diagnosis, so it does not repeat the fact.
- */
-export function prefixReason(fact: string, advice: SafeAdvice): SafeAdvice {
-  return { ...advice, reason: `${fact} ${advice.reason}`, summary: advice.summary ?? advice.reason };
-}
-
-export function addStep(advice: SafeAdvice, step: string | Step): SafeAdvice {
-  const { reason, summary = reason, steps = [], buttons = [] } = advice;
-  return {
-    ...advice,
-    reason: `${reason} ${toText(step)}`.trim(),
-    summary,
-    ...(steps.length === 0 && { nextStep: toNextStep(advice, step) }),
-    steps: [...steps, toText(step)],
-    buttons: typeof step === "string" ? buttons : [...buttons, ...(step.buttons ?? [])],
-    ...(typeof step !== "string" && "command" in step && { command: step.command }),
-    ...(typeof step !== "string" && "needsValue" in step && { needsValue: step.needsValue }),
-  };
-}
-
-/** Advice to wait stays the next thing to do if a step, such as a rule, is added to it. */
-function toNextStep({ action, reason, summary = reason }: SafeAdvice, step: string | Step): string {
-  if (action === "wait") return summary;
-  return (typeof step !== "string" && "brief" in step && step.brief) || toText(step);
-}
-
-function toText(step: string | Step): string {
-  if (typeof step === "string") return step;
-  return "text" in step ? step.text : `${step.look ?? ""} ${step.check}, ${step.action}`.trim();
-}
 
 /**
  * The step that removes a lock whose work has ended. It never names an action that the console refuses. In order:
@@ -107,22 +26,20 @@ function toText(step: string | Step): string {
  * 3. Otherwise: force-expire if that is allowed, or use the library's way. Without `howToClear`, the alternative is to
  *    wait for the TTL, provided that there is one and refused clients do not keep extending it.
  */
-export function describeRemoval(
-  facts: LockFacts,
-  check: DestructiveStep["check"] = "Once it has exited, and no other process continues its work",
-): Step {
+export function describeRemoval(facts: LockFacts, check: string, note?: string): Step {
   const { layout, verdict, refusals } = facts;
   // `refusal` is why the console does not remove this key; `refusals` are the failed attempts of other clients.
   const refusal = findRefusal(facts);
   const { howToClear, tip } = layout?.usage ?? {};
   if (refusal !== undefined && howToClear === undefined)
-    return { text: `The console does not remove this key. ${refusal}`, buttons: [] };
+    return { text: `The console does not remove this key. ${refusal}` };
   // A force-expire compares the value with that of the preview. New attempts can change the value in between, or give a
   // shared lock the same reader count with other readers.
   if (refusal === undefined && (facts.hold.hasChangedValue || facts.purpose === "shared"))
     return {
       check,
-      action: `${PAUSE_ATTEMPTS}, and then preview and force-expire. Allow attempts again afterward.`,
+      action: `${PAUSE_ATTEMPTS}, and then preview and force-expire`,
+      note: "Allow attempts again afterward.",
       buttons: ["force_expire"],
     };
   const ways = [
@@ -131,7 +48,8 @@ export function describeRemoval(
   ];
   return {
     check,
-    action: `${ways.flat().join(" or ")}.${tip === undefined ? "" : ` ${tip}`}`,
+    action: ways.flat().join(" or "),
+    note: tip ?? note,
     buttons: refusal === undefined ? ["force_expire"] : [],
   };
 }
@@ -147,12 +65,25 @@ export const PAUSE_ATTEMPTS = "stop new attempts on this lock, let running ones 
 export const CHECK_UNIT =
   "The TTL is over a year. Check its unit, and whether the client passes a timestamp instead of a duration.";
 
-export function workStopped(holder: string): string {
-  return `Check that the work of ${holder} has stopped, or that a fencing token protects its writes.`;
+export const ONLY_IF_BLOCKED = "Act only if work is blocked.";
+export const ONLY_IF_LOCK = "Act only if this key is a lock, and work is blocked.";
+
+/** The check before a force-expire. It asks about the work, since a healthy process can leak a lock. */
+export function hasEnded(work: string): string {
+  return `${work} has ended, and no other process continues it`;
 }
 
-export function processExited(holder: string): string {
-  return `Check that ${holder} has exited, and that no other process continues its work.`;
+/** The check before a lock is taken from a holder that may still run. */
+export function isStoppedOrFenced(holder: string): string {
+  return `the work of ${holder} has stopped, or a fencing token protects its writes`;
+}
+
+export function workStopped(holder: string): string {
+  return formatCheck(isStoppedOrFenced(holder));
+}
+
+export function workEnded(holder: string): string {
+  return formatCheck(hasEnded(`the work of ${holder}`));
 }
 
 export function nameHolder({ holder }: LockFacts): string {
@@ -182,7 +113,7 @@ export function hasLastingKey({ nodes }: LockFacts): boolean {
  *
  * @param areTtlsUneven makes the nodes count as disagreeing even if they have the same key
  */
-export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvice {
+export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): Plan {
   const nodes = facts.nodes();
   const read = nodes.filter(({ reading }) => reading !== "unknown");
   const differ = areTtlsUneven || new Set(read.map(({ fingerprint, type }) => fingerprint ?? type)).size > 1;
@@ -208,7 +139,7 @@ export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvi
   )
     return investigate(
       "Some nodes still have a token that was force-expired.",
-      "Leave the current holder alone. Wait for the old token to expire, or choose it when you force-expire again.",
+      "Leave the current holder alone. Finish the force-expire, or wait for the old token to expire.",
     );
   return investigate(
     "The nodes do not all report the same key and TTL.",

@@ -3,7 +3,7 @@
 import { findConditionRow } from "./assess";
 import { type DataSign, findDataSign } from "./data-signs";
 import type { Assessment, Condition, LockFacts } from "./facts";
-import type { SafeAdvice } from "./phrases";
+import type { Plan } from "./plan";
 
 export interface Situation extends Pick<Assessment, "conditions" | "issue"> {
   readonly facts: LockFacts;
@@ -20,7 +20,7 @@ export interface Situation extends Pick<Assessment, "conditions" | "issue"> {
 
 export interface AdviceRow {
   when(situation: Situation): boolean;
-  advise(situation: Situation): SafeAdvice;
+  advise(situation: Situation): Plan;
 }
 
 export function toSituation(facts: LockFacts, assessment: Assessment): Situation {

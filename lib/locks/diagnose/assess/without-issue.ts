@@ -5,21 +5,21 @@
 import { PURPOSES } from "@/lib/contract";
 import { isHolderUnreachable, type LockFacts, measureValueAgeMs } from "./facts";
 import { findHolderState, hasKnownRenewalInterval } from "./holder-state";
-import { listHolderSteps } from "./holder-steps";
+import { listHolderSteps, toSearch } from "./holder-steps";
 import { findBaseline, hasBaseline } from "./limits";
 import { ONE_OR_MANY_HOLDS } from "./owner-advice";
 import { listExpirySteps } from "./past-advice";
-import { investigate, type SafeAdvice } from "./phrases";
+import { ONLY_IF_BLOCKED, ONLY_IF_LOCK } from "./phrases";
+import type { Plan } from "./plan";
 import { describeAgeDoubt } from "./stated-age";
 
 /** A hold is far beyond its baseline above this multiple of the longest normal hold, and above `FAR_BEYOND_MS_MIN`. */
 const FAR_BEYOND_FACTOR = 3;
 const FAR_BEYOND_MS_MIN = 30_000;
 
-const ONLY_IF_BLOCKED = "Act only if work is blocked.";
 const NOT_SEEN_FREE = `The key was written again without being seen free. ${ONE_OR_MANY_HOLDS}`;
 const LOCK_OR_DATA = "This may be a lock, or data such as an idempotency key.";
-export const CHECK_NAME = "Check that your application uses this name as a lock.";
+export const CHECK_NAME = toSearch("Check that your application uses this name as a lock.");
 
 /** An observation that deserves a look, although healthy holders can cause it too; null without one. */
 function describeConcern(facts: LockFacts): string | null {
@@ -57,20 +57,18 @@ export function describeNormalUse(facts: LockFacts): string | null {
  * The general advice for a held key: what to verify first, then the steps for the holder's state, which end with the
  * removal that the layout allows.
  */
-export function adviseWithSteps(facts: LockFacts, hasCondition: boolean): SafeAdvice {
+export function adviseWithSteps(facts: LockFacts, hasCondition: boolean): Plan {
   const concern = describeConcern(facts);
   const isConfirmed = facts.certainty === "confirmed";
-  const reasons = isConfirmed
+  const caveats = isConfirmed
     ? [concern ?? describeDoubt(facts)]
     : [LOCK_OR_DATA, concern ?? (facts.hold.occupiedSince === undefined ? [] : NOT_SEEN_FREE)].flat();
-  const first = isConfirmed ? [] : [CHECK_NAME];
-  const advice = investigate(
-    [...reasons, ONLY_IF_BLOCKED].join(" "),
-    ...first,
-    ...listExpirySteps(facts),
-    ...listHolderSteps(facts),
-  );
-  return concern !== null || hasCondition ? advice : { ...advice, action: "none" };
+  return {
+    action: concern !== null || hasCondition ? "investigate" : "none",
+    caveats: [...caveats, ONLY_IF_BLOCKED],
+    proviso: isConfirmed ? ONLY_IF_BLOCKED : ONLY_IF_LOCK,
+    steps: [...(isConfirmed ? [] : [CHECK_NAME]), ...listExpirySteps(facts), ...listHolderSteps(facts)],
+  };
 }
 
 function describeDoubt(facts: LockFacts): string {

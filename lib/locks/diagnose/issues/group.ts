@@ -26,7 +26,8 @@ import { fingerprintOf } from "@/lib/engine/redis";
 import { HOLDER_ISSUES } from "../assess/assess";
 import { ABANDONED } from "../assess/conditions/stuck";
 import { hasUnexplained, type LockIssue } from "../assess/facts";
-import { EXPIRES_SOON_MS, investigate } from "../assess/phrases";
+import { EXPIRES_SOON_MS } from "../assess/phrases";
+import { investigate, toAdvice } from "../assess/plan";
 import type { LockRow } from "../rows/row";
 import { joinRows, type RowGroup } from "../rows/row-groups";
 import { encodeConnection, NAMED_MAX, selectFirst } from "../rows/traits";
@@ -85,13 +86,11 @@ const LEADING_ACTIONS: Partial<Record<Cause["kind"], readonly Advice["action"][]
 };
 const BY_ATTENTION = orderOf("attention").compare;
 const NAMES_MAX = 3;
-const MAY_BE_IN_USE_ADVICE = investigate(
-  "Some of these locks may still be in use.",
-  "Open each lock, and follow its advice.",
+const MAY_BE_IN_USE_ADVICE = toAdvice(
+  investigate("Some of these locks may still be in use.", "Open each lock, and follow its advice."),
 );
-const OPEN_EACH_LOCK_ADVICE = investigate(
-  "Advice may differ between these locks.",
-  "Open each lock to see its advice.",
+const OPEN_EACH_LOCK_ADVICE = toAdvice(
+  investigate("Advice may differ between these locks.", "Open each lock to see its advice."),
 );
 
 /**
@@ -382,9 +381,11 @@ function adviseGroup(
 
 function adviseOnService(advice: Advice | null): Advice {
   if (advice?.action === "wait") return advice;
-  return investigate(
-    "Several processes of one service are disconnected or unresponsive, as after a deployment. Their locks expire by themselves.",
-    "If no deployment or restart explains it, check whether the processes are still running.",
+  return toAdvice(
+    investigate(
+      "Several processes of one service are disconnected or unresponsive, as after a deployment. Their locks expire by themselves.",
+      "If no deployment or restart explains it, check whether the processes are still running.",
+    ),
   );
 }
 

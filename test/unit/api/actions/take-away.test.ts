@@ -276,6 +276,6 @@ test("every lock of a crashed client has the same check, whether or not others w
   vi.spyOn(inventory.lookup, "detail").mockResolvedValue({ ...lock, holder });
   expect(lock.advice.check).toBeNull();
   expect((await expire({ dryRun: true })).check).toMatch(
-    /^Check that worker.* has exited, and that no other process continues its work/,
+    /^Check that the work of worker.* has ended, and no other process continues it/,
   );
 });

@@ -6,6 +6,7 @@ import {
   formatSteps,
   type LockHolding,
   type LockStatusKind,
+  offersRemoval,
   type RecordedConnection,
   type Rule,
 } from "@/lib/contract";
@@ -167,6 +168,45 @@ test("advice is safe whatever the facts", () => {
   );
 });
 
+const REMEDIES = {
+  remove: /^(If|Only if) .*force-expire/,
+  interrupt: /\b(cancel it|stop it|stop the process|restart one)\b/,
+};
+
+function listRemedies({ steps = [] }: Advice): string[] {
+  return Object.entries(REMEDIES).flatMap(([name, words]) => (steps.some((step) => words.test(step)) ? name : []));
+}
+
+test("more evidence never takes a step away, and an offered removal has its check in the next step", () => {
+  const lock = fc.record<FactChanges>({
+    certainty: fc.constantFrom("confirmed", "confirmed", "possible"),
+    purpose: fc.constantFrom("mutex", "mutex", "job", "schedule", "unique", "leader"),
+    holder: fc.constantFrom(null, null, holderWith("responsive"), holderWith("disconnected")),
+    heldMs: fc.constantFrom(0, 60_000, 7_200_000),
+    hold: fc.constantFrom({}, { renewals: 3 }, { maybeRetakenAt: 0 }, TRACED.hold, STOPPED.hold, LONG_TTL),
+    countChangedAt: fc.constantFrom(undefined, undefined, 0),
+  });
+  const evidence = fc.subarray<FactChanges>([
+    WAITING,
+    { waiting: { count: 1, longestMs: 600_000 } },
+    { isAccessed: true },
+    { tracedAt: Number.MAX_SAFE_INTEGER },
+    { connection: OPEN },
+    { connection: { ...OPEN, status: "closed", closedAt: -60_000, cause: "unexpected" } },
+    { deadlock: { key: "c1,c2", clients: 2, limitMs: 5000, threads: [] } },
+  ]);
+  fc.assert(
+    fc.property(fc.constantFrom(HELD, onAll("a")), lock, evidence, (text, known, more) => {
+      const advice = adviceFor(text, Object.assign({}, known, ...more));
+      expect(listRemedies(advice)).toEqual(expect.arrayContaining(listRemedies(adviceFor(text, known))));
+      expect(advice.nextStep).not.toMatch(/^$|If so/);
+      if (advice.action !== "request_release" && offersRemoval(advice))
+        expect(advice.nextStep).toMatch(/\bif .*(has ended|has stopped|no progress|not queued)/i);
+    }),
+    { numRuns: runs(2000, 100_000) },
+  );
+});
+
 test("nodes that did not respond are told apart from nodes that disagree", () => {
   expect(adviceFor("A A A ? ?").reason).toBe("Some nodes are down or cannot be read. Restore the nodes first.");
   expect(adviceFor("A A A B ?").reason).toMatch(/are down.*other nodes do not all report the same key/);
@@ -211,9 +251,14 @@ test("a holder that has gone is checked, and its lock force-expired", () => {
   expect(headlineFor(gone)).toBe("worker disconnected 1m ago, and 2 are waiting");
   expect(headlineFor({ ...gone, hold: { isStartExact: false } })).toContain("at least 1m ago");
   expect(adviceFor(HELD, gone)).toMatchObject({
+    action: "force_expire",
+    check: "Check that the work of worker (PID 7 on web-1) has ended, and no other process continues it.",
     steps: [
-      "Check that worker (PID 7 on web-1) has exited, and that no other process continues its work.",
-      "If so, force-expire.",
+      expect.stringMatching(/^Look in the logs of worker/),
+      expect.stringMatching(/^Check that the work of worker/),
+      expect.stringMatching(/^If so, force-expire/),
+      expect.stringMatching(/hangs, cancel it/),
+      "If the work is making progress, wait.",
     ],
     buttons: ["force_expire"],
   });
@@ -225,7 +270,7 @@ test("a holder that hangs is found and stopped, and its lock then frees itself",
   expect(command).toBe(SS);
   expect(steps?.[0]).toContain(`Find the process. On 10.4.1.17 (billing): \`${SS}\``);
   expect(steps?.[1]).toBe(
-    "If it runs this job and makes no progress, cancel the job or end the child process that hangs. Failing that, stop the whole process with its children, which interrupts all its other work. The lock then frees itself within 10s.",
+    "If the work of the process on 10.4.1.17 (billing) hangs, cancel it, or end the child process that hangs. As a last resort, stop the whole process with its children, which interrupts all its other work. The lock then frees itself within 10s.",
   );
   expect(buttons).not.toContain("force_expire");
 });
@@ -240,7 +285,7 @@ test.each<[string, FactChanges, RegExp, string | undefined]>([
   [
     "does not renew",
     { hold: { ...TRACED.hold, renewals: 0 } },
-    /stop the whole process .* \(3\) Once it has exited.*force-expire/,
+    /\(2\) If .* has ended.*force-expire.*\(3\) If .* hangs, cancel.*last resort, stop the whole process/,
     SS,
   ],
   [
@@ -265,7 +310,7 @@ test.each<[string, FactChanges, RegExp, string | undefined]>([
   [
     "closed an idle connection",
     { connection: { ...OPEN, status: "closed", closedAt: 0, cause: "idle" } },
-    /^\(1\) Check that .* has exited.*\(2\) If so, force-expire/,
+    /^\(1\) Look in the logs .*\(2\) If .* has ended, and no other process continues it, force-expire/,
     undefined,
   ],
   ["took a unique lock", { purpose: "unique" }, /^\(1\) Look for the job in the queue(?!.*stop)/, undefined],

@@ -3,7 +3,7 @@ import { causeFacts, causeTitle, getCauseLook } from "@/components/overview/caus
 import type { Advice, Cluster, ClusterNode } from "@/lib/contract";
 import { assess } from "@/lib/locks/diagnose/assess/assess";
 import type { LockFacts } from "@/lib/locks/diagnose/assess/facts";
-import { investigate } from "@/lib/locks/diagnose/assess/phrases";
+import { investigate, toAdvice } from "@/lib/locks/diagnose/assess/plan";
 import { listIssues } from "@/lib/locks/diagnose/issues/group";
 import { IssueAges } from "@/lib/locks/diagnose/issues/issue-ages";
 import { LockRow } from "@/lib/locks/diagnose/rows/row";
@@ -43,7 +43,7 @@ function grouped(
   locks: readonly LockRow[],
   cluster = clusterOf(),
   now = 0,
-  adviseLock = (_resource: string): Advice => investigate("Check the holder."),
+  adviseLock = (_resource: string): Advice => toAdvice(investigate("Check the holder.")),
 ) {
   const grouping = {
     now,
@@ -181,7 +181,7 @@ test("a group gets destructive advice only if each of its locks does", () => {
   const actionFor = (adviseLock: (resource: string) => Advice) =>
     grouped([lock("order:1", SPLIT), lock("order:2", SPLIT)], clusterOf(), 0, adviseLock)[0]?.advice?.action;
   expect(actionFor(() => revoke)).toBe("revoke");
-  expect(actionFor((name) => (name === "order:1" ? revoke : investigate("Slow.")))).toBe("investigate");
+  expect(actionFor((name) => (name === "order:1" ? revoke : toAdvice(investigate("Slow."))))).toBe("investigate");
 });
 
 test("no action covers locks that share only a family or a missing TTL", () => {

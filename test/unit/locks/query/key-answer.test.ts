@@ -52,7 +52,9 @@ test.each([
     at(100, () => leader.kill());
   });
   const { advice } = await ask(name, 100 + ttl / 4);
-  expect(formatSteps(advice)).toMatch(new RegExp(`exited.*force-expire.*Start a new scheduler.* ${minutes} minutes`));
+  expect(formatSteps(advice)).toMatch(
+    new RegExp(`has ended.*force-expire.*Start a new scheduler.* ${minutes} minutes`),
+  );
 });
 
 test("a leader that died before the console started gets no all-clear", async () => {
@@ -60,7 +62,7 @@ test("a leader that died before the console started gets no all-clear", async ()
   const { facts, advice, unknownHolder } = await ask("redbeat::lock", 962.9);
   expect(unknownHolder?.text).toContain("only with later holds");
   expect(facts?.renewed.text).toMatch(/^Not in the 3\ds observed; healthy holders may renew rarely or never/);
-  expect(formatSteps(advice)).toMatch(/does not prove.*Find the process.*Once it has exited.*force-expire/);
+  expect(formatSteps(advice)).toMatch(/does not prove.*Find the process.*has ended.*force-expire/);
 });
 
 test.each([TOKEN, `${TOKEN}0123abcd`])(
@@ -75,7 +77,9 @@ test("an unconfirmed orphan gets the steps up to its removal from the first seco
   const { ask } = await play((_, server) => server.set("tasks.sync", TOKEN, NO_TTL), 60);
   const lock = await ask("tasks.sync", 61);
   expect(lock).toMatchObject({ certainty: "possible", advice: { action: "investigate", buttons: ["force_expire"] } });
-  expect(formatSteps(lock.advice)).toMatch(/idempotency key.*\(1\) Check that your application.*exited.*force-expire/);
+  expect(formatSteps(lock.advice)).toMatch(
+    /idempotency key.*\(1\) Check that your application.*has ended.*force-expire/,
+  );
   expect(lock.advice.steps?.at(-1)).toContain("`timeout` in redis-py");
   expect(lock.facts?.renewed.text).toBe("No TTL");
 });
@@ -195,7 +199,7 @@ test.each(["ci_session:abc:lock", "sess_abc.lock"])(
     const { ask } = await play((_, server) => server.set(name, "1893456000", 300_000));
     const { certainty, looksLikeData, advice, dataWarning } = await ask(name, 1);
     expect([certainty, looksLikeData]).toEqual(["possible", undefined]);
-    expect(formatSteps(advice)).toMatch(/Check that your application.*Once it has exited.*force-expire/);
+    expect(formatSteps(advice)).toMatch(/Check that your application.*has ended.*force-expire/);
     expect(dataWarning).toContain("may not be a lock");
     expect((await ask(name, 2, VIEWER)).facts?.value.isKnown).toBe(false);
   },

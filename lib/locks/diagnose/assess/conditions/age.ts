@@ -13,7 +13,8 @@ import { listHolderSteps } from "../holder-steps";
 import { findBaseline, findHoldLimitMs, findStuckLimitMs, hasBaseline } from "../limits";
 import { adviseOnTraffic, ONE_OR_MANY_HOLDS } from "../owner-advice";
 import { listExpirySteps } from "../past-advice";
-import { describeImpact, investigate, prefixReason, type SafeAdvice } from "../phrases";
+import { describeImpact } from "../phrases";
+import { investigate, type Plan } from "../plan";
 import { detectStatedAge, measureStatedAgeMs } from "../stated-age";
 import type { ConditionRow } from "./row";
 import { detectHeldFor, isOverdueStuck, measureCertainWaitMs, rateStuck, wasOverdueStuck } from "./stuck";
@@ -79,7 +80,7 @@ export const RENEWED_LONG: ConditionRow = {
       : `Renewed for over ${formatDuration(ENDLESS_MS)}. A hung job keeps renewing, and so does a leader.`,
     numbers: { heldMs: Math.round(heldMs ?? 0), renewals },
   }),
-  advice: (facts) => prefixReason("The lock has been renewed for minutes.", adviseOnHolder(facts)),
+  advice: (facts) => ({ fact: "The lock has been renewed for minutes.", ...adviseOnHolder(facts) }),
 };
 
 function detectOverdue(facts: LockFacts): boolean | number {
@@ -146,12 +147,12 @@ function describeRenewalDoubt(facts: LockFacts): string {
   return `The lock was renewed${once}${jump}. Its holder may have exited since, or still be working.`;
 }
 
-export function adviseOnHolder(facts: LockFacts): SafeAdvice {
+export function adviseOnHolder(facts: LockFacts): Plan {
   const byTraffic = PURPOSES[facts.purpose].firstStep === null ? adviseOnTraffic(facts) : null;
   return byTraffic ?? investigate(describeRenewalDoubt(facts), ...listExpirySteps(facts), ...listHolderSteps(facts));
 }
 
-function adviseOnSlowHolder(facts: LockFacts): SafeAdvice {
+function adviseOnSlowHolder(facts: LockFacts): Plan {
   const expected = facts.hold.maybeRetakenAt === undefined ? "released" : "seen free";
-  return prefixReason(`The lock was expected to be ${expected} sooner.`, adviseOnHolder(facts));
+  return { fact: `The lock was expected to be ${expected} sooner.`, ...adviseOnHolder(facts) };
 }

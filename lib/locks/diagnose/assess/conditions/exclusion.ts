@@ -9,7 +9,7 @@ import { quorumOf } from "@/lib/engine/core";
 import { describeLoss, LOSS_WORDS, nameFormerHolder } from "../../../holds/loss-words";
 import { describeMasterListOverlap, USE_SAME_MASTERS } from "../../incidents/report";
 import { isHeld, type LockFacts } from "../facts";
-import { investigate } from "../phrases";
+import { investigate } from "../plan";
 import type { ConditionRow } from "./row";
 
 const FIND_DUPLICATE = "Look in the queue for a duplicate of the job, and remove it if the job must not run twice.";
@@ -30,9 +30,9 @@ export const TWO_HOLDERS: ConditionRow = {
       purpose === "unique"
         ? FIND_DUPLICATE
         : {
-            look: "Check whether two processes are doing the same work.",
-            check: "If so",
-            action: "stop one. Removing a key does not stop its holder.",
+            check: "two processes are doing the same work",
+            action: "stop one",
+            note: "Removing a key does not stop its holder.",
           },
       USE_SAME_MASTERS,
     ),
@@ -61,9 +61,8 @@ export const LOST: ConditionRow = {
       facts.purpose === "unique"
         ? FIND_DUPLICATE
         : {
-            look: "Check whether the first holder is still working.",
-            check: "If it is, and the work must not run twice",
-            action: "stop it.",
+            check: "the first holder is still working, and the work must not run twice",
+            action: "stop it",
           },
       LOSS_WORDS[facts.lost?.loss.cause ?? "deleted"].prevention,
     ),

@@ -19,9 +19,10 @@ import {
   type Rating,
 } from "../facts";
 import { detectLongPause, detectStoppedRenewal } from "../holder-state";
-import { describeExitCheck, describeSearch, listHolderSteps } from "../holder-steps";
+import { describeSearch, describeWorkRemoval, listHolderSteps, toSearch } from "../holder-steps";
 import { RECHECK_MS_MIN } from "../limits";
-import { describeRemoval, forceExpire, investigate, nameHolder, prefixReason } from "../phrases";
+import { nameHolder } from "../phrases";
+import { forceExpire, investigate } from "../plan";
 import type { ConditionRow } from "./row";
 import { BLOCKING_MS, CLEARS_SOON_MS, detectHeldFor, HOLDER_ABSENT, rateStuck } from "./stuck";
 
@@ -48,8 +49,8 @@ export const TOKEN_RETURNED: ConditionRow = {
     investigate(
       "Either the holder writes its key back, so that a revoke or force-expire does not last, or a new job uses the same value.",
       describeSearch(facts),
-      { check: "Only if its log shows that it still runs the old job", action: "stop that process." },
-      describeRemoval(facts),
+      { check: "the holder's log shows that it still runs the old job", isStrict: true, action: "stop that process" },
+      describeWorkRemoval(facts),
     ),
 };
 
@@ -67,11 +68,11 @@ export const HOLDER_DISCONNECTED: ConditionRow = {
   }),
   advice: (facts, found) =>
     hasUnexplained(found, "queue_stalled") && (facts.holder?.statusForMs ?? 0) >= GONE_MS
-      ? prefixReason(
-          "The holder is disconnected and others wait.",
-          forceExpire(MAY_STILL_WORK, describeExitCheck(facts)),
-        )
-      : prefixReason("The holder is disconnected.", investigate(MAY_STILL_WORK, ...listHolderSteps(facts))),
+      ? {
+          fact: "The holder is disconnected and others wait.",
+          ...forceExpire(MAY_STILL_WORK, ...listHolderSteps(facts)),
+        }
+      : { fact: "The holder is disconnected.", ...investigate(MAY_STILL_WORK, ...listHolderSteps(facts)) },
 };
 
 export const HOLDER_UNRESPONSIVE: ConditionRow = {
@@ -86,19 +87,15 @@ export const HOLDER_UNRESPONSIVE: ConditionRow = {
     text: "The holder is connected but does not respond. It may be paused, busy or partitioned.",
     numbers: { forMs: Math.round(holder?.statusForMs ?? 0) },
   }),
-  advice: (facts) =>
-    prefixReason(
-      "The holder does not respond.",
-      investigate(
-        "It may resume at any time.",
-        {
-          look: `Check whether ${nameHolder(facts)} is paused, busy or partitioned.`,
-          check: "Only if it cannot be resumed and makes no progress",
-          action: "stop it.",
-        },
-        describeRemoval(facts),
-      ),
+  advice: (facts) => ({
+    fact: "The holder does not respond.",
+    ...investigate(
+      "It may resume at any time.",
+      toSearch(`Check whether ${nameHolder(facts)} is paused, busy or partitioned.`),
+      { check: "the holder cannot be resumed and makes no progress", isStrict: true, action: "stop it" },
+      describeWorkRemoval(facts),
     ),
+  }),
 };
 
 export const CONNECTION_CLOSED: ConditionRow = {
@@ -125,11 +122,10 @@ export const CONNECTION_CLOSED: ConditionRow = {
       refusals: refusals?.count ?? 0,
     },
   }),
-  advice: (facts) =>
-    prefixReason(
-      "The holder is disconnected.",
-      forceExpire("It may still be working: pools and proxies close connections too.", describeExitCheck(facts)),
-    ),
+  advice: (facts) => ({
+    fact: "The holder is disconnected.",
+    ...forceExpire("It may still be working: pools and proxies close connections too.", ...listHolderSteps(facts)),
+  }),
 };
 
 export const STOPPED_RENEWING: ConditionRow = {
@@ -151,14 +147,13 @@ export const STOPPED_RENEWING: ConditionRow = {
     const text = `Not renewed for over ${formatDuration(limitMs)}. ${reference}: up to ${formatDuration(everyMs)}.`;
     return { kind: "stopped_renewing", text, numbers: { forMs, limitMs, everyMs, renewals } };
   },
-  advice: (facts) =>
-    prefixReason(
-      "Renewals have stopped.",
-      investigate(
-        "The holder may have exited, or be paused or partitioned and still working.",
-        ...listHolderSteps(facts),
-      ),
+  advice: (facts) => ({
+    fact: "Renewals have stopped.",
+    ...investigate(
+      "The holder may have exited, or be paused or partitioned and still working.",
+      ...listHolderSteps(facts),
     ),
+  }),
 };
 
 /**

@@ -10,16 +10,8 @@ import { quorumOf } from "@/lib/engine/core";
 import { measureHolderValidityMs } from "../../../holds/validity";
 import { hasUnexplained, type LockFacts } from "../facts";
 import { RECHECK_MS_MIN, UNEVEN_MS } from "../limits";
-import {
-  adviseOnNodes,
-  forceExpire,
-  hasLastingKey,
-  investigate,
-  nameHolder,
-  none,
-  type SafeAdvice,
-  workStopped,
-} from "../phrases";
+import { adviseOnNodes, describeRemoval, hasLastingKey, isStoppedOrFenced, nameHolder } from "../phrases";
+import { forceExpire, investigate, none, type Plan } from "../plan";
 import type { ConditionRow } from "./row";
 
 /** An extension reaches one node after another, so expiries must differ for this long. */
@@ -31,11 +23,13 @@ export const FORCE_EXPIRE_UNFINISHED: ConditionRow = {
   detect: (facts) => facts.isForceExpireUnfinished && facts.areRulesLoaded && hasLastingKey(facts),
   rating: { status: null, severity: "warning" },
   issue: "leftover",
-  advice: (facts) =>
-    forceExpire(
-      "An operator already force-expired this token, but some nodes still have it and cannot grant the lock. Force-expire it again to delete the remaining keys.",
-      workStopped(nameHolder(facts)),
-    ),
+  advice(facts) {
+    const removal = describeRemoval(facts, isStoppedOrFenced(nameHolder(facts)));
+    return forceExpire(
+      "An operator already force-expired this token, but some nodes still have it and cannot grant the lock.",
+      "check" in removal && removal.buttons?.length ? { ...removal, action: "finish the force-expire" } : removal,
+    );
+  },
 };
 
 export const SPLIT: ConditionRow = {
@@ -136,7 +130,8 @@ function describeMinority({
  * Advice for keys that have no quorum; null where no specific advice applies. A force-expire is advised only if the
  * keys block other clients, every node was read, and none of the keys can hold the lock by itself.
  */
-export function adviseOnMinority({ verdict, layout, nodes, lost, isMinorityInUse }: LockFacts): SafeAdvice | null {
+export function adviseOnMinority(facts: LockFacts): Plan | null {
+  const { verdict, layout, nodes, lost, isMinorityInUse } = facts;
   if (isMinorityInUse && lost === null && (verdict.kind === "split" || verdict.kind === "leftover"))
     return investigate(
       "A client still uses a token that has no quorum on these nodes. It may have one in another list of masters, and be working: compare the clients' lists.",
@@ -149,6 +144,9 @@ export function adviseOnMinority({ verdict, layout, nodes, lost, isMinorityInUse
   if (!blocks || verdict.votes === 0 || layout?.locksOn === "one_server" || !isCertain || lost) return null;
   return forceExpire(
     "No token has a quorum, but the keys block other clients.",
-    "Check that every client has stopped relying on these keys, including one whose other keys a node has lost.",
+    describeRemoval(
+      facts,
+      "every client has stopped relying on these keys, including one whose other keys a node has lost",
+    ),
   );
 }

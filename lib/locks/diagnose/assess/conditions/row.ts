@@ -1,6 +1,6 @@
 import type { Evidence, IssueKind } from "@/lib/contract";
 import type { ConditionKind, DetectedConditions, Explanation, LockFacts, Rating } from "../facts";
-import type { SafeAdvice } from "../phrases";
+import type { Plan } from "../plan";
 
 /** One row of `CONDITIONS`: how to detect, rate and describe a condition, and what to advise for it. */
 export interface ConditionRow {
@@ -29,5 +29,5 @@ export interface ConditionRow {
   /**
    * What to do. The text has no elapsed times or counts, so that it fits a group of locks and stays true in an alert.
    */
-  advice(facts: LockFacts, found: DetectedConditions): SafeAdvice;
+  advice(facts: LockFacts, found: DetectedConditions): Plan;
 }

@@ -15,7 +15,7 @@ import {
 import { SHORTENED_TTL } from "../../incidents/report";
 import { hasUnexplained, type LockFacts, type Rating } from "../facts";
 import { COMPARE_TTL, hasFailingRelease } from "../past-advice";
-import { investigate, prefixReason } from "../phrases";
+import { investigate } from "../plan";
 import type { ConditionRow } from "./row";
 import { ABANDONED } from "./stuck";
 
@@ -53,15 +53,14 @@ export const CRASH_LOOP: ConditionRow = {
     const text = `${crashes} holders disconnected without a release, each within five minutes of its start.${client ? ` The last was ${describeClient(client)}.` : ""}`;
     return { kind: "crash_loop", text, numbers: { crashes } };
   },
-  advice: () =>
-    prefixReason(
-      "The holders of this lock keep dying soon after they start, or finish without a release.",
-      investigate("", {
-        brief: "Read the holders' logs and exit codes.",
-        text: "Find out why from their logs and exit codes. Removing the lock only helps until the next crash.",
-        buttons: [],
-      }),
-    ),
+  advice: () => ({
+    fact: "The holders of this lock keep dying soon after they start, or finish without a release.",
+    ...investigate("", {
+      brief: "Read the holders' logs and exit codes.",
+      text: "Find out why from their logs and exit codes. Removing the lock only helps until the next crash.",
+      buttons: [],
+    }),
+  }),
 };
 
 export const NO_LEADER: ConditionRow = {
@@ -84,8 +83,10 @@ export const NO_LEADER: ConditionRow = {
       "",
       {
         look: "Start the process that should hold this lock, unless it is running: it may use another key or server now, or be a standby that tries only every few minutes.",
-        check: "Only if its log shows no progress",
-        action: "restart it.",
+        check: "its log shows no progress",
+        isStrict: true,
+        action: "restart it",
+        brief: "Start the process that should hold this lock, unless it is running.",
       },
       { text: "If it was stopped on purpose, say so on the lock's page.", buttons: ["stopped"] },
     ),

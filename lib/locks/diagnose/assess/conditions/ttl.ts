@@ -5,9 +5,10 @@
 
 import { type Evidence, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
 import { type DetectedConditions, hasUnexplained, isHeld, type LockFacts, type Rating } from "../facts";
-import { listHolderSteps } from "../holder-steps";
+import { describeWorkRemoval, listHolderSteps, toSearch } from "../holder-steps";
 import { hasLongTtl, isOverYear } from "../limits";
-import { CHECK_UNIT, describeRemoval, forceExpire, investigate, prefixReason, workStopped } from "../phrases";
+import { CHECK_UNIT, describeRemoval, hasEnded, isStoppedOrFenced } from "../phrases";
+import { forceExpire, investigate } from "../plan";
 import { HELD_LONG, STATED_AGE } from "./age";
 import { adviseOnMinority } from "./nodes";
 import type { ConditionRow } from "./row";
@@ -40,15 +41,15 @@ export const NO_EXPIRY: ConditionRow = {
     facts.isRevoked
       ? forceExpire(
           "The lock was revoked and has no TTL, so it blocks every client until it is force-expired.",
-          workStopped("the old holder"),
+          describeRemoval(facts, isStoppedOrFenced("the old holder")),
         )
       : (adviseOnMinority(facts) ??
         (PURPOSES[facts.purpose].firstStep !== null
           ? investigate("", ...listHolderSteps(facts))
-          : prefixReason(
-              "The key has no TTL.",
-              investigate("It stays even if its holder dies.", ...listHolderSteps(facts)),
-            ))),
+          : {
+              fact: "The key has no TTL.",
+              ...investigate("It stays even if its holder dies.", ...listHolderSteps(facts)),
+            })),
 };
 
 export const LONG_EXPIRY: ConditionRow = {
@@ -79,18 +80,18 @@ export const LONG_EXPIRY: ConditionRow = {
   advice: (facts) =>
     lastsOverYear(facts)
       ? investigate(
-          "With a TTL of over a year, the lock stays if its holder dies.",
-          "Check the unit of the TTL in the client's code. The holder may still be working.",
-          describeRemoval(facts, "Only if its work has stopped"),
+          "With a TTL of over a year, the lock stays if its holder dies. The holder may still be working.",
+          "Check the unit of the TTL in the client's code.",
+          describeWorkRemoval(facts),
         )
-      : prefixReason(
-          "The TTL is unusually long.",
-          investigate(
+      : {
+          fact: "The TTL is unusually long.",
+          ...investigate(
             "A long TTL says nothing about the holder.",
-            "Check whether a long job or a time slot needs it.",
-            describeRemoval(facts, "If not, and its holder has exited"),
+            toSearch("Check whether a long job or a time slot needs it."),
+            describeRemoval(facts, `no time slot needs the lock, ${hasEnded("its work")}`),
           ),
-        ),
+        },
 };
 
 export const ABOVE_MAX_TTL: ConditionRow = {
@@ -105,15 +106,17 @@ export const ABOVE_MAX_TTL: ConditionRow = {
     const text = `TTL ${formatDuration(fullMs)} exceeds REDLOCK_MAX_TTL_MS (${formatDuration(maxTtlMs)}): the restart quarantine does not cover it.`;
     return { kind: "above_max_ttl", text, numbers: { fullMs, maxTtlMs } };
   },
-  advice: (facts) =>
-    prefixReason(
-      "The TTL exceeds REDLOCK_MAX_TTL_MS.",
-      investigate(
-        "",
-        "Raise the setting. Lower the client's TTL only if its work always ends or renews within the shorter one.",
-        ...(isHeld(facts) ? ["Go on only if work is blocked.", ...listHolderSteps(facts)] : []),
-      ),
+  advice: (facts) => ({
+    fact: "The TTL exceeds REDLOCK_MAX_TTL_MS.",
+    ...investigate(
+      "",
+      {
+        text: "Raise the setting. Lower the client's TTL only if its work always ends or renews within the shorter one.",
+        brief: "Raise REDLOCK_MAX_TTL_MS.",
+      },
+      ...(isHeld(facts) ? [toSearch("Go on only if work is blocked."), ...listHolderSteps(facts)] : []),
     ),
+  }),
 };
 
 /**

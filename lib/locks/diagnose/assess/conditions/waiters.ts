@@ -18,10 +18,11 @@ import {
   measureValueAgeMs,
   wasTraced,
 } from "../facts";
-import { listHolderSteps } from "../holder-steps";
+import { listHolderSteps, toSearch } from "../holder-steps";
 import { findBaseline, findHoldLimitMs, hasBaseline, hasLongTtl } from "../limits";
 import { adviseOnDeadlock, describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY_HOLDS } from "../owner-advice";
-import { investigate, prefixReason } from "../phrases";
+import { ONLY_IF_BLOCKED } from "../phrases";
+import { investigate } from "../plan";
 import { adviseOnHolder } from "./age";
 import type { ConditionRow } from "./row";
 import {
@@ -97,7 +98,7 @@ export const QUEUE_STALLED: ConditionRow = {
     const numbers = { waiters: count, stalledMs: longestMs, limitMs: findWaitLimitMs(facts, found) };
     return { kind: "queue_stalled", text, numbers };
   },
-  advice: (facts) => prefixReason("Others are waiting, and the queue is not moving.", adviseOnHolder(facts)),
+  advice: (facts) => ({ fact: "Others are waiting, and the queue is not moving.", ...adviseOnHolder(facts) }),
 };
 
 export const CLIENTS_REFUSED: ConditionRow = {
@@ -139,12 +140,10 @@ export const ACCESSED: ConditionRow = {
   advice(facts) {
     const text =
       "Trace the lock (admin role) to see which connections try, or look for failed acquires in your application's logs.";
+    const steps = listHolderSteps(facts);
     return wasTraced(facts)
-      ? investigate(
-          "The last trace saw no client that kept retrying. Act only if work is blocked.",
-          ...listHolderSteps(facts),
-        )
-      : investigate("This is only a hint that a client is blocked.", { text, buttons: ["trace"] });
+      ? investigate(`The last trace saw no client that kept retrying. ${ONLY_IF_BLOCKED}`, ...steps)
+      : investigate("This is only a hint that a client is blocked.", toSearch({ text, buttons: ["trace"] }), ...steps);
   },
 };
 
