@@ -26,7 +26,6 @@ const JAVA_CLIENT = /lettuce|jedis|redisson/i;
  * The step that stops a holder. The process may be a whole server, and a surviving child would work without the lock.
  */
 const STOP = "stop the whole process with its children, which interrupts all its other work.";
-const IF_PROGRESS: Step = { text: "If the work is making progress, wait.", brief: null };
 const SKIPPED_RELEASE = "If its process still runs, its code skipped the release, as after a canceled request.";
 const LOOK_AT_VALUE = "look at the key's value, which may name it.";
 const TRACE_RENEWAL = "trace the lock to see who renews it (admin role)";
@@ -48,7 +47,7 @@ export function listHolderSteps(facts: LockFacts): Step[] {
     const isCount = facts.layout?.sharers === undefined && findRefusal(facts) === undefined;
     const work = "the oldest holder's work";
     const removal = isCount ? [describeRemoval(facts, hasEnded(work))] : [];
-    return [toSearch(firstStep), ...removal, describeCancel(facts, work), IF_PROGRESS];
+    return [toSearch(firstStep), ...removal, describeCancel(facts, work)];
   }
   // The process that took a unique lock has only queued the job.
   if (firstStep !== null && purpose === "unique")
@@ -57,7 +56,9 @@ export function listHolderSteps(facts: LockFacts): Step[] {
     return [toSearch(firstStep), ...listWorkSteps(facts)];
   if (summarizeHolder(findHolderState(facts), purpose) === "disconnected") {
     const owner = nameProcess(facts) ?? "your application";
-    return [toSearch(`Look in the logs of ${owner} for the work that took the lock.`), ...listWorkSteps(facts)];
+    const look = `Look in the logs of ${owner} for the work that took the lock.`;
+    const removal = describeWorkRemoval(facts);
+    return ["text" in removal ? removal : { ...removal, look }, describeCancel(facts, nameWork(facts))];
   }
   const request: Step[] =
     listActions(facts).request_release.allowed && holder?.releaseRequestedMsAgo === null
@@ -77,8 +78,8 @@ export function listHolderSteps(facts: LockFacts): Step[] {
 }
 
 /**
- * One step for each state of the work: it has ended, it hangs, or it makes progress. Evidence changes their order, but
- * leaves none out. A holder that renews more likely hangs, and if its TTL is short, the removal gets no button.
+ * The steps for work that has ended, and for work that still runs. Evidence changes their order, but never
+ * leaves one out. A holder that renews more likely hangs, and if its TTL is short, the removal gets no button.
  */
 export function listWorkSteps(facts: LockFacts): Step[] {
   const { purpose, hold } = facts;
@@ -86,13 +87,13 @@ export function listWorkSteps(facts: LockFacts): Step[] {
   const removal = describeWorkRemoval(facts);
   const cancel = describeCancel(facts, work);
   const state = summarizeHolder(findHolderState(facts), purpose);
-  if ((state !== "renewing" && state !== "late") || hold.fullMs === null) return [removal, cancel, IF_PROGRESS];
+  if ((state !== "renewing" && state !== "late") || hold.fullMs === null) return [removal, cancel];
   // `fullMs` is the lock's full TTL. It is shown in whole seconds, rounded up unless it is less than 50 ms above one.
   const ttl = formatDuration(1000 * Math.max(1, Math.ceil(Math.round(hold.fullMs / 100) / 10)));
   const timed = { ...cancel, note: `${cancel.note} The lock then frees itself within ${ttl}.` };
-  if (hold.fullMs <= SHORT_TTL_MS || "text" in removal) return [timed, { ...removal, buttons: [] }, IF_PROGRESS];
+  if (hold.fullMs <= SHORT_TTL_MS || "text" in removal) return [timed, { ...removal, buttons: [] }];
   const brief = `If ${work} hangs, cancel it; only if ${hasEnded("it")}, ${removal.action}.`;
-  return [timed, { ...removal, brief }, IF_PROGRESS];
+  return [timed, { ...removal, brief }];
 }
 
 export function describeWorkRemoval(facts: LockFacts): Step {
@@ -101,6 +102,7 @@ export function describeWorkRemoval(facts: LockFacts): Step {
 
 function describeCancel({ purpose }: LockFacts, work: string): DestructiveStep {
   return {
+    look: "While the work makes progress, wait.",
     check: `${work} hangs`,
     action: "cancel it, or end the child process that hangs",
     note: `As a last resort, ${PURPOSES[purpose].ifItHangs ?? STOP}`,

@@ -74,7 +74,7 @@ export function toAdvice(plan: Plan): Advice {
   const isRemoval = plan.action === "revoke" || plan.action === "force_expire";
   const advised = isRemoval ? findStepWith(steps, plan.action) : undefined;
   const summary = join(...caveats);
-  const texts = steps.flatMap((step) => formatStep(step, step === advised));
+  const texts = steps.flatMap((step, index) => formatStep(step, step === advised || (index === 0 && removes(step))));
   const harmless = steps.filter((step) => "text" in step);
   const buttons = [...(plan.buttons ?? []), ...steps.flatMap((step): readonly AdviceButton[] => step.buttons ?? [])];
   const command = harmless.find((step) => step.command !== undefined)?.command;
@@ -106,11 +106,15 @@ function findStepWith(steps: readonly Step[], ...buttons: readonly string[]): De
   return steps.filter((step) => "check" in step).find((step) => step.buttons?.some((each) => buttons.includes(each)));
 }
 
-/** The check of the advised removal is a step of its own. */
-function formatStep(step: Step, isAdvised: boolean): string[] {
+function removes({ buttons }: Step): boolean {
+  return buttons?.some((each) => each === "force_expire") === true;
+}
+
+/** @param isCheckSeparate makes the check a step of its own: for the advised removal, and so that none comes first */
+function formatStep(step: Step, isCheckSeparate: boolean): string[] {
   if ("text" in step) return [step.text];
   const { look, check, action, note } = step;
-  return isAdvised
+  return isCheckSeparate
     ? [join(look, formatCheck(check)), join(`If so, ${action}.`, note)]
     : [join(look, formatAction(step), note)];
 }

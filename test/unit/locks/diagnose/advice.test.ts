@@ -254,11 +254,9 @@ test("a holder that has gone is checked, and its lock force-expired", () => {
     action: "force_expire",
     check: "Check that the work of worker (PID 7 on web-1) has ended, and no other process continues it.",
     steps: [
-      expect.stringMatching(/^Look in the logs of worker/),
-      expect.stringMatching(/^Check that the work of worker/),
+      expect.stringMatching(/^Look in the logs of worker.* Check that the work of worker/),
       expect.stringMatching(/^If so, force-expire/),
-      expect.stringMatching(/hangs, cancel it/),
-      "If the work is making progress, wait.",
+      expect.stringMatching(/makes progress, wait.* hangs, cancel it/),
     ],
     buttons: ["force_expire"],
   });
@@ -270,7 +268,7 @@ test("a holder that hangs is found and stopped, and its lock then frees itself",
   expect(command).toBe(SS);
   expect(steps?.[0]).toContain(`Find the process. On 10.4.1.17 (billing): \`${SS}\``);
   expect(steps?.[1]).toBe(
-    "If the work of the process on 10.4.1.17 (billing) hangs, cancel it, or end the child process that hangs. As a last resort, stop the whole process with its children, which interrupts all its other work. The lock then frees itself within 10s.",
+    "While the work makes progress, wait. If the work of the process on 10.4.1.17 (billing) hangs, cancel it, or end the child process that hangs. As a last resort, stop the whole process with its children, which interrupts all its other work. The lock then frees itself within 10s.",
   );
   expect(buttons).not.toContain("force_expire");
 });
@@ -285,7 +283,7 @@ test.each<[string, FactChanges, RegExp, string | undefined]>([
   [
     "does not renew",
     { hold: { ...TRACED.hold, renewals: 0 } },
-    /\(2\) If .* has ended.*force-expire.*\(3\) If .* hangs, cancel.*last resort, stop the whole process/,
+    /\(2\) If .* has ended.*force-expire.*\(3\) While .* hangs, cancel.*last resort, stop the whole process/,
     SS,
   ],
   [
@@ -310,7 +308,7 @@ test.each<[string, FactChanges, RegExp, string | undefined]>([
   [
     "closed an idle connection",
     { connection: { ...OPEN, status: "closed", closedAt: 0, cause: "idle" } },
-    /^\(1\) Look in the logs .*\(2\) If .* has ended, and no other process continues it, force-expire/,
+    /^\(1\) Look in the logs .* has ended, and no other process continues it\. \(2\) If so, force-expire/,
     undefined,
   ],
   ["took a unique lock", { purpose: "unique" }, /^\(1\) Look for the job in the queue(?!.*stop)/, undefined],
