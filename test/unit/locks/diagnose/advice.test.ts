@@ -169,7 +169,7 @@ test("advice is safe whatever the facts", () => {
 });
 
 const REMEDIES = {
-  remove: /^(If|Only if) .*force-expire/,
+  remove: /\b(If|Only if) .*force-expire/,
   interrupt: /\b(cancel it|stop it|stop the process|restart one)\b/,
 };
 
