@@ -8,14 +8,12 @@ const TOP_MARGIN = 8;
 export function keepButtonsInPlace(part: HTMLElement | null): (() => void) | undefined {
   const dialog = part?.closest<HTMLElement>("[role=dialog]");
   if (!part || !dialog) return undefined;
-  let height: number | null = null;
-  let shift = 0;
+  let firstHeight: number | undefined;
   const observer = new ResizeObserver(() => {
-    const growth = part.offsetHeight - (height ?? part.offsetHeight);
-    height = part.offsetHeight;
+    firstHeight ??= part.offsetHeight;
+    const room = Math.max(0, (window.innerHeight - dialog.offsetHeight) / 2 - TOP_MARGIN);
     // A dialog that fills the window scrolls instead.
-    if (dialog.scrollHeight > dialog.clientHeight) shift = 0;
-    else shift += Math.min(growth / 2, dialog.getBoundingClientRect().top - TOP_MARGIN);
+    const shift = dialog.scrollHeight > dialog.clientHeight ? 0 : Math.min((part.offsetHeight - firstHeight) / 2, room);
     dialog.style.marginTop = `${-shift}px`;
   });
   observer.observe(part);

@@ -65,21 +65,18 @@ function Row({ report, isPreview, stated }: { readonly report: BulkReport } & Re
         )}
       </Cell>
       <Cell isWrapping className="align-top">
-        {situation && outcome !== "partial" && isApplied(report) ? null : (
-          <>
-            <span className={`font-semibold ${isPreview && isApplied(report) ? "text-ink" : look.color}`}>
-              {isPreview ? look.will : look.did}
-            </span>
-            {detail !== "" && <span className="text-mute"> · {detail}</span>}{" "}
-          </>
-        )}
-        {situation && isApplied(report) && (
+        {situation && isApplied(report) ? (
           <span className={situation.tone === "danger" ? "font-semibold text-bad" : undefined}>
             {listStatements(situation)
               .map(({ label }) => label)
               .join(", ")}
           </span>
+        ) : (
+          <span className={`font-semibold ${isPreview && isApplied(report) ? "text-ink" : look.color}`}>
+            {isPreview ? look.will : look.did}
+          </span>
         )}
+        {detail !== "" && <span className="text-mute"> · {detail}</span>}
         {isPreview &&
           answer !== null &&
           listWarnings(answer)

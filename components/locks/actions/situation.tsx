@@ -25,7 +25,9 @@ export function Situation({ reports }: { readonly reports: readonly BulkReport[]
     >
       {lines.map(({ kind, fact, check, tone: ownTone }, index) => (
         <li key={kind}>
-          <span className={index === 0 || ownTone === "danger" ? "block font-semibold" : undefined}>
+          <span
+            className={index === 0 || ownTone === "danger" || kind === "successor" ? "block font-semibold" : undefined}
+          >
             <TextWithDurations>{fact}</TextWithDurations>
           </span>
           {check !== null && <TextWithDurations>{` ${check}`}</TextWithDurations>}

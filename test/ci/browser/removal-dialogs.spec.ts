@@ -126,7 +126,7 @@ test("a disconnected holder: it names the process to check", async ({ page }) =>
   const dialog = await openDialog(page, "invoices:2041");
   await expect(firstLine(dialog)).toHaveText(
     new RegExp(
-      `^invoice-worker disconnected.*It may still be working. Check that its work has ended: PID ${process.pid} on`,
+      `^invoice-worker disconnected.*It may still be working. Check that the holder's work has ended: PID ${process.pid} on`,
     ),
   );
   await expect(dialog).not.toContainText(/old holder/i);

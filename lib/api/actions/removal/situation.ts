@@ -102,7 +102,7 @@ function alive(subject: Subject): SituationStatement | null {
   if (renewedAgo === null && client?.status !== "responsive") return null;
   const risk =
     verb === "revoke"
-      ? "A revoke stops no process, so two workers may still do this job."
+      ? "If it works past the TTL, two workers may do this job."
       : "If you delete the lock while it works, two workers may do this job.";
   return {
     kind: "alive",
@@ -196,15 +196,17 @@ function unknown(subject: Subject): SituationStatement | null {
   const { lock, isListedHolder, dataWarning } = subject;
   if ([alive, absent, possiblyActive, oldKeys].some((row) => row(subject) !== null)) return null;
   if (lock.looksLikeData && dataWarning !== null) return null;
-  const watchedMs = isListedHolder && lock.firstSeenAt !== null ? lock.readAt - lock.firstSeenAt : 0;
+  const watchedMs = lock.firstSeenAt === null ? 0 : lock.readAt - lock.firstSeenAt;
   const watched =
-    watchedMs >= 1000 ? `It has watched this hold for ${formatSeconds(watchedMs)}.` : "It has only just read this key.";
+    watchedMs >= 1000
+      ? `It has watched this hold for ${formatSeconds(watchedMs)}.`
+      : "It has only just seen this hold.";
   return {
     kind: "unknown",
     tone: "warning",
-    fact: `The console cannot tell whether ${describeWorker(subject)} working. ${watched}`,
-    check: describeCheck(subject),
-    label: "not known",
+    fact: `The console cannot tell whether ${describeWorker(subject)} working.`,
+    check: isListedHolder ? `${watched} ${describeCheck(subject)}` : describeCheck(subject),
+    label: "holder's state unknown",
   };
 }
 
@@ -245,7 +247,7 @@ function describeCheck({ lock, client, isListedHolder }: Subject): string {
   const host = address ? `: its process is on ${hostOf(address)}` : "";
   // The process that takes such a lock, which may be a console, need not be the one that relies on it.
   if (lock.purpose === "expire") return "Check that the work that relies on this lock has ended.";
-  return `Check that its work has ended${client ? `: PID ${client.pid} on ${escapeInvisible(client.host)}` : host}.`;
+  return `Check that the holder's work has ended${client ? `: PID ${client.pid} on ${escapeInvisible(client.host)}` : host}.`;
 }
 
 function nameHolder({ lock, client, isListedHolder }: Subject): string | null {

@@ -76,5 +76,5 @@ export function summarizeSituations(situations: readonly RemovalSituation[]): re
 const CONSEQUENCES: Readonly<Partial<Record<Kind, string>>> = {
   may_be_data: "If one is a session, credential or cache entry, this action destroys its value permanently.",
   no_quorum: "Keys on the other nodes stay, and the holders may still be working.",
-  alive: "Two workers may then do the same job.",
+  alive: "If you remove the lock of a working holder, two workers may do the same job.",
 };
