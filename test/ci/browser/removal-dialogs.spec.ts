@@ -83,7 +83,9 @@ test("no quorum: it says which keys stay", async ({ page }) => {
   await until(async () => (await running.lock("payouts%3A79")).verdict === "held", "the lock");
   await setNodes("cde", "down");
   const dialog = await openDialog(page, "payouts:79");
-  await expect(firstLine(dialog)).toContainText("No quorum: 3 of 5 nodes cannot be reached. Keys on c, d and e stay");
+  await expect(firstLine(dialog)).toContainText(
+    "No quorum: 3 of 5 nodes cannot be reached. Any keys on c, d and e stay",
+  );
   await expect(dialog).toContainText("Deletes the key on a and b");
   await expect(dialog).not.toContainText("Available to others");
   await setNodes("cde", "up");

@@ -90,7 +90,7 @@ function noQuorum({ nodes, isOneServer, verb }: Subject): SituationStatement | n
     kind: "no_quorum",
     tone: "danger",
     fact: `No quorum: ${unreachable.length} of ${nodes.length} nodes cannot be reached.`,
-    check: `Keys on ${joinWithAnd(unreachable)} stay, so ${effect}. The console may be the one that is cut off, so the holder may still be working.`,
+    check: `Any keys on ${joinWithAnd(unreachable)} stay, so ${effect}. The console may be the one that is cut off, so the holder may still be working.`,
     label: "no quorum",
   };
 }
@@ -199,15 +199,21 @@ function unknown(subject: Subject): SituationStatement | null {
   const watchedMs = lock.firstSeenAt === null ? 0 : lock.readAt - lock.firstSeenAt;
   const watched =
     watchedMs >= 1000
-      ? `It has watched this hold for ${formatSeconds(watchedMs)}.`
-      : "It has only just seen this hold.";
+      ? `It has watched the lock for ${formatSeconds(watchedMs)}${lock.renewals === 0 ? ", and saw no renewal" : ""}.`
+      : "It has watched the lock only briefly.";
   return {
     kind: "unknown",
     tone: "warning",
     fact: `The console cannot tell whether ${describeWorker(subject)} working.`,
-    check: isListedHolder ? `${watched} ${describeCheck(subject)}` : describeCheck(subject),
+    check: isListedHolder
+      ? `${watched} ${describeCheck(subject)}`
+      : `${describeOtherHolder(lock)} Check that this client's work has ended.`.trim(),
     label: "holder's state unknown",
   };
+}
+
+function describeOtherHolder({ verdict }: LockDetail): string {
+  return verdict === "held" || verdict === "at_risk" ? "Another token holds the lock, and keeps it." : "";
 }
 
 function describeWorker({ lock, isListedHolder }: Subject): string {

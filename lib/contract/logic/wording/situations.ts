@@ -68,7 +68,7 @@ export function summarizeSituations(situations: readonly RemovalSituation[]): re
     ];
   });
   const last = lines.at(-1);
-  if (last === undefined || counted.every(({ kind }) => kind === "old_keys")) return lines;
+  if (last === undefined || situations.every(needsNoCheck)) return lines;
   const check = [last.check, "Check that the work under each lock has ended."].filter(Boolean).join(" ");
   return [...lines.slice(0, -1), { ...last, check }];
 }
@@ -78,3 +78,8 @@ const CONSEQUENCES: Readonly<Partial<Record<Kind, string>>> = {
   no_quorum: "Keys on the other nodes stay, and the holders may still be working.",
   alive: "If you remove the lock of a working holder, two workers may do the same job.",
 };
+
+/** No work depends on old keys that hold nothing, or on a key that looks like data. */
+function needsNoCheck({ kind, further }: RemovalSituation): boolean {
+  return (kind === "old_keys" || kind === "may_be_data") && further.length === 0;
+}

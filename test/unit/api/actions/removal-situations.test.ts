@@ -114,7 +114,7 @@ test.each(HOLDERS.flatMap((holder) => NODES.map((nodes) => [holder, nodes] as co
         expect(kinds.includes("no_quorum")).toBe(downCount === 3);
         expect(kinds.includes("old_keys")).toBe(isReturned);
         const text = JSON.stringify(situation);
-        for (const { id } of downCount === 3 ? down : []) expect(text).toMatch(new RegExp(`Keys on [^.]*\\b${id}\\b`));
+        for (const { id } of downCount === 3 ? down : []) expect(text).toMatch(new RegExp(`keys on [^.]*\\b${id}\\b`));
         expect(text.includes("The lock has a new holder")).toBe(isReturned && current !== null);
 
         if (isReturned) await world.act({ ...target, holdId, dryRun: false });
