@@ -22,6 +22,7 @@ interface AdvisedCommand {
 }
 
 const NOT_IDENTIFIED = "This command does not identify the hold, so it can also remove a later one with the same value";
+const TAKES_LOCK: readonly AdviceButton[] = ["request_release", "force_expire"];
 
 /** The commands for the page's buttons. Each asks before it acts. */
 const COMMANDS: Partial<Record<AdviceButton, AdvisedCommand>> = {
@@ -39,23 +40,44 @@ const COMMANDS: Partial<Record<AdviceButton, AdvisedCommand>> = {
   trace: { label: "To trace the lock", verb: "trace", options: [] },
 };
 
-/** The lines with the command for the first step of a lock's advice that has one, or with why it would be refused. */
-export async function describeAdvisedCommand(lock: LockDetail, session: Session): Promise<string[]> {
+/**
+ * The lines with the command for a lock's next step, or with why it would be refused.
+ *
+ * @param followsNextStep the line above is the next step, so a command that takes the lock away needs no label
+ */
+export async function describeAdvisedCommand(
+  lock: LockDetail,
+  session: Session,
+  followsNextStep: boolean,
+): Promise<string[]> {
   const { command, buttons = [] } = lock.advice;
-  if (command !== undefined) return ["To find the process, run this on its host:", `  ${command}`];
-  const mayBeRunning = lock.holderState === undefined || hasSignOfRunning(lock.holderState);
-  const [button] = buttons;
+  const [ownLock] = lock.looksLikeData ? (lock.related?.locks ?? []) : [];
+  if (ownLock !== undefined) return [`  ${session.formatCommand(["why", lockWord(ownLock)])}`];
+  const removal = findRemovalButton(lock);
+  if (removal === undefined && command !== undefined)
+    return ["To find the process, run this on its host:", `  ${command}`];
+  const button = removal ?? buttons.find((each) => !TAKES_LOCK.includes(each));
   const row = button && COMMANDS[button];
-  // A holder that shows signs of running is more likely still at work.
-  if (row === undefined || (button === "force_expire" && lock.advice.action !== "force_expire" && mayBeRunning))
-    return [];
+  if (row === undefined) return [];
   const refusal = await findChangeRefusal(session, `POST /locks/{id}/${row.verb}`, [lock.resource]);
   if (refusal !== null) return [`You cannot run ${row.verb} here. ${refusal}`];
   const holder = row.verb === "trace" || lock.holder === null ? [] : ["--holder", lock.holder.fingerprint];
   const hold = row.verb === "force-expire" ? await identifyHold(lock, session) : null;
-  const label = hold?.isIdentified === false ? `${row.label}. ${NOT_IDENTIFIED}` : row.label;
+  const label = [
+    removal !== undefined && followsNextStep ? [] : row.label,
+    hold?.isIdentified === false ? NOT_IDENTIFIED : [],
+  ].flat();
   const words = [row.verb, lockWord(lock.resource), ...holder, ...(hold?.words ?? []), ...row.options];
-  return [`${label}:`, `  ${session.formatCommand(words)}`];
+  return [...(label.length > 0 ? [`${label.join(". ")}:`] : []), `  ${session.formatCommand(words)}`];
+}
+
+/** The button of the next step, if that takes the lock away. */
+function findRemovalButton({ advice: { action, buttons = [] }, holderState }: LockDetail): AdviceButton | undefined {
+  if (action === "revoke") return undefined;
+  const button = buttons.find((each) => each === action) ?? buttons.find((each) => TAKES_LOCK.includes(each));
+  // A holder that shows signs of running is more likely still at work.
+  const mayBeRunning = holderState === undefined || hasSignOfRunning(holderState);
+  return button === "force_expire" && action !== "force_expire" && mayBeRunning ? undefined : button;
 }
 
 /** The line with the command that reads the value, if the advice asks for that: ours if it is allowed, or redis-cli. */

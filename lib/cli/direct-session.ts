@@ -16,7 +16,7 @@ import { findHoldsNamed, readHoldsOf } from "@/lib/history";
 import { BootError, clusterConfigsOf, openSingleCluster, type Runtime, storePlaceOf } from "@/lib/server";
 import type { Arguments, Command } from "./command";
 import { noteNewDatabase } from "./new-database";
-import { formatNextCommand } from "./next-command";
+import { formatCommandForNodes, formatNextCommand } from "./next-command";
 import { isRead, selectCluster } from "./other-clusters";
 import { personOf, userName } from "./person";
 import { containsText } from "./resource";
@@ -82,7 +82,13 @@ export async function openDirectSession(
   if (!rules.isLoaded) {
     given.output.note(`Warning: rules and recorded holds are not loaded. ${plain(store.failure?.message ?? "")}`);
   }
-  return sessionOf(runtime, person, defaultCluster);
+  return {
+    ...sessionOf(runtime, person, defaultCluster),
+    async openDatabase(redisDatabase, urls) {
+      const other = await openSingleCluster(config, caller, { ...options, only, embeddedNodes, redisDatabase });
+      return { ...sessionOf(other, person), formatCommand: (words) => formatCommandForNodes(words, urls) };
+    },
+  };
 }
 
 /** @param person null: it may only read */

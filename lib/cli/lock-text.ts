@@ -7,7 +7,7 @@ import {
   findChosenPurpose,
   formatAdvice,
   formatLockStatus,
-  KEY_FACT_LABELS,
+  formatNextStep,
   type LockDetail,
   labelAdvice,
   PURPOSES,
@@ -26,17 +26,12 @@ export function describeDiagnosis({ diagnosis: { headline, facts } }: LockDetail
   return [headline === null ? [] : `${headline}.`, facts.length === 0 ? [] : facts.join(" ")].flat();
 }
 
-/** The six facts, one on each line. */
-export function describeFacts({ facts }: LockDetail): string[] {
-  const width = Math.max(...KEY_FACT_LABELS.map(([, label]) => label.length)) + 1;
-  return facts ? KEY_FACT_LABELS.map(([name, label]) => `${`${label}:`.padEnd(width)} ${facts[name].text}`) : [];
-}
-
 /** Its status, and for a held key its TTL. */
 export function describeStatus(lock: LockDetail): string {
   const status = lock.looksLikeData && lock.severity === null ? "looks like data" : formatLockStatus(lock);
   const ttlsMs = lock.nodes.flatMap(({ remainingMs }) => remainingMs ?? []);
-  return lock.noExpiry || ttlsMs.length === 0 ? status : `${status}, TTL ${time(Math.max(...ttlsMs))}`;
+  if (lock.noExpiry) return /no TTL/i.test(status) ? status : `${status}, no TTL`;
+  return ttlsMs.length === 0 ? status : `${status}, TTL ${time(Math.max(...ttlsMs))}`;
 }
 
 /** Its validity, rule and purpose. */
@@ -80,4 +75,17 @@ export function describeAdvice(lock: LockDetail, scope: Scope | null): string[] 
   if (advice.steps === undefined) return [`Advice: ${formatAdvice(advice, label)}`];
   const steps = advice.steps.map((step, index) => `  ${index + 1}. ${step}`);
   return [`Advice: ${label === null ? "" : `${label}. `}${advice.summary ?? ""}`.trim(), ...steps];
+}
+
+/** Only the next step, with its check. The summary of a lock without a concern would repeat the row "Unknown". */
+export function describeNextStep(lock: LockDetail, scope: Scope | null): string[] {
+  const { advice } = lock;
+  // An older console sends no next step.
+  if (advice.steps === undefined || advice.nextStep === undefined) return describeAdvice(lock, scope);
+  return [`Advice: ${formatNextStep(advice, advice.action !== "none")}`];
+}
+
+/** Whether the advice has steps that `describeNextStep` leaves out. */
+export function hasMoreSteps({ advice: { steps = [], nextStep } }: LockDetail): boolean {
+  return nextStep !== undefined && steps.some((step) => !nextStep.includes(step));
 }

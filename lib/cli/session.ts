@@ -45,6 +45,12 @@ export interface Session {
   findRecordedNames(text: string, range: Range): Promise<{ names: readonly string[]; notes: readonly string[] }>;
   /** Reports the changes of the matching locks until the signal aborts. */
   follow(search: Search, listener: LockListener, signal: AbortSignal): Promise<void>;
+  /**
+   * Only for a direct connection: a session for another Redis database of the same nodes. The caller shuts it down.
+   *
+   * @param urls for the commands that it suggests, with placeholders for the secrets
+   */
+  openDatabase?(database: number, urls: readonly string[]): Promise<Session>;
   /** A command line that reaches the same cluster in the same way, or else another cluster of the same console. */
   formatCommand(words: readonly CommandWord[], otherCluster?: string): string;
 }

@@ -1,7 +1,7 @@
 // Decides whether `why` and `trace` print a key's value without being asked.
 
 import { globMatcher, type LockDetail, maySeeKey } from "@/lib/contract";
-import { hasCredentialWord, hasDataWord, hasLockWord } from "@/lib/masters/layouts";
+import { hasCredentialWord, hasDataWord, hasLockWord } from "@/lib/masters";
 import { UsageError, type Values } from "./command";
 import { findPermissionRefusal } from "./command-refusal";
 import type { Session } from "./session";
@@ -38,4 +38,9 @@ export function mayReadValue(resource: string, session: Session): boolean {
     findPermissionRefusal(session, "POST /locks/{id}/value", []) === null &&
     maySeeKey(session.rights, resource)
   );
+}
+
+/** Whether a lock's value has a password in a URL or a field. A field named `token` is the lock's own. */
+export function containsCredential(text: string): boolean {
+  return /:\/\/[^\s/@]*:[^\s/@]+@|(?:pass(?:w(?:or)?d|phrase)|secret|(?:api|access|private)[-_]?(?:key|token))\w*"?\s*[:=]|bearer\s/i.test(text);
 }

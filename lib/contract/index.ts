@@ -41,6 +41,7 @@ export * from "./logic/visibility";
 export * from "./logic/wording/action-results";
 export * from "./logic/wording/explain-overlaps";
 export { findKeyReading, redisCliCommand } from "./logic/wording/redis-cli";
+export { describeUnnamedKeys } from "./logic/wording/related-keys";
 export { describeShardOutage } from "./logic/wording/shard-outage";
 export {
   type CommandWord,

@@ -4,6 +4,7 @@ export { checkTracking } from "./check-abilities";
 export { type ClientAccess, type ClientCapability, INDEX_ENTRIES_MAX } from "./client-access";
 export { createMasters, type MastersOptions } from "./create-masters";
 export { createFailedScanner, type KeyScanner, type ServerKeyspace } from "./key-scanner";
+export { hasCredentialWord, hasDataWord, hasLockWord } from "./layouts";
 export {
   type ChangeAnswer,
   type ChangeFeed,

@@ -4,7 +4,7 @@ import type { Access } from "@/lib/access";
 import type { Alerts } from "@/lib/alerts";
 import { type ActionContext, type Caller, type ConsoleServices, releaseOwnLock } from "@/lib/api/actions";
 import { ANONYMOUS, createCaller } from "@/lib/api/run-endpoint";
-import { getCliProgram, getInvocation, getThreadPoolSize } from "@/lib/config";
+import { getCliProgram, getInvocation, getThreadPoolSize, withDatabase } from "@/lib/config";
 import { type ClusterSummary, countDropsFromNow, type ReadDrops } from "@/lib/contract";
 import { type EmbeddedCluster, programFile } from "@/lib/embedded";
 import { type Clock, type Clocks, waitAtMost } from "@/lib/engine/core";
@@ -55,6 +55,8 @@ interface ConsoleOptions extends ClusterOptions {
   readonly only?: string;
   /** For commands, which start no servers: the URLs of the embedded nodes of a running console. */
   readonly embeddedNodes?: readonly string[];
+  /** For commands: the Redis database to read instead of the one in the nodes' URLs. */
+  readonly redisDatabase?: number;
   /** For commands that only read, and `--emergency`: even a misconfigured database is no error. */
   readonly isDatabaseOptional?: boolean;
 }
@@ -131,7 +133,9 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
   let embedded: EmbeddedCluster | null = null;
   try {
     for (const record of records.filter(({ config: { id } }) => (options.only ?? id) === id)) {
-      const nodes = record.config.nodes ?? options.embeddedNodes ?? null;
+      const { embeddedNodes, redisDatabase } = options;
+      const urls = record.config.nodes ?? embeddedNodes;
+      const nodes = urls?.map((url) => (redisDatabase === undefined ? url : withDatabase(url, redisDatabase))) ?? null;
       const own = nodes === null ? await startEmbedded(record.config) : null;
       embedded ??= own;
       clusters.push(openCluster(console, { ...record, config: { ...record.config, nodes } }, own, options));

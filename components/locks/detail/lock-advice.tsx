@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { type Advice, offersRemoval } from "@/lib/contract";
+import { type Advice, formatNextStep } from "@/lib/contract";
 import { TextWithDurations } from "../../ui/time-left";
 import { Fold } from "./fold";
 
@@ -25,8 +25,7 @@ export function NextStep({ advice, children }: { readonly advice: Advice; readon
 
 /** The next step with its check. Beside a removal, the caveats come first. */
 export function NextStepText({ advice }: { readonly advice: Advice }): ReactNode {
-  const { reason, summary = reason, check, nextStep = check ?? summary } = advice;
-  return <AdviceText text={offersRemoval(advice) ? `${summary} ${nextStep}`.trim() : nextStep} />;
+  return <AdviceText text={formatNextStep(advice)} />;
 }
 
 /** The server's advice: why, then its steps in order. Its check is always one of them. */

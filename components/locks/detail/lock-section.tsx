@@ -19,6 +19,7 @@ import { keepHeight } from "./keep-height";
 import { LockActions } from "./lock-actions";
 import { AdviceSteps } from "./lock-advice";
 import { LockCertainty } from "./lock-certainty";
+import { RelatedKeys } from "./related-keys";
 import { getCycle, LockDiagnosis, LockWarnings } from "./lock-diagnosis";
 import { LockEvidence } from "./lock-evidence";
 import { LockTabs } from "./lock-tabs";
@@ -111,6 +112,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
         <div className="wrap-anywhere grid grid-cols-1 gap-1.5 px-3 py-2 sm:px-5">
           {hasNodeList && <NodeStates lock={lock} />}
           <ValidityWarnings lock={lock} />
+          <RelatedKeys lock={lock} />
           {severity === null && <LockWarnings lock={lock} />}
           <div className="flex flex-wrap gap-x-5">
             {severity === null && !(isMine && advice.action === "none") && (

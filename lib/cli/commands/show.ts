@@ -1,30 +1,30 @@
 import {
-  AppError,
   CONFIRMATION_TEXTS,
   codedIdOf,
   describeLibrary,
   formatLockStatus,
-  type KeyValue,
   type LockDetail,
+  lockWord,
 } from "@/lib/contract";
 import { isUnknownName, printSearch, searchElsewhere } from "../absent-name";
 import { describeValueCommand } from "../advised-command";
-import { describeClients, describeConnections } from "../client-text";
+import { describeClients } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import {
-  describeAdvice,
   describeDiagnosis,
-  describeFacts,
+  describeNextStep,
+  hasMoreSteps,
   describeFindings,
   describeState,
   type Scope,
 } from "../lock-text";
-import { observeLock, READING_LIMITS } from "../observation";
+import { describeFacts } from "../fact-rows";
+import { observeLock } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION, offerTrace } from "../similar-keys";
 import { plain, printTable, time } from "../text";
-import { describeValue } from "../value-text";
+import { describeValue, readValue } from "../value-text";
 import { holderText, nodesText } from "./list";
 
 export const show: Command = {
@@ -40,23 +40,16 @@ export const show: Command = {
     printSearch(lines, { values, output });
     const valueLines = value === undefined ? await describeValueCommand(lock, session) : describeValue(value);
     output.answer({ ...lock, similarKeys, value }, () => {
-      printLock(lock, scope, output);
+      printLock(lock, scope, value !== undefined, output);
+      if (hasMoreSteps(lock))
+        output.print(plain(`For all steps, run: ${session.formatCommand(["why", lockWord(lock.resource), "--verbose"])}`));
       for (const line of valueLines) output.print(plain(line));
     });
-    await noteLimits(lock, output, session);
+    if (lock.verdict === "free") await offerTrace(output, session);
     const isValueUnread = value?.values.length === 0 && value.unread.length > 0 && lock.verdict !== "free";
     return isValueUnread ? EXIT.unknown : exitOf(lock);
   },
 };
-
-async function readValue({ id }: LockDetail, session: Session): Promise<KeyValue> {
-  try {
-    return await session.call("POST /locks/{id}/value", { params: { id } });
-  } catch (error) {
-    if (!AppError.is(error) || error.code !== "not_found") throw error;
-    throw new UsageError("This console is too old to show values. Upgrade it, or connect directly with --nodes.");
-  }
-}
 
 export async function readLock(
   session: Session,
@@ -72,12 +65,7 @@ export async function readLock(
   return lock;
 }
 
-export async function noteLimits({ verdict }: LockDetail, output: Output, session: Session): Promise<void> {
-  if (verdict === "free") await offerTrace(output, session);
-  else if (session.direct !== null) output.note(READING_LIMITS);
-}
-
-function printLock(lock: LockDetail, scope: Scope | null, output: Output): void {
+function printLock(lock: LockDetail, scope: Scope | null, hasValue: boolean, output: Output): void {
   const { resource, nodes, quorum, layout, revoked } = lock;
   output.print(`${formatName(resource)}: ${formatLockStatus(lock)}${scope === null ? "" : ` in ${scope.place}`}`);
   for (const line of describeDiagnosis(lock)) output.print(plain(line));
@@ -102,10 +90,10 @@ function printLock(lock: LockDetail, scope: Scope | null, output: Output): void 
     reason ?? "",
   ]);
   printTable(["NODE", "KEY", "TTL", ""], rows, output);
-  const details = [describeFacts, describeState, describeClients, describeConnections, describeFindings].flatMap(
-    (part) => part(lock),
-  );
-  for (const line of [...details, ...describeAdvice(lock, scope)]) output.print(plain(line));
+  // The library's row, or the value itself, says more than the value's description.
+  const facts = describeFacts(lock, { value: hasValue || (library !== null && !lock.mayNotBeLock) ? null : undefined });
+  const details = [describeState, describeClients, describeFindings].flatMap((part) => part(lock));
+  for (const line of [...facts, ...details, ...describeNextStep(lock, scope)]) output.print(plain(line));
 }
 
 /** So that a script can test for a lock: done = it is held or blocked, refused = free. */

@@ -67,6 +67,8 @@ export interface Recognition {
   readonly unmaskedLabel?: string;
   /** The holder's host and process, without what differs between its locks; null = unknown. Defaults to `holderLabel`. */
   readonly holderProcess?: string | null;
+  /** How often the holder has acquired the lock without releasing it. Left out unless that is more than once. */
+  readonly holdCount?: number;
   /** Set if one hold has a different owner on each node, as with Redisson: the part that is the same on all nodes. */
   readonly group?: string;
   /**

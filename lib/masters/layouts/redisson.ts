@@ -31,6 +31,7 @@ const lock: Layout = {
       confidence: "certain",
       holderLabel: Number(count) > 1 ? `${nameOf(match)}, hold count ${count}` : nameOf(match),
       holderProcess: describeClient(match),
+      ...describeReentry(count),
       // The thread is the part of the owner that is the same on all nodes.
       group: `lock ${match[2]}`,
       releasesByTtl: false,
@@ -130,13 +131,14 @@ const writeLock: Layout = {
   identify(sample) {
     const { key } = sample;
     if (!hasMode(sample, "write")) return null;
-    const [field] = pairsOf(sample).find(([name]) => WRITER.test(name)) ?? [""];
+    const [field, count] = pairsOf(sample).find(([name]) => WRITER.test(name)) ?? ["", ""];
     const match = WRITER.exec(field);
     if (match === null) return null;
     return {
       confidence: "certain",
       holderLabel: nameOf(match),
       holderProcess: describeClient(match),
+      ...describeReentry(count),
       group: `write ${match[2]}`,
       // Re-entering doubles the TTL until the next unlock.
       releasesByTtl: false,
@@ -172,6 +174,10 @@ export function notify(
   message: Bytes = UNLOCK_MESSAGE,
 ): Extract<ReleaseStep, { kind: "publish" }> {
   return { kind: "publish", channel: relatedName(prefix, key), message, isSharded: true };
+}
+
+function describeReentry(count: Bytes): { readonly holdCount?: number } {
+  return Number(count) > 1 ? { holdCount: Number(count) } : {};
 }
 
 function readWriteWaiters(key: string): WaiterProbe {

@@ -114,6 +114,14 @@ export function offersRemoval({ buttons = [] }: Advice): boolean {
   return buttons.includes("force_expire") || buttons.includes("revoke");
 }
 
+/** The next step, for a reader who sees no other. With its summary, it repeats none of that text's sentences. */
+export function formatNextStep(advice: Advice, hasSummary: boolean = offersRemoval(advice)): string {
+  const { reason, summary = reason, check, nextStep = check ?? summary } = advice;
+  if (!hasSummary) return nextStep;
+  const sentences = summary.split(/(?<=\.) (?=[A-Z])/).filter((sentence) => !nextStep.includes(sentence));
+  return [...sentences, nextStep].join(" ");
+}
+
 /** How advice and alerts name a process. */
 export function describeClient({ name, pid, host }: Pick<HolderClient, "name" | "pid" | "host">): string {
   return `${name} (PID ${pid} on ${host})`;

@@ -402,6 +402,18 @@ export const lockDetailSchema = lockSchema
       .describe(
         "A hint that the name is also held in another database or with another prefix. Its absence proves nothing.",
       ),
+    related: z
+      .strictObject({
+        locks: z
+          .array(z.string())
+          .describe("Locks that have this key's name with a prefix or suffix, such as `NAME.lock`."),
+        sameValue: z.array(z.string()).describe("A few other listed locks with this token, if every role sees them."),
+        sameValueCount: z.int().describe("Number of other listed keys with this token that the caller may see."),
+      })
+      .optional()
+      .describe(
+        "Other keys that may belong to the same work; no action includes them. Absent if the value identifies no holder, and no such lock was found.",
+      ),
     obstacles: z
       .array(
         z.strictObject({

@@ -49,6 +49,10 @@ const ADVICE_FOR_DATA: Readonly<Record<DataSign, Plan>> = {
     "If clients mean to lock it, give the lock another name. Deleting the key would lose that data.",
   ),
   helper: none("A lock library keeps this key beside its locks. It is not a lock, so leave it alone."),
+  locked: investigate(
+    "This key has a lock of its own, so it is probably the data that the lock protects.",
+    "Look at that lock instead.",
+  ),
   value: {
     ...investigate(
       "This looks like data. Look at its value first: some applications keep a lock inside it, with a field such as `pid`. If it has none, lock another name. Deleting the key loses its content.",

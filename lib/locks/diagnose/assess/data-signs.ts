@@ -12,10 +12,11 @@ import type { LockFacts } from "./facts";
  * - rule: an admin's rule marks its name as "not locks"
  * - trace: a trace of its commands found data under this name
  * - helper: a lock library keeps it in addition to its locks
+ * - locked: a lock has its name with a lock word added, as `SESSION.lock` has for a session
  * - value: it is JSON, a string too long to read, or a collection that matches no layout
  * - name: its name has a word such as `session` or `cache`, and is not that of a session's lock
  */
-export type DataSign = "hidden" | "rule" | "trace" | "helper" | "value" | "name";
+export type DataSign = "hidden" | "rule" | "trace" | "helper" | "locked" | "value" | "name";
 
 /**
  * The strongest sign that a key is not a lock; null if there is no key, or no sign. The value and the name count as
@@ -29,6 +30,7 @@ export function findDataSign({
   isRevoked,
   certainty,
   layout,
+  hasOwnLock,
 }: LockFacts): DataSign | null {
   if (key === null || (isRevoked && rule?.kind !== "not_locks")) return null;
   if (key.type === HIDDEN_TYPE) return "hidden";
@@ -36,6 +38,7 @@ export function findDataSign({
   if (isData) return "trace";
   if (isHelperKey(resource, key.type)) return "helper";
   if (certainty === "confirmed") return null;
+  if (hasOwnLock && !hasLockWord(resource)) return "locked";
   const isUnknownCollection = key.type !== "string" && key.recognition === null;
   if (key.valueShape === "json" || key.valueShape === "long" || isUnknownCollection) return "value";
   return suggestsData(resource, layout?.id) && !isSessionLockName(resource) ? "name" : null;

@@ -100,7 +100,7 @@ export function diagnose(
     .filter(({ kind }) => assessment.issue !== null || !IN_KEY_FACTS.includes(kind))
     .sort((a, b) => rank(a) - rank(b));
   const sentences = conditions.flatMap((condition) => describeCondition(condition, facts, assessment));
-  sentences.push(...describeNeighbor(facts), ...describeTraffic(facts, conditions));
+  sentences.push(...describeReentry(facts), ...describeNeighbor(facts), ...describeTraffic(facts, conditions));
   const waiters = `${count.toLocaleString("en-US")} ${count === 1 ? "is" : "are"} waiting`;
   const restarts = describeRestarts(facts);
   if (assessment.issue === null) return { headline: null, facts: [...sentences, ...restarts] };
@@ -192,6 +192,12 @@ function describeTraffic({ refusals, countChangedAt, now }: LockFacts, condition
   return countChangedAt !== undefined && conditions.length > 0
     ? [`Its hold count rose and fell without reaching zero, and last changed ${formatAge(now - countChangedAt)} ago.`]
     : [];
+}
+
+function describeReentry({ layout }: LockFacts): string[] {
+  if (layout?.holdCount === undefined) return [];
+  const times = layout.holdCount === 2 ? "twice" : countOf(layout.holdCount, "time");
+  return [`Re-entered: one thread holds it ${times}, and must unlock it as often.`];
 }
 
 /** What the key beside the lock says about its job. */

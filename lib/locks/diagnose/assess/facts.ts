@@ -121,6 +121,8 @@ export interface LockFacts {
   readonly tracedMistakes?: readonly Conclusion["kind"][];
   /** A lock with this name is held in another database, or with another prefix. */
   readonly isAlsoHeld?: boolean;
+  /** A lock has this key's name with a prefix or suffix, and the key itself is not taken for a second lock. */
+  readonly hasOwnLock?: boolean;
   /** For a CLI command: the evidence of the issue that a console has recorded for the current hold. */
   readonly recordedEvidence?: readonly Evidence["kind"][] | undefined;
   /** It is not listed, and only read at intervals since someone opened it. */

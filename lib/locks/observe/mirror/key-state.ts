@@ -342,6 +342,7 @@ const RECOGNITION_FIELDS = Object.keys({
   holderLabel: 0,
   unmaskedLabel: 0,
   holderProcess: 0,
+  holdCount: 0,
   group: 0,
   counts: 0,
   locksOn: 0,

@@ -6,7 +6,7 @@ import { type LockState, maySeeKey, maySeeLock, type Person, readableKey } from 
 import { quorumOf } from "@/lib/engine/core";
 import { confirmKey, hasLockWord, isNamedLikeData, looksLikeLock } from "@/lib/masters/layouts";
 import type { LockRules } from "../../recognize/rules";
-import type { Namesake, NamesakeReader } from "../key-search/namesake-reader";
+import { hasSuffix, type Namesake } from "../key-search/namesake-reader";
 
 const PLACES_MAX = 5;
 
@@ -14,19 +14,19 @@ const PLACES_MAX = 5;
  * A warning that other clients may be locking the same resource under another key prefix or in another database;
  * undefined if no such key was found.
  */
-export async function describeAlsoHeld(
+export function describeAlsoHeld(
   lock: LockState,
+  namesakes: readonly Namesake[],
   person: Pick<Person, "role" | "patterns" | "clusters">,
-  { namesakes, rules }: { readonly namesakes: NamesakeReader; readonly rules: LockRules | undefined },
-): Promise<string | undefined> {
+  rules: LockRules | undefined,
+): string | undefined {
   if (rules?.match(lock.resource)?.kind === "not_locks" || !mayBeHeldLock(lock)) return undefined;
-  const responding = lock.nodes.flatMap(({ node, reading }) => (reading === "unknown" ? [] : node));
-  const found = (await namesakes.read(lock.resource, responding)).filter((other) => {
+  const found = namesakes.filter((other) => {
     const { resource, database, content } = other;
-    const certainty = classify(other, rules);
+    const certainty = classifyNamesake(other, rules);
     // One client may take several keys with one token.
     const isSameHolder = content.valueKind === "token" && content.fingerprint === lock.holder?.fingerprint;
-    if (certainty === "data" || isSameHolder) return false;
+    if (certainty === "data" || isSameHolder || hasSuffix(resource, lock.resource)) return false;
     // The user must be allowed to see the namesake. Another database may belong to another cluster, so its keys are
     // shown only to a user who may use all clusters (`clusters` is null), as in a key search.
     return database === null
@@ -51,7 +51,7 @@ function mayBeHeldLock({ resource, holder, certainty, resemblance, noExpiry, lay
  * Decides whether a key with a similar name is a lock. The test is stricter than that for the list of locks, since the
  * name without its prefix is usually the data that the lock protects.
  */
-function classify(
+export function classifyNamesake(
   { resource, content, hasExpiry }: Namesake,
   rules: LockRules | undefined,
 ): "confirmed" | "possible" | "data" {

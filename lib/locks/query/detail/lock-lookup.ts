@@ -37,6 +37,7 @@ import { type DetailSources, detailOf } from "./detail";
 import { describeMissedKeys } from "./hints";
 import { describeKeyFacts, HIDDEN_FACTS } from "./key-facts";
 import type { OpenedKeys, SampledKeyFacts } from "./opened-keys";
+import { findSameValue, hasHolderValue, listOwnLocks, type RelatedKeys } from "./related-keys";
 import { addTracedWaiters, describeTrace, needsLongestTrace, suggestTraceMs } from "./trace";
 import { describeUnknownHolder } from "./unknown-holder";
 import { addWaitingClients } from "./waiters";
@@ -119,13 +120,40 @@ export class LockLookup {
     const lock = toLockState(assessed, context);
     if (reader !== undefined && !this.#mayOpen(reader, lock, states)) return this.#conceal(resource, states);
     const holds = mergeHolds(earlier, store.listHolds(resource, context));
-    const { namesakes } = this.#setup;
-    const alsoHeld = asker && (await describeAlsoHeld(lock, asker, { namesakes, rules: options.rules }));
+    const { alsoHeld, related } = asker ? await this.#findRelated(lock, states, asker) : {};
     const recordedEvidence = options.isCliCommand
       ? findOpenEvidence(earlier.toSorted((a, b) => a.startedAt - b.startedAt).at(-1), lock)
       : undefined;
-    const facts = { ...assessed.facts, isAlsoHeld: alsoHeld !== undefined, recordedEvidence };
-    return this.#describe({ ...assessed, facts }, lock, holds, context, { reader, shownTo, alsoHeld });
+    const isAlsoHeld = alsoHeld !== undefined;
+    const hasOwnLock = !isAlsoHeld && Boolean(related?.locks.length);
+    const facts = { ...assessed.facts, isAlsoHeld, hasOwnLock, recordedEvidence };
+    const detail = await this.#describe({ ...assessed, facts }, lock, holds, context, { reader, shownTo });
+    return { ...detail, alsoHeld, related };
+  }
+
+  async #findRelated(
+    lock: LockState,
+    states: readonly NodeKeyState[],
+    asker: Pick<Person, "role" | "patterns" | "clusters">,
+  ): Promise<Pick<LockDetail, "alsoHeld" | "related">> {
+    if (states.every(({ key }) => key === null)) return {};
+    const { options, namesakes, store, names } = this.#setup;
+    const responding = lock.nodes.flatMap(({ node, reading }) => (reading === "unknown" ? [] : node));
+    const found = await namesakes.read(lock.resource, responding);
+    const locks = listOwnLocks(lock, found, asker, options.rules);
+    const hasValue = hasHolderValue(lock, states);
+    const sameValue = findSameValue(lock, hasValue ? store.rows.all.values() : [], asker, names);
+    return {
+      alsoHeld: describeAlsoHeld(lock, found, asker, options.rules),
+      related: hasValue || locks.length > 0 ? { locks, ...sameValue } : undefined,
+    };
+  }
+
+  /** The other listed keys with a lock's value, for a CLI command that has scanned since it read the lock. */
+  findSameValue(lock: LockState, reader: Reader): Pick<RelatedKeys, "sameValue" | "sameValueCount"> {
+    const { store, names } = this.#setup;
+    const hasValue = hasHolderValue(lock, store.statesOf(lock.resource));
+    return findSameValue(lock, hasValue ? store.rows.all.values() : [], reader, names);
   }
 
   async #describe(
@@ -133,7 +161,7 @@ export class LockLookup {
     lock: LockState,
     holds: readonly HoldRecord[],
     context: ViewContext,
-    { reader, shownTo, alsoHeld }: Record<"reader" | "shownTo", Reader | undefined> & Pick<LockDetail, "alsoHeld">,
+    { reader, shownTo }: Record<"reader" | "shownTo", Reader | undefined>,
   ): Promise<LockDetail> {
     const { options, store, clients, tracing } = this.#setup;
     const { states } = assessed;
@@ -175,7 +203,6 @@ export class LockLookup {
         identifications.some((node) => node?.state === "on"),
       ),
       trace: lastTrace,
-      alsoHeld,
       traceMs: needsLongestTrace(facts) ? TRACE_MS_MAX : suggestTraceMs(holds.at(-1)),
     };
     return { ...described, facts: describeKeyFacts(facts, described) };

@@ -6,6 +6,8 @@ import type { Sources } from "../../observe/sources";
 
 /** What lock libraries put before a name by default. `:1:` is that of Django's cache. */
 const PREFIXES = ["redlock:", "lock:", "locks:", "lock.", "mutex:", "medusa_lock:", ":1:"];
+/** What session handlers and hand-written locks put after the name of the data that they protect. */
+const SUFFIXES = [".lock", ":lock", "_lock", "-lock", "_LOCK"];
 /**
  * How long a lookup is cached. It is twice the idle time up to which `AccessWatch` suspects a waiter, so that no
  * console mistakes these reads for a waiter's retries.
@@ -20,7 +22,7 @@ const DATABASES_MAX = 16;
 const LOOKUPS_MAX = 500;
 const RUNNING_PER_NODE_MAX = 4;
 
-/** A key with a lock's name in another database, or with another prefix. */
+/** A key with a lock's name in another database, or with another prefix or a suffix. */
 export interface Namesake {
   readonly node: string;
   /** Null for the database that the console reads. */
@@ -42,8 +44,8 @@ type Options = Pick<Sources, "masters" | "layouts" | "clock" | "isCliCommand">;
 
 /**
  * Finds the *namesakes* of a lock: keys that have its name with another common prefix, such as `lock:report` for
- * `report`, or the same names in another database. It reads guessed names, without a scan. Keys that cannot be read in
- * time are left out.
+ * `report`, or the same names in another database. In the lock's own database, it also tries common suffixes. It reads
+ * guessed names, without a scan. Keys that cannot be read in time are left out.
  */
 export class NamesakeReader {
   readonly #options: Options;
@@ -83,7 +85,7 @@ export class NamesakeReader {
     try {
       const variants = listVariants(resource);
       const [own, others] = await Promise.all([
-        master.readGuessed?.(variants),
+        master.readGuessed?.([...variants, ...SUFFIXES.map((suffix) => resource + suffix)]),
         this.#readOtherDatabases(master, [resource, ...variants]),
       ]);
       return [...this.#toNamesakes(master, null, own?.kind === "readings" ? own.readings : []), ...others];
@@ -130,6 +132,11 @@ export class NamesakeReader {
         hasExpiry: reading.remainingMs !== null,
       }));
   }
+}
+
+/** Whether a namesake has the name with a suffix added. */
+export function hasSuffix(namesake: string, resource: string): boolean {
+  return SUFFIXES.some((suffix) => namesake === resource + suffix);
 }
 
 /** The name without its prefix, with another one, and with one more. */

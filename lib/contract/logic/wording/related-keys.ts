@@ -1,0 +1,9 @@
+import type { LockDetail } from "../../schemas/locks/answers";
+import { countOf } from "../../helpers/words";
+
+/** The text after the named keys with the same value; empty if all are named. */
+export function describeUnnamedKeys({ sameValue, sameValueCount }: NonNullable<LockDetail["related"]>): string {
+  const unnamed = sameValueCount - sameValue.length;
+  if (unnamed === 0) return "";
+  return sameValue.length === 0 ? countOf(unnamed, "other key") : `and ${unnamed.toLocaleString("en-US")} more`;
+}
