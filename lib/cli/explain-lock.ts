@@ -68,7 +68,9 @@ export async function explainLock(
   const hasIssue = lock.diagnosis.headline !== null;
   const isFree = lock.verdict === "free";
   const mayMeanOther = hasMatches || Boolean(similarKeys?.keys.length);
-  const mayOfferRule = isVerbose || lock.advice.steps === undefined || lock.confirmedBy !== null;
+  // Only a running console records holds.
+  const mayOfferRule =
+    isVerbose || (lock.advice.steps === undefined && session.direct === null) || lock.confirmedBy !== null;
   const ruleOffer =
     !lock.looksLikeData && !mayMeanOther && mayOfferRule ? await describeRuleOffer(lock, past, session) : [];
   const isRedisCluster = lock.n === 1 && (await session.readCluster()).nodes[0]?.shards !== undefined;
@@ -91,7 +93,7 @@ export async function explainLock(
       if (isVerbose || (lock.verdict !== "held" && !lock.looksLikeData))
         print(describeAvailability(lock, scope, isRedisCluster));
       // Below a list of matches, the facts would seem to be about them.
-      if (!mayMeanOther) print(describeFacts(lock, { value: row, isVerbose, isFirstReading, mayShareValue }));
+      if (!mayMeanOther) print(describeFacts(lock, { value: row, namesHolder: value !== undefined, isVerbose, isFirstReading, mayShareValue }));
       print(valueLines);
       if (isVerbose || (!hasIssue && (lock.verdict !== "held" || lock.rule))) print(describeState(lock));
       print(isVerbose ? [...describeClients(lock), ...describeConnections(lock)] : describeHolderProcess(lock));

@@ -8,6 +8,8 @@ type Row = readonly [label: string, text: string];
 export interface FactOptions {
   /** Replaces the description of the value. Null leaves the row out. */
   readonly value?: string | null | undefined;
+  /** The value, or the holder's name from it, is printed elsewhere. */
+  readonly namesHolder?: boolean;
   /** Every fact gets a row, which says why it is unknown. */
   readonly isVerbose?: boolean;
   /** This process began to observe the key, so the time since then says nothing. */
@@ -28,7 +30,7 @@ const UNKNOWN_NAMES: Partial<Record<keyof KeyFacts, string>> = {
 export function describeFacts(lock: LockDetail, options: FactOptions = {}): string[] {
   const { facts } = lock;
   if (facts === undefined) return options.value ? [`Value: ${options.value}`] : [];
-  const shown = KEY_FACT_LABELS.filter(([name]) => name !== "value" && (options.isVerbose || applies(name, lock)));
+  const shown = KEY_FACT_LABELS.filter(([name]) => name !== "value" && (options.isVerbose || applies(name, lock, options)));
   const known = shown.filter(([name]) => options.isVerbose || isKnown(name, facts, lock, options));
   const unknown = shown.flatMap((fact) => (known.includes(fact) ? [] : (UNKNOWN_NAMES[fact[0]] ?? [])));
   if (options.mayShareValue) unknown.push("keys with the same value");
@@ -44,9 +46,11 @@ export function describeFacts(lock: LockDetail, options: FactOptions = {}): stri
   return filled.map(([label, text]) => `${`${label}:`.padEnd(width)} ${text}`);
 }
 
-/** False if the status line already says the same. */
-function applies(name: keyof KeyFacts, { verdict, noExpiry }: LockDetail): boolean {
+/** False if another line already says the same. */
+function applies(name: keyof KeyFacts, lock: LockDetail, { namesHolder }: FactOptions): boolean {
+  const { verdict, noExpiry, holder, trace } = lock;
   if (verdict === "free") return name === "waiting" || name === "previousHold";
+  if (name === "holder" && namesHolder && holder?.isValue) return Boolean(holder.connection ?? trace);
   return name !== "renewed" || !noExpiry;
 }
 

@@ -27,7 +27,10 @@ export async function withOtherDatabaseMatch<Result>(
   const other = await session.openDatabase(first.database, first.otherDatabase.urls);
   try {
     if (exact.length === 1 || all.length === 1) return await use(first, other);
-    const labeled = await labelFoundKeys(keys.map((key) => ({ ...key, howToOpen: null })), other);
+    const labeled = await labelFoundKeys(
+      keys.map((key) => ({ ...key, howToOpen: null })),
+      other,
+    );
     const [lock, ...others] = labeled.filter(({ label }) => label !== "");
     return lock === undefined || others.length > 0 ? null : await use(lock, other);
   } finally {

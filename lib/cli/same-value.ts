@@ -14,7 +14,9 @@ export async function addSameValue(
   if (direct === null || related === undefined || lock.looksLikeData || exact || json)
     return { lock, mayShareValue: false };
   const { inventory, masters } = direct.cluster;
-  const responding = masters.filter(({ id }) => lock.nodes.some((each) => each.node === id && each.reading !== "unknown"));
+  const responding = masters.filter(({ id }) =>
+    lock.nodes.some((each) => each.node === id && each.reading !== "unknown"),
+  );
   const sizes = await Promise.all(
     responding.map(async (master) => (await master.keyspace())?.get(master.database) ?? AUTOMATIC_SCAN_KEY_LIMIT),
   );

@@ -42,5 +42,7 @@ export function mayReadValue(resource: string, session: Session): boolean {
 
 /** Whether a lock's value has a password in a URL or a field. A field named `token` is the lock's own. */
 export function containsCredential(text: string): boolean {
-  return /:\/\/[^\s/@]*:[^\s/@]+@|(?:pass(?:w(?:or)?d|phrase)|secret|(?:api|access|private)[-_]?(?:key|token))\w*"?\s*[:=]|bearer\s/i.test(text);
+  return /:\/\/[^\s/@]*:[^\s/@]+@|(?:pass(?:w(?:or)?d|phrase)|secret|(?:api|access|private)[-_]?(?:key|token))\w*"?\s*[:=]|bearer\s/i.test(
+    text,
+  );
 }

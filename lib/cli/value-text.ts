@@ -15,7 +15,11 @@ export async function readValue({ id }: LockDetail, session: Session): Promise<K
 }
 
 /** The value that `why` prints: any with `--value`, and otherwise a lock's short one. */
-export async function readShownValue(lock: LockDetail, values: Values, session: Session): Promise<KeyValue | undefined> {
+export async function readShownValue(
+  lock: LockDetail,
+  values: Values,
+  session: Session,
+): Promise<KeyValue | undefined> {
   const isDefault = showsValueByDefault(lock, values, session);
   if (lock.nodes.every(({ type }) => type === null)) return undefined;
   if (!isDefault) return values.value === true ? readValue(lock, session) : undefined;

@@ -53,7 +53,7 @@ export function ActionForm({
   const oldKeys = only?.item.nodes?.length ?? 0;
   const singleLabel = oldKeys === 0 ? label : `Delete the old ${oldKeys === 1 ? "key" : "keys"}`;
   // A command cannot be limited to some nodes, and a new holder may have the old value.
-  const hasCommand = !isDatabaseDown && (oldKeys === 0 || only?.answer?.mayRepeat !== true);
+  const hasCommand = !isDatabaseDown && oldKeys === 0;
   const toCommand = ({ item, answer }: BulkReport): Command => {
     return [
       verb,
@@ -81,13 +81,13 @@ export function ActionForm({
       onAct={(reason) => onConfirm(reason, ignoresExpiry)}
     >
       <DatabaseNotice>
-        {verb === "revoke"
-          ? "Only force-expire has an emergency command."
+        {verb === "revoke" || oldKeys > 0
+          ? "Only a force-expire on all nodes has an emergency command."
           : "Submit to get an emergency command to run on the console's host. If the database is back by then, the action is applied."}
       </DatabaseNotice>
       <div ref={only && keepButtonsInPlace} className={only ? "flex flex-col gap-3" : BULK_BODY}>
         {only && (isInDoubt || !isApplied(only)) && <PreviewNotice report={only}>{newPreview}</PreviewNotice>}
-        {!isInDoubt && <Situation reports={targets} />}
+        <Situation reports={targets} isInDoubt={isInDoubt} />
         {only === undefined && <BulkPreview verb={verb} preview={preview} />}
         {only && isApplied(only) && !isInDoubt && <NodeResults report={only} />}
         {only?.answer && isApplied(only) && only.answer.situation?.kind !== "old_keys" && (

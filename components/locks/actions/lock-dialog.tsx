@@ -30,7 +30,7 @@ export function LockDialog({ verb, lock, onDone }: Props): ReactNode {
   const isFinishing = item?.nodes !== undefined;
   // Keys with the old token are the only ones if the lock has no new holder.
   const hasNewHolder =
-    isFinishing && targets.holder !== null && (targets.tokens.length > 1 || lock.votes > item.nodes.length);
+    isFinishing && targets.holder !== null && (targets.holder !== item.fingerprint || lock.votes > item.nodes.length);
   return (
     <ActionDialog
       verb={verb}

@@ -19,13 +19,13 @@ import { keepHeight } from "./keep-height";
 import { LockActions } from "./lock-actions";
 import { AdviceSteps } from "./lock-advice";
 import { LockCertainty } from "./lock-certainty";
-import { RelatedKeys } from "./related-keys";
 import { getCycle, LockDiagnosis, LockWarnings } from "./lock-diagnosis";
 import { LockEvidence } from "./lock-evidence";
 import { LockTabs } from "./lock-tabs";
 import { LockTiles } from "./lock-tiles";
 import { ValidityWarnings } from "./lock-validity";
 import { NodeStates } from "./node-states";
+import { RelatedKeys } from "./related-keys";
 import { CopyCommand, StepButtons } from "./step-buttons";
 
 const CARD = "min-w-0 overflow-clip rounded-xl border border-line bg-panel";

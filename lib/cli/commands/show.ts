@@ -10,15 +10,15 @@ import { isUnknownName, printSearch, searchElsewhere } from "../absent-name";
 import { describeValueCommand } from "../advised-command";
 import { describeClients } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
+import { describeFacts } from "../fact-rows";
 import {
   describeDiagnosis,
-  describeNextStep,
-  hasMoreSteps,
   describeFindings,
+  describeNextStep,
   describeState,
+  hasMoreSteps,
   type Scope,
 } from "../lock-text";
-import { describeFacts } from "../fact-rows";
 import { observeLock } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
@@ -42,7 +42,9 @@ export const show: Command = {
     output.answer({ ...lock, similarKeys, value }, () => {
       printLock(lock, scope, value !== undefined, output);
       if (hasMoreSteps(lock))
-        output.print(plain(`For all steps, run: ${session.formatCommand(["why", lockWord(lock.resource), "--verbose"])}`));
+        output.print(
+          plain(`For all steps, run: ${session.formatCommand(["why", lockWord(lock.resource), "--verbose"])}`),
+        );
       for (const line of valueLines) output.print(plain(line));
     });
     if (lock.verdict === "free") await offerTrace(output, session);
@@ -91,7 +93,7 @@ function printLock(lock: LockDetail, scope: Scope | null, hasValue: boolean, out
   ]);
   printTable(["NODE", "KEY", "TTL", ""], rows, output);
   // The library's row, or the value itself, says more than the value's description.
-  const facts = describeFacts(lock, { value: hasValue || (library !== null && !lock.mayNotBeLock) ? null : undefined });
+  const facts = describeFacts(lock, { value: hasValue || (library !== null && !lock.mayNotBeLock) ? null : undefined, namesHolder: !lock.looksLikeData });
   const details = [describeState, describeClients, describeFindings].flatMap((part) => part(lock));
   for (const line of [...facts, ...details, ...describeNextStep(lock, scope)]) output.print(plain(line));
 }

@@ -24,7 +24,10 @@ export const why: Command = {
     "Say what is wrong with a lock and what to do, or why a job ran twice. NAME can also be a part of the name, or a job's ID.",
   options: {
     verbose: { type: "boolean", help: "also print all steps, the waiters, each node's answer and the recorded holds" },
-    value: { type: "boolean", help: "print the value even if it is long, or the key may not be a lock; needs an admin" },
+    value: {
+      type: "boolean",
+      help: "print the value even if it is long, or the key may not be a lock; needs an admin",
+    },
     ...NO_VALUE_OPTION,
     ...EXACT_OPTION,
     ...rangeOptions("the latest holds"),

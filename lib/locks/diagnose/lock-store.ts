@@ -481,7 +481,6 @@ export class LockStore {
     const uneven = isUneven(spreadMs, hold.fullMs)
       ? unevenPeriod(resource, states, fingerprint, context, ownPeriod)
       : null;
-    const forced = listForced(holds);
     const lost = rule?.kind === "not_locks" ? null : findLostHold(holds, now);
     // The recorded hold, if it is still open and has this token. It carries the connections and refusals from traces.
     const traced = current?.end === null && current.fingerprint === fingerprint ? current : undefined;

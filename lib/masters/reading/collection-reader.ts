@@ -6,6 +6,9 @@ import { type Ask, isCommandRefused, isCommandRejected } from "./no-answer";
 
 /** A refused command is tried again after this time, since an operator may have granted it. */
 const REFUSED_MS = 60_000;
+/** After this many bytes of sets that turned out to be large, no further one is checked for `PROBE_PAUSE_MS`. */
+const PROBED_BYTES_MAX = 2 * TRIMMED_BYTES_MAX;
+const PROBE_PAUSE_MS = 1000;
 
 /** What is known of a collection before its elements are read. */
 interface Collection {
@@ -32,6 +35,8 @@ export class CollectionReader {
   readonly #sizes: KeySizes;
   /** By command, monotonic milliseconds. Each refusal adds to the server's ACL log. */
   readonly #refusedUntil = new Map<string, number>();
+  #lastProbe: Promise<unknown> = Promise.resolve();
+  #probed = { bytes: 0, at: 0 };
 
   constructor(ask: Ask, sizes: KeySizes) {
     this.#ask = ask;
@@ -74,9 +79,26 @@ export class CollectionReader {
     const whole = isSmall ? await this.#readAtOnce(collection) : "refused";
     if (whole !== "refused") return whole;
     if (!isSmall && !isRequested && this.#sizes.wasTooLarge(resource)) return "too_large";
+    return seemsLarge && type !== "hash" && !isRequested ? this.#probe(collection) : this.#readAndNote(collection);
+  }
+
+  async #readAndNote(collection: Collection): Promise<Words> {
     const words = await this.#readInSteps(collection);
-    this.#sizes.noteCopied(resource, words === "too_large");
+    this.#sizes.noteCopied(collection.resource, words === "too_large");
     return words;
+  }
+
+  /** A member cannot be measured before it is copied, so sets that seem large are checked one at a time, within a budget. */
+  #probe(collection: Collection): Promise<Words> {
+    const probe = this.#lastProbe.then(async (): Promise<Words> => {
+      const spent = performance.now() - this.#probed.at < PROBE_PAUSE_MS ? this.#probed.bytes : 0;
+      if (spent >= PROBED_BYTES_MAX) return "too_large";
+      const words = await this.#readAndNote(collection);
+      if (words === "too_large") this.#probed = { bytes: spent + Number(collection.bytes), at: performance.now() };
+      return words;
+    });
+    this.#lastProbe = probe.catch(() => null);
+    return probe;
   }
 
   async #readAtOnce({ key, type }: Collection): Promise<Words> {

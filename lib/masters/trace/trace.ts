@@ -131,7 +131,7 @@ export async function trace(
   );
   const ended = results.filter((result) => result.kind === "ended");
   const [refusal] = results.filter((result) => result.kind !== "ended");
-  // With several shards, the answer gives the duration and the end of the shortest trace.
+  // With several shards, the answer gives the duration of the shortest trace, and the end of any that was cut short.
   const [shortest] = ended.sort((a, b) => a.durationMs - b.durationMs);
   if (shortest === undefined) return refusal ?? { kind: "unanswered", reason: "no shard is reachable" };
 
@@ -149,7 +149,8 @@ export async function trace(
     notes.push("Client names are missing: CLIENT LIST failed. It needs the ACL permission +client|list.");
   else if (names.includes(null)) notes.push("Client names may be missing: CLIENT LIST got no answer.");
   lists.push(...names.filter((list) => list instanceof ClientList));
-  const { endedBy, durationMs, startedAt } = shortest;
+  const { durationMs, startedAt } = shortest;
+  const { endedBy } = ended.find((result) => result.endedBy !== "duration") ?? shortest;
   const keys = followed.map(({ resource, field, trace: keyTrace }, index): TracedKey => {
     const reading = answer.kind === "readings" ? (answer.readings[index] ?? null) : null;
     const story = keyTrace.summarize(reading, field !== null, durationMs);

@@ -185,7 +185,7 @@ function oldKeys(subject: Subject): SituationStatement | null {
     check = `The old holder may still rely on the lock.${isChecked ? "" : ` ${describeCheck(subject)}`}`;
   return {
     kind: "old_keys",
-    tone: "neutral",
+    tone: mayProtectWork ? "warning" : "neutral",
     fact: `${where} the key that was force-expired ${formatAgo(lock, lock.missedKeys?.forceExpiredAt)}.`,
     check,
     label: "old key of a force-expire",

@@ -26,7 +26,8 @@ export interface VerifiedTarget extends Target, VerifiedHold {
 }
 
 /**
- * @param selected the nodes to change. Only their keys are verified, since a later hold with the same value may have the others.
+ * @param selected the nodes to change. If an earlier force-expire missed their keys, only those are verified, since a
+ * later hold with the same value may have the others.
  * @throws AppError lock_changed, record_unavailable, status_changed
  */
 export async function verifyTarget(
@@ -38,7 +39,8 @@ export async function verifyTarget(
   const { resource, nodes, scope, detail } = target;
   const holding = nodes.filter(({ hasTarget }) => hasTarget).map(({ master }) => master);
   const changed = holding.filter(({ id }) => selected === "all" || selected.includes(id));
-  const masters = changed.length > 0 ? changed : holding;
+  const missed = detail.missedKeys?.fingerprint === request.fingerprint ? detail.missedKeys.nodes : [];
+  const masters = changed.length > 0 && changed.every(({ id }) => missed.includes(id)) ? changed : holding;
   const value = { scope, masters, quorum: quorumOf(nodes.length) };
   const hold = await verifyHold(context, request, value, detail.notFreeSince !== undefined);
   // Last, and with the newest assessment too, since a slow node can delay each earlier step.

@@ -1,5 +1,5 @@
-import type { LockDetail } from "../../schemas/locks/answers";
 import { countOf } from "../../helpers/words";
+import type { LockDetail } from "../../schemas/locks/answers";
 
 /** The text after the named keys with the same value; empty if all are named. */
 export function describeUnnamedKeys({ sameValue, sameValueCount }: NonNullable<LockDetail["related"]>): string {

@@ -64,7 +64,7 @@ export function summarizeSituations(situations: readonly RemovalSituation[]): re
     if (own === undefined) return [];
     const share = `${own.length.toLocaleString("en-US")} of these ${total}`;
     return [
-      { kind, tone: own[0].tone, fact: COUNTED[kind](share, own.length === 1), check: CONSEQUENCES[kind] ?? null },
+      { kind, tone: (own.find(({ tone }) => tone !== "neutral") ?? own[0]).tone, fact: COUNTED[kind](share, own.length === 1), check: CONSEQUENCES[kind] ?? null },
     ];
   });
   const last = lines.at(-1);
@@ -74,12 +74,12 @@ export function summarizeSituations(situations: readonly RemovalSituation[]): re
 }
 
 const CONSEQUENCES: Readonly<Partial<Record<Kind, string>>> = {
-  may_be_data: "If one is a session, credential or cache entry, this action destroys its value permanently.",
+  may_be_data: "If one is a session, credential or cache entry, this action destroys its value permanently. If one marks work as done, that work may run again.",
   no_quorum: "Keys on the other nodes stay, and the holders may still be working.",
   alive: "If you remove the lock of a working holder, two workers may do the same job.",
 };
 
 /** No work depends on old keys that hold nothing, or on a key that looks like data. */
-function needsNoCheck({ kind, further }: RemovalSituation): boolean {
-  return (kind === "old_keys" || kind === "may_be_data") && further.length === 0;
+function needsNoCheck({ kind, tone, further }: RemovalSituation): boolean {
+  return ((kind === "old_keys" && tone === "neutral") || kind === "may_be_data") && further.length === 0;
 }

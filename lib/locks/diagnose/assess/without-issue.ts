@@ -63,10 +63,11 @@ export function adviseWithSteps(facts: LockFacts, hasCondition: boolean): Plan {
   const caveats = isConfirmed
     ? [concern ?? describeDoubt(facts)]
     : [LOCK_OR_DATA, concern ?? (facts.hold.occupiedSince === undefined ? [] : NOT_SEEN_FREE)].flat();
+  const proviso = isConfirmed ? ONLY_IF_BLOCKED : ONLY_IF_LOCK;
   return {
     action: concern !== null || hasCondition ? "investigate" : "none",
-    caveats: [...caveats, ONLY_IF_BLOCKED],
-    proviso: isConfirmed ? ONLY_IF_BLOCKED : ONLY_IF_LOCK,
+    caveats: [...caveats, proviso],
+    proviso,
     steps: [...(isConfirmed ? [] : [CHECK_NAME]), ...listExpirySteps(facts), ...listHolderSteps(facts)],
   };
 }
