@@ -35,5 +35,5 @@ export type { Mistake } from "./trace/mistakes";
 export type { CallListener } from "./trace/read-calls";
 export type { SentArgument, SentCommand, SentValue } from "./trace/sent-call";
 export type { Span } from "./trace/step-totals";
-export type { TraceAnswer, TracedKey } from "./trace/trace";
+export type { TraceAnswer, TracedKey, TraceProgress } from "./trace/trace";
 export type { TracedServer, WatchEnd } from "./trace/traced-server";

@@ -96,6 +96,7 @@ export { addNote, endNote, useNotes } from "./use-notes";
 export { useProcessSearch } from "./use-process-search";
 export { useReview } from "./use-review";
 export { deleteRule, loadRulePreview, saveRule, useRulePreview, useRules } from "./use-rules";
+export { stopRunningTrace, useRunningTrace } from "./use-running-trace";
 export { type SearchText, useSearchText, useSettled } from "./use-search-text";
 export { useStableOrder } from "./use-stable-order";
 export { useSteadyRows } from "./use-steady-rows";

@@ -1,18 +1,22 @@
 import { type ReactNode, useState } from "react";
 import {
+  describeEmptyTrace,
   describeHolderSearch,
   describeRefused,
+  getLockPath,
   hasWaiterCount,
   type LockDetail,
   NO_COMMANDS,
+  resourceIdOf,
   type Trace,
 } from "@/lib/contract";
-import { change, formatDuration, useCluster } from "@/lib/web";
+import { change, formatDuration, useCluster, useRunningTrace } from "@/lib/web";
 import { IdentityNote } from "../../clients/client-identity";
 import { Badge } from "../../ui/badge";
 import { Choice } from "../../ui/choice";
 import { ClockTime } from "../../ui/clock-time";
-import { openOverlay } from "../../ui/overlay";
+import { Link } from "../../ui/link";
+import { closeOverlay, openOverlay } from "../../ui/overlay";
 import { Paged } from "../../ui/paged";
 import { ResourceName } from "../../ui/resource-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
@@ -48,7 +52,7 @@ function LockTraceDialog({ lock: { id, resource, traceMs } }: { readonly lock: L
         mayShowValues && (
           <Choice
             label="Show values"
-            hint="They appear in this dialog only. Otherwise each value is a letter."
+            hint="They appear in this dialog only, once the trace ends. Otherwise each value is a letter."
             isChosen={isChosen}
             onChange={setChosen}
           />
@@ -57,16 +61,42 @@ function LockTraceDialog({ lock: { id, resource, traceMs } }: { readonly lock: L
       run={({ body, ...request }) =>
         change("POST /locks/{id}/trace", { params: { id }, body: { ...body, ...values }, ...request }, id)
       }
-      isEmpty={({ commands }) => commands.length === 0}
+      progress={<RunningCommands />}
+      isEmpty={({ commands, otherTraffic }) => commands.length === 0 && !otherTraffic?.similarKeys.length}
     >
       {(trace) => (
         <>
           <Conclusions of={trace.conclusions} />
           {trace.commands.length > 0 && <CommandTable list={trace} startedAt={trace.startedAt} />}
-          <Connections clients={trace.clients} />
+          {trace.clients.length > 0 ? <Connections clients={trace.clients} /> : <OtherTraffic trace={trace} />}
         </>
       )}
     </TraceDialog>
+  );
+}
+
+function RunningCommands(): ReactNode {
+  const trace = useRunningTrace();
+  if (!trace?.commands.length) return <p className="text-mute">Commands appear here as they arrive.</p>;
+  return <CommandTable list={trace} startedAt={trace.startedAt} />;
+}
+
+function OtherTraffic({ trace }: { readonly trace: Trace }): ReactNode {
+  return (
+    <>
+      <p>{describeEmptyTrace(trace)}</p>
+      {trace.otherTraffic?.similarKeys.map((name) => (
+        <Link
+          key={name}
+          href={getLockPath(resourceIdOf(name))}
+          prefetch={false}
+          onClick={closeOverlay}
+          className="wrap-anywhere font-semibold underline underline-offset-4"
+        >
+          <ResourceName name={name} />
+        </Link>
+      ))}
+    </>
   );
 }
 

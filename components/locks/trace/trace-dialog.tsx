@@ -1,6 +1,6 @@
-import { type ReactNode, useEffect, useRef, useState } from "react";
+import { type MouseEvent, type ReactNode, useEffect, useRef, useState } from "react";
 import { TRACE_COST, TRACE_MS_DEFAULT, TRACE_MS_MAX, type Trace } from "@/lib/contract";
-import { formatDuration, useTraceWarnings } from "@/lib/web";
+import { describeError, formatDuration, stopRunningTrace, useTraceWarnings } from "@/lib/web";
 import { IdentityNote } from "../../clients/client-identity";
 import { Button } from "../../ui/button";
 import { CloseButton, Dialog, DialogActions } from "../../ui/dialog";
@@ -11,6 +11,7 @@ import { useAct } from "../../ui/use-act";
 import { DatabaseNotice } from "../database-notice";
 import { useBlockedReason } from "../use-blocked-reason";
 
+const NOT_STOPPED = "The request reached no running trace. Try again, or cancel to discard the result.";
 const DURATIONS_MS = [2000, TRACE_MS_DEFAULT, 15_000, TRACE_MS_MAX];
 
 type Request = { readonly body: { durationMs: number }; readonly extraTimeoutMs: number; readonly signal: AbortSignal };
@@ -25,6 +26,8 @@ type Props<Result> = {
   readonly suggestedMs?: number | undefined;
   /** Further fields of the form. */
   readonly options?: ReactNode;
+  /** Shown while the trace runs. */
+  readonly progress?: ReactNode;
   /** Whether a result has nothing to show, so that a longer trace may help. */
   readonly isEmpty?: (result: Result) => boolean;
   readonly run: (request: Request) => Promise<Result>;
@@ -41,17 +44,24 @@ export function TraceDialog<Result extends Pick<Trace, "node" | "durationMs" | "
   const [startedAt, setStartedAt] = useState<number | null>(null);
   const [trace, setTrace] = useState<Result | null>(null);
   const { isBusy, problem, act } = useAct();
+  const [stopProblem, setStopProblem] = useState<string | null>(null);
   const check = useTraceWarnings();
   const warnings =
     check.kind === "failed" ? ["The server's free memory could not be checked."] : (check.data?.warnings ?? []);
-  const pending = isBusy ? "in progress" : check.kind === "loading" ? "checking the server's memory" : null;
+  const pending = check.kind === "loading" ? "checking the server's memory" : null;
   // Closing the dialog aborts the request, which ends MONITOR.
   const request = useRef<AbortController | null>(null);
   useEffect(() => () => request.current?.abort(), []);
   const start = async (): Promise<void> => {
     request.current = new AbortController();
     setStartedAt(performance.now());
+    setStopProblem(null);
     setTrace(await run({ body: { durationMs }, extraTimeoutMs: durationMs, signal: request.current.signal }));
+  };
+  const stop = async ({ detail: clicks }: MouseEvent): Promise<void> => {
+    // The button has replaced the one that starts, so a double click on that reaches it.
+    if (clicks > 1) return;
+    setStopProblem(await stopRunningTrace().then((isStopped) => (isStopped ? null : NOT_STOPPED), describeError));
   };
   const offersLongest = trace !== null && isEmpty?.(trace) === true && durationMs < TRACE_MS_MAX;
   const again = (): void => {
@@ -59,9 +69,9 @@ export function TraceDialog<Result extends Pick<Trace, "node" | "durationMs" | "
     setTrace(null);
   };
   return (
-    <Dialog title={title} description={description} isWide={trace !== null && resource !== null}>
+    <Dialog title={title} description={description} isWide={(isBusy || trace !== null) && resource !== null}>
       <div className="grid grid-cols-[minmax(0,1fr)] gap-3">
-        {trace === null && (
+        {trace === null && !isBusy && (
           <>
             <DatabaseNotice />
             <p className="rounded-lg bg-risk-soft px-3.5 py-2.5">
@@ -74,7 +84,6 @@ export function TraceDialog<Result extends Pick<Trace, "node" | "durationMs" | "
               label="Duration"
               hint={`${hint} Traces are recorded in the audit log.`}
               value={durationMs}
-              disabled={isBusy}
               onChange={(value) => setDurationMs(Number(value))}
               className="max-w-40"
             >
@@ -86,7 +95,7 @@ export function TraceDialog<Result extends Pick<Trace, "node" | "durationMs" | "
                   </option>
                 ))}
             </SelectField>
-            {!isBusy && options}
+            {options}
           </>
         )}
         <p role="status" className="font-semibold">
@@ -97,15 +106,20 @@ export function TraceDialog<Result extends Pick<Trace, "node" | "durationMs" | "
           )}
           {trace !== null && `Traced node ${trace.node} for ${formatDuration(trace.durationMs)}.`}
         </p>
+        {isBusy && props.progress}
         {trace !== null && children(trace)}
         {trace?.notes.map((note) => (
           <IdentityNote key={note} text={note} />
         ))}
-        <Problem text={problem} />
+        <Problem text={isBusy ? stopProblem : problem} />
       </div>
       <DialogActions>
         <CloseButton>{trace === null ? "Cancel" : "Done"}</CloseButton>
-        {trace === null ? (
+        {isBusy ? (
+          <Button look="primary" onClick={stop}>
+            Stop
+          </Button>
+        ) : trace === null ? (
           <Button look="primary" disabledReason={blocked ?? pending} onClick={() => act(start)}>
             {warnings.length > 0 ? "Start trace anyway" : "Start trace"}
           </Button>

@@ -46,6 +46,7 @@ import { forceExpire } from "./removal/force-expire";
 import { requestRelease } from "./removal/request-release";
 import { revoke } from "./removal/revoke";
 import { listRules, previewRule, removeRule, saveRule } from "./rules/rules";
+import { readRunningTrace, stopRunningTrace } from "./traces/running-trace";
 import { checkTrace, trace, traceRefused } from "./traces/trace";
 
 /** Every endpoint that answers with JSON, by OpenAPI tag and operation ID. */
@@ -89,7 +90,15 @@ export const ENDPOINT_GROUPS = {
   },
   Holders: {
     description: "Client processes, and traces that find holders and waiters.",
-    endpoints: { listClients, readClient, checkTrace, traceLock: trace, traceRefused },
+    endpoints: {
+      listClients,
+      readClient,
+      checkTrace,
+      traceLock: trace,
+      traceRefused,
+      readRunningTrace,
+      stopRunningTrace,
+    },
   },
   Issues: {
     description: "Issues, alerts and silences.",

@@ -1,25 +1,30 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import {
-  formatTraceCommands,
+  describeEmptyTrace,
   type LockDetail,
   lockWord,
-  NO_COMMANDS,
   type RefusedKeys,
   readableKey,
   resourceIdOf,
   summarizeConnection,
-  TRACE_COST,
   TRACE_MS_DEFAULT,
   TRACE_MS_MAX,
   type Trace,
 } from "@/lib/contract";
 import { formatClient } from "../client-text";
-import { type Command, EXIT, UsageError } from "../command";
+import { type Arguments, type Command, EXIT, UsageError } from "../command";
 import { readAllKeys } from "../observation";
 import { formatName, resourceOf } from "../resource";
+import type { Session } from "../session";
+import { findSimilarKeys } from "../similar-keys";
 import { durationOf, plain, table, time } from "../text";
+import { TracePrinter } from "../trace-printer";
+import { NO_VALUE_OPTION, SHORT_VALUE_LENGTH, showsValueByDefault } from "../value-default";
 import { isConfirmed } from "./remove-hold";
 
 const CLIENTS_SHOWN = 3;
+const REFRESH_MS = 100;
+const COST = "MONITOR raises one node's CPU load, can halve its throughput, and stalls it during large writes.";
 
 export const trace: Command = {
   takes: "[NAME]",
@@ -32,21 +37,25 @@ export const trace: Command = {
       type: "boolean",
       help: "with NAME: stop once a renewal or an acquire shows the holder's connection (at most 30s)",
     },
-    value: { type: "boolean", help: "with NAME: also print the key's values, where show --value is allowed" },
+    value: { type: "boolean", help: "with NAME: print the values of any key, where show --value is allowed" },
+    ...NO_VALUE_OPTION,
     yes: { type: "boolean", help: "skip the confirmation" },
   },
-  async run({ words, values, output, signal }, session) {
+  async run(given, session) {
+    const { words, values, output, signal } = given;
     const resource = words.length === 0 ? null : resourceOf(words[0]);
     if (resource !== null && values.node !== undefined) throw new UsageError("--node applies only without NAME.");
     const untilHolder = values["until-holder"] === true;
     if (untilHolder && resource === null) throw new UsageError("--until-holder needs a NAME.");
-    const showValues = values.value === true;
-    if (showValues && resource === null) throw new UsageError("--value needs a NAME.");
-    const { traceMs = TRACE_MS_DEFAULT } = resource === null ? {} : await session.readLock(resource);
+    if (values.value === true && resource === null) throw new UsageError("--value needs a NAME.");
+    const before = resource === null ? null : await session.readLock(resource);
+    const showsShortValues = before !== null && showsValueByDefault(before, values, session);
+    const showValues = values.value === true || showsShortValues;
+    const traceMs = before?.traceMs ?? TRACE_MS_DEFAULT;
     const durationMs = durationOf("duration", values.duration, untilHolder ? TRACE_MS_MAX : traceMs);
     if (resource === null) session.check("POST /trace", []);
     else session.check("POST /locks/{id}/trace", [resource]);
-    output.note(TRACE_COST);
+    output.note(COST);
     const { warnings } = await session.call("GET /trace", { signal });
     for (const warning of warnings) output.note(plain(warning));
     if (values.yes !== true) {
@@ -64,29 +73,69 @@ export const trace: Command = {
     if (untilHolder) await readAllKeys(session, output, signal);
     output.note(`Tracing for ${untilHolder ? "up to " : ""}${time(durationMs)}.`);
     const node = typeof values.node === "string" ? values.node : undefined;
-    const answer = await (resource === null
-      ? session.call("POST /trace", { body: { durationMs, node }, signal })
-      : session.call("POST /locks/{id}/trace", {
-          params: { id: resourceIdOf(resource) },
-          body: { durationMs, untilHolder, ...(showValues && { showValues }) },
-          signal,
-        }));
+    const printer = new TracePrinter(output, showsShortValues ? SHORT_VALUE_LENGTH : Number.POSITIVE_INFINITY);
+    const request =
+      resource === null
+        ? session.call("POST /trace", { body: { durationMs, node }, signal })
+        : session.call("POST /locks/{id}/trace", {
+            params: { id: resourceIdOf(resource) },
+            body: { durationMs, untilHolder, ...(showValues && { showValues }) },
+            signal,
+          });
+    if (resource !== null && session.direct !== null && values.json !== true)
+      await printUntil(request, printer, session);
+    const answer = await request;
     const lock = untilHolder && resource !== null ? await session.readLock(resource) : null;
     const connection = lock === null ? undefined : (lock.holder?.connection ?? null);
     output.answer({ ...answer, connection }, () => {
-      for (const line of "refused" in answer ? formatRefused(answer) : formatTrace(answer)) output.print(line);
+      if ("refused" in answer) for (const line of formatRefused(answer)) output.print(line);
+      else printTrace(answer, printer, output);
       if (lock !== null) output.print(plain(describeFinding(lock)));
     });
     if ((await session.readCluster()).n > 1) output.note(`Traced node: ${answer.node}`);
     for (const note of answer.notes) if (!warnings.includes(note)) output.note(plain(note));
-    if (resource !== null && "clients" in answer && answer.clients.length === 0 && durationMs < TRACE_MS_MAX) {
-      const words = ["trace", lockWord(resource), "--duration", time(TRACE_MS_MAX), ...(showValues ? ["--value"] : [])];
-      output.note(`For the longest trace, run: ${session.formatCommand(words)}`);
-    }
+    if (resource !== null && "clients" in answer && answer.clients.length === 0)
+      await suggestNextTrace(resource, answer, durationMs, given, session);
     if (lock !== null) return connection || lock.holder?.client ? EXIT.done : EXIT.unknown;
     return answer.endedBy === "duration" ? EXIT.done : EXIT.unknown;
   },
 };
+
+/** Prints the rows of the running trace until its request has ended. */
+async function printUntil(request: Promise<unknown>, printer: TracePrinter, session: Session): Promise<void> {
+  const ended = Promise.allSettled([request]).then(() => true);
+  while (!(await Promise.race([ended, sleep(REFRESH_MS, false)]))) {
+    const { trace } = await session.call("GET /trace/running", {});
+    if (trace !== null) printer.add(trace);
+  }
+}
+
+/** After a trace that saw no command: the key that was probably meant, or else a longer trace. */
+async function suggestNextTrace(
+  resource: string,
+  { otherTraffic }: Trace,
+  durationMs: number,
+  given: Arguments,
+  session: Session,
+): Promise<void> {
+  const { values, output, signal } = given;
+  const flags = ["no-value", "yes"].filter((flag) => values[flag] === true).map((flag) => `--${flag}`);
+  const [similar] = otherTraffic?.similarKeys ?? [];
+  if (similar !== undefined) {
+    // `--value` was given for another key.
+    output.note(`Trace the full name: ${session.formatCommand(["trace", lockWord(similar), ...flags])}`);
+    return;
+  }
+  if (otherTraffic?.hasKey === false && session.direct !== null && values.json !== true && !signal.aborted) {
+    const { lines, labeled = [] } = await findSimilarKeys(resource, given, session);
+    for (const line of lines) output.print(line);
+    if (labeled.length > 0) return;
+  }
+  if (durationMs >= TRACE_MS_MAX) return;
+  if (values.value === true) flags.push("--value");
+  const words = ["trace", lockWord(resource), "--duration", time(TRACE_MS_MAX), ...flags];
+  output.note(`For the longest trace, run: ${session.formatCommand(words)}`);
+}
 
 function describeFinding({ holder, verdict }: LockDetail): string {
   if (holder?.client) return `Held by ${formatClient(holder.client)}`;
@@ -96,35 +145,37 @@ function describeFinding({ holder, verdict }: LockDetail): string {
     : "The holder's connection is still unknown. That does not mean that the holder has stopped.";
 }
 
-function formatTrace(trace: Trace): readonly string[] {
+function printTrace(trace: Trace, printer: TracePrinter, output: Arguments["output"]): void {
   // An older console's answer has no commands.
-  const rows = Object.hasOwn(trace, "commands")
-    ? formatTraceCommands(trace, trace.startedAt)
-    : ["This console is too old to list commands. Upgrade it, or connect directly with --nodes."];
-  if (rows.length === 0) return [NO_COMMANDS];
-  return [
-    ...rows.map(plain),
-    "",
-    ...formatClients(trace),
-    ...trace.conclusions.flatMap(({ text }) => ["", `Conclusion: ${plain(text)}`]),
-  ];
+  if (Object.hasOwn(trace, "commands")) printer.finish(trace);
+  else output.print("This console is too old to list commands. Upgrade it, or connect directly with --nodes.");
+  const lines =
+    trace.clients.length === 0
+      ? [describeEmptyTrace(trace), ...(trace.otherTraffic?.similarKeys ?? []).map((name) => `  ${formatName(name)}`)]
+      : [...formatRoles(trace), ...trace.conclusions.map(({ text }) => `Conclusion: ${text}`)];
+  if (trace.clients.length > 0 && lines.length > 0) output.print("");
+  for (const line of lines) output.print(plain(line));
 }
 
-function formatClients({ clients }: Trace): readonly string[] {
-  const rows = clients.map(({ address, name, role, commands }) => [address, name || "-", role, `${commands}`]);
-  return table([["ADDRESS", "NAME", "ROLE", "COMMANDS"], ...rows]);
+function formatRoles({ clients }: Trace): readonly string[] {
+  return Object.entries({ holder: "Holder at the end", waiter: "Waiting" }).flatMap(([role, label]) => {
+    const found = clients.filter((client) => client.role === role);
+    return found.length === 0 ? [] : `${label}: ${formatClients(found)}`;
+  });
+}
+
+function formatClients(clients: readonly Pick<Trace["clients"][number], "address" | "name">[]): string {
+  const named = clients.slice(0, CLIENTS_SHOWN).map(({ address, name }) => (name ? `${address} (${name})` : address));
+  return [...named, ...(clients.length > named.length ? [`${clients.length - named.length} more`] : [])].join(", ");
 }
 
 function formatRefused({ refused }: RefusedKeys): readonly string[] {
-  const rows = refused.map(({ resource, field, attempts, isConfirmed, clients }) => {
-    const named = clients.slice(0, CLIENTS_SHOWN).map(({ address, name }) => (name ? `${address} (${name})` : address));
-    return [
-      formatName(resource),
-      field === null ? (isConfirmed ? "confirmed lock" : "may not be a lock") : `field ${readableKey(field)}`,
-      `${attempts}`,
-      [...named, ...(clients.length > named.length ? [`${clients.length - named.length} more`] : [])].join(", "),
-    ];
-  });
+  const rows = refused.map(({ resource, field, attempts, isConfirmed, clients }) => [
+    formatName(resource),
+    field === null ? (isConfirmed ? "confirmed lock" : "may not be a lock") : `field ${readableKey(field)}`,
+    `${attempts}`,
+    formatClients(clients),
+  ]);
   return [
     ...table([["KEY", "KIND", "ATTEMPTS", "CLIENTS"], ...rows]),
     ...refused.flatMap(({ field, fieldAdvice }) =>

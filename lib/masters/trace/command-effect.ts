@@ -8,6 +8,7 @@ import { listValues, type SentCall } from "./sent-call";
 export interface CommandEffect {
   /**
    * - created, overwrote: a write found no key, or replaced its value
+   * - reentered, released_entry: the holder raised its hold count, or lowered it and still holds the lock
    * - mismatch: the command compared the key's value with another one, and changed nothing
    * - no_key: it would have changed the key, but there was none
    * - invalid: Redis rejects its arguments, so it changed nothing
@@ -17,6 +18,8 @@ export interface CommandEffect {
     | "acquired"
     | "refused"
     | "renewed"
+    | "reentered"
+    | "released_entry"
     | "deleted"
     | "created"
     | "overwrote"
@@ -58,6 +61,8 @@ export function inferEffect(change: Change, sent: SentCall, isRelease: boolean):
   if (hasStep("acquired")) return { kind: "acquired" };
   if (hasStep("deleted")) return { kind: "deleted", value };
   if (hasStep("refused")) return { kind: "refused" };
+  const entries = use.effects.find((effect) => effect.entries)?.entries;
+  if (entries !== undefined && hasStep("renewed")) return { kind: entries > 0 ? "reentered" : "released_entry" };
   if (ttlChange === "removed" || ttlChange === "shortened") return { kind: `${ttlChange}_ttl` };
   if (hasStep("renewed") && change.isByHolder) return { kind: "renewed" };
   if (ttlChange !== null) return { kind: "set_ttl" };

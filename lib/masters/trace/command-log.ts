@@ -11,9 +11,13 @@ import { UnconditionalWriteFinder } from "./unconditional-writes";
 
 export class CommandLog {
   readonly rows = new CommandRows();
-  readonly releaseScripts = new ReleaseScripts();
+  readonly releaseScripts: ReleaseScripts;
   readonly writes = new UnconditionalWriteFinder();
   readonly releases = new MismatchedReleaseFinder();
+
+  constructor(releaseScripts: ReleaseScripts = new ReleaseScripts()) {
+    this.releaseScripts = releaseScripts;
+  }
 
   /** @param change undefined for a script that did not run */
   add(use: KeyUse, sent: SentCall, change: Change | undefined): void {

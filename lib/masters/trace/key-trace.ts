@@ -5,7 +5,7 @@
 
 import type { KeyReading } from "../master";
 import { escapeBytes } from "./calls";
-import type { CommandLog } from "./command-log";
+import { CommandLog } from "./command-log";
 import type { CommandRow } from "./command-rows";
 import { type Change, findOutcomes, KeyModel, type Snapshot, type Step } from "./key-model";
 import type { Role } from "./key-roles";
@@ -62,9 +62,13 @@ export interface KeyTraceSummary {
   readonly hasLastTtl: boolean;
   /** The key changed in a way that the steps do not explain. */
   readonly isUncertain: boolean;
+  /** A command such as INCR was used on the key. Only its reply tells a client whether it was refused. */
+  readonly isCounter: boolean;
   /** The refusals of all connections, including those that `clients` omits. */
   readonly refused: Span;
 }
+
+type ListedCommands = Pick<KeyTraceSummary, "commands" | "omittedCommands" | "valueAtStart">;
 
 /** What a replay needs besides the key's uses. These are functions, since their answers change while the trace runs. */
 export interface TraceContext {
@@ -124,6 +128,8 @@ export class KeyTrace {
   /** A command such as INCR was used on the key. The only mistake reported is then `data_key`. */
   #isCounter = false;
   #hasOpaqueScript = false;
+  /** A second replay for `listSoFar`, so that the summary can still use later commands and the final reading. */
+  #live: KeyTrace | undefined;
 
   constructor(context: TraceContext, log: CommandLog | null) {
     this.#log = log;
@@ -132,10 +138,11 @@ export class KeyTrace {
 
   /** An estimate of its memory. */
   get bytes(): number {
-    return this.#pendingBytes + this.#replayedBytes + (this.#log?.rows.bytes ?? 0);
+    return this.#pendingBytes + this.#replayedBytes + (this.#log?.rows.bytes ?? 0) + (this.#live?.bytes ?? 0);
   }
 
   add(use: KeyUse, sent: SentCall | null): void {
+    this.#live?.add(use, sent);
     const bytes = estimateBytes(use) + (sent === null ? 0 : estimateSentBytes(sent));
     this.#pending.push({ use, sent, bytes });
     this.#pendingBytes += bytes;
@@ -144,6 +151,32 @@ export class KeyTrace {
     const { totals } = this.#replayShare(0.5, UNKNOWN_KEY, use.at);
     this.#pendingBytes = this.#pending.reduce((sum, each) => sum + each.bytes, 0);
     this.#replayedBytes = totals.deletes.window.reduce((sum, step) => sum + estimateBytes(step.use), MODEL_BYTES);
+  }
+
+  /** The commands of a running trace. The summary may infer other effects for them. */
+  listSoFar(): ListedCommands {
+    if (this.#live === undefined && this.#replay === undefined) {
+      this.#live = new KeyTrace(this.#context, new CommandLog(this.#log?.releaseScripts));
+      for (const { use, sent } of this.#pending) this.#live.add(use, sent);
+    }
+    // It is too late for a second replay once this one has begun. The list then lacks the pending uses.
+    if (this.#live === undefined) return this.#listReplayed();
+    this.#live.#replayPending();
+    return this.#live.#listReplayed();
+  }
+
+  #replayPending(): void {
+    const last = this.#pending.at(-1);
+    if (last !== undefined) this.#replayShare(1, UNKNOWN_KEY, last.use.at);
+    this.#pendingBytes = 0;
+  }
+
+  #listReplayed(): ListedCommands {
+    return {
+      commands: this.#log?.rows.list ?? [],
+      omittedCommands: this.#log?.rows.omitted ?? 0,
+      valueAtStart: this.#replay?.valueAtStart ?? null,
+    };
   }
 
   /**
@@ -157,7 +190,7 @@ export class KeyTrace {
     const read = after && toSnapshot(after, durationMs);
     const last = read && isField ? { ...read, values: [] } : read;
     const wasReplayed = this.#replay !== undefined;
-    const { model, totals, first, wasRead, valueAtStart, firstUses } = this.#replayShare(1, last, durationMs);
+    const { model, totals, first, wasRead, firstUses } = this.#replayShare(1, last, durationMs);
     const steps = totals.latest.flatMap(({ kind, use: { at, address }, tenure }) => {
       if (kind === "missed") return [];
       const isHolding = (kind === "acquired" || kind === "renewed") && tenure.addresses.has(address);
@@ -195,9 +228,7 @@ export class KeyTrace {
     const { expired, displaced } = model.sumHolds(current && after && !isReplaced ? current.from : durationMs);
     return {
       steps,
-      commands: log?.rows.list ?? [],
-      omittedCommands: log?.rows.omitted ?? 0,
-      valueAtStart,
+      ...this.#listReplayed(),
       hasOverwrites: log?.writes.hasOverwrites === true,
       mistakes,
       clients,
@@ -209,6 +240,7 @@ export class KeyTrace {
       expiries: expired,
       hasLastTtl: model.hasLastTtl,
       isUncertain: model.hasUnknownWrite || this.#hasOpaqueScript || displaced > 0,
+      isCounter: this.#isCounter,
       refused: totals.refused,
     };
   }

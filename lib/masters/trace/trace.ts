@@ -11,7 +11,7 @@ import { checkMonitorBuffer, NOT_SUBSCRIBED } from "./monitor-buffer";
 import { withConnection } from "./own-connection";
 import { type CallListener, readCalls } from "./read-calls";
 import type { ServerAccess } from "./traced-server";
-import { Traffic } from "./traffic";
+import { type OtherTraffic, Traffic } from "./traffic";
 
 export interface TraceRequest extends MonitorLimits {
   /** The key to trace, as just read on this node. Without it, the trace covers every key that clients try to take. */
@@ -20,7 +20,11 @@ export interface TraceRequest extends MonitorLimits {
   readonly keepsValues?: boolean | undefined;
   /** Returns an additional listener for the calls on a server, if there is one. */
   listen?(serverId: string): CallListener | undefined;
+  /** Called just before MONITOR starts for one key, with a function that lists its commands so far. */
+  onStart?(readProgress: () => TraceProgress): void;
 }
+
+export type TraceProgress = Pick<TracedKey, "commands" | "omittedCommands" | "valueAtStart">;
 
 export interface TracedKey extends KeyTraceSummary {
   readonly resource: string;
@@ -36,6 +40,7 @@ export type TraceAnswer =
   | {
       readonly kind: "traced";
       readonly keys: readonly TracedKey[];
+      readonly otherTraffic: OtherTraffic | null;
       readonly endedBy: MonitorEnd;
       readonly durationMs: number;
       /** From the start of MONITOR to this answer. */
@@ -90,6 +95,9 @@ export async function trace(
     findName,
     showsScripts: () => readers.some(({ showsScripts }) => showsScripts),
   });
+  const addNames = (rows: readonly CommandRow[]): TracedKey["commands"] =>
+    rows.map((row) => ({ ...row, name: findName(row.address) }));
+  const [requested] = traffic.list();
   const limits = { ...request, maxBytes: request.maxBytes / servers.length };
   const listNames = (): Promise<(ClientList | "refused" | null)[]> =>
     Promise.all(servers.map((each) => withConnection(master, each.createClient, readClients).catch(() => null)));
@@ -119,10 +127,17 @@ export async function trace(
           readers.push(reader);
           // Only their name shows the connections that other consoles opened before the trace.
           const clients = (await earlyNames)[index];
-          if (clients instanceof ClientList)
+          if (clients instanceof ClientList) {
+            lists.push(clients);
             for (const address of clients.listConsoleAddresses()) reader.names.set(address, CONNECTION_NAME);
+          }
           early = (await reread()) ?? early;
           startedAt = performance.now();
+          if (requested === undefined) return;
+          request.onStart?.(() => {
+            const seen = requested.trace.listSoFar();
+            return { ...seen, commands: addNames(seen.commands) };
+          });
         },
         isFull: () => traffic.isFull,
       });
@@ -148,14 +163,13 @@ export async function trace(
   if (names.includes("refused"))
     notes.push("Client names are missing: CLIENT LIST failed. It needs the ACL permission +client|list.");
   else if (names.includes(null)) notes.push("Client names may be missing: CLIENT LIST got no answer.");
-  lists.push(...names.filter((list) => list instanceof ClientList));
+  lists.unshift(...names.filter((list) => list instanceof ClientList));
   const { endedBy, durationMs, startedAt } = shortest;
   const keys = followed.map(({ resource, field, trace: keyTrace }, index): TracedKey => {
     const reading = answer.kind === "readings" ? (answer.readings[index] ?? null) : null;
     const story = keyTrace.summarize(reading, field !== null, durationMs);
     const clients = story.clients.map((user) => ({ ...user, name: findName(user.address) }));
-    const commands = story.commands.map((row) => ({ ...row, name: findName(row.address) }));
-    return { ...story, resource, field, reading, clients, commands };
+    return { ...story, resource, field, reading, clients, commands: addNames(story.commands) };
   });
   if (keys.some(({ clients }) => clients.some(({ address }) => address.startsWith("unix:"))))
     notes.push("Connections over a Unix socket share one address, so they cannot be told apart.");
@@ -167,6 +181,7 @@ export async function trace(
     missesScripts,
     risks,
     keys,
+    otherTraffic: traffic.describeOthers(),
     endedBy,
     durationMs,
     elapsedMs: performance.now() - startedAt,

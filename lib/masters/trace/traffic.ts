@@ -6,6 +6,7 @@ import { CommandLog } from "./command-log";
 import { affectsAllKeys } from "./commands";
 import { KeyTrace, type TraceContext } from "./key-trace";
 import { copyUse, hasEffect, isLikeRefusedScript, isWrite, type KeyUse, listKeyUses, NUMBER } from "./key-uses";
+import { OtherKeys } from "./other-keys";
 import { type SentCall, toSentCall } from "./sent-call";
 
 /** The most keys that one trace follows at a time. */
@@ -34,6 +35,13 @@ interface FollowedKey {
   readonly trace: KeyTrace;
 }
 
+/** What the other keys got while the traced one got no command. */
+export interface OtherTraffic {
+  readonly commands: number;
+  /** The names that contain the traced one, those with the most commands first. */
+  readonly similarKeys: readonly string[];
+}
+
 /**
  * Sorts the commands of a trace by key. A *use* is what one command or script did to one key, and an *attempt* is a use
  * that tries to acquire it, such as `SET NX`.
@@ -48,12 +56,16 @@ export class Traffic {
   readonly #keys = new Map<string, Followed>();
   readonly #context: TraceContext;
   readonly #log = new CommandLog();
+  /** Null in a trace of all keys, and once the traced key has got a command. */
+  #others: OtherKeys | null = null;
   #bytes = 0;
 
   constructor(resource: string | undefined, context: TraceContext) {
     this.#context = context;
     this.#only = resource === undefined ? null : escapeBytes(Buffer.from(keyArgument(resource)).toString("latin1"));
-    if (this.#only !== null) this.#follow(this.#only);
+    if (this.#only === null) return;
+    this.#follow(this.#only);
+    this.#others = new OtherKeys(this.#only);
   }
 
   get isFull(): boolean {
@@ -89,6 +101,8 @@ export class Traffic {
     if (followed === undefined || isConsoleRead) return;
     const sent = toSentCall(call, key, this.#context.keepsValues === true);
     if (sent !== null && uses.length === 0) uses.push(createUse(call, key, "other"));
+    if (uses.length > 0) this.#others = null;
+    else this.#others?.add(call);
     for (const [index, use] of uses.entries()) {
       // A number among the arguments of a release is no TTL, which would make it look like a refused acquire.
       const { script } = use;
@@ -126,8 +140,14 @@ export class Traffic {
     this.#keys.delete(oldest);
   }
 
+  /** Null unless one key is traced, and has got no command. */
+  describeOthers(): OtherTraffic | null {
+    if (this.#others === null) return null;
+    const { commands, similar } = this.#others;
+    return { commands, similarKeys: [...similar].sort((a, b) => b[1] - a[1]).map(([name]) => decode(name)) };
+  }
+
   list(): FollowedKey[] {
-    const decode = (printed: string): string => keyFromBytes(Buffer.from(unescapeBytes(printed), "latin1"));
     const keys = Array.from(this.#keys, ([name, { trace, attempts, releases, hasCounterCommand, offersText }]) => {
       const [resource = "", field = null] = name.split("\n").map(decode);
       // A rate limiter creates its counter with the same command that acquires a lock, but with a number as the value.
@@ -142,6 +162,10 @@ export class Traffic {
       .sort((a, b) => b.attempts - b.releases - (a.attempts - a.releases))
       .slice(0, READ_MAX);
   }
+}
+
+function decode(printed: string): string {
+  return keyFromBytes(Buffer.from(unescapeBytes(printed), "latin1"));
 }
 
 function isFlush(call: Call): boolean {

@@ -25,6 +25,7 @@ const CHANGES: Readonly<Record<string, Change>> = {
   "POST /locks/{id}/force-expire": lock,
   "POST /locks/{id}/revoke": lock,
   "POST /trace": { role: "admin" },
+  "DELETE /trace/running": admin,
   "POST /locks/{id}/trace": { role: "admin", bodyFor: () => ({ durationMs: 1 }) },
   "POST /locks/{id}/request-release": lock,
   "POST /locks/{id}/notes": { role: "operator", bodyFor: () => ({ text: "seen" }) },
@@ -55,6 +56,7 @@ const READ_ROLES: Readonly<Record<string, Change["role"]>> = {
   "GET /keys": "operator",
   "GET /discovery/databases": "operator",
   "GET /trace": "admin",
+  "GET /trace/running": "admin",
 };
 /** They are about the session of their sender only. */
 const OF_SESSION = ["GET /session", "POST /session", "DELETE /session"];
@@ -171,6 +173,8 @@ describe("a person who has logged in", () => {
       ...all(others, "forbidden"),
       // Decided by the pattern of the rule, and this rule does not exist.
       "DELETE /rules/{rule}": "allowed",
+      // It stops only a trace of the same person.
+      "DELETE /trace/running": "allowed",
     });
   });
 

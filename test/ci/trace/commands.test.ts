@@ -118,6 +118,60 @@ test.each(["a check, then a write without NX", "two workers that delete each oth
   },
 );
 
+test("only the person who started a trace reads its rows while it runs, as letters, and can stop it", async () => {
+  const users = [
+    { name: "admin", role: "admin" },
+    { name: "other", role: "admin" },
+    { name: "viewer", role: "viewer" },
+  ].map((user) => ({ ...user, password: quickHash(PASSWORD) }));
+  await startConsoleForTest((env) =>
+    Object.assign(env, ENV, { REDLOCK_SHOW_VALUES: "1", REDLOCK_USERS: JSON.stringify(users) }),
+  );
+  const [headers, other, viewer] = [await cookieOf("admin"), await cookieOf("other"), await cookieOf("viewer")];
+  const ask = async (method: string, as: typeof headers) =>
+    (await callApi("trace/running", { method, headers: as })).json();
+  const start = async (key: string) => {
+    const body = { durationMs: 30_000, showValues: true };
+    const response = callApi(`${pathOf(key)}/trace`, { method: "POST", headers, body });
+    await until(async () => (await findTrace()) !== undefined, "the trace to start");
+    return { response };
+  };
+
+  const { response } = await start("lock:live");
+  await admin.set("lock:live", PLANTED.text, "EX", 60, "NX");
+  await until(async () => (await ask("GET", headers)).data.trace.commands.length > 0, "the first row");
+  const { trace: running } = (await ask("GET", headers)).data;
+  expect(JSON.stringify(running)).not.toMatch(SECRET);
+  expect([await ask("GET", other), await ask("DELETE", other), await ask("GET", viewer)]).toMatchObject([
+    { data: { trace: null } },
+    { data: { isStopped: false } },
+    { error: { code: "forbidden" } },
+  ]);
+  await ask("DELETE", headers);
+  const trace = await dataOf(response, traceSchema);
+  expect(trace).toMatchObject({ ...running, endedBy: "cancelled" });
+  expect(JSON.stringify(trace)).toContain(PLANTED.text);
+});
+
+test("an empty trace names similar keys only to a person who may see them, and records none", async () => {
+  const users = [
+    { name: "admin", role: "admin", patterns: ["jobs:*"] },
+    { name: "viewer", role: "viewer" },
+  ].map((user) => ({ ...user, password: quickHash(PASSWORD) }));
+  const ownDir = await startConsoleForTest((env) => Object.assign(env, ENV, { REDLOCK_USERS: JSON.stringify(users) }));
+  const [headers, viewer] = [await cookieOf("admin"), await cookieOf("viewer")];
+  const response = callApi(`${pathOf("jobs:7")}/trace`, { method: "POST", headers, body: { durationMs: 2000 } });
+  await until(async () => (await findTrace()) !== undefined, "the trace to start");
+  await admin.pipeline().get("jobs:7:hidden-name").get("session:jobs:7").publish("jobs:7:channel", "x").exec();
+  expect((await dataOf(response, traceSchema)).otherTraffic).toEqual({
+    commands: 2,
+    similarKeys: ["jobs:7:hidden-name"],
+    hasKey: false,
+  });
+  expect(await (await callApi(pathOf("jobs:7"), { headers: viewer })).text()).not.toContain("hidden-name");
+  expect(readStore(ownDir)).not.toContain("hidden-name");
+});
+
 test("values are refused where they are off", async () => {
   const response = callApi("locks/job/trace", { method: "POST", body: { showValues: true } });
   expect(await errorOf(response)).toMatchObject({ code: "forbidden", message: expect.stringContaining("SHOW_VALUES") });
@@ -151,8 +205,8 @@ test("the key's own values are only in the answer that asked, and a viewer learn
       { body: { showValues: true }, headers },
     );
     const text = formatTraceCommands(trace, trace.startedAt).join("\n");
-    expect(text).toContain(`Value before the trace: <A, 13 bytes: ${own}>`);
-    expect(text).toContain(`MSET <1 other key> ${key} <B, 15 bytes: ${own}\\x1b`);
+    expect(text).toContain(`Value before the trace: <A: ${own}>`);
+    expect(text).toContain(`MSET <1 other key> ${key} <B: ${own}\\x1b`);
     expect(text).toContain(`<C, 213 bytes: ${own}${"y".repeat(87)}…>`);
     expect(JSON.stringify(trace)).not.toMatch(new RegExp(`foreign|redis\\.call|${engineToken}`));
     expect((await callApi(`${pathOf(key)}/trace`, { method: "POST", body: {}, headers: viewer })).status).toBe(403);

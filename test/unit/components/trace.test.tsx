@@ -2,10 +2,12 @@ import { screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it } from "vitest";
 import { LockSection } from "@/components/locks/detail/lock-section";
+import { TraceButton } from "@/components/locks/detail/unknown-holder";
 import { LastTrace } from "@/components/locks/trace/lock-trace";
 import { RefusedKeysButton } from "@/components/locks/trace/refused-keys";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
+import { until } from "../../support/until";
 
 afterEach(clearBrowser);
 
@@ -116,4 +118,46 @@ it("asks before a trace that could fill the server's memory", async () => {
   await userEvent.click(screen.getByRole("button", { name: "Trace refused keys…" }));
   await screen.findByRole("button", { name: "Start trace anyway" });
   expect(screen.getByRole("alert").textContent).toBe("Only 8 MB are free.");
+});
+
+async function startLockTrace(answers: Parameters<typeof stubApi>[0]): Promise<void> {
+  const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }));
+  stubApi({ "GET /cluster": () => [clusterOf()], "GET /trace": () => [{ warnings: [] }], ...answers });
+  show(<TraceButton lock={lock} />);
+  await userEvent.click(await screen.findByRole("button", { name: "Trace…" }));
+  await userEvent.click(await screen.findByRole("button", { name: "Start trace" }));
+}
+
+const NO_ROWS = { startedAt: 1000, commands: [], omittedCommands: 0, valueAtStart: null };
+
+it("shows commands while the trace runs, and Stop keeps the result", async () => {
+  const row = { ...CLIENT, at: 2000, until: 2000, count: 1, command: "DEL", args: ["job"], inner: [] };
+  const rows = { ...NO_ROWS, commands: [{ ...row, effect: "deleted" }] };
+  const clients = [{ ...CLIENT, role: "other", commands: 1 }];
+  const conclusions = [{ kind: "unchecked_delete", text: "Compare the token.", at: 3000 }];
+  let isStopped = false;
+  await startLockTrace({
+    "GET /trace/running": () => [{ trace: rows }],
+    "DELETE /trace/running": () => {
+      isStopped = true;
+      return [{ isStopped }];
+    },
+    "POST /locks/job/trace": async () => {
+      await until(() => isStopped, "Stop");
+      return [{ ...RUN, ...rows, clients, conclusions, endedBy: "cancelled" }];
+    },
+  });
+  expect((await screen.findByRole("table", { name: "Commands" })).textContent).toContain("DEL jobdeleted");
+  await userEvent.click(screen.getByRole("button", { name: "Stop" }));
+  await screen.findByRole("button", { name: "Done" });
+  expect(screen.getByRole("dialog").textContent).toMatch(/Compare the token.*DEL job/);
+});
+
+it("an empty trace links to the keys that contain its name, and offers no longer one", async () => {
+  const otherTraffic = { commands: 12, similarKeys: ["app:job"], hasKey: false };
+  await startLockTrace({
+    "POST /locks/job/trace": () => [{ ...RUN, ...NO_ROWS, clients: [], conclusions: [], otherTraffic }],
+  });
+  await screen.findByRole("link", { name: "app:job" });
+  expect(screen.getByRole("dialog").textContent).toMatch(/Other keys got 12 commands.*Trace again…/);
 });

@@ -14,10 +14,21 @@ const CONCLUSIONS: Partial<Record<NonNullable<TraceCommand["effect"]>, Mistake["
 /** Every row repeats the key's name, so a longer one is cut. */
 const NAME_LENGTH_MAX = 120;
 
-/** @param startedAt Unix time in milliseconds @param showsValues only for the answer to the admin who asked */
-export function toCommandList(key: TracedKey, startedAt: number, showsValues: boolean): CommandList {
+/** The letter of each value, by its secret ID. */
+export type Letters = Map<string, string>;
+
+/**
+ * @param startedAt Unix time in milliseconds
+ * @param showsValues only for the answer to the admin who asked
+ * @param letters those that earlier lists of this trace have used. New ones are added to it.
+ */
+export function toCommandList(
+  key: Pick<TracedKey, "resource" | "commands" | "omittedCommands" | "valueAtStart" | "mistakes">,
+  startedAt: number,
+  showsValues: boolean,
+  letters: Letters = new Map(),
+): CommandList {
   const name = readableKey(key.resource.slice(0, NAME_LENGTH_MAX)) + (key.resource.length > NAME_LENGTH_MAX ? "…" : "");
-  const letters = new Map<string, string>();
   const findLetter = (id: string): string => {
     const letter = letters.get(id) ?? toLetter(letters.size);
     letters.set(id, letter);

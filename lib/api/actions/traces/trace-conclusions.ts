@@ -19,7 +19,7 @@ const ENDS_MAX = 50;
 
 /** Plain writes are a way to acquire only on a lock. Any other key may be data that several clients update. */
 export function interpretWrites(key: TracedKey, lock: LockState | undefined): TracedKey {
-  if (lock?.certainty !== "confirmed" && !hasLockWord(key.resource)) {
+  if (!isLock(key.resource, lock)) {
     const mistakes = key.mistakes.filter(
       (each) =>
         each.kind !== "unconditional_write" &&
@@ -27,10 +27,20 @@ export function interpretWrites(key: TracedKey, lock: LockState | undefined): Tr
     );
     return { ...key, mistakes, hasOverwrites: false };
   }
-  const commands = key.commands.map((row) =>
-    row.effect?.kind === "created" ? { ...row, effect: { kind: "acquired" as const } } : row,
-  );
-  return { ...key, commands };
+  return { ...key, commands: interpretRows(key.commands, key.resource, lock) };
+}
+
+export function interpretRows(
+  rows: TracedKey["commands"],
+  resource: string,
+  lock: LockState | undefined,
+): TracedKey["commands"] {
+  if (!isLock(resource, lock)) return rows;
+  return rows.map((row) => (row.effect?.kind === "created" ? { ...row, effect: { kind: "acquired" as const } } : row));
+}
+
+function isLock(resource: string, lock: LockState | undefined): boolean {
+  return lock?.certainty === "confirmed" || hasLockWord(resource);
 }
 
 function isAcquire({ kind }: TracedKey["steps"][number]): boolean {

@@ -18,13 +18,15 @@ export function mayRefuse({ reading, field, mistakes }: TracedKey, layouts: Layo
 
 /** Null unless one holder had the key throughout. @param lock as read after the trace */
 export function toFinding(
-  { resource, field, reading, hasSameHolder, clients, refused: allRefusals }: TracedKey,
+  { resource, field, reading, hasSameHolder, isCounter, clients, refused: allRefusals }: TracedKey,
   lock: LockState | undefined,
   durationMs: number,
   { layouts, inventory }: Pick<ClusterServices, "layouts" | "inventory">,
 ): TraceFinding | null {
   const fingerprint = lock?.holder?.fingerprint;
   if (fingerprint === undefined || field !== null || !hasSameHolder || durationMs < DURATION_MS_MIN) return null;
+  // A count of zero would claim that nobody was refused.
+  if (isCounter && allRefusals.count === 0) return null;
   const isThroughout = ({ count, from, until }: Span): boolean =>
     count >= ATTEMPTS_MIN && from <= durationMs / 3 && until >= (2 * durationMs) / 3;
   const refusals = clients.map(({ refused }) => refused).filter(({ count }) => count > 0);

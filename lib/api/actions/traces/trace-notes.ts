@@ -6,6 +6,10 @@ import type { TracedKey } from "@/lib/masters";
 const PLAIN_DELETE = "The key was deleted with a plain command, which removes it whoever holds it.";
 const LIKE_A_POOL =
   "One client with a connection pool would look the same. To tell, give each process its own connection name, and trace again.";
+const COUNTER =
+  "The key is used as a counter. MONITOR shows no replies, so the trace cannot tell who holds it or was refused.";
+const REENTERED =
+  "The holder re-entered the lock: one thread acquired it again while holding it. It is not released until that thread has unlocked once for each acquire, and it does not keep out other work on that thread.";
 const DELETERS: Readonly<Record<NonNullable<TracedKey["plainDeleter"]>, string>> = {
   other_client: `${PLAIN_DELETE} It came from another host or connection name than the acquire. That is normal for a job that one process queues and another runs, or behind several proxies. Otherwise two clients could work at once.`,
   other_connection: `${PLAIN_DELETE} It came from another connection than the acquire. ${LIKE_A_POOL}`,
@@ -17,16 +21,21 @@ export function listTraceNotes(key: TracedKey): string[] {
   const found = key.mistakes.map(({ kind }) => kind);
   const isData = found.includes("data_key");
   const notes = [isData ? null : describeHolderSearch([...clients]), describeHolds(key)];
-  if (key.isUncertain && !key.hasOverwrites)
+  if (key.isCounter) notes.push(COUNTER);
+  else if (key.isUncertain && !key.hasOverwrites)
     notes.push(
       "The key was overwritten, or changed in a way that the trace cannot follow, so it cannot tell who held the lock at all times.",
     );
   if (reading === null) notes.push("The key could not be read again. Roles refer to the start of the trace.");
-  else if (reading.type === "none") notes.push("The key did not exist on this node when the trace ended.");
-  else if (!hasSameHolder) notes.push("The holder changed during the trace. Roles refer to its end.");
-  if (hasSameHolder && !isData && clients.every(({ role }) => role !== "holder"))
-    notes.push("No renewal by the holder was recognized. It may still be running: it may renew less often, or never.");
-  if (hasSameHolder && key.refused.count === 0) notes.push(`${capitalize(describeRefused(0))}.`);
+  else if (reading.type !== "none" && !hasSameHolder && !hasOneAcquire(key))
+    notes.push("The holder changed during the trace. Roles refer to its end.");
+  if (hasSameHolder && !isData && !key.isCounter) {
+    if (clients.every(({ role }) => role !== "holder"))
+      notes.push("No renewal was recognized, but the holder may still be running.");
+    // Any other client may have read the key and given up, which MONITOR does not show.
+    if (key.refused.count === 0 && clients.every(({ role }) => role === "holder"))
+      notes.push(`${capitalize(describeRefused(0))}.`);
+  }
   if (key.hasOverwrites && !found.includes("unconditional_write"))
     notes.push(`Several connections wrote the key without NX, one over the other's value. ${LIKE_A_POOL}`);
   else if (plainDeleter !== null && !found.includes("unchecked_delete")) notes.push(DELETERS[plainDeleter]);
@@ -44,7 +53,25 @@ function describeHolds(key: TracedKey): string | null {
     const late = `${countOf(lateHolders, "holder")} tried to release or renew the lock after losing it, so two clients could work at once.`;
     return expiries === 0 ? late : `${late} Usually the work has outlasted the TTL: renew the lock or raise its TTL.`;
   }
+  if (endsReentered(key)) return REENTERED;
   if (expiries > 0)
     return `The lock expired under its holder ${countOf(expiries, "time")}. Unless it is meant to expire, the holder stopped, its release failed, or its work outlasted the TTL. In the last case two clients could work at once: renew the lock or raise its TTL.`;
   return null;
+}
+
+/** Whether the lock changed hands only by being acquired once. */
+function hasOneAcquire({ steps }: TracedKey): boolean {
+  const changes = steps.filter(({ kind }) => kind === "acquired" || kind === "deleted");
+  return changes.length === 1 && changes[0]?.kind === "acquired";
+}
+
+/** Whether a hold was re-entered, and then not fully released. */
+function endsReentered({ commands }: TracedKey): boolean {
+  let isReentered = false;
+  for (const { effect } of commands) {
+    if (effect?.kind === "reentered" || effect?.kind === "released_entry") isReentered = true;
+    else if (effect?.kind === "deleted") isReentered = false;
+    else if (effect?.kind === "acquired" && isReentered) return true;
+  }
+  return isReentered;
 }

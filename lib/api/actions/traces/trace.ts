@@ -6,6 +6,7 @@ import {
   endpoint,
   groupedBy,
   lockIdsOf,
+  maySeeKey,
   type RefusedKeys,
   refusedKeysSchema,
   type StoredConclusion,
@@ -17,43 +18,47 @@ import {
   traceSchema,
 } from "@/lib/contract";
 import { concealName, type Inventory } from "@/lib/locks";
-import type { KeyReading, Master, TraceAnswer, TracedKey } from "@/lib/masters";
+import type { KeyReading, Master, TraceAnswer, TracedKey, TraceProgress } from "@/lib/masters";
 import { adviseOnField } from "@/lib/masters/layouts";
-import type { ActionContext, ConsoleServices } from "../context";
+import type { ActionContext } from "../context";
 import { lockParamsSchema } from "../input";
 import { checkValueAccess, nameForAuditLog } from "../queries/key-value";
 import { recorded } from "../record";
-import { toCommandList } from "./trace-commands";
+import { asRunningTrace } from "./running-trace";
+import { type Letters, toCommandList } from "./trace-commands";
 import { conclude, interpretWrites, markOutdated } from "./trace-conclusions";
 import { mayRefuse, toFinding } from "./trace-findings";
 import { listTraceNotes } from "./trace-notes";
 
 const EARLY_END = {
   byte_limit: "The trace ended early, because the node sent more than a trace can take. Clients may be missing.",
-  cancelled: "The trace was canceled. Clients may be missing.",
+  cancelled: "The trace was stopped early. Clients may be missing.",
   connection_lost:
     "The trace is incomplete: the server stopped responding or closed the connection, as it does after a very large write or if the console falls behind. Commands and clients may be missing.",
 };
 const NONE_REFUSED =
-  "No client was refused twice. One that waits on a channel or a queue, or retries less often, sends nothing that a trace can see.";
+  "The trace recognized no repeated refusal. It misses a client that waits on a channel or a queue, retries less often, or locks with a counter such as INCR.";
 const ON_REPLICA =
   "This node is a replica. It sees only the writes that succeeded, all from its primary's address, and no refused attempts or reads. To see the clients, connect to the primary.";
 const REFUSED_MAX = 50;
+const SIMILAR_KEYS_MAX = 5;
 
 const durationSchema = z.number().int().min(1).max(TRACE_MS_MAX);
-
-/** Per console, not per cluster: several clusters may be databases of one server. */
-const tracing = new WeakSet<ConsoleServices>();
 
 type Limits = {
   readonly durationMs: number;
   readonly signal: AbortSignal;
   readonly isDone?: () => boolean;
   readonly keepsValues?: boolean;
+  readonly onStart?: (read: () => TraceProgress) => void;
 };
 type Target = { readonly master: Master; readonly reading?: KeyReading };
 type Traced = Extract<TraceAnswer, { kind: "traced" }> & { readonly node: string; readonly isReplica: boolean };
-type Concluded = Traced & { readonly startedAt: number; readonly conclusions: readonly StoredConclusion[] };
+type Concluded = Traced & {
+  readonly startedAt: number;
+  readonly conclusions: readonly StoredConclusion[];
+  readonly letters: Letters;
+};
 
 export const trace = endpoint("POST /locks/{id}/trace", {
   summary: "Use MONITOR to list the commands that applications send to a lock",
@@ -85,11 +90,20 @@ export const trace = endpoint("POST /locks/{id}/trace", {
     const run = (): Promise<Concluded> =>
       runTrace(context, { resource, durationMs, signal, isDone, keepsValues }, () => selectNodes(masters, resource));
     const traced = await (keepsValues ? asValueReading(resource, context, run) : run());
-    const { node, endedBy, notes, startedAt } = traced;
+    const { node, endedBy, notes, startedAt, otherTraffic } = traced;
     const [key] = traced.keys as [TracedKey];
     return {
       steps: toSteps(key, startedAt),
-      ...toCommandList(key, startedAt, keepsValues),
+      ...toCommandList(key, startedAt, keepsValues, traced.letters),
+      ...(otherTraffic && {
+        otherTraffic: {
+          commands: otherTraffic.commands,
+          similarKeys: otherTraffic.similarKeys
+            .filter((name) => maySeeKey(context.caller.person, name))
+            .slice(0, SIMILAR_KEYS_MAX),
+          hasKey: key.reading && key.reading.type !== "none",
+        },
+      }),
       conclusions: selectConclusions(traced, resource),
       ...{ clients: toClients(key), node, startedAt, durationMs: traced.durationMs, endedBy },
       notes: traced.isReplica ? [...notes] : [...notes, ...listTraceNotes(key)],
@@ -184,56 +198,62 @@ async function runTrace(
   selectTargets: () => Promise<readonly Target[]>,
 ): Promise<Concluded> {
   const { inventory, layouts, wallClock } = context.cluster;
-  if (tracing.has(context.console))
-    throw new AppError("trace_busy", `Another trace is running. It takes at most ${TRACE_MS_MAX / 1000}s.`);
   const target = resource === null ? ALL_KEYS : nameForAuditLog(resource, context);
   const intent = { action: "lock.traced", target, details: { durationMs: limits.durationMs } } as const;
-  tracing.add(context.console);
-  const { traced, findings } = await recorded(context, intent, async () => {
-    const cancelled = AbortSignal.any([limits.signal, context.console.stopping]);
-    const all = await traceFirst(await selectTargets(), { ...limits, signal: cancelled }, inventory);
-    const startedAt = Math.round(wallClock() - all.elapsedMs);
-    const refused = all.keys.filter((key) => key.refused.count > 1 && mayRefuse(key, layouts));
-    refused.sort((a, b) => b.refused.count - a.refused.count);
-    const selected = resource === null ? refused.slice(0, REFUSED_MAX) : all.keys;
-    const { node, endedBy } = all;
-    const isComplete = resource === null && endedBy === "duration";
-    const earlier = isComplete ? inventory.traces.listBlocking(node, all.durationMs) : [];
-    const givenUp = earlier.filter((finding) => !all.keys.some((key) => key.resource === finding.resource));
-    const locks = await inventory.lookup.readLocks([...selected, ...givenUp].map((each) => each.resource));
-    const keys = selected.map((key) => interpretWrites(key, locks.get(key.resource)));
-    const findings = [
-      ...keys.flatMap((key) => toFinding(key, locks.get(key.resource), all.durationMs, context.cluster) ?? []),
-      ...givenUp.map((finding) => ({ ...finding, waiters: 0, waitedMs: 0, isBlocking: false })),
-    ].filter((finding) => locks.get(finding.resource)?.holder?.fingerprint === finding.fingerprint);
-    const conclusions = keys.flatMap((key) => [
-      ...conclude(key, startedAt, all.durationMs, layouts),
-      ...markOutdated(inventory.conclusions.listLatest(key.resource, startedAt), key),
-    ]);
-    // Viewers can read the audit log, so it gets no addresses, and no names of keys that may not be locks.
-    const isPublic = (each: { readonly resource: string; readonly confirms?: boolean }): boolean =>
-      target === resource || each.confirms === true || locks.get(each.resource)?.certainty === "confirmed";
-    const connections = new Set(keys.flatMap(({ clients }) => clients.map(({ address }) => address))).size;
-    const details = {
-      node,
-      endedBy,
-      durationMs: all.durationMs,
-      connections,
-      findings: findings.flatMap((each) =>
-        isPublic(each) ? each : resource === null ? [] : { ...each, resource: target },
-      ),
-      conclusions: conclusions.map((each) => (isPublic(each) ? each : concealName(each))),
-    };
-    const outcome = endedBy === "cancelled" ? "cancelled" : "traced";
-    return { answer: { traced: { ...all, keys, startedAt, conclusions }, findings }, outcome, details };
-  }).finally(() => tracing.delete(context.console));
+  const { traced, findings } = await asRunningTrace(context, resource, (running) =>
+    recorded(context, intent, async () => {
+      const signal = AbortSignal.any([limits.signal, context.console.stopping, running.stop.signal]);
+      const onStart = (read: () => TraceProgress): void => {
+        running.progress = { startedAt: Math.round(wallClock()), read };
+      };
+      const all = await traceFirst(await selectTargets(), { ...limits, signal, onStart }, inventory);
+      const startedAt = running.progress?.startedAt ?? Math.round(wallClock() - all.elapsedMs);
+      const refused = all.keys.filter((key) => key.refused.count > 1 && mayRefuse(key, layouts));
+      refused.sort((a, b) => b.refused.count - a.refused.count);
+      const selected = resource === null ? refused.slice(0, REFUSED_MAX) : all.keys;
+      const { node, endedBy } = all;
+      const isComplete = resource === null && endedBy === "duration";
+      const earlier = isComplete ? inventory.traces.listBlocking(node, all.durationMs) : [];
+      const givenUp = earlier.filter((finding) => !all.keys.some((key) => key.resource === finding.resource));
+      const locks = await inventory.lookup.readLocks([...selected, ...givenUp].map((each) => each.resource));
+      const keys = selected.map((key) => interpretWrites(key, locks.get(key.resource)));
+      const findings = [
+        ...keys.flatMap((key) => toFinding(key, locks.get(key.resource), all.durationMs, context.cluster) ?? []),
+        ...givenUp.map((finding) => ({ ...finding, waiters: 0, waitedMs: 0, isBlocking: false })),
+      ].filter((finding) => locks.get(finding.resource)?.holder?.fingerprint === finding.fingerprint);
+      const conclusions = keys.flatMap((key) => [
+        ...conclude(key, startedAt, all.durationMs, layouts),
+        ...markOutdated(inventory.conclusions.listLatest(key.resource, startedAt), key),
+      ]);
+      // Viewers can read the audit log, so it gets no addresses, and no names of keys that may not be locks.
+      const isPublic = (each: { readonly resource: string; readonly confirms?: boolean }): boolean =>
+        target === resource || each.confirms === true || locks.get(each.resource)?.certainty === "confirmed";
+      const connections = new Set(keys.flatMap(({ clients }) => clients.map(({ address }) => address))).size;
+      const details = {
+        node,
+        endedBy,
+        durationMs: all.durationMs,
+        connections,
+        findings: findings.flatMap((each) =>
+          isPublic(each) ? each : resource === null ? [] : { ...each, resource: target },
+        ),
+        conclusions: conclusions.map((each) => (isPublic(each) ? each : concealName(each))),
+      };
+      const outcome = endedBy === "cancelled" ? "cancelled" : "traced";
+      return {
+        answer: { traced: { ...all, keys, startedAt, conclusions, letters: running.letters }, findings },
+        outcome,
+        details,
+      };
+    }),
+  );
   inventory.conclusions.add(traced.conclusions);
   const run = { at: traced.startedAt + traced.durationMs, durationMs: traced.durationMs };
   for (const key of traced.keys)
     inventory.conclusions.runs.set(key.resource, {
       ...run,
       steps: toSteps(key, traced.startedAt),
-      commandList: resource === null ? null : toCommandList(key, traced.startedAt, false),
+      commandList: resource === null ? null : toCommandList(key, traced.startedAt, false, traced.letters),
     });
   for (const finding of findings) {
     const key = traced.keys.find((each) => each.resource === finding.resource);

@@ -1,7 +1,7 @@
 // What a trace shows about the holders and waiters of one key.
 
 import { countOf } from "../../helpers/words";
-import type { Trace } from "../../schemas/holders/trace";
+import { NO_COMMANDS, type Trace } from "../../schemas/holders/trace";
 
 const ADDRESSES_MAX = 10;
 const PORT = /:[1-9]\d*$/;
@@ -11,6 +11,18 @@ export function describeRefused(connections: number): string {
   return connections === 0
     ? "no refusal was seen, but clients may be waiting without sending commands"
     : `${countOf(connections, "connection")} refused`;
+}
+
+/** What a trace saw in place of commands on its key. The names of `similarKeys` are to follow it. */
+export function describeEmptyTrace({ otherTraffic }: Pick<Trace, "otherTraffic">): string {
+  if (otherTraffic === undefined) return NO_COMMANDS;
+  const { commands, similarKeys, hasKey } = otherTraffic;
+  const others = `Other keys ${commands === 0 ? "in this database got none either" : `got ${countOf(commands, "command")}`}`;
+  if (similarKeys.length > 0) return `${NO_COMMANDS} ${others}, including these that contain its name:`;
+  if (hasKey !== false) return `${NO_COMMANDS} ${others}.`;
+  const absent = `${NO_COMMANDS} It does not exist on this node. ${others}.`;
+  if (commands === 0) return absent;
+  return `${absent} If the application took the lock in this time, it may lock in another database, on another server, or only in its own memory.`;
 }
 
 /**

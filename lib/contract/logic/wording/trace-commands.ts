@@ -7,6 +7,8 @@ const EFFECTS: Readonly<Record<NonNullable<TraceCommand["effect"]>, string>> = {
   acquired: "acquired",
   refused: "refused",
   renewed: "renewed",
+  reentered: "re-entered",
+  released_entry: "released one entry, still held",
   deleted: "deleted",
   created: "created",
   overwrote: "overwrote",
@@ -19,6 +21,8 @@ const EFFECTS: Readonly<Record<NonNullable<TraceCommand["effect"]>, string>> = {
   invalid: "invalid",
 };
 
+export const TRACE_HEADER: readonly string[] = ["TIME", "CLIENT", "COMMAND", "EFFECT (INFERRED)"];
+
 /** A longer cell does not widen its column. */
 const COLUMN_WIDTH_MAX = 100;
 
@@ -28,7 +32,12 @@ export function formatTraceTime(at: number, startedAt: number): string {
 
 export function describeTraceValue({ letter, bytes, text, isCut }: TraceValue): string {
   const label = `${letter}, ${bytes === null ? "large" : countOf(bytes, "byte")}`;
-  return text ? `${label}: ${text}${isCut ? "…" : ""}` : label;
+  if (!text) return label;
+  return isCut ? `${label}: ${text}…` : `${letter}: ${text}`;
+}
+
+export function describeStartValue(value: TraceValue): string {
+  return `Value before the trace: <${describeTraceValue(value)}>`;
 }
 
 export function describeTraceEffect(row: TraceCommand, startedAt: number): string {
@@ -50,32 +59,42 @@ export function describeOmittedCommands(count: number): string {
 export function formatTraceCommands(list: CommandList, startedAt: number): string[] {
   const { commands, omittedCommands, valueAtStart } = list;
   if (commands.length === 0) return [];
-  const rows = [
-    ["TIME", "CLIENT", "COMMAND", "EFFECT (INFERRED)"],
-    ...commands.flatMap((row) => [
-      [
-        formatTraceTime(row.at, startedAt),
-        `${row.name ?? ""} ${row.address}`.trim(),
-        formatCall(row) + (row.isInTransaction ? " (in MULTI)" : ""),
-        describeTraceEffect(row, startedAt) + (row.conclusion === undefined ? "" : " (see conclusion)"),
-      ],
-      ...row.inner.map((call) => ["", "", `  ${formatCall(call)}`, call.isInvalid ? EFFECTS.invalid : ""]),
-      ...(row.hasMoreInner ? [["", "", "  …"]] : []),
-    ]),
-  ];
-  const widths = [0, 1, 2].map((column) =>
-    rows.reduce((width, row) => Math.max(width, Math.min(COLUMN_WIDTH_MAX, row[column]?.length ?? 0)), 0),
-  );
+  const cells = [TRACE_HEADER, ...commands.flatMap((row) => toTraceCells(row, startedAt))];
   return [
-    ...(valueAtStart === null ? [] : [`Value before the trace: <${describeTraceValue(valueAtStart)}>`]),
+    ...(valueAtStart === null ? [] : [describeStartValue(valueAtStart)]),
     ...(omittedCommands === 0 ? [] : [describeOmittedCommands(omittedCommands)]),
-    ...rows.map((row) =>
-      row
-        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-        .join("  ")
-        .trimEnd(),
-    ),
+    ...alignTraceCells(cells, measureTraceCells(cells)),
   ];
+}
+
+/** The cells of a command's line, and of one more line for each command of its script. */
+export function toTraceCells(row: TraceCommand, startedAt: number): string[][] {
+  return [
+    [
+      formatTraceTime(row.at, startedAt),
+      `${row.name ?? ""} ${row.address}`.trim(),
+      formatCall(row) + (row.isInTransaction ? " (in MULTI)" : ""),
+      describeTraceEffect(row, startedAt) + (row.conclusion === undefined ? "" : " (see conclusion)"),
+    ],
+    ...row.inner.map((call) => ["", "", `  ${formatCall(call)}`, call.isInvalid ? EFFECTS.invalid : ""]),
+    ...(row.hasMoreInner ? [["", "", "  …"]] : []),
+  ];
+}
+
+/** The width of each column but the last. */
+export function measureTraceCells(lines: readonly (readonly string[])[]): number[] {
+  return [0, 1, 2].map((column) =>
+    lines.reduce((width, cells) => Math.max(width, Math.min(COLUMN_WIDTH_MAX, cells[column]?.length ?? 0)), 0),
+  );
+}
+
+export function alignTraceCells(lines: readonly (readonly string[])[], widths: readonly number[]): string[] {
+  return lines.map((cells) =>
+    cells
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join("  ")
+      .trimEnd(),
+  );
 }
 
 function formatCall({ command, args }: TraceCommand["inner"][number]): string {

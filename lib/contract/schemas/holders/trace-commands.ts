@@ -67,6 +67,8 @@ const commandSchema = z
         "no_key",
         "unknown",
         "invalid",
+        "reentered",
+        "released_entry",
       ])
       .meta({ title: "TraceEffect" })
       .nullable()
@@ -88,3 +90,8 @@ export const commandListSchema = z.strictObject({
   valueAtStart: traceValueSchema.nullable().describe("The string that the key had before the trace; null without one."),
 });
 export type CommandList = z.infer<typeof commandListSchema>;
+
+export const runningTraceSchema = z
+  .strictObject({ ...commandListSchema.shape, startedAt: count.describe("When the trace began (Unix time in ms).") })
+  .meta({ title: "RunningTrace" });
+export type RunningTraceRows = z.infer<typeof runningTraceSchema>;

@@ -105,6 +105,16 @@ export const traceSchema = z
     steps: stepsSchema,
     ...commandListSchema.shape,
     conclusions: z.array(conclusionSchema),
+    otherTraffic: z
+      .strictObject({
+        commands: count.describe("Number of commands on other keys of this node and database."),
+        similarKeys: z
+          .array(z.string())
+          .describe("Up to five of those keys that contain the name, and that you may see; the busiest first."),
+        hasKey: z.boolean().nullable().describe("The traced key existed at the end; null if it could not be read."),
+      })
+      .optional()
+      .describe("Present if the trace saw no command on its key."),
     startedAt: count.describe("When the trace began (Unix time in ms)."),
     ...runFields,
   })

@@ -1,0 +1,120 @@
+// Prints the rows of a trace as they arrive. A terminal cannot change a printed row, so what is known of it only at
+// the end follows in a line of its own: its repeats, a conclusion, or another effect.
+
+import {
+  alignTraceCells,
+  type CommandList,
+  describeOmittedCommands,
+  describeStartValue,
+  formatTraceTime,
+  measureTraceCells,
+  type RunningTraceRows,
+  TRACE_HEADER,
+  type TraceCommand,
+  type TraceValue,
+  toTraceCells,
+} from "@/lib/contract";
+import type { Output } from "./command";
+import { plain } from "./text";
+
+const ROWS_MAX = 1000;
+
+export class TracePrinter {
+  readonly #output: Pick<Output, "print">;
+  readonly #valueLengthMax: number;
+  readonly #printed = new Map<string, TraceCommand>();
+  #widths: readonly number[] = [];
+  #hasStartValue = false;
+
+  /** @param valueLengthMax a value with more bytes stays a letter */
+  constructor(output: Pick<Output, "print">, valueLengthMax: number) {
+    this.#output = output;
+    this.#valueLengthMax = valueLengthMax;
+  }
+
+  /** Prints the new rows of a running trace. */
+  add(trace: RunningTraceRows): void {
+    this.#printStartValue(trace);
+    const fresh = [...indexRows(trace)].filter(([id]) => !this.#printed.has(id));
+    const rows = fresh.slice(0, ROWS_MAX - this.#printed.size).map(([id, row]) => {
+      const first = { ...row, count: 1, argumentsVary: false };
+      this.#printed.set(id, first);
+      return first;
+    });
+    this.#printRows(rows, trace.startedAt);
+  }
+
+  /** Prints what the result has beyond the printed rows. */
+  finish(trace: RunningTraceRows): void {
+    const { startedAt, omittedCommands } = trace;
+    const rows = indexRows(trace);
+    const isFull = this.#printed.size >= ROWS_MAX;
+    this.#printStartValue(trace);
+    if (isFull) this.#print("Of the later rows, only those of a conclusion are listed.");
+    else if (omittedCommands > 0) this.#print(describeOmittedCommands(omittedCommands));
+    const rest = [...rows].filter(([id, { conclusion }]) => !this.#printed.has(id) && (!isFull || conclusion));
+    this.#printRows(
+      rest.map(([, row]) => row),
+      startedAt,
+    );
+    const updates = [...this.#printed].flatMap(([id, printed]) => {
+      const row = rows.get(id);
+      // A full list also loses rows by dropping them.
+      if (row === undefined && omittedCommands > 0) return [];
+      const update = describeUpdate(printed, row, startedAt);
+      return update === null ? [] : `${formatTraceTime(printed.at, startedAt)} ${printed.command}: ${update}`;
+    });
+    for (const line of updates.length === 0 ? [] : ["", ...updates]) this.#print(line);
+  }
+
+  #printStartValue({ valueAtStart }: CommandList): void {
+    if (valueAtStart === null || this.#hasStartValue) return;
+    this.#hasStartValue = true;
+    this.#print(describeStartValue(this.#hideLongValue(valueAtStart)));
+  }
+
+  #printRows(rows: readonly TraceCommand[], startedAt: number): void {
+    if (rows.length === 0) return;
+    const hideValues = <Call extends TraceCommand["inner"][number]>(call: Call): Call => ({
+      ...call,
+      args: call.args.map((each) => (typeof each === "string" ? each : this.#hideLongValue(each))),
+    });
+    const cells = [
+      ...(this.#widths.length === 0 ? [TRACE_HEADER] : []),
+      ...rows.flatMap((row) => toTraceCells({ ...hideValues(row), inner: row.inner.map(hideValues) }, startedAt)),
+    ];
+    this.#widths = measureTraceCells(cells).map((width, column) => Math.max(width, this.#widths[column] ?? 0));
+    for (const line of alignTraceCells(cells, this.#widths)) this.#print(line);
+  }
+
+  #hideLongValue(value: TraceValue): TraceValue {
+    const { letter, bytes } = value;
+    return (bytes ?? Number.POSITIVE_INFINITY) <= this.#valueLengthMax ? value : { letter, bytes };
+  }
+
+  #print(line: string): void {
+    this.#output.print(plain(line));
+  }
+}
+
+/** The rows by an ID that stays the same throughout a trace. */
+function indexRows({ commands }: CommandList): Map<string, TraceCommand> {
+  const rows = new Map<string, TraceCommand>();
+  const counts = new Map<string, number>();
+  for (const row of commands) {
+    // A pipeline sends several commands in one millisecond.
+    const kind = `${row.at} ${row.address} ${row.command}`;
+    const count = (counts.get(kind) ?? 0) + 1;
+    counts.set(kind, count);
+    rows.set(`${kind} ${count}`, row);
+  }
+  return rows;
+}
+
+/** Null if the printed row is still complete and correct. @param row as in the result, unless it has merged with another */
+function describeUpdate(printed: TraceCommand, row: TraceCommand | undefined, startedAt: number): string | null {
+  if (row === undefined) return "correction: it only repeated an earlier row";
+  const effect = toTraceCells(row, startedAt)[0]?.at(-1);
+  if (row.effect !== printed.effect) return `correction: ${effect || "no known effect"}`;
+  return row.count > 1 || row.conclusion !== undefined ? (effect ?? null) : null;
+}
