@@ -9,7 +9,7 @@ export { isHelperKey, isNameTooLong, LOCK_LIKE_NAME, NAME_LENGTH_MAX } from "./h
 export { findNeighbor, type Neighbor } from "./hold-sources";
 export { adviseOnField, hasJobArguments } from "./job-queues";
 export type { FairQueueKeys, Identity, KeySample, LocksOn, Recognition, WaiterProbe, WaiterSource } from "./layout";
-export { hasLockWord } from "./lock-words";
+export { hasCredentialWord, hasLockWord } from "./lock-words";
 export { REVOKED_LAYOUT_ID, revokedValue } from "./operator";
 export { isUnlockKey, parseFairChannel, parseThread, type Thread } from "./redisson";
 export { compareAndDelete, type ReleaseRecipe } from "./release";

@@ -23,6 +23,18 @@ export function hasLockWord(name: string): boolean {
   return words.some((word) => LOCK_WORD.test(word));
 }
 
+const CREDENTIAL_PART = /token|secret|passw|passphrase|passcode|credential|api.?key|private.?key|access.?key/i;
+const CREDENTIAL_WORD = /^(?:[th]?otps?|pins?|pwd|jwts?|o?auth|bearer|csrf|xsrf|mfa|2fa|nonce)$/i;
+
+/** Whether a name suggests that its value is a secret, as `otp:alice` and `lock:refreshToken:7` do. */
+export function hasCredentialWord(name: string): boolean {
+  if (isNameTooLong(name) || CREDENTIAL_PART.test(name)) return true;
+  // Digits do not end a word here, or a short word would occur by chance in a random ID.
+  return name
+    .split(/[^\p{L}\d]+|(?<=\p{Ll})(?=\p{Lu})/u)
+    .some((word) => CREDENTIAL_WORD.test(word.replace(/\d+$/, "")));
+}
+
 const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/i;
 
 /**
