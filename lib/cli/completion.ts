@@ -7,7 +7,7 @@ export function completionScript(program: Command, shell: string | undefined): s
   const listFlags = ({ options }: Command): string[] => options.map((option) => `--${option.name()}`);
   const common = listFlags(program).filter((flag) => flag !== "--version");
   const names = program.commands.map((command) => command.name());
-  const operands: Record<string, string[]> = { completion: ["bash", "zsh"], help: names };
+  const operands: Record<string, string[]> = { completion: ["bash", "zsh"], help: [...names, "settings"] };
   const cases = program.commands.map((command) => {
     const words = operands[command.name()] ?? [
       ...listFlags(command).filter((flag) => !common.includes(flag)),

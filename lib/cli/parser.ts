@@ -3,6 +3,7 @@ import { FLAGS, nearest } from "@/lib/config";
 import { type Arguments, type Command, type CommandOptions, EXIT, type LocalCommand, UsageError } from "./command";
 import { COMMANDS } from "./commands";
 import { completionScript } from "./completion";
+import { OVERVIEW } from "./overview";
 
 /** Values of the setting flags, by environment variable. */
 type SettingValues = Readonly<Record<string, string>>;
@@ -36,9 +37,11 @@ const SETTINGS_IN_COMMAND_HELP = ["url", "nodes", "data-dir", "database-url", "e
 
 const HELP_COLUMNS = 100;
 
+const SETTINGS_FOOTER = `Every setting is a flag of every command.
+Flags override environment variables, which override .env files.`;
+
 const HELP_FOOTER = `
-Every setting is a flag of every command; redlock-console --help lists them.
-Flags override environment variables, which override .env files.
+Every setting is a flag of every command; redlock-console help settings lists them.
 
 Exit codes: ${EXIT.done} done, ${EXIT.refused} refused or free, ${EXIT.usage} usage or settings error, ${EXIT.unknown} unknown or incomplete.
 run returns the program's code, ${EXIT.notStarted} if it did not acquire the lock, or ${EXIT.lost} if it lost it.`;
@@ -95,27 +98,18 @@ function addOptions(parser: Commander, options: CommandOptions): void {
 function createProgram(): Commander {
   const program = new Program("redlock-console")
     .usage("[COMMAND] [OPTIONS]")
-    .description(
-      "Without a command, starts the console. If no nodes are configured, it also starts five local Redis servers. " +
-        "To ask a running console, add --url URL to a command, and set REDLOCK_TOKEN.",
-    )
     .enablePositionalOptions()
     .allowExcessArguments()
     .helpOption(false)
     .exitOverride()
     .configureOutput({ outputError: () => undefined })
-    .configureHelp({
-      helpWidth: HELP_COLUMNS,
-      subcommandTerm: (command) =>
-        `${command.name()} ${/^\[?[A-Z]+…?]?$/.exec(command.usage().replace("[OPTIONS]", ""))?.[0] ?? ""}`,
-      optionTerm: ({ flags }) => flags.replace(" [=", "[="),
-    })
+    .configureHelp({ helpWidth: HELP_COLUMNS, optionTerm: ({ flags }) => flags.replace(" [=", "[=") })
     .option("-v, --version", "print the version");
   addOptions(program, COMMON_OPTIONS);
   const commands: Record<string, Pick<Command, "takes" | "summary" | "options">> = {
     ...COMMANDS,
     completion: { takes: "bash|zsh", summary: "Print a shell completion script." },
-    help: { takes: "[COMMAND]", summary: "Print the help of a command." },
+    help: { takes: "[COMMAND | settings]", summary: "Print the help of a command, or list the settings." },
   };
   for (const [name, { takes = "[OPTIONS]", summary, options }] of Object.entries(commands))
     addOptions(program.command(name).usage(takes).description(summary), { ...options, ...COMMON_OPTIONS });
@@ -176,8 +170,7 @@ function createRequest(parser: Commander, values: Arguments["values"], rest: rea
     throw new UsageError(`Unknown command. Did you mean ${nearest(words[0], commandNames)}?${advice}`);
   }
   if (values.help || name === "help") {
-    const topic = name === "help" ? program.commands.find((command) => command.name() === words[0]) : parser;
-    return { kind: "print", text: formatHelp(topic ?? program) };
+    return { kind: "print", text: formatHelp(program, name === "help" ? words[0] : name) };
   }
   if (values.version) return { kind: "version" };
   if (name === "completion") return { kind: "print", text: completionScript(program, words[0]) };
@@ -197,11 +190,12 @@ function createRequest(parser: Commander, values: Arguments["values"], rest: rea
   return { kind: "command", name, command, words, values, rest, settings };
 }
 
-/** Commander lists the commands last, below all settings. */
-function formatHelp(parser: Commander): string {
-  const [usage, description, ...lists] = parser.helpInformation().trimEnd().split("\n\n");
-  const commands = parser.commands.length > 0 ? lists.splice(-1) : [];
-  return `${[usage, description, ...commands, ...lists].join("\n\n")}\n${HELP_FOOTER}`;
+function formatHelp(program: Commander, topic: string | undefined): string {
+  const command = program.commands.find((each) => each.name() === topic);
+  if (command !== undefined) return `${command.helpInformation()}${HELP_FOOTER}`;
+  if (topic !== "settings") return OVERVIEW;
+  const lists = program.helpInformation().trimEnd().split("\n\n");
+  return [...lists.filter((list) => /^(Options|Settings):/.test(list)), SETTINGS_FOOTER].join("\n\n");
 }
 
 function acceptsCount({ takes }: Pick<Command, "takes">, count: number): boolean {

@@ -61,14 +61,16 @@ test.each([
 });
 
 test("the help names the variable of every setting", () => {
-  const help = JSON.stringify(parse("--help"));
+  const help = JSON.stringify(parse("help settings"));
   expect(FLAGS.filter(({ variable }) => !help.includes(`(${variable})`))).toEqual([]);
 });
 
-test("the help starts with the commands, and every help fits 100 columns", () => {
+test("the help names every command on one screen, and every help fits 100 columns", () => {
   const read = (line: string) => (parse(line) as { text: string }).text;
-  expect(read("--help").match(/^\w+:$/gm)).toEqual(["Commands:", "Options:", "Settings:"]);
-  const lines = ["--help", ...Object.keys(COMMANDS).map((name) => `help ${name}`)].flatMap((line) =>
+  expect(read("--help").split("\n").length).toBeLessThanOrEqual(40);
+  const listed = read("--help").match(/(?<=^ {2}(?:[\w-]+, )*)[\w-]+/gm);
+  expect(listed).toEqual(expect.arrayContaining(Object.keys(COMMANDS)));
+  const lines = ["--help", "help settings", ...Object.keys(COMMANDS).map((name) => `help ${name}`)].flatMap((line) =>
     read(line).split("\n"),
   );
   expect(lines.filter(({ length }) => length > 100)).toEqual([]);

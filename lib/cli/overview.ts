@@ -1,0 +1,34 @@
+/** What `--help` prints without a command. It must fit one screen. */
+export const OVERVIEW = `Usage: redlock-console [COMMAND] [OPTIONS]
+
+Without a command, starts the console, with five local Redis servers if no nodes are configured.
+
+Inspect a lock:
+  why NAME            say what is wrong, and what to do; a part of the name is enough
+  show NAME           show its key on each node
+  trace [NAME]        list the commands that clients send
+  holds NAME          list who held it, and how each hold ended
+Find locks:
+  list, watch         list locks, or print their changes
+  find TEXT           scan all databases for key names
+  holder, clients     look up a token, or the engine's clients
+  stats               rank lock families by waiting, holds or expiries
+Free a lock:
+  force-expire [NAME] delete it now
+  revoke [NAME]       keep its holder from extending it
+  request-release     ask its holder to stop
+Take a lock:
+  run, acquire, extend, release
+Administer:
+  rules               mark names as locks or not locks
+  nodes, drain, undrain, bootstrap
+  backup, restore, import-audit, config, password, completion
+
+Examples:
+  redlock-console why invoice:7 --nodes redis://10.0.0.5
+  redlock-console list is:problem --url https://locks.example.com
+  redlock-console run --lock nightly --nodes redis://10.0.0.5 -- ./report.sh
+
+--nodes connects to Redis. --url asks a running console, with the token in REDLOCK_TOKEN.
+--json prints JSON, and --version the version.
+For options and exit codes, run help COMMAND. For all settings, run help settings.`;
