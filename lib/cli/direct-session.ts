@@ -56,6 +56,7 @@ export async function openDirectSession(
   const caller = { ...createCaller(person ?? ANONYMOUS, userName()), isDirect: true } as const;
   const options = {
     isDatabaseOptional: isRead(command, given.words) || given.values.emergency === true,
+    createsNoFile: isRead(command, given.words),
     readsAll: command.readsAll === true,
     measures: false,
     clientName: `redlock-console ${commandName}`,

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { DummyDriver, Kysely, SqliteAdapter, SqliteIntrospector, SqliteQueryCompiler, type Transaction } from "kysely";
 import { countDrops } from "@/lib/contract";
 import { Availability, isDatabaseFailure } from "./availability";
-import { openDatabase, type StoreDatabase, type StorePlace } from "./database";
+import { IN_MEMORY, openDatabase, type StoreDatabase, type StorePlace } from "./database";
 import { checkpoint, checkpointIfAlone, errorCode } from "./sqlite-file";
 import type { Tables } from "./tables";
 import { isCausedByRow, WriteFailure } from "./write-failure";
@@ -128,7 +128,8 @@ export class Connection {
 
   async #probe(): Promise<void> {
     if (this.#direct === UNOPENED) {
-      if (this.place.kind === "file") await mkdir(dirname(this.place.path), { recursive: true });
+      if (this.place.kind === "file" && this.place !== IN_MEMORY)
+        await mkdir(dirname(this.place.path), { recursive: true });
       await this.#open();
     } else if (this.availability.failure !== null) await this.#findFile();
     // A slow reopening triggers a probe, which must not query the file that is being replaced.

@@ -16,6 +16,9 @@ export type StorePlace =
   | { readonly kind: "file"; readonly path: string }
   | { readonly kind: "postgres"; readonly url: string };
 
+/** A SQLite database that ends with its connection. */
+export const IN_MEMORY: StorePlace = { kind: "file", path: ":memory:" };
+
 type TextForm = "raw" | "encoded";
 
 export const OWNER_ONLY = 0o600;
@@ -32,6 +35,7 @@ const PAGE_CHECK_BYTES_MAX = 64 * 1024 * 1024;
  * @throws the error of the file system or the database
  */
 export async function openDatabase(place: StorePlace, onCreated?: () => void): Promise<StoreDatabase> {
+  if (place === IN_MEMORY) return openInMemory();
   if (place.kind === "file") return openFile(place.path, onCreated);
   const { database, namespace } = await connectPostgres(place.url, "encoded", TIMEOUTS);
   try {
@@ -74,6 +78,12 @@ function connectSqlite(path: string, text: TextForm, useWal: boolean): StoreData
   if (text === "raw") return new Kysely<Tables>({ dialect });
   dialect.createQueryCompiler = () => new EncodingSqliteCompiler();
   return new Kysely<Tables>({ dialect, plugins: [decodeResults] });
+}
+
+async function openInMemory(): Promise<StoreDatabase> {
+  const database = connectSqlite(":memory:", "encoded", false);
+  await migrateSqlite(database);
+  return database;
 }
 
 async function openFile(path: string, onCreated?: () => void): Promise<StoreDatabase> {

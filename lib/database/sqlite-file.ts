@@ -1,4 +1,5 @@
-import { stat } from "node:fs/promises";
+import { lstat, stat } from "node:fs/promises";
+import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Kysely, sql } from "kysely";
 import type { Tables } from "./tables";
@@ -33,6 +34,17 @@ export async function fileSize(path: string): Promise<number | null> {
     if (errorCode(error) === "ENOENT") return null;
     throw error;
   }
+}
+
+/** Whether a file certainly does not exist. One in an unreadable folder, or behind a link to an unmounted disk, may. */
+export async function isAbsent(path: string): Promise<boolean> {
+  const isMissing = (error: unknown): boolean => errorCode(error) === "ENOENT";
+  if (!(await lstat(path).then(() => false, isMissing))) return false;
+  const folder = dirname(path);
+  return stat(folder).then(
+    () => true,
+    () => folder !== path && isAbsent(folder),
+  );
 }
 
 /** Call before opening: SQLite pads a partial page with zeros, and treats an empty file as a new database and deletes its write-ahead log. */

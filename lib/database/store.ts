@@ -1,6 +1,6 @@
 import { type RawBuilder, type SqlBool, sql } from "kysely";
 import { Connection, type DirectAccess, type Write } from "./connection";
-import type { StoreDatabase, StorePlace } from "./database";
+import { IN_MEMORY, type StoreDatabase, type StorePlace } from "./database";
 import { lackOfRoom, type WriteFailure } from "./write-failure";
 
 /** Who writes: columns of most tables. */
@@ -89,6 +89,10 @@ export class Store {
     return this.#connection.place.kind === "file";
   }
 
+  get isInMemory(): boolean {
+    return this.#connection.place === IN_MEMORY;
+  }
+
   /** Whether this process created the file, or the tables in PostgreSQL. */
   get isNew(): boolean {
     return this.#connection.isNew;
@@ -133,7 +137,7 @@ export class Store {
   /** Why an action cannot be recorded now; null when it can. */
   async lack(): Promise<WriteFailure | null> {
     const { place } = this.#connection;
-    return place.kind === "file" ? lackOfRoom(place.path) : null;
+    return place.kind === "file" && !this.isInMemory ? lackOfRoom(place.path) : null;
   }
 
   close(): Promise<void> {

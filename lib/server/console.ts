@@ -18,7 +18,7 @@ import { Connections } from "./connections/connections";
 import { watchCpuShortage } from "./cpu-shortage";
 import type { ClusterConfig, Config } from "./env";
 import { StreamQuota } from "./events/quota";
-import { followOthers, logAvailability, openRecords } from "./record";
+import { followOthers, logAvailability, openRecords, type RecordOptions } from "./record";
 import { Requests } from "./requests";
 import { AccessLog } from "./telemetry/access-log";
 import { configureLog, log } from "./telemetry/log";
@@ -49,14 +49,12 @@ export interface Runtime extends ActionContext {
   readonly cluster: ClusterRuntime;
 }
 
-interface ConsoleOptions extends ClusterOptions {
+interface ConsoleOptions extends ClusterOptions, RecordOptions {
   readonly clocks?: Clocks;
   /** Id of the only cluster that is used; all when left out. */
   readonly only?: string;
   /** For commands, which start no servers: the URLs of the embedded nodes of a running console. */
   readonly embeddedNodes?: readonly string[];
-  /** For commands that only read, and `--emergency`: even a misconfigured database is no error. */
-  readonly isDatabaseOptional?: boolean;
 }
 
 /**
@@ -75,7 +73,7 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
   // A command has no other requests to serve.
   const scheduler = new Scheduler(systemClock, isCommand ? undefined : watchCpuShortage());
   const name = isCommand ? "command" : String(config.port);
-  const { initial: records, add: addRecord } = await openRecords(config, clocks, name, options.isDatabaseOptional);
+  const { initial: records, add: addRecord } = await openRecords(config, clocks, name, options);
   if (!isCommand && records[0] !== undefined) logAvailability(records[0].store);
   /** Of closed clusters, by ID, while they deliver their last messages. */
   const retiredAlerts = new Map<string, Alerts>();

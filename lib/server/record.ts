@@ -6,6 +6,8 @@ import {
   addRows,
   EMBEDDED_CLUSTER,
   FIRST_CLUSTER,
+  IN_MEMORY,
+  isAbsent,
   isTransient,
   readValue,
   Store,
@@ -56,16 +58,32 @@ export interface Records {
   add(config: ClusterConfig): Promise<OpenRecord>;
 }
 
+export interface RecordOptions {
+  /** For commands that only read, and `--emergency`: even a misconfigured database is no error. */
+  readonly isDatabaseOptional?: boolean;
+  /** For commands that only read: where no SQLite file exists, the database is in memory. */
+  readonly createsNoFile?: boolean;
+}
+
 /**
  * Opens the database, and the audit log of each cluster in it. During an outage, it is opened in the background.
  *
  * @param name of this process on its machine
- * @param isOptional continue even if the database is misconfigured
  * @throws BootError for a failure that waiting does not fix
  */
-export async function openRecords(config: Config, clocks: Clocks, name: string, isOptional = false): Promise<Records> {
+export async function openRecords(
+  config: Config,
+  clocks: Clocks,
+  name: string,
+  { isDatabaseOptional: isOptional = false, createsNoFile = false }: RecordOptions = {},
+): Promise<Records> {
   const configs = clusterConfigsOf(config);
-  const store = Store.create(storePlaceOf(config), { cluster: ONLY_CLUSTER, console: `${hostname()}:${name}` });
+  const place = storePlaceOf(config);
+  const isInMemory = createsNoFile && place.kind === "file" && (await isAbsent(place.path));
+  const store = Store.create(isInMemory ? IN_MEMORY : place, {
+    cluster: ONLY_CLUSTER,
+    console: `${hostname()}:${name}`,
+  });
   const oldRecord = join(config.dataDir, "audit.jsonl");
   // Provisional until the database is read. No query can use it before then.
   let continued = configs[0]?.id ?? ONLY_CLUSTER;
@@ -99,7 +117,7 @@ export async function openRecords(config: Config, clocks: Clocks, name: string, 
   const spool = new AuditSpool(store, {
     ...clocks,
     dataDir: config.dataDir,
-    place: storePlaceOf(config),
+    place,
     warn: (message) => log("error", message),
   });
   if (store.isAvailable) await spool.flush();

@@ -55,6 +55,7 @@ export class AuditSpool {
 
   /** Resolves when the entries are on disk. @throws Error with a message for the operator */
   async add(cluster: SpoolCluster, entries: [AuditEntry, ...AuditEntry[]]): Promise<void> {
+    if (this.#store.isInMemory) return;
     const database = identifyDatabase(this.#options.place);
     const file: SpoolFile = { version: 1, database, console: this.#store.owner.console, cluster, entries };
     const [{ at, phase }] = entries;
@@ -116,6 +117,8 @@ export class AuditSpool {
   }
 
   async #importAll(): Promise<void> {
+    // The entries would be lost with the process.
+    if (this.#store.isInMemory) return;
     const names = await listFiles(this.#folder).catch((error: unknown) => {
       this.#warnOnce(this.#folder, describeReadError(error));
       return [];

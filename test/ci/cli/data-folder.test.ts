@@ -18,6 +18,7 @@ import { readEnvironment } from "@/lib/config";
 import { inheritOwner, Store } from "@/lib/database";
 import { configureConnection } from "@/lib/server/env";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
+import { recordIn } from "../../support/console/record";
 import { skipOnThisMachine } from "../../support/skip";
 
 const SERVICE = 10001;
@@ -29,6 +30,8 @@ beforeAll(async () => {
 afterAll(() => commands.remove());
 
 const run = (dataDir: string, ...words: string[]) => commands.run(words, { REDLOCK_DATA_DIR: dataDir });
+
+const write = (dataDir: string) => run(dataDir, "rules", "add", "orders:*", "--yes");
 
 function createFolder(owner?: number): string {
   const folder = mkdtempSync(join(commands.folder, "data-"));
@@ -48,11 +51,39 @@ test("a command says when it creates a database, and backup creates none", async
     err: expect.stringContaining("does not exist"),
   });
   expect(readdirSync(source)).toEqual([]);
-  expect((await run(source, "nodes")).err).toContain(`Created a new SQLite database ${source}/console.db`);
-  expect((await run(source, "nodes")).err).not.toContain("Created");
+  expect((await write(source)).err).toContain(`Created a new SQLite database ${source}/console.db`);
+  expect((await write(source)).err).not.toContain("Created");
   await run(source, "backup", backup);
   expect((await run(target, "restore", backup)).err).toContain(`Created a new SQLite database ${target}/console.db`);
   expect((await run(target, "restore", backup)).err).not.toContain("Created");
+});
+
+test("a read creates no data folder and says nothing of a database, also when it prints a value", async () => {
+  await run(createFolder(), "acquire", "report:1", "--ttl", "60s");
+  const parent = createFolder();
+  for (const line of ["why report:1", "show report:1 --value", "list", "rules", "nodes"]) {
+    const { code, err } = await run(join(parent, "data"), ...line.split(" "));
+    expect([code, /database|rules are not/i.test(err)], `${line}: ${err}`).toEqual([0, false]);
+  }
+  expect(readdirSync(parent)).toEqual([]);
+});
+
+test("a read without a database keeps the audit entries that wait for one", async () => {
+  const folder = createFolder();
+  const file = { version: 1, database: "console.db", console: "other", cluster: null, entries: [] };
+  mkdirSync(join(folder, "pending-audit"));
+  writeFileSync(join(folder, "pending-audit/1.json"), JSON.stringify(file));
+  await run(folder, "nodes");
+  expect(readdirSync(folder, { recursive: true })).toEqual(["pending-audit", "pending-audit/1.json"]);
+});
+
+test("a read records a value in a database that exists, and warns of one that it cannot reach", async () => {
+  const folder = createFolder();
+  await run(folder, "acquire", "report:2", "--ttl", "60s");
+  await run(folder, "show", "report:2", "--value");
+  expect((await recordIn(folder)).map(({ action }) => action)).toContain("lock.value_read");
+  symlinkSync(join(folder, "unmounted/data"), join(folder, "link"));
+  expect((await run(join(folder, "link"), "nodes")).err).toContain("rules and recorded holds are not loaded");
 });
 
 describe("as root, in a service's data folder", () => {
@@ -72,12 +103,12 @@ describe("as root, in a service's data folder", () => {
     expect([readOwners(target), lstatSync(backup).uid]).toEqual([[SERVICE], 0]);
   });
 
-  test.for(["restore", "nodes"])("%s says how to give the service a folder that it had to create", async (name) => {
+  test.for(["restore", "rules"])("%s says how to give the service a folder that it had to create", async (name) => {
     const source = createFolder();
-    await run(source, "nodes");
+    await write(source);
     await run(source, "backup", `${source}.db`);
     const target = join(createFolder(), "it's missing");
-    const { err } = await run(target, name, ...(name === "restore" ? [`${source}.db`] : []));
+    const { err } = await (name === "restore" ? run(target, name, `${source}.db`) : write(target));
     const [command = "false"] = /chown .*/.exec(err) ?? [];
     execSync(command.replace("USER", String(SERVICE)));
     expect(new Set([lstatSync(target).uid, ...readOwners(target)])).toEqual(new Set([SERVICE]));
