@@ -5,6 +5,7 @@ import { useEffect, useEffectEvent, useState } from "react";
 import {
   countOf,
   DEFAULT_SORT,
+  findNameStart,
   foldsData,
   isNameSearch,
   listQuery,
@@ -83,6 +84,7 @@ export function LocksSection() {
   if (entered !== null && entered !== text) setEntered(null);
   const found = useHolderSearch(secret);
   const isName = secret !== null && found.kind === "ready" && isNameSearch(secret, found.data);
+  const nameStart = secret === null ? null : findNameStart(secret);
   const onName = useEffectEvent(publish);
   useEffect(() => {
     if (isName) onName();
@@ -119,8 +121,13 @@ export function LocksSection() {
         )}
       </div>
       {secret !== null && (
-        <Panel title={HOLDER_RESULTS_TITLE}>
+        <Panel title={nameStart === null ? HOLDER_RESULTS_TITLE : "Search by name, token or client ID"}>
           <HolderResults text={secret} state={found} onSearchName={publish} />
+          {nameStart !== null && found.data?.locks.length === 0 && found.data.exactKey === undefined && (
+            <div className="-mx-4">
+              <KeySearch text={nameStart} autoScan={entered === secret ? "small_servers" : undefined} />
+            </div>
+          )}
         </Panel>
       )}
       {secret === null && state.kind === "loading" && <LoadingState what="locks" />}

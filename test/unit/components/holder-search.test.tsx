@@ -6,7 +6,7 @@ import { afterEach, expect, it, vi } from "vitest";
 import { EventFilterBar } from "@/components/history/event-filter-bar";
 import { useGroupsOfCluster } from "@/components/layout/use-palette-groups";
 import { LocksSection } from "@/components/locks/list/locks-section";
-import { createHold, mayContainToken, toApiHold } from "@/lib/contract";
+import { createHold, findNameStart, mayContainToken, toApiHold } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, HELD_SPECS, lockList, lockView } from "../../support/fakes/view-fixtures";
 
@@ -78,4 +78,31 @@ it("the history searches for a possible token only on request", SLOW, async () =
   expect(exposed.join()).not.toContain(UUID.slice(0, 5));
   await userEvent.click(button);
   await vi.waitFor(() => expect(exposed).toContain(UUID), SLOW);
+});
+
+it("a name with a hash is searched among key names too, and the hash stays out of URLs", SLOW, async () => {
+  const hash = "3f2a9c1be47d21b8a635f0c9e47d21b8a63c0ffe";
+  const resource = `laravel_cache_framework/schedule-${hash}`;
+  const key = { id: "schedule", resource, database: 1, nodes: ["a"], howToOpen: "Use database 1." };
+  const queries: string[] = [];
+  stubApi({
+    "GET /cluster": () => [clusterOf()],
+    "GET /locks": () => [lockList([])],
+    "POST /holds/search": () => [{ readAt: 2, locks: [], holds: [], complete: true, notes: [] }],
+    "GET /keys": ({ query }) => {
+      queries.push(...query.values());
+      return [{ keys: [key], complete: true, gaps: [], nextCursor: null, progress: 1 }];
+    },
+  });
+  show(<LocksSection />);
+  await userEvent.click(screen.getByLabelText("Search locks"));
+  await userEvent.paste(`framework/schedule-${hash}`);
+  await userEvent.keyboard("{Enter}");
+  await screen.findByText("in database 1 on a", {}, SLOW);
+  expect(queries).toContain("framework/schedule-3f2a9c1b");
+  expect(queries.join()).not.toContain(hash.slice(0, 9));
+});
+
+it.each([UUID, `${UUID}:52`, `holder:${UUID}`, "k3x9q0zt7mw2h5vn"])("the token %s is not taken for a name", (text) => {
+  expect(findNameStart(text)).toBeNull();
 });

@@ -5,7 +5,7 @@ import { holdListSchema, holdSchema } from "../../schemas/history/holds";
 import { lockListSchema } from "../../schemas/locks/answers";
 import { epochMs } from "../../schemas/numbers";
 import { LOCK_IDS } from "../names/resource-id";
-import { createNameTest, type SearchWord, searchWords } from "./search-words";
+import { createNameTest, isFilterWord, type SearchWord, searchWords } from "./search-words";
 
 export const holderSearchSchema = lockListSchema
   .pick({ readAt: true, locks: true, exactKey: true })
@@ -73,6 +73,19 @@ export function listSecretWords(search: string): readonly SearchWord[] {
 
 export function mayContainToken(search: string): boolean {
   return listSecretWords(search).length > 0;
+}
+
+/**
+ * The start of a name that contains a hash or an ID, such as `framework/schedule-3f2a9c1b`. It is enough to scan for
+ * the name, and too short to give a token away in a URL. Null for any other search.
+ */
+export function findNameStart(search: string): string | null {
+  const [word, ...others] = searchWords(search);
+  if (word === undefined || others.length > 0 || isFilterWord(word) || looksLikeToken(word)) return null;
+  let start = word.text;
+  while (mayContainToken(start)) start = start.slice(0, -1);
+  start = start.replace(/([a-z\d]{8})[a-z\d]+$/i, "$1");
+  return /[a-z]{3}[:/._-]/i.test(start) ? start : null;
 }
 
 /** Whether the result shows that a search only has parts of names, which are no secret. */
