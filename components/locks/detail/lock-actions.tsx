@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import { type LockDetail, matchSilencedLocks } from "@/lib/contract";
 import { change, type Timed, useAlerts, useHeldLocks } from "@/lib/web";
 import { SilenceDialog } from "../../alerts/silence-dialog";
+import { NumberLockOffer } from "../../rules/mark-number-lock";
 import { Badge } from "../../ui/badge";
 import { Button } from "../../ui/button";
 import { openOverlay } from "../../ui/overlay";
@@ -37,20 +38,23 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
     open: () => openOverlay(<SilenceDialog resources={[lock.resource]} family={lock.family} />),
   };
   return (
-    <div className="flex min-h-9 flex-wrap items-center gap-2 max-sm:gap-x-1">
-      {lock.ownedByConsole?.keepAlive === true && !isMine && (
-        <Button disabledReason={blocked ?? (releasing.isBusy ? "in progress" : null)} onClick={release}>
-          Release
-        </Button>
-      )}
-      {releasing.problem !== null && <span role="alert">{releasing.problem}</span>}
-      <TraceButton lock={lock} />
-      {canAcquire && <AcquireButton resource={lock.resource}>Acquire…</AcquireButton>}
-      {buttons.map((action) => (
-        <ActionButton key={action.kind} action={action} />
-      ))}
-      <ActionMenu label="More actions" actions={[...actions.filter((each) => !buttons.includes(each)), silence]} />
-      {isSilenced && <Badge>Silenced</Badge>}
-    </div>
+    <>
+      <div className="flex min-h-9 flex-wrap items-center gap-2 max-sm:gap-x-1">
+        {lock.ownedByConsole?.keepAlive === true && !isMine && (
+          <Button disabledReason={blocked ?? (releasing.isBusy ? "in progress" : null)} onClick={release}>
+            Release
+          </Button>
+        )}
+        {releasing.problem !== null && <span role="alert">{releasing.problem}</span>}
+        <TraceButton lock={lock} />
+        {canAcquire && <AcquireButton resource={lock.resource}>Acquire…</AcquireButton>}
+        {buttons.map((action) => (
+          <ActionButton key={action.kind} action={action} />
+        ))}
+        <ActionMenu label="More actions" actions={[...actions.filter((each) => !buttons.includes(each)), silence]} />
+        {isSilenced && <Badge>Silenced</Badge>}
+      </div>
+      {lock.mayMarkAsLock && <NumberLockOffer lock={lock} />}
+    </>
   );
 }

@@ -4,10 +4,19 @@
 // on, or `rewritten` if the key may have been gone between writes.
 
 import type { HoldRecord } from "@/lib/contract";
+import { fingerprintOf } from "@/lib/engine/redis";
 import { isRandomTokenLayout } from "@/lib/masters/layouts";
-import type { KeyState, NodeKeyState } from "../observe/mirror/key-state";
+import {
+  EXPIRY_CHANGE_MS_MIN,
+  earliestEnd,
+  type KeyState,
+  latestEnd,
+  type NodeKeyState,
+} from "../observe/mirror/key-state";
 import { isHeld, type Reading } from "./observation";
 import { type HoldState, isLasting } from "./state";
+
+const ZERO = fingerprintOf("0");
 
 /**
  * Whether the write behind a new reading (`seen`) ended the recorded hold. The caller has already found that the
@@ -35,8 +44,8 @@ export function judgeOverwrite(hold: HoldState, seen: Reading): HoldRecord["over
 
   // The value counts the holders of a shared lock, so it changes while the lock stays held.
   if (isSharedCount(before) && isSharedCount(after)) return "rewritten";
-  // A trace shows that only `INCR` or `DECR` has changed the value.
-  if (seen.isCounted) return "rewritten";
+  // A trace shows that only `INCR` or `DECR` has changed the value, or the readings suggest it.
+  if (seen.isCounted || looksCounted(before, after, seen)) return "rewritten";
   // Last, the holder may have updated a timestamp in its value. `valueParts` has two hashes: of the value with its
   // timestamps masked, and of the random IDs in it (null without any).
   const { withoutTimes = null, randomIds = null } = after.valueParts ?? {};
@@ -65,6 +74,17 @@ function findKey(states: readonly NodeKeyState[], fingerprint: string | null): K
 /** Whether the key's layout says that its value counts its holders. A count of zero is read as free. */
 function isSharedCount({ recognition }: KeyState): boolean {
   return recognition?.usage?.purpose === "shared";
+}
+
+/**
+ * Whether one write turned a count into another and left the expiry as it was, as `INCRBY` does. A count of zero may
+ * mean that the lock is free.
+ */
+function looksCounted(before: KeyState, after: KeyState, seen: Reading): boolean {
+  const isCount = ({ valueShape, valueKind, fingerprint }: KeyState): boolean =>
+    valueShape === "number" && valueKind === "other" && fingerprint !== ZERO;
+  const isExtended = earliestEnd(after) > latestEnd(before) + EXPIRY_CHANGE_MS_MIN;
+  return isCount(before) && isCount(after) && !isExtended && isSingleWrite(seen);
 }
 
 /** Whether each changed node reported a single write. That rules out a release and an acquire, which are two. */

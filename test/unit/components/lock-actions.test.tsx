@@ -2,7 +2,7 @@ import { screen } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it, vi } from "vitest";
 import { LockActions } from "@/components/locks/detail/lock-actions";
-import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
@@ -21,4 +21,33 @@ it("a lock that the console keeps alive for another tab can be released here, wi
   show(<LockActions lock={{ ...lock, takenAt: 0 }} />);
   await userEvent.click(await screen.findByRole("button", { name: "Release" }));
   await vi.waitFor(() => expect(released).toHaveBeenCalledWith({}));
+});
+
+const NUMBER = lockDetail(lockView("held", HELD_SPECS, { resource: "sync[eu]:running" }), { mayMarkAsLock: true });
+
+function showNumber(role: string): readonly SeenRequest[] {
+  const seen = stubApi({
+    "GET /me": () => [{ name: "ann", role, patterns: null, clusters: null, permissions: [] }],
+    "GET /cluster": () => [clusterOf()],
+    "POST /rules": () => [{ rules: [], warning: null }],
+  });
+  show(<LockActions lock={{ ...NUMBER, takenAt: 0 }} />);
+  return seen;
+}
+
+it("an admin marks exactly this number as a lock, and goes on to the preview", async () => {
+  const seen = showNumber("admin");
+  await screen.findByText(/The value is a number/);
+  await userEvent.click(await screen.findByRole("button", { name: "Mark as a lock…" }));
+  await screen.findByText(/The rule stays, shows the key to viewers, and can raise alerts/);
+  const listChanges = () => seen.filter(({ method }) => method === "POST").map(({ body }) => body);
+  expect(listChanges()).toEqual([]);
+  await userEvent.click(screen.getByRole("button", { name: "Save and preview force-expire" }));
+  await expect.poll(listChanges).toMatchObject([{ pattern: "sync\\[eu\\]:running", kind: "locks" }, { dryRun: true }]);
+});
+
+it("an operator is told whom to ask about a number", async () => {
+  showNumber("operator");
+  await screen.findByText(/The value is a number.*Ask an admin/);
+  expect(screen.queryByRole("button", { name: "Mark as a lock…" })).toBeNull();
 });

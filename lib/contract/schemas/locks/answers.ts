@@ -335,6 +335,12 @@ export const lockDetailSchema = lockSchema
       .describe(
         "Its value, its name, a trace or a rule suggests that the key is not a lock. The advice then removes nothing.",
       ),
+    mayMarkAsLock: z
+      .literal(true)
+      .optional()
+      .describe(
+        "The value is a number, so a removal needs a rule, and the name does not suggest data or a credential.",
+      ),
     dataWarning: z.string().optional().describe("Why the key may not be a lock, for those who are about to remove it."),
     diagnosis: diagnosisSchema.describe("What is known about the lock, for display."),
     advice: adviceSchema.describe("What an operator should do."),

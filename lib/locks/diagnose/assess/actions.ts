@@ -1,4 +1,6 @@
-import type { LockActions } from "@/lib/contract";
+import { escapeGlob, type LockActions, ruleBodySchema } from "@/lib/contract";
+import { hasCredentialWord, NUMBER_LAYOUT_ID } from "@/lib/masters/layouts";
+import { findDataSign, isDataName } from "./data-signs";
 import type { LockFacts } from "./facts";
 
 const ALLOWED = { allowed: true, reason: null } as const;
@@ -21,6 +23,14 @@ export function findRefusal({ layout, key, rule, nodes }: LockFacts): string | u
   const refusal = layout?.refusal ?? (rule?.kind === "locks" ? undefined : key?.recognition?.refusal);
   const isForeign = key?.fingerprint === null && !nodes().some(({ reading }) => reading === "token");
   return refusal ?? (isForeign ? NO_TOKEN : undefined);
+}
+
+/** Whether to offer the rule that the removal of a plain number needs. A rule shows the key's name to viewers. */
+export function mayMarkAsLock(facts: LockFacts): boolean {
+  const { resource, key, rule, areRulesLoaded } = facts;
+  if (key?.recognition?.id !== NUMBER_LAYOUT_ID || rule !== null || !areRulesLoaded) return false;
+  if (hasCredentialWord(resource) || isDataName(resource, undefined) || findDataSign(facts) !== null) return false;
+  return ruleBodySchema.safeParse({ pattern: escapeGlob(resource), kind: "locks" }).success;
 }
 
 function allowUnless(reason: string | null): LockActions["revoke"] {

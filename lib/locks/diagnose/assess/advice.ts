@@ -56,7 +56,7 @@ const ADVICE_FOR_DATA: Readonly<Record<DataSign, Plan>> = {
     needsValue: true,
   },
   name: none(
-    "Its name suggests data, such as a session or a cache entry, so leave it alone. If your application does use this name as a lock, an admin can mark it as one.",
+    "Its name suggests data, such as a session or a cache entry, but that is only a guess. If your application does use this name as a lock, an admin can mark it as one.",
   ),
 };
 

@@ -13,7 +13,7 @@ import type { LockFacts } from "./facts";
  * - trace: a trace of its commands found data under this name
  * - helper: a lock library keeps it in addition to its locks
  * - value: it is JSON, a string too long to read, or a collection that matches no layout
- * - name: its name has a word such as `session` or `cache`, and is not that of a session's lock
+ * - name: its name has a word such as `session` or `cache`, and no lock word
  */
 export type DataSign = "hidden" | "rule" | "trace" | "helper" | "value" | "name";
 
@@ -38,12 +38,12 @@ export function findDataSign({
   if (certainty === "confirmed") return null;
   const isUnknownCollection = key.type !== "string" && key.recognition === null;
   if (key.valueShape === "json" || key.valueShape === "long" || isUnknownCollection) return "value";
-  return suggestsData(resource, layout?.id) && !isSessionLockName(resource) ? "name" : null;
+  return isDataName(resource, layout?.id) ? "name" : null;
 }
 
-/** Session handlers lock a session under its own name with a suffix, as in CodeIgniter's `ci_session:ID:lock`. */
-function isSessionLockName(resource: string): boolean {
-  return /sess/i.test(resource) && /[:.]lock$/i.test(resource) && hasLockWord(resource);
+/** Whether a name suggests data. A lock word outweighs a data word, as in `app:lock:cache-warmup`. */
+export function isDataName(resource: string, layoutId: string | undefined): boolean {
+  return !hasLockWord(resource) && suggestsData(resource, layoutId);
 }
 
 const MAY_BE_DATA =

@@ -11,7 +11,7 @@ import {
   type Searched,
   type Waiting,
 } from "@/lib/contract";
-import { hasLockWord, REVOKED_LAYOUT_ID, type Recognition, suggestsData } from "@/lib/masters/layouts";
+import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
 import { isHeld } from "../../holds/observation";
 import { listFormerHolders } from "../../holds/validity";
 import type { PlacementClaim } from "../../holds/verdict/claims";
@@ -22,6 +22,7 @@ import { encodeNodeStates, type ViewContext } from "../../observe/context";
 import { earliestEnd, findHolderName, type NodeKeyState } from "../../observe/mirror/key-state";
 import type { Proof } from "../../recognize/confirmations";
 import { listEvidenceKinds } from "../assess/assess";
+import { isDataName } from "../assess/data-signs";
 import type { Assessment, LockFacts } from "../assess/facts";
 import { findHolderState } from "../assess/holder-state";
 import { hashLimits } from "../assess/limits";
@@ -129,10 +130,7 @@ export class LockRow implements Searched<Moment>, Proof {
     this.confirmedBy = proof.confirmedBy;
     this.observedBy = proof.observedBy;
     this.isLikeData =
-      proof.confirmedBy === null &&
-      assessment.issue === null &&
-      !hasLockWord(facts.resource) &&
-      suggestsData(facts.resource, facts.layout?.id);
+      proof.confirmedBy === null && assessment.issue === null && isDataName(facts.resource, facts.layout?.id);
     this.fingerprint = verdict.fingerprint;
     this.client = facts.holder?.client ?? null;
     this.#activity = context.clients?.summarizeActivity(this.resource, this.fingerprint, this.client) ?? 0;

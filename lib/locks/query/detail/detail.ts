@@ -1,6 +1,6 @@
 import type { HoldRecord, LockDetail, LockState } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { boundValidityMs } from "../../diagnose/assess/actions";
+import { boundValidityMs, mayMarkAsLock } from "../../diagnose/assess/actions";
 import { advise } from "../../diagnose/assess/advice";
 import { assess } from "../../diagnose/assess/assess";
 import { findDataSign, warnOfData } from "../../diagnose/assess/data-signs";
@@ -56,6 +56,7 @@ export async function detailOf(
         ? { headline: null, facts: [] }
         : diagnose(facts, assessment, Math.max(queued, facts.waiting?.count ?? 0)),
     looksLikeData: looksLikeData || undefined,
+    mayMarkAsLock: mayMarkAsLock(facts) || undefined,
     dataWarning: warnOfData(facts),
     rule: facts.rule,
     rulesUnavailable: facts.areRulesLoaded ? undefined : true,

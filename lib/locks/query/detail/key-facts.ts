@@ -19,7 +19,7 @@ import {
   type LockDetail,
   nameLibrary,
 } from "@/lib/contract";
-import { isRandomTokenLayout } from "@/lib/masters/layouts";
+import { hasLockWord, isRandomTokenLayout } from "@/lib/masters/layouts";
 import { findDataSign } from "../../diagnose/assess/data-signs";
 import { isHeld, type LockFacts, measureValueAgeMs, wasTraced } from "../../diagnose/assess/facts";
 import { hasKnownRenewalInterval, isRenewedByHolder } from "../../diagnose/assess/holder-state";
@@ -62,7 +62,7 @@ export function describeKeyFacts(facts: LockFacts, visible: Visible): KeyFacts {
     renewed: withoutHolder?.renewed ?? describeRenewals(facts),
     holder: withoutHolder?.holder ?? describeHolder(facts, visible),
     waiting: describeWaiting(facts, visible),
-    previousHold: describePreviousHold(facts),
+    previousHold: qualifyPreviousHold(describePreviousHold(facts), facts),
   };
 }
 
@@ -243,6 +243,17 @@ function describeWaiting({ waiting, key }: LockFacts, { waiters, refusals, looks
   return unknown(
     looksLikeData || key === null ? "" : note.replace(/^[A-Z](?=[a-z]* )/, (letter) => letter.toLowerCase()),
   );
+}
+
+/**
+ * A key that only its value suggests to be a lock is listed, and so recorded, only while that value looks random. Some
+ * short tokens do not.
+ */
+function qualifyPreviousHold(fact: KeyFact, { resource, certainty, confirmedBy }: LockFacts): KeyFact {
+  const mayLackHolds = !hasLockWord(resource) && (certainty !== "confirmed" || confirmedBy === "cycles");
+  if (!fact.isKnown || !mayLackHolds) return fact;
+  const caption = fact.caption && `last recorded hold, ${fact.caption}`;
+  return { ...fact, text: `${fact.text} (last recorded hold)`, ...(caption && { caption }) };
 }
 
 function describePreviousHold({ recentHolds, readAt, isSampled }: LockFacts): KeyFact {

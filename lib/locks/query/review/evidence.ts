@@ -11,7 +11,7 @@ import {
   type ReviewSign,
 } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { hasLockWord } from "@/lib/masters/layouts";
+import { hasCredentialWord, hasLockWord } from "@/lib/masters/layouts";
 
 const EXAMPLES_MAX = 3;
 /** Locks mostly have TTLs up to this. Sessions and idempotency keys have many minutes or hours. */
@@ -67,9 +67,10 @@ const DATA_SCORE = -1000;
  * The evidence for the possible locks of one pattern, a score to sort patterns by, and the first likelihood that
  * applies:
  * - `data`: at least half of the names suggest data (unless each candidate has a library's token), or at least half of
- *   the candidates are counters. A *sign* of trouble, one of `REVIEW_SIGNS`, rules this out.
- * - `likely`: the keys act as locks (`actsAsLock`), and none is a counter or is named like data. If a key has no TTL,
- *   the evidence must also include `released`.
+ *   the candidates are counters that exist while nobody holds them. A *sign* of trouble, one of `REVIEW_SIGNS`, rules
+ *   this out.
+ * - `likely`: the keys act as locks (`actsAsLock`), and none is a counter or is named like data or a secret. If a key
+ *   has no TTL, the evidence must also include `released`.
  * - `unclear`: any other pattern
  *
  * @param dataShare the share of the pattern's names that suggest data, among all its names and not only the candidates
@@ -118,9 +119,14 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
   const isShort = ttlsMs.length > 0 && Math.max(...ttlsMs) <= SHORT_TTL_MS;
   // A key that is only read often may be a setting or an API key. A rate limit has a short TTL, but no token.
   const actsAsLock = has("renewed", "released") || (has("token") && (isShort || has("expiring")));
-  const isLikely = dataShare === 0 && actsAsLock && !has("counter") && (!has("no_ttl") || has("released"));
+  // One click confirms all likely patterns, and so shows their names to viewers.
+  const hasSecretName = candidates.some(({ resource }) => hasCredentialWord(resource) || /sess/i.test(resource));
+  const isLikely =
+    dataShare === 0 && !hasSecretName && actsAsLock && !has("counter") && (!has("no_ttl") || has("released"));
+  // A lock can count its attempts, and be deleted on release. A count that returns to 0 exists without a holder.
+  const standing = counters.filter((each) => !hasLockWord(each.resource) || hadValue(each, ZERO));
   const isData =
-    (dataShare >= 0.5 && !candidates.every((each) => each.hasLibraryToken)) || counters.length >= candidates.length / 2;
+    (dataShare >= 0.5 && !candidates.every((each) => each.hasLibraryToken)) || standing.length >= candidates.length / 2;
   const likelihood = isData && !has(...REVIEW_SIGNS) ? "data" : isLikely ? "likely" : "unclear";
   const base = likelihood === "data" ? DATA_SCORE : isLikely ? LIKELY_SCORE : 0;
   const score = evidence.reduce((sum, { kind }) => sum + WEIGHTS[kind], base);
@@ -139,9 +145,12 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
 }
 
 /** Whether the key had the value 0, or both 1 and 2. The value 1 alone is not enough: a lock may use that constant. */
-function isCounter({ holds }: Candidate): boolean {
-  const had = (value: string | undefined): boolean => holds.some(({ fingerprint }) => fingerprint === value);
-  return had(ZERO) || (had(ONE) && had(TWO));
+function isCounter(candidate: Candidate): boolean {
+  return hadValue(candidate, ZERO) || (hadValue(candidate, ONE) && hadValue(candidate, TWO));
+}
+
+function hadValue({ holds }: Candidate, value: string | undefined): boolean {
+  return holds.some(({ fingerprint }) => fingerprint === value);
 }
 
 /**

@@ -1,7 +1,7 @@
 // Builds the *review*: the possible locks, grouped by a glob pattern such as `orders:*` and sorted by how likely they
 // are to be real locks, so that an admin can decide on each pattern with a rule. A *sign* (`ReviewSign`) suggests a
 // lock in trouble: its key is accessed by others, is renewed for long, or keeps expiring. A *data name* suggests
-// application data, such as a cache entry or a rate limit.
+// application data, such as a cache entry or a rate limit, and has no lock word.
 
 import {
   escapeGlob,
@@ -13,8 +13,9 @@ import {
   type ReviewSign,
   suggestPattern,
 } from "@/lib/contract";
-import { hasLockWord, isLockLibraryToken, suggestsData } from "@/lib/masters/layouts";
+import { isLockLibraryToken } from "@/lib/masters/layouts";
 import { RecentMap } from "../../common/recent-map";
+import { isDataName } from "../../diagnose/assess/data-signs";
 import { hasUnexplained } from "../../diagnose/assess/facts";
 import type { LockStore } from "../../diagnose/lock-store";
 import type { LockRows } from "../../diagnose/rows/lock-rows";
@@ -72,7 +73,7 @@ export class PossibleLocks {
     const { resource, confirmedBy, verdict } = row;
     // Skip keys without a quorum: a failed attempt leaves those, even for a lock that a quorum would confirm.
     if (confirmedBy !== null || verdict === "leftover" || verdict === "split") return;
-    if (isDataName(row) && !hasLockWord(resource)) return;
+    if (hasDataName(row)) return;
     const pattern = this.#suggest(resource);
     const names = this.#recent.get(pattern) ?? new Map();
     names.delete(resource);
@@ -126,7 +127,7 @@ export class PossibleLocks {
       // A new rule reaches the rows with their next assessment.
       if (first === undefined || !maySeeLock(reader, first) || this.#rules?.match(first.resource)) continue;
       const group = groupOf(this.#suggest(first.resource));
-      const isData = isDataName(first);
+      const isData = hasDataName(first);
       group.keys += rows.length;
       if (isData) group.dataNames += rows.length;
       const signs = isData ? [] : listSigns(first);
@@ -165,15 +166,15 @@ export class PossibleLocks {
   }
 }
 
-function isDataName({ resource, layout }: LockRow): boolean {
-  return suggestsData(resource, layout?.id);
+function hasDataName({ resource, layout }: LockRow): boolean {
+  return isDataName(resource, layout?.id);
 }
 
 function describeShape(row: LockRow): Shape {
   const { resource, states, recognition } = row;
   const isToken = states.some(({ key }) => key?.valueKind === "token");
   const library = nameLibrary(recognition);
-  return { resource, isToken, library, hasLibraryToken: isLockLibraryToken(recognition?.id), isData: isDataName(row) };
+  return { resource, isToken, library, hasLibraryToken: isLockLibraryToken(recognition?.id), isData: hasDataName(row) };
 }
 
 function listSigns({ assessment: { conditions } }: LockRow): readonly ReviewSign[] {

@@ -13,8 +13,8 @@ const NO_TTL = Number.POSITIVE_INFINITY;
 const DESTRUCTIVE = /\bstop\b|force-expire|revoke/i;
 
 /** @param story starts at 0 @param startAt when the console starts, seconds */
-async function play(story: (simulation: Simulation, server: SimulatedMaster) => void, startAt = -2) {
-  const simulation = new Simulation({ nodeCount: 1, library: "unidentified" });
+async function play(story: (simulation: Simulation, server: SimulatedMaster) => void, startAt = -2, rules = {}) {
+  const simulation = new Simulation({ nodeCount: 1, library: "unidentified", rules });
   const server = simulation.masters[0] as SimulatedMaster;
   simulation.at(0, () => story(simulation, server));
   await simulation.advanceTo(startAt);
@@ -129,7 +129,9 @@ test("a free lock says that its previous hold expired, and a released one does n
     worker("other").acquire("pull_working_2", { ttl: 30, releaseAfter: 2 });
   });
   const expired = await ask("pull_working_1", 65.5);
-  expect(expired.facts?.previousHold.text).toMatch(/^Expired after 4[45].*20s ago; no release was seen$/);
+  expect(expired.facts?.previousHold.text).toMatch(
+    /^Expired after 4[45].*20s ago; no release was seen \(last recorded hold\)$/,
+  );
   expect(expired.advice).toMatchObject({
     action: "investigate",
     reason: expect.stringMatching(/may still be working/),
@@ -193,7 +195,7 @@ test.each([
   expect((await ask("flag", at)).facts?.held.text).toContain("for 0s");
 });
 
-test.each(["ci_session:abc:lock", "sess_abc.lock"])(
+test.each(["ci_session:abc:lock", "sess_abc.lock", "app:lock:cache-warmup", "app:lock:session-cleanup"])(
   "%s is a possible lock, which viewers cannot open",
   async (name) => {
     const { ask } = await play((_, server) => server.set(name, "1893456000", 300_000));
@@ -228,4 +230,56 @@ test.each([
   const time = (BigInt(Date.now() + 12_219_292_800_000) * 10_000n).toString(16);
   server.set("lock:export", `${time.slice(7)}${time.slice(3, 7)}1${time.slice(0, 3)}80010242ac110002`, ttlMs);
   expect((await ask("lock:export", 3)).advice.steps?.at(-1)?.includes("`timeout` of redis-py")).toBe(isNamed);
+});
+
+test("a guess from a name is worded as one", async () => {
+  const { ask } = await play((_, server) => server.set("cache:warmup", "3", NO_TTL));
+  const { reason } = (await ask("cache:warmup", 1)).advice;
+  expect(reason).toContain("only a guess");
+  expect(reason).not.toContain("leave it alone");
+});
+
+const PREPARING = "directus:lock:schemaCache--preparing";
+
+/** Each restart raises the count that a killed process left behind. */
+function countAttempts({ at }: Simulation, server: SimulatedMaster): void {
+  for (let count = 1; count <= 20; count += 1) at(10 * count, () => server.set(PREPARING, String(count), NO_TTL));
+}
+
+test("a counter with a lock word is offered for review", async () => {
+  const { ask, inventory } = await play(countAttempts);
+  await ask(PREPARING, 45);
+  expect((await inventory.review(OPERATOR, false)).groups).toMatchObject([{ keys: 1, likelihood: "unclear" }]);
+});
+
+test("a counter that was never free keeps its age, and exceeds the hold time of its rule", async () => {
+  const { ask } = await play(countAttempts, -2, { [PREPARING]: 60 });
+  const { facts, evidence, readAt, firstSeenAt } = await ask(PREPARING, 195);
+  expect(readAt - (firstSeenAt ?? readAt)).toBeGreaterThan(180_000);
+  expect(facts?.held.durationMs).toBeGreaterThan(180_000);
+  expect(evidence.map(({ kind }) => kind)).toContain("held_long");
+});
+
+test.each([
+  ["billing:sync:running", "1", true],
+  ["billing:sync:running", TOKEN, undefined],
+  ["billing:sync:lock", "1", undefined],
+  ["otp:alice", "481516", undefined],
+  ["bearer:alice", "481516", undefined],
+  ["ratelimit:alice", "1", undefined],
+])("the rule for a number is offered for %s with the value %s: %s", async (name, value, isOffered) => {
+  const { ask } = await play((_, server) => server.set(name, value, NO_TTL));
+  expect((await ask(name, 1)).mayMarkAsLock).toBe(isOffered);
+  expect((await ask(name, 1, VIEWER)).mayMarkAsLock).toBeUndefined();
+});
+
+test("a hold is not called the previous one if later tokens did not look random", async () => {
+  const { ask } = await play(({ worker, at }) => {
+    for (const [index, value] of ["0.k3x9q0zt7mw", "0.kqxwzptmwab", "0.hvbnrtyuiop"].entries())
+      at(7 * index, () => worker("app").acquire("import", { ttl: 10, value, releaseAfter: 3 }));
+  });
+  expect((await ask("import", 19)).facts?.previousHold).toMatchObject({
+    text: expect.stringContaining("last recorded hold"),
+    caption: expect.stringContaining("last recorded hold"),
+  });
 });

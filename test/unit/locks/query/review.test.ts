@@ -105,3 +105,16 @@ test("a counter and a login state are data, and a lock without a TTL stays likel
     "state:*": "data",
   });
 });
+
+test("a lock word outweighs a data word, but the lock of a session is never confirmed along with others", () => {
+  const { set, review } = watchServer();
+  for (let at = 0; at < 8; at += 2)
+    for (const name of ["app:lock:cache-warmup", "session:7:lock"]) {
+      set(at, name, "1");
+      set(at + 1, name, null);
+    }
+  expect(review(9).map(summarize)).toEqual([
+    "app:lock:cache-warmup likely released,lock_word,ttl",
+    "session:*:lock unclear released,lock_word,ttl",
+  ]);
+});
