@@ -322,6 +322,8 @@ test("a direct command shows a value while the database is damaged", async () =>
 
 test("show --value needs no setting when it connects directly, and is recorded", async () => {
   const env = { REDLOCK_NODES: `${server.url}#a` };
+  // A read is recorded only where a database exists.
+  await cli.run(["rules", "add", "lock:escaped", "--yes"], env);
   await server.client.hset("lock:escaped", "pid", "web-1\x1b[2J");
   expect((await cli.run(["show", "lock:report"], env)).out).not.toContain(PLANTED);
   expect(await cli.run(["show", "lock:escaped", "--value"], env)).toMatchObject({
