@@ -16,6 +16,7 @@ import {
   hasMoreSteps,
   type Scope,
 } from "./lock-text";
+import { describeNumberLock } from "./number-lock";
 import { READING_LIMITS, readRecordedSaturation } from "./observation";
 import { describeRuleOffer, endsUnfinished, type Past, printPast } from "./ran-twice";
 import { formatName } from "./resource";
@@ -73,6 +74,7 @@ export async function explainLock(
     isVerbose || (lock.advice.steps === undefined && session.direct === null) || lock.confirmedBy !== null;
   const ruleOffer =
     !lock.looksLikeData && !mayMeanOther && mayOfferRule ? await describeRuleOffer(lock, past, session) : [];
+  const numberLock = await describeNumberLock(lock, session);
   const isRedisCluster = lock.n === 1 && (await session.readCluster()).nodes[0]?.shards !== undefined;
   const { row, lines: valueLines } = await wordValue(lock, value, values, session);
   const isFirstReading = session.direct !== null && (lock.firstSeenAt ?? 0) >= performance.timeOrigin;
@@ -93,7 +95,16 @@ export async function explainLock(
       if (isVerbose || (lock.verdict !== "held" && !lock.looksLikeData))
         print(describeAvailability(lock, scope, isRedisCluster));
       // Below a list of matches, the facts would seem to be about them.
-      if (!mayMeanOther) print(describeFacts(lock, { value: row, namesHolder: value !== undefined, isVerbose, isFirstReading, mayShareValue }));
+      if (!mayMeanOther)
+        print(
+          describeFacts(lock, {
+            value: row,
+            namesHolder: value !== undefined,
+            isVerbose,
+            isFirstReading,
+            mayShareValue,
+          }),
+        );
       print(valueLines);
       if (isVerbose || (!hasIssue && (lock.verdict !== "held" || lock.rule))) print(describeState(lock));
       print(isVerbose ? [...describeClients(lock), ...describeConnections(lock)] : describeHolderProcess(lock));
@@ -104,8 +115,9 @@ export async function explainLock(
       } else if (overlaps.length > 0) print(["A job under this lock may have run twice: --verbose explains why."]);
       else if (isFree && own.holds.length > 0) print(["For its recorded holds, add --verbose."]);
       const describe = isVerbose ? describeAdvice : describeNextStep;
-      print(hasMatches && lock.advice.action === "none" ? [CHECK_MATCHES] : describe(lock, scope));
-      print([...next, ...ruleOffer]);
+      if (hasMatches && lock.advice.action === "none") print([CHECK_MATCHES]);
+      else if (isVerbose || numberLock.length === 0) print(describe(lock, scope));
+      print(numberLock.length > 0 ? numberLock : [...next, ...ruleOffer]);
       if (!isVerbose && hasMoreSteps(lock)) print(["For all steps, add --verbose."]);
       if (isVerbose && !isFree && session.direct !== null) output.note(READING_LIMITS);
     },

@@ -30,7 +30,9 @@ const UNKNOWN_NAMES: Partial<Record<keyof KeyFacts, string>> = {
 export function describeFacts(lock: LockDetail, options: FactOptions = {}): string[] {
   const { facts } = lock;
   if (facts === undefined) return options.value ? [`Value: ${options.value}`] : [];
-  const shown = KEY_FACT_LABELS.filter(([name]) => name !== "value" && (options.isVerbose || applies(name, lock, options)));
+  const shown = KEY_FACT_LABELS.filter(
+    ([name]) => name !== "value" && (options.isVerbose || applies(name, lock, options)),
+  );
   const known = shown.filter(([name]) => options.isVerbose || isKnown(name, facts, lock, options));
   const unknown = shown.flatMap((fact) => (known.includes(fact) ? [] : (UNKNOWN_NAMES[fact[0]] ?? [])));
   if (options.mayShareValue) unknown.push("keys with the same value");

@@ -21,15 +21,15 @@ const ROWS_MAX = 1000;
 
 export class TracePrinter {
   readonly #output: Pick<Output, "print">;
-  readonly #valueLengthMax: number;
+  readonly #mayPrint: (value: TraceValue) => boolean;
   readonly #printed = new Map<string, TraceCommand>();
   #widths: readonly number[] = [];
   #hasStartValue = false;
 
-  /** @param valueLengthMax a value with more bytes stays a letter */
-  constructor(output: Pick<Output, "print">, valueLengthMax: number) {
+  /** @param mayPrint a value that it rejects stays a letter */
+  constructor(output: Pick<Output, "print">, mayPrint: (value: TraceValue) => boolean) {
     this.#output = output;
-    this.#valueLengthMax = valueLengthMax;
+    this.#mayPrint = mayPrint;
   }
 
   /** Prints the new rows of a running trace. */
@@ -70,14 +70,14 @@ export class TracePrinter {
   #printStartValue({ valueAtStart }: CommandList): void {
     if (valueAtStart === null || this.#hasStartValue) return;
     this.#hasStartValue = true;
-    this.#print(describeStartValue(this.#hideLongValue(valueAtStart)));
+    this.#print(describeStartValue(this.#conceal(valueAtStart)));
   }
 
   #printRows(rows: readonly TraceCommand[], startedAt: number): void {
     if (rows.length === 0) return;
     const hideValues = <Call extends TraceCommand["inner"][number]>(call: Call): Call => ({
       ...call,
-      args: call.args.map((each) => (typeof each === "string" ? each : this.#hideLongValue(each))),
+      args: call.args.map((each) => (typeof each === "string" ? each : this.#conceal(each))),
     });
     const cells = [
       ...(this.#widths.length === 0 ? [TRACE_HEADER] : []),
@@ -87,9 +87,9 @@ export class TracePrinter {
     for (const line of alignTraceCells(cells, this.#widths)) this.#print(line);
   }
 
-  #hideLongValue(value: TraceValue): TraceValue {
+  #conceal(value: TraceValue): TraceValue {
     const { letter, bytes } = value;
-    return (bytes ?? Number.POSITIVE_INFINITY) <= this.#valueLengthMax ? value : { letter, bytes };
+    return this.#mayPrint(value) ? value : { letter, bytes };
   }
 
   #print(line: string): void {

@@ -93,7 +93,10 @@ function printLock(lock: LockDetail, scope: Scope | null, hasValue: boolean, out
   ]);
   printTable(["NODE", "KEY", "TTL", ""], rows, output);
   // The library's row, or the value itself, says more than the value's description.
-  const facts = describeFacts(lock, { value: hasValue || (library !== null && !lock.mayNotBeLock) ? null : undefined, namesHolder: !lock.looksLikeData });
+  const facts = describeFacts(lock, {
+    value: hasValue || (library !== null && !lock.mayNotBeLock) ? null : undefined,
+    namesHolder: !lock.looksLikeData,
+  });
   const details = [describeState, describeClients, describeFindings].flatMap((part) => part(lock));
   for (const line of [...facts, ...details, ...describeNextStep(lock, scope)]) output.print(plain(line));
 }

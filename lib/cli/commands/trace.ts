@@ -10,6 +10,7 @@ import {
   TRACE_MS_DEFAULT,
   TRACE_MS_MAX,
   type Trace,
+  type TraceValue,
 } from "@/lib/contract";
 import { formatClient } from "../client-text";
 import { type Arguments, type Command, EXIT, UsageError } from "../command";
@@ -19,7 +20,7 @@ import type { Session } from "../session";
 import { findSimilarKeys } from "../similar-keys";
 import { durationOf, plain, table, time } from "../text";
 import { TracePrinter } from "../trace-printer";
-import { NO_VALUE_OPTION, SHORT_VALUE_LENGTH, showsValueByDefault } from "../value-default";
+import { containsCredential, NO_VALUE_OPTION, SHORT_VALUE_LENGTH, showsValueByDefault } from "../value-default";
 import { isConfirmed } from "./remove-hold";
 
 const CLIENTS_SHOWN = 3;
@@ -73,7 +74,7 @@ export const trace: Command = {
     if (untilHolder) await readAllKeys(session, output, signal);
     output.note(`Tracing for ${untilHolder ? "up to " : ""}${time(durationMs)}.`);
     const node = typeof values.node === "string" ? values.node : undefined;
-    const printer = new TracePrinter(output, showsShortValues ? SHORT_VALUE_LENGTH : Number.POSITIVE_INFINITY);
+    const printer = new TracePrinter(output, (value) => !showsShortValues || isShortAndHarmless(value));
     const request =
       resource === null
         ? session.call("POST /trace", { body: { durationMs, node }, signal })
@@ -100,6 +101,10 @@ export const trace: Command = {
     return answer.endedBy === "duration" ? EXIT.done : EXIT.unknown;
   },
 };
+
+function isShortAndHarmless({ bytes, text = "" }: TraceValue): boolean {
+  return bytes !== null && bytes <= SHORT_VALUE_LENGTH && !containsCredential(text);
+}
 
 /** Prints the rows of the running trace until its request has ended. */
 async function printUntil(request: Promise<unknown>, printer: TracePrinter, session: Session): Promise<void> {

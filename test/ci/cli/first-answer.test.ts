@@ -36,7 +36,8 @@ describe("a direct command", () => {
     expect(answer).toMatch(/^Advice: .*has ended.*\n {2}.* force-expire lock:acct:41c7e0 --holder \w+ --hold \S+ /m);
     expect(answer.trim().split(/\s+/).length, answer).toBeLessThanOrEqual(75);
     expect(await why("lock:acct:41c7e0", "--verbose")).toMatch(/^ {2}3\. /m);
-    for (const words of [["--no-value"], ["--json"]]) expect(await why("lock:acct:41c7e0", ...words)).not.toContain(token);
+    for (const words of [["--no-value"], ["--json"]])
+      expect(await why("lock:acct:41c7e0", ...words)).not.toContain(token);
     const shown = (await run("show", "lock:acct:41c7e0")).all;
     expect(shown).not.toContain(token);
     expect(shown.match(/^.*Unknown/gm)).toHaveLength(1);
@@ -72,13 +73,30 @@ describe("a direct command", () => {
     expect(await server.client.info("commandstats")).not.toContain("cmdstat_scan");
   });
 
-  test.each([".lock", ":lock", "_LOCK"])("a session with the lock NAME%s is not offered for removal", async (suffix) => {
-    const session = "sf_s9k2hq7v0c4m1t8b3n6d5f0g2a";
-    await set(session, `_sf2_attributes|a:1:{s:4:"csrf";s:20:"${SECRET}";}`);
-    await set(session + suffix, "65a1f3c2b7d09");
-    const answer = await why(session);
-    expect(answer).toContain(`why ${session}${suffix}`);
-    expect(answer + (await why(session, "--verbose"))).not.toMatch(new RegExp(`force-expire|${SECRET}`));
+  test.each([".lock", ":lock", "_LOCK"])(
+    "a session with the lock NAME%s is not offered for removal",
+    async (suffix) => {
+      const session = "sf_s9k2hq7v0c4m1t8b3n6d5f0g2a";
+      await set(session, `_sf2_attributes|a:1:{s:4:"csrf";s:20:"${SECRET}";}`);
+      await set(session + suffix, "65a1f3c2b7d09");
+      const answer = await why(session);
+      expect(answer).toContain(`why ${session}${suffix}`);
+      expect(answer + (await why(session, "--verbose"))).not.toMatch(new RegExp(`force-expire|${SECRET}`));
+    },
+  );
+
+  test("a lock that is a number gets the rule and the force-expire", async () => {
+    await server.client.setnx("billing:sync:running", 1);
+    expect(await why("billing:sync:running")).toMatch(
+      /counter.*\n.* rules add billing:sync:running .*\n.* force-expire /,
+    );
+  });
+
+  test("a lock word outweighs a data word", async () => {
+    await server.client.set("app:lock:cache-warmup", 3);
+    const answer = await why("app:lock:cache-warmup");
+    expect(answer).toMatch(/^app:lock:cache-warmup: possible lock.*^Value: +3$/ms);
+    expect(answer).not.toMatch(/like data|leave it alone/);
   });
 
   test("a Redisson lock with a hold count of 2 is called re-entered first", async () => {

@@ -23,9 +23,9 @@ const set = (name: string, value = randomBytes(20).toString("hex")) =>
   Promise.all(cli.servers.map(({ client }) => client.set(name, value, "PX", HOUR_MS)));
 const exists = async (name: string) => (await cli.servers[0]?.client.exists(name)) === 1;
 
-/** The arguments of the command in the last line, as a shell reads them. */
+/** The arguments of the last command, as a shell reads them. */
 function readLastCommand(out: string): string[] {
-  const line = out.trimEnd().split("\n").at(-1)?.replace("npm start --", "");
+  const line = out.match(/(?<=^ {2}npm start --).*/gm)?.at(-1);
   return execFileSync("sh", ["-c", `printf '%s\\n' ${line}`], { encoding: "utf8" })
     .trimEnd()
     .split("\n");
@@ -46,10 +46,14 @@ test("an operator finds a killed holder's lock, and frees it with the command th
   await expect
     .poll(() => ask("list", "is:problem"))
     .toMatchObject({ code: 0, out: expect.stringContaining("invoice") });
-  await expect.poll(async () => (await ask("why", plan.resource)).out).toContain("Advice: Force-expire");
+  const readAdvice = async () => JSON.parse((await ask("why", plan.resource, "--json")).out).advice;
+  await expect.poll(readAdvice).toMatchObject({ action: "force_expire" });
   const { out, err } = await ask("why", plan.resource);
-  const { advice } = JSON.parse((await ask("why", plan.resource, "--json")).out);
-  expect(out).toContain(`  1. ${advice.steps[0]}\n  2. ${advice.steps[1]}\n`);
+  const advice = await readAdvice();
+  expect(out).toContain(`${advice.summary} ${advice.nextStep}\n`);
+  expect((await ask("why", plan.resource, "--verbose")).out).toContain(
+    `  1. ${advice.steps[0]}\n  2. ${advice.steps[1]}\n`,
+  );
   expect((out + err).trimEnd().split("\n").length, out).toBeLessThanOrEqual(15);
 
   expect(await cli.run([...readLastCommand(out), "--yes"], env)).toMatchObject({ code: 0 });
@@ -65,9 +69,7 @@ test.each(["1", "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b"])(
     await cli.run(["rules", "add", "lock:constant", "--expected-hold", "100ms", "--yes"]);
     await set("lock:constant", value);
     const why = async () => (await cli.run(["why", "lock:constant"])).out;
-    // A young hold may still be renewed, so the advice begins with a trace.
     await expect.poll(why).toContain("expected at most 100ms");
-    expect(await cli.run(["trace", "lock:constant", "--duration", "1s", "--yes"])).toMatchObject({ code: 0 });
     await expect.poll(why).toContain("force-expire lock:constant");
     expect((await cli.run(["why", "lock:constant"], as("wall"))).out).toContain("You cannot run force-expire here");
     const command = readLastCommand(await why());
@@ -82,7 +84,7 @@ test("a lock that was acquired through the console is not taken for the console'
   const token = (await cli.run(["acquire", "migration", "--ttl", "10m"])).out.trim();
   await expect
     .poll(async () => (await cli.run(["force-expire", "migration", "--dry-run"])).err)
-    .toContain("whoever uses this lock");
+    .toContain("the work that relies on this lock");
   await cli.run(["release", "migration", "--token", token]);
   expect((await cli.run(["why", "migration"])).out).toContain("migration: free");
 });

@@ -25,7 +25,7 @@ const why = async (name: string): Promise<string> => (await cli.run(["why", name
 
 /** The arguments that a shell makes of the suggested command. */
 function paste(answer: string, variables = ""): string[] {
-  const words = /^ {2}.* (why .*)$/m.exec(answer)?.[1];
+  const words = /^ {2}.* ((?:why|force-expire) .*)$/m.exec(answer)?.[1];
   const script = `${variables}\nprintf '%s\\n' ${words}`;
   return execFileSync("sh", ["-c", script], { encoding: "utf8", stdio: "pipe" }).trim().split("\n");
 }
@@ -62,9 +62,11 @@ test("the command for a match in another database works, and has no password", a
   for (const answer of [direct.out, remote]) {
     expect(answer).not.toContain(PASSWORD);
     expect(() => paste(answer)).toThrow("NODE_PASSWORD");
-    const opened = await cli.run(paste(answer, `NODE_PASSWORD=${PASSWORD}`), DIRECT);
-    expect(opened).toMatchObject({ code: 0, out: expect.stringContaining(`${KEY}: `) });
   }
+  const opened = await cli.run(paste(remote, `NODE_PASSWORD=${PASSWORD}`), DIRECT);
+  for (const { out } of [opened, direct]) expect(out).toContain(`${KEY}: `);
+  const preview = await cli.run([...paste(direct.out, `NODE_PASSWORD=${PASSWORD}`), "--dry-run"], DIRECT);
+  expect([opened.code, preview.code]).toEqual([0, 0]);
 });
 
 test("a database that the console monitors is opened through the console", async () => {

@@ -151,6 +151,20 @@ describe.each(["Reader", "Operator"] as const)("the %s", (user) => {
   });
 });
 
+test("one reading copies few of many sets that each have one large member", async () => {
+  const names = Array.from({ length: 20 }, (_, index) => `blob:${index}`);
+  onTestFinished(async () => void (await server.client.del(names)));
+  await server.client.eval(
+    "for _, key in ipairs(KEYS) do redis.call('sadd', key, string.rep('x', 1.5e6)) end",
+    20,
+    ...names,
+  );
+  const node = await connect("Operator");
+  const { result, total } = await countBytes(() => node.readAvailable(names));
+  expect(result).toMatchObject({ readings: names.map(() => ({ elements: { isTooLarge: true } })) });
+  expect(total).toBeLessThan(8000 * KB);
+});
+
 describe.each([
   ["by script", []],
   ["without scripts", ["-eval", "-evalsha", "+hmget", "+hscan"]],

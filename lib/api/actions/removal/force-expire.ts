@@ -1,7 +1,7 @@
 // README.md in this folder lists every check between the request and the deletion.
 
 import * as z from "zod";
-import { AppError, endpoint, listStillBlocked, RESTART_WAITERS, listStatements } from "@/lib/contract";
+import { AppError, endpoint, listStatements, listStillBlocked, RESTART_WAITERS } from "@/lib/contract";
 import { explainFairQueue, type FairQueue, readFairQueues } from "@/lib/locks";
 import type { ActionContext } from "../context";
 import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "../input";
@@ -76,7 +76,8 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
       );
       // The emergency command acts on all nodes, where a new holder may have the old value.
       const situation = preview?.answer.situation;
-      if (nodes !== "all" && situation && listStatements(situation).some(({ kind }) => kind === "old_keys")) throw error;
+      if (nodes !== "all" && situation && listStatements(situation).some(({ kind }) => kind === "old_keys"))
+        throw error;
       const expiry = body.expiry ?? preview?.answer.expiry;
       const { message, details } = offerEmergencyCommand(error, context, { ...body, resource, expiry });
       throw new AppError(error.code, message, { details, cause: error });

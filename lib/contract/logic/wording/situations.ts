@@ -64,7 +64,12 @@ export function summarizeSituations(situations: readonly RemovalSituation[]): re
     if (own === undefined) return [];
     const share = `${own.length.toLocaleString("en-US")} of these ${total}`;
     return [
-      { kind, tone: (own.find(({ tone }) => tone !== "neutral") ?? own[0]).tone, fact: COUNTED[kind](share, own.length === 1), check: CONSEQUENCES[kind] ?? null },
+      {
+        kind,
+        tone: (own.find(({ tone }) => tone !== "neutral") ?? own[0]).tone,
+        fact: COUNTED[kind](share, own.length === 1),
+        check: CONSEQUENCES[kind] ?? null,
+      },
     ];
   });
   const last = lines.at(-1);
@@ -74,7 +79,8 @@ export function summarizeSituations(situations: readonly RemovalSituation[]): re
 }
 
 const CONSEQUENCES: Readonly<Partial<Record<Kind, string>>> = {
-  may_be_data: "If one is a session, credential or cache entry, this action destroys its value permanently. If one marks work as done, that work may run again.",
+  may_be_data:
+    "If one is a session, credential or cache entry, this action destroys its value permanently. If one marks work as done, that work may run again.",
   no_quorum: "Keys on the other nodes stay, and the holders may still be working.",
   alive: "If you remove the lock of a working holder, two workers may do the same job.",
 };

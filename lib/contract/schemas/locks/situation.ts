@@ -65,4 +65,3 @@ export const missedKeysSchema = z
 
 export type SituationStatement = z.infer<typeof statementSchema>;
 export type RemovalSituation = z.infer<typeof situationSchema>;
-export type MissedKeys = z.infer<typeof missedKeysSchema>;
