@@ -9,6 +9,7 @@ import {
   type LockDetail,
   lockWord,
   maySeeKey,
+  offersRemoval,
   redisCliCommand,
 } from "@/lib/contract";
 import { findChangeRefusal, findPermissionRefusal } from "./command-refusal";
@@ -22,6 +23,7 @@ interface AdvisedCommand {
 }
 
 const NOT_IDENTIFIED = "This command does not identify the hold, so it can also remove a later one with the same value";
+const SHORT_TTL_MS = 60_000;
 const TAKES_LOCK: readonly AdviceButton[] = ["request_release", "force_expire"];
 
 /** The commands for the page's buttons. Each asks before it acts. */
@@ -69,6 +71,22 @@ export async function describeAdvisedCommand(
   ].flat();
   const words = [row.verb, lockWord(lock.resource), ...holder, ...(hold?.words ?? []), ...row.options];
   return [...(label.length > 0 ? [`${label.join(". ")}:`] : []), `  ${session.formatCommand(words)}`];
+}
+
+/**
+ * The next step for a lock that one reading cannot judge, and that expires soon unless its holder renews it. A removal
+ * would gain little, or hurt a working holder. Empty for any other lock.
+ */
+export async function describeTraceFirst(lock: LockDetail, session: Session): Promise<string[]> {
+  const { verdict, severity, looksLikeData, freeFromMs, advice, holder, trace, resource } = lock;
+  const isUnobserved = session.direct !== null && !holder?.client && !holder?.connection && !trace;
+  const isQuiet = verdict === "held" && severity === null && !looksLikeData && offersRemoval(advice);
+  if (!isUnobserved || !isQuiet || freeFromMs === null || freeFromMs > SHORT_TTL_MS) return [];
+  if ((await findChangeRefusal(session, "POST /locks/{id}/trace", [resource])) !== null) return [];
+  return [
+    "Advice: It expires soon, unless its holder renews it. To see who holds it and who waits, trace it:",
+    `  ${session.formatCommand(["trace", lockWord(resource)])}`,
+  ];
 }
 
 /** The button of the next step, if that takes the lock away. */

@@ -2,7 +2,7 @@
 
 import { countOf, groupedBy, type HoldList, type KeyValue, type LockDetail } from "@/lib/contract";
 import type { AbsentName } from "./absent-name";
-import { describeAdvisedCommand, describeValueCommand } from "./advised-command";
+import { describeAdvisedCommand, describeTraceFirst, describeValueCommand } from "./advised-command";
 import { describeClients, describeConnections, describeHolderProcess } from "./client-text";
 import type { Arguments } from "./command";
 import { describeFacts } from "./fact-rows";
@@ -61,7 +61,9 @@ export async function explainLock(
   const saturation = mayBeSaturated ? (own?.saturation ?? (await readRecordedSaturation(read, session))) : undefined;
   // The value and the command's hold ID are read before the scan, so that they belong to the same hold as the facts.
   const value = await readShownValue(read, values, session);
-  const next = values.json === true ? [] : await describeAdvisedCommand(read, session, !isVerbose);
+  const traceFirst = isVerbose ? [] : await describeTraceFirst(read, session);
+  const next =
+    values.json === true || traceFirst.length > 0 ? [] : await describeAdvisedCommand(read, session, !isVerbose);
   const { lock, mayShareValue } = await addSameValue(read, values, session);
   const fields = { ...selectFields(lock), overlaps, recorded: past, saturation, value };
   if (values.json === true) return { fields, print() {} };
@@ -69,9 +71,9 @@ export async function explainLock(
   const hasIssue = lock.diagnosis.headline !== null;
   const isFree = lock.verdict === "free";
   const mayMeanOther = hasMatches || Boolean(similarKeys?.keys.length);
-  // Only a running console records holds.
-  const mayOfferRule =
-    isVerbose || (lock.advice.steps === undefined && session.direct === null) || lock.confirmedBy !== null;
+  // Without a database, no console records holds for this command.
+  const mayRecord = session.direct?.cluster.store.isInMemory !== true;
+  const mayOfferRule = isVerbose || (lock.advice.steps === undefined && mayRecord) || lock.confirmedBy !== null;
   const ruleOffer =
     !lock.looksLikeData && !mayMeanOther && mayOfferRule ? await describeRuleOffer(lock, past, session) : [];
   const numberLock = await describeNumberLock(lock, session);
@@ -116,6 +118,7 @@ export async function explainLock(
       else if (isFree && own.holds.length > 0) print(["For its recorded holds, add --verbose."]);
       const describe = isVerbose ? describeAdvice : describeNextStep;
       if (hasMatches && lock.advice.action === "none") print([CHECK_MATCHES]);
+      else if (traceFirst.length > 0) print(traceFirst);
       else if (isVerbose || numberLock.length === 0) print(describe(lock, scope));
       print(numberLock.length > 0 ? numberLock : [...next, ...ruleOffer]);
       if (!isVerbose && hasMoreSteps(lock)) print(["For all steps, add --verbose."]);

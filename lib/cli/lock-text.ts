@@ -77,12 +77,14 @@ export function describeAdvice(lock: LockDetail, scope: Scope | null): string[] 
   return [`Advice: ${label === null ? "" : `${label}. `}${advice.summary ?? ""}`.trim(), ...steps];
 }
 
-/** Only the next step, with its check. The summary of a lock without a concern would repeat the row "Unknown". */
+/** Only the next step, with its check. The summary of a mutex without a concern would repeat the row "Unknown". */
 export function describeNextStep(lock: LockDetail, scope: Scope | null): string[] {
   const { advice } = lock;
   // An older console sends no next step.
   if (advice.steps === undefined || advice.nextStep === undefined) return describeAdvice(lock, scope);
-  return [`Advice: ${formatNextStep(advice, advice.action !== "none")}`];
+  const hasSummary = advice.action !== "none" || lock.purpose !== "mutex";
+  const label = lock.severity === null ? null : labelAdvice(advice, lock);
+  return [`Advice: ${label === null ? "" : `${label}. `}${formatNextStep(advice, hasSummary)}`];
 }
 
 /** Whether the advice has steps that `describeNextStep` leaves out. */

@@ -98,3 +98,14 @@ export function describeHolderMatches(matches: readonly Match[]): string[] {
   const names = matches.flatMap(({ resource, matchedBy }) => (matchedBy === "holder" ? formatName(resource) : []));
   return names.length === 0 ? [] : ["These locks have it as their holder:", ...names.map((name) => `  ${name}`)];
 }
+
+/** Clients that are configured with different key prefixes each get their own lock. */
+export function describePrefixes(text: string, matches: readonly Match[]): string[] {
+  const endsWithText = ({ resource }: Match): boolean =>
+    resource.endsWith(text) && !WORD_CHARACTER.test(resource.charAt(resource.length - text.length - 1));
+  // A bare ID also ends the names of unrelated locks.
+  const isName = /\p{L}[:./]\p{L}/u.test(text);
+  return isName && matches.length > 1 && matches.every(endsWithText)
+    ? ["These locks differ only in their prefix. If they protect the same work, they do not exclude each other."]
+    : [];
+}

@@ -33,7 +33,6 @@ const COMMON_OPTIONS: CommandOptions = {
 };
 const SETTINGS = new Map(FLAGS.map((flag) => [flag.name, flag]));
 const SWITCHES = new Set(FLAGS.filter(({ value }) => value === undefined).map(({ name }) => name));
-const SETTINGS_IN_COMMAND_HELP = ["url", "nodes", "data-dir", "database-url", "env-file", "token"];
 
 const HELP_COLUMNS = 100;
 
@@ -41,7 +40,7 @@ const SETTINGS_FOOTER = `Every setting is a flag of every command.
 Flags override environment variables, which override .env files.`;
 
 const HELP_FOOTER = `
-Every setting is a flag of every command; redlock-console help settings lists them.
+Every setting is also a flag, such as --nodes, --url and --env-file: see help settings.
 
 Exit codes: ${EXIT.done} done, ${EXIT.refused} refused or free, ${EXIT.usage} usage or settings error, ${EXIT.unknown} unknown or incomplete.
 run returns the program's code, ${EXIT.notStarted} if it did not acquire the lock, or ${EXIT.lost} if it lost it.`;
@@ -90,8 +89,7 @@ function addOptions(parser: Commander, options: CommandOptions): void {
   for (const { name, value, help, variable } of FLAGS) {
     if (Object.hasOwn(options, name)) continue;
     const option = new Option(`--${name} ${value ? `<${value}>` : "[=BOOL]"}`, `${help} (${variable})`);
-    const isHidden = parser.parent !== null && !SETTINGS_IN_COMMAND_HELP.includes(name);
-    parser.addOption(option.helpGroup("Settings:").hideHelp(isHidden));
+    parser.addOption(option.helpGroup("Settings:").hideHelp(parser.parent !== null));
   }
 }
 

@@ -1,6 +1,8 @@
 // Prints the rows of a trace as they arrive. A terminal cannot change a printed row, so what is known of it only at
-// the end follows in a line of its own: its repeats, a conclusion, or another effect.
+// the end follows in a line of its own: its repeats, a conclusion, or another effect. A client's later refusals count as
+// repeats of its first, and a script's calls are printed once for each effect.
 
+import { isDeepStrictEqual } from "node:util";
 import {
   alignTraceCells,
   type CommandList,
@@ -23,6 +25,7 @@ export class TracePrinter {
   readonly #output: Pick<Output, "print">;
   readonly #mayPrint: (value: TraceValue) => boolean;
   readonly #printed = new Map<string, TraceCommand>();
+  readonly #scripts = new Set<string>();
   #widths: readonly number[] = [];
   #hasStartValue = false;
 
@@ -35,7 +38,7 @@ export class TracePrinter {
   /** Prints the new rows of a running trace. */
   add(trace: RunningTraceRows): void {
     this.#printStartValue(trace);
-    const fresh = [...indexRows(trace)].filter(([id]) => !this.#printed.has(id));
+    const fresh = [...mergeRefusals(indexRows(trace))].filter(([id]) => !this.#printed.has(id));
     const rows = fresh.slice(0, ROWS_MAX - this.#printed.size).map(([id, row]) => {
       const first = { ...row, count: 1, argumentsVary: false };
       this.#printed.set(id, first);
@@ -47,7 +50,7 @@ export class TracePrinter {
   /** Prints what the result has beyond the printed rows. */
   finish(trace: RunningTraceRows): void {
     const { startedAt, omittedCommands } = trace;
-    const rows = indexRows(trace);
+    const rows = mergeRefusals(indexRows(trace));
     const isFull = this.#printed.size >= ROWS_MAX;
     this.#printStartValue(trace);
     if (isFull) this.#print("Of the later rows, only those of a conclusion are listed.");
@@ -81,10 +84,19 @@ export class TracePrinter {
     });
     const cells = [
       ...(this.#widths.length === 0 ? [TRACE_HEADER] : []),
-      ...rows.flatMap((row) => toTraceCells({ ...hideValues(row), inner: row.inner.map(hideValues) }, startedAt)),
+      ...rows.flatMap((row) =>
+        toTraceCells({ ...hideValues(row), inner: this.#selectInner(row).map(hideValues) }, startedAt),
+      ),
     ];
     this.#widths = measureTraceCells(cells).map((width, column) => Math.max(width, this.#widths[column] ?? 0));
     for (const line of alignTraceCells(cells, this.#widths)) this.#print(line);
+  }
+
+  #selectInner({ effect, inner, conclusion }: TraceCommand): TraceCommand["inner"] {
+    const script = [effect, ...inner.map(({ command }) => command)].join();
+    const isNew = !this.#scripts.has(script);
+    this.#scripts.add(script);
+    return isNew || conclusion !== undefined || inner.some(({ isInvalid }) => isInvalid) ? inner : [];
   }
 
   #conceal(value: TraceValue): TraceValue {
@@ -109,6 +121,21 @@ function indexRows({ commands }: CommandList): Map<string, TraceCommand> {
     rows.set(`${kind} ${count}`, row);
   }
   return rows;
+}
+
+/** Adds the later refusals of a connection to its first, also those after the holder has changed. */
+function mergeRefusals(rows: ReadonlyMap<string, TraceCommand>): Map<string, TraceCommand> {
+  const merged = new Map<string, TraceCommand>();
+  const firstIds = new Map<string, string>();
+  for (const [id, row] of rows) {
+    const kind = row.effect === "refused" && row.conclusion === undefined ? `${row.address} ${row.command}` : id;
+    const firstId = firstIds.get(kind) ?? id;
+    firstIds.set(kind, firstId);
+    const first = merged.get(firstId);
+    const argumentsVary = first?.argumentsVary || row.argumentsVary || !isDeepStrictEqual(first?.args, row.args);
+    merged.set(firstId, first ? { ...first, count: first.count + row.count, until: row.until, argumentsVary } : row);
+  }
+  return merged;
 }
 
 /** Null if the printed row is still complete and correct. @param row as in the result, unless it has merged with another */

@@ -182,7 +182,7 @@ function formatRefused({ refused }: RefusedKeys): readonly string[] {
     formatClients(clients),
   ]);
   return [
-    ...table([["KEY", "KIND", "ATTEMPTS", "CLIENTS"], ...rows]),
+    ...(rows.length === 0 ? [] : table([["KEY", "KIND", "ATTEMPTS", "CLIENTS"], ...rows])),
     ...refused.flatMap(({ field, fieldAdvice }) =>
       field !== null && fieldAdvice ? `${readableKey(field)}: ${plain(fieldAdvice)}` : [],
     ),

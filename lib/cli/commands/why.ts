@@ -2,7 +2,7 @@ import type { LockDetail } from "@/lib/contract";
 import { isUnknownName, printSearch, searchElsewhere } from "../absent-name";
 import type { Arguments, Command } from "../command";
 import { type Explanation, explainLock, findOwnHolds, type Naming } from "../explain-lock";
-import { describeHolderMatches, describeMatch, findMatches, type Matches } from "../meant-lock";
+import { describeHolderMatches, describeMatch, describePrefixes, findMatches, type Matches } from "../meant-lock";
 import { observeLock } from "../observation";
 import { describeOtherDatabaseMatch, withOtherDatabaseMatch } from "../other-database-match";
 import { offerOtherDatabases } from "../other-databases";
@@ -74,7 +74,10 @@ export const why: Command = {
             return answer([line], meant, { ...found, complete: similarKeys?.complete === true });
           })
         : null;
-    return inOtherDatabase ?? answer([...elsewhere.lines, ...describeHolderMatches(matches)]);
+    return (
+      inOtherDatabase ??
+      answer([...elsewhere.lines, ...describeHolderMatches(matches), ...describePrefixes(resource, matches)])
+    );
   },
 };
 

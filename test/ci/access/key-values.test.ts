@@ -377,7 +377,7 @@ test.each([
   const held = await why("lock:report");
   expect(held).toContain(read);
   expect(held.includes("--value"), held).toBe(read.includes("--value"));
-  expect(held).toContain(mayTrace ? "trace lock:report" : "You cannot run trace here");
+  expect(held).toContain("REDLOCK_READ_ONLY" in settings ? "You cannot run force-expire" : "force-expire lock:report");
   const free = await why("lock:absent");
   expect(free).toContain("Advice:");
   expect([free.includes("trace --url"), free.includes("rules add")], free).toEqual([mayTrace, mayTrace]);

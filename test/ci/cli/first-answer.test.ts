@@ -85,6 +85,18 @@ describe("a direct command", () => {
     },
   );
 
+  test("a lock that expires soon gets a trace as its command, not a removal", async () => {
+    await server.client.set("lock:wallet:1042", newToken(), "EX", 45);
+    const answer = await why("lock:wallet:1042");
+    expect(answer).toContain("trace lock:wallet:1042");
+    expect(answer).not.toContain("force-expire");
+  });
+
+  test("one name under two prefixes is said to be two locks", async () => {
+    for (const prefix of ["shop_cache_:", "laravel_cache_:"]) await set(`${prefix}digest:dispatch`, randomUUID());
+    expect(await why("digest:dispatch")).toContain("differ only in their prefix");
+  });
+
   test("a lock that is a number gets the rule and the force-expire", async () => {
     await server.client.setnx("billing:sync:running", 1);
     expect(await why("billing:sync:running")).toMatch(

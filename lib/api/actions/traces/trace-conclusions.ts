@@ -10,7 +10,10 @@ const ONLY_AFTER_ACQUIRE = "Release only after a successful acquire";
 const DELETERS = {
   expired: { who: "a client whose own TTL had run out", fix: LONGER_TTL },
   refused: { who: "a client that had just been refused (or by its holder, through a pool)", fix: ONLY_AFTER_ACQUIRE },
-  other: { who: "a client that did not hold it", fix: ONLY_AFTER_ACQUIRE },
+  other: {
+    who: "a client that did not hold it",
+    fix: `If that client clears a cache by pattern, give the lock a name outside that pattern. ${ONLY_AFTER_ACQUIRE}`,
+  },
   mutual: { who: "clients that delete each other's holds", fix: "Check that the TTL covers the work" },
   overwritten: { who: "a client whose value had been overwritten", fix: "First make every client acquire with NX" },
 };

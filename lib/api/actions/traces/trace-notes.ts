@@ -19,15 +19,17 @@ const DELETERS: Readonly<Record<NonNullable<TracedKey["plainDeleter"]>, string>>
 export function listTraceNotes(key: TracedKey): string[] {
   const { reading, hasSameHolder, clients, isTruncated, plainDeleter } = key;
   const found = key.mistakes.map(({ kind }) => kind);
-  const isData = found.includes("data_key");
+  // No known library keeps a lock in a list or a stream.
+  const isQueue = reading?.type === "list" || reading?.type === "stream";
+  const isData = found.includes("data_key") || isQueue;
   const notes = [isData ? null : describeHolderSearch([...clients]), describeHolds(key)];
   if (key.isCounter) notes.push(COUNTER);
-  else if (key.isUncertain && !key.hasOverwrites)
+  else if (key.isUncertain && !key.hasOverwrites && !isQueue)
     notes.push(
       "The key was overwritten, or changed in a way that the trace cannot follow, so it cannot tell who held the lock at all times.",
     );
   if (reading === null) notes.push("The key could not be read again. Roles refer to the start of the trace.");
-  else if (reading.type !== "none" && !hasSameHolder && !hasOneAcquire(key))
+  else if (reading.type !== "none" && !hasSameHolder && !hasOneAcquire(key) && !isOneClient(key))
     notes.push("The holder changed during the trace. Roles refer to its end.");
   if (hasSameHolder && !isData && !key.isCounter) {
     if (clients.every(({ role }) => role !== "holder"))
@@ -41,6 +43,13 @@ export function listTraceNotes(key: TracedKey): string[] {
   else if (plainDeleter !== null && !found.includes("unchecked_delete")) notes.push(DELETERS[plainDeleter]);
   if (isTruncated) notes.push(`Only the first ${clients.length} connections are listed.`);
   return notes.filter((note) => note !== null);
+}
+
+/** Whether one connection made every acquire and release, so that the lock has no other holder in the trace. */
+function isOneClient({ commands }: TracedKey): boolean {
+  const changes = commands.filter(({ effect }) => effect?.kind === "acquired" || effect?.kind === "deleted");
+  const hasBoth = new Set(changes.map(({ effect }) => effect?.kind)).size === 2;
+  return hasBoth && new Set(changes.map(({ address }) => address)).size === 1;
 }
 
 /** How the holds ended; null if there is nothing to say, or a longer TTL would be the wrong advice. */
