@@ -22,7 +22,7 @@ const KIND_LABELS: Readonly<Record<HistoryKind, string>> = {
   gap: "No data",
 };
 
-const SELECT_LOOK = inputLook("min-h-7! w-auto! py-0.5! text-[13px] max-sm:min-w-32 max-sm:flex-1");
+const SELECT_LOOK = "min-h-7 max-sm:min-w-32 max-sm:flex-1";
 
 export function EventFilterBar() {
   const { filter, setFilter } = useEventFilter();

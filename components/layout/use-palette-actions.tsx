@@ -1,8 +1,21 @@
-import { CircleQuestionMark, Clock, Link2, Monitor, Moon, Play, Plus, Presentation, Square, Sun } from "lucide-react";
+import {
+  CircleQuestionMark,
+  Clock,
+  Link2,
+  Monitor,
+  Moon,
+  Play,
+  Plus,
+  Presentation,
+  Radar,
+  Square,
+  Sun,
+} from "lucide-react";
 import { useTheme } from "next-themes";
 import { toast } from "sonner";
 import { change, describeError, useCluster, useZone, zoneChoice } from "@/lib/web";
 import { AcquireDialog } from "../locks/acquire/acquire-dialog";
+import { useRefusedKeysAction } from "../locks/trace/refused-keys";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { useGoTo } from "../ui/link";
 import { openOverlay } from "../ui/overlay";
@@ -14,6 +27,7 @@ export function useClusterActions(): readonly PaletteEntry[] {
   const goTo = useGoTo();
   const demonstration = useDemonstrationEntry();
   const acquireBlocked = useBlockedReason();
+  const trace = useRefusedKeysAction();
   return [
     {
       id: "action acquire",
@@ -22,6 +36,14 @@ export function useClusterActions(): readonly PaletteEntry[] {
       words: "lock new take",
       disabledReason: acquireBlocked,
       run: () => openOverlay(<AcquireDialog resource="" />),
+    },
+    {
+      id: "action trace",
+      label: `${trace.label}…`,
+      icon: Radar,
+      words: "application blocked waiting",
+      disabledReason: trace.disabledReason,
+      run: trace.open,
     },
     ...demonstration,
     {

@@ -1,4 +1,4 @@
-import { type ReactNode, useContext, useEffect, useEffectEvent } from "react";
+import { type ReactNode, useContext, useEffect, useEffectEvent, useLayoutEffect } from "react";
 import {
   AUTOMATIC_SCAN_KEY_LIMIT,
   countOf,
@@ -27,6 +27,8 @@ type Props = {
   readonly text: string;
   /** What to scan without a click. */
   readonly autoScan?: "all" | "small_servers";
+  /** Told whether keys are shown, so that nothing beside them says that there is no match. */
+  readonly onFound?: (hasKeys: boolean) => void;
 };
 
 /** Offers a scan of all key names for a text that matches no listed lock. */
@@ -44,7 +46,7 @@ export function KeySearchDialog({ text }: Pick<Props, "text">): ReactNode {
   );
 }
 
-function Search({ text, autoScan }: Props) {
+function Search({ text, autoScan, onFound }: Props) {
   const { result, isRunning, problem, start, cancel } = useKeySearch(text);
   const forbidden = useForbiddenReason("operator");
   const startScan = useEffectEvent((keyLimit?: number) => {
@@ -53,6 +55,11 @@ function Search({ text, autoScan }: Props) {
   useEffect(() => {
     if (autoScan !== undefined) startScan(autoScan === "all" ? undefined : AUTOMATIC_SCAN_KEY_LIMIT);
   }, [autoScan]);
+  const hasKeys = Boolean(result?.keys.length);
+  useLayoutEffect(() => {
+    onFound?.(hasKeys);
+    return () => onFound?.(false);
+  }, [hasKeys, onFound]);
   const startLabel = result?.nextCursor ? "Continue scan" : result?.complete ? "Scan again" : "Scan key names";
   return (
     <section aria-label="Key search" className="wrap-anywhere grid grid-cols-[minmax(0,1fr)] gap-3 p-4 text-left">

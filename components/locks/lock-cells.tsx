@@ -151,7 +151,8 @@ export function HeldFor({ lock, times }: TimedProps) {
     case "at_risk":
       return (
         <span className="flex items-center gap-2">
-          <span className="w-14 shrink-0">
+          {/* On a phone, the bar takes only the room that the squares and the time leave. */}
+          <span className="w-14 max-w-14 shrink-0 max-md:grow max-md:basis-0">
             <BarAt step={times.barStep} />
           </span>
           {/* A phone's cards have no column heads. */}

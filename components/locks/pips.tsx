@@ -10,7 +10,7 @@ const OTHER_TOKEN_HUES = [305, 225, 345, 265] as const;
 const STEP_PX = 16;
 /** More nodes take two lines. */
 const ONE_LINE_MAX = 5;
-const SQUARES = "flex flex-wrap gap-[3px]";
+const SQUARES = "flex shrink-0 flex-wrap gap-[3px]";
 
 type PipReading = Pick<Reading, "node" | "reading" | "fingerprint" | "quarantined" | "notCounted"> &
   Partial<Pick<Reading, "reason">>;
@@ -40,7 +40,7 @@ export function Pips({ readings, holder, votes }: Props): ReactNode {
       <span
         role="img"
         aria-label={spoken(readings)}
-        style={{ maxWidth: measurePips(readings.length) }}
+        style={{ width: measurePips(readings.length) }}
         className={`${SQUARES} pr-0.5`}
       >
         {readings.map((reading) => (
@@ -65,7 +65,7 @@ export function PipNames({ nodes }: { readonly nodes: readonly string[] }): Reac
       <span
         aria-hidden
         style={{ width: measurePips(nodes.length) }}
-        className={`${SQUARES} shrink-0 font-mono font-normal text-[11px] leading-none`}
+        className={`${SQUARES} font-mono font-normal text-[11px] leading-none`}
       >
         {nodes.map((node, index) => (
           <span key={node} title={node} className="w-[13px] whitespace-nowrap text-center">

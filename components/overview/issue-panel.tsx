@@ -177,7 +177,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
                 aria-label="Lock in this issue"
                 value={item.id}
                 onChange={(event) => selection.chooseLock(event.target.value)}
-                className="min-h-8 max-w-md truncate rounded-lg border border-edge bg-panel px-2 font-mono text-[13px]"
+                className="min-h-8 max-w-md truncate font-mono text-[13px]"
               >
                 <Options of={items.map(({ id, resource }) => [id, readableKey(resource)])} />
               </select>

@@ -19,6 +19,8 @@ export interface FreePlayState {
   /** The client that acted last, unless a node has changed since. */
   readonly active: FreeClient | undefined;
   readonly nowMs: number;
+  /** A reset is running, or the nodes have not been read since. */
+  readonly isResetting: boolean;
 }
 
 const STATUSES: Record<FreeClient["outcome"]["kind"], Label> = {
@@ -123,8 +125,8 @@ function explainRefusal(answer: AcquireAnswer, state: FreePlayState): string {
   if (holder !== undefined && answer.votes.some(({ vote }) => vote === "refused")) {
     return `${labClientName(holder.id)} holds the lock`;
   }
-  const former = clients.find(({ fingerprint }) =>
-    answer.votes.some((each) => each.holder && each.holder === fingerprint),
+  const former = clients.find(({ fingerprints }) =>
+    answer.votes.some((each) => each.holder && fingerprints.includes(each.holder)),
   );
   if (former !== undefined) return `${labClientName(former.id)}'s token has not expired yet`;
   return answer.reason ?? "lock not granted";
@@ -136,7 +138,11 @@ function cutOff(seen: DiagramNode, { state }: ClusterNode): DiagramNode {
   return { ...seen, state: "idle", isCutOff: true, status: "cut off", notes: [{ text }] };
 }
 
-function describeNode(node: ClusterNode, name: string, { lock, clients, nowMs }: FreePlayState): DiagramNode {
+function describeNode(
+  node: ClusterNode,
+  name: string,
+  { lock, clients, nowMs, isResetting }: FreePlayState,
+): DiagramNode {
   const { id, process, voting, quarantinedForMs } = node;
   const empty = { id, name, key: null, notes: [] };
   if (process?.state === "paused" || process?.state === "starting")
@@ -155,14 +161,16 @@ function describeNode(node: ClusterNode, name: string, { lock, clients, nowMs }:
       (lock?.takenAt ?? 0) <= sinceMs &&
       outcome.answer.votes.some((each) => each.node === id && each.vote === "granted"),
   );
-  if (grantee !== undefined && reading?.fingerprint !== grantee.fingerprint) {
-    const key = { token: grantee.fingerprint, client: grantee.id, owner: labClientName(grantee.id), ttl: "granted" };
+  const granted = grantee?.fingerprints[0] ?? null;
+  if (grantee !== undefined && reading?.fingerprint !== granted) {
+    const key = { token: granted, client: grantee.id, owner: labClientName(grantee.id), ttl: "granted" };
     return { ...empty, state: "up", status: "held", key };
   }
   if (lock === undefined || reading?.reading !== "token")
     return { ...empty, state: "up", status: reading?.reading ?? "unknown" };
-  const client =
-    clients.find(({ fingerprint }) => fingerprint !== null && fingerprint === reading.fingerprint)?.id ?? null;
+  const client = clients.find(({ fingerprints }) => fingerprints.includes(reading.fingerprint ?? ""))?.id ?? null;
+  // A node that returns may have the token of a refused or abandoned acquire, which this page never learned.
+  if (client === null && isResetting) return { ...empty, state: "up", status: "resetting" };
   const { remainingMs } = reading;
   const ttl = remainingMs === null ? "no TTL" : `TTL ${formatCountdown(Math.max(0, remainingMs - ageOf(lock, nowMs)))}`;
   const key = { token: reading.fingerprint, client, owner: client === null ? "other" : labClientName(client), ttl };

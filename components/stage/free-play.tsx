@@ -38,6 +38,8 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
   const forbidden = useForbiddenReason("admin");
   const nodesBlocked = cluster.embedded ? (blocked ?? forbidden) : blocked;
   const { problem, act } = useAct();
+  /** When the last reset ended, monotonic milliseconds; infinite while one runs. */
+  const [resetMs, setResetMs] = useState<number | null>(null);
   const clicked = useRef({ id: "", atMs: 0 });
   const changedMs = useChangeTime(`${cluster.voting} ${disconnected.length}`);
   useReleaseOnLeave(cluster.embedded);
@@ -61,9 +63,12 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
   const reset = async (): Promise<void> => {
     for (const client of clients) client.reset();
     setDisconnected([]);
+    setResetMs(Number.POSITIVE_INFINITY);
     const faulty = nodesBlocked === null ? cluster.nodes.filter(hasFault) : [];
     // The nodes come first, since a stopped one would keep its key.
-    await Promise.all(faulty.map(({ id }) => healFault(id))).finally(() => freeLock(cluster.embedded));
+    await Promise.all(faulty.map(({ id }) => healFault(id)))
+      .finally(() => freeLock(cluster.embedded))
+      .finally(() => setResetMs(performance.now()));
   };
   useStageKeys({
     onDigit: (digit, isPause) => {
@@ -76,7 +81,8 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
   });
 
   const [active] = clients.filter(({ sinceMs }) => sinceMs > changedMs).sort((a, b) => b.sinceMs - a.sinceMs);
-  const state: FreePlayState = { cluster, disconnected, lock, clients, active, nowMs };
+  const isResetting = resetMs !== null && (lock?.takenAt ?? 0) <= resetMs;
+  const state: FreePlayState = { cluster, disconnected, lock, clients, active, nowMs, isResetting };
   const error = staleBecause === null ? problem : `Stale data: ${staleBecause}`;
   const renderAction = (id: string): ReactNode => {
     const verb = clients.find((client) => client.id === id)?.outcome.kind === "held" ? "Release" : "Acquire";

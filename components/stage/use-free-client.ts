@@ -5,6 +5,7 @@ import { updateValidity, type Validity } from "./validity";
 
 const READ_EVERY_MS = 1000;
 const REFUSAL_SHOWN_MS = 6000;
+const TOKENS_MAX = 100;
 
 interface Held {
   readonly kind: "held";
@@ -24,8 +25,8 @@ export interface FreeClient {
   readonly outcome: Outcome;
   /** Time of the outcome, monotonic milliseconds. A renewal does not change it. */
   readonly sinceMs: number;
-  /** Of its latest token, which may outlive the lock on a node that missed the release. */
-  readonly fingerprint: string | null;
+  /** Of its tokens, latest first, which may outlive their locks on a node that missed the release. */
+  readonly fingerprints: readonly string[];
   /** Releases the lock if the client holds it, otherwise acquires it. */
   readonly toggle: () => void;
   /** Forgets its outcome and abandons a pending acquire. It releases nothing. */
@@ -37,7 +38,7 @@ const IDLE: Pick<FreeClient, "outcome" | "sinceMs"> = { outcome: { kind: "idle" 
 /** A client of Present. It acquires a real lock, with its own token, and follows the renewals. */
 export function useFreeClient(id: string, skipNodes: SkipNodes): FreeClient {
   const [{ outcome, sinceMs }, setState] = useState(IDLE);
-  const [fingerprint, setFingerprint] = useState<string | null>(null);
+  const [fingerprints, setFingerprints] = useState<readonly string[]>([]);
   const request = useRef<AbortController | null>(null);
   useEffect(() => () => request.current?.abort(), []);
   const show = (next: Outcome): void => setState({ outcome: next, sinceMs: performance.now() });
@@ -93,7 +94,7 @@ export function useFreeClient(id: string, skipNodes: SkipNodes): FreeClient {
     const answer = await acquire(skipNodes, signal);
     const { lock } = answer;
     if (lock === null) return { kind: "refused", answer };
-    setFingerprint(lock.fingerprint);
+    setFingerprints((earlier) => [lock.fingerprint, ...earlier].slice(0, TOKENS_MAX));
     return { kind: "held", answer, lock, validity: { untilMs: performance.now() + lock.validityMs, isFailing: false } };
   };
   const tryRelease = async ({ lock }: Held): Promise<Outcome> => {
@@ -114,5 +115,5 @@ export function useFreeClient(id: string, skipNodes: SkipNodes): FreeClient {
     request.current?.abort();
     setState(IDLE);
   };
-  return { id, outcome, sinceMs, fingerprint, toggle, reset };
+  return { id, outcome, sinceMs, fingerprints, toggle, reset };
 }

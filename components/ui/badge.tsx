@@ -4,7 +4,7 @@ import type { ReactNode } from "react";
 const TONES = {
   plain: "border-line text-mute",
   ok: "border-transparent bg-ok-soft text-ok",
-  risk: "border-transparent bg-risk-soft text-risk",
+  risk: "border-risk bg-risk-soft text-risk",
   alarm: "border-bad bg-bad text-bad-ink font-semibold",
   bad: "border-transparent bg-bad-soft text-bad",
   unk: "border-transparent bg-unk-soft text-unk",

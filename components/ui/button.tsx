@@ -1,14 +1,18 @@
-import clsx from "clsx";
-import type { ComponentProps } from "react";
+"use client";
 
-type Props = ComponentProps<"button"> & {
+import clsx from "clsx";
+import type { ComponentProps, FocusEvent, MouseEvent } from "react";
+import { useFocusAfterRemoval } from "./return-focus";
+import { useDisabledReason } from "./tooltip";
+
+type Props = Omit<ComponentProps<"button">, "onFocus" | "onBlur" | "onPointerOver" | "onPointerLeave"> & {
   readonly look?: "plain" | "primary" | "danger" | "quiet" | "link";
   readonly size?: "small" | "medium";
   /** The label may wrap. */
   readonly isLong?: boolean;
   /**
-   * Why the button is disabled. It stays in the tab order, so that keyboard users can read the reason.
-   * A submit button also shows the reason beside it.
+   * Why the button is disabled. It stays in the tab order, and a tooltip has the reason.
+   * A submit button shows the reason beside it instead.
    */
   readonly disabledReason?: string | null;
 };
@@ -26,12 +30,25 @@ const SIZES = { small: "min-h-7 px-2.5 text-[13px]", medium: "min-h-9 px-3 text-
 export function Button(given: Props) {
   const { look = "plain", size = "medium", isLong = false, disabledReason, className, onClick, ...props } = given;
   const isDisabled = typeof disabledReason === "string";
+  const isSubmit = props.type === "submit";
+  const { listeners, tooltip } = useDisabledReason(isSubmit ? null : disabledReason);
+  const noteFocus = useFocusAfterRemoval();
+  const onFocus = (event: FocusEvent): void => {
+    noteFocus(event);
+    listeners.onFocus(event);
+  };
+  const onDisabledClick = (event: MouseEvent): void => {
+    event.preventDefault();
+    listeners.onClick(event);
+  };
   const button = (
     <button
       type="button"
       {...props}
-      {...(isDisabled ? { "aria-disabled": true, title: disabledReason, type: "button" as const } : {})}
-      onClick={isDisabled ? (event) => event.preventDefault() : onClick}
+      {...listeners}
+      {...(isDisabled ? { "aria-disabled": true, title: undefined, type: "button" as const } : {})}
+      onFocus={onFocus}
+      onClick={isDisabled ? onDisabledClick : onClick}
       className={clsx(
         "inline-flex items-center justify-center gap-1.5 rounded-lg border font-semibold transition-colors",
         "disabled:cursor-default disabled:text-mute aria-disabled:cursor-not-allowed",
@@ -46,11 +63,10 @@ export function Button(given: Props) {
       {isDisabled && <span className="sr-only"> ({disabledReason})</span>}
     </button>
   );
-  if (props.type !== "submit") return button;
-  // A phone has no tooltips, and the missing field may be out of sight. Screen readers get the reason from the button.
+  // The field that a form lacks may be out of sight. Screen readers get the reason from the button.
   return (
     <>
-      {isDisabled && (
+      {isDisabled && isSubmit && (
         <span
           aria-hidden
           data-disabled-reason
@@ -60,6 +76,7 @@ export function Button(given: Props) {
         </span>
       )}
       {button}
+      {tooltip}
     </>
   );
 }

@@ -84,12 +84,21 @@ function focusMarkedField(event: Event): void {
   field.focus({ preventScroll: true });
 }
 
+/** How the dialog that is just closing returns the focus. One that opens in its place takes this over. */
+let replacedReturn: (() => void) | null = null;
+
 function DialogCard({ onClose, onClosed, keepsInput = false, className, children }: CardProps) {
   const card = useRef<HTMLDivElement>(null);
   // Radix returns the focus only to its own trigger, which is not used here.
   const returnFocus = useRef<(() => void) | null>(null);
   useLayoutEffect(() => {
-    returnFocus.current = rememberFocus();
+    returnFocus.current = replacedReturn ?? rememberFocus();
+    return () => {
+      replacedReturn = returnFocus.current;
+      queueMicrotask(() => {
+        replacedReturn = null;
+      });
+    };
   }, []);
   const onInteractOutside = (event: Event): void => {
     // A toast may offer to undo what was just done in the dialog.

@@ -56,14 +56,14 @@ export function SelectField({ label, hint, error, onChange, className, ...select
           {...control}
           {...select}
           onChange={({ target }) => onChange(target.value)}
-          className={inputLook(className)}
+          className={clsx("min-h-9 w-full aria-invalid:border-bad", className)}
         />
       )}
     </Field>
   );
 }
 
-/** Class names of text inputs and selects. */
+/** Class names of text inputs. */
 export function inputLook(className?: string): string {
   return clsx(
     "min-h-9 w-full rounded-lg border border-edge bg-panel px-3 py-1.5 text-ink aria-invalid:border-bad",

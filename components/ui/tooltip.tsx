@@ -10,6 +10,7 @@ import {
   useState,
 } from "react";
 import { createPortal } from "react-dom";
+import { capitalize } from "@/lib/contract";
 import { useDocumentEvent } from "./use-document-event";
 import { useEscape } from "./use-escape";
 
@@ -63,6 +64,11 @@ export function useTooltip(selector: string, explain: (anchor: Element) => React
         </Floating>
       ),
   };
+}
+
+/** Says why a control with `aria-disabled` cannot be used. The listeners go on the control, also while it is enabled. */
+export function useDisabledReason(reason: string | null | undefined): ReturnType<typeof useTooltip> {
+  return useTooltip("[aria-disabled=true]", () => reason && capitalize(reason));
 }
 
 type HintProps = { readonly text: ReactNode; readonly label?: string; readonly children?: ReactNode };

@@ -16,7 +16,7 @@ const COLOURS: Readonly<Record<string, string>> = {
   mute: "#565f6c",
   line: "#dfe3e9",
   ok: "#0a6f54",
-  risk: "#8f5100",
+  risk: "#d97706",
   bad: "#b3261e",
   220: "#006889",
   260: "#30599d",

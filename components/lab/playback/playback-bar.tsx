@@ -63,7 +63,7 @@ export function PlaybackBar({ run, playback }: Props) {
         aria-label="Speed"
         value={head.speed}
         onChange={(event) => setHead({ ...head, speed: Number(event.target.value) })}
-        className="min-h-7 rounded-lg border border-edge bg-panel px-1.5 text-[13px]"
+        className="min-h-7"
       >
         <Options of={SPEEDS.map((speed) => [speed, `${speed} ×`])} />
       </select>

@@ -95,11 +95,7 @@ function Links({ client, nodes, reason, onSend }: LinksProps) {
     <div className="flex flex-wrap items-center gap-1.5 sm:pl-15.5">
       <label className="text-[13px] text-mute">
         Link to node{" "}
-        <select
-          value={node}
-          onChange={(event) => setNode(event.target.value)}
-          className="min-h-7 rounded-lg border border-edge bg-panel px-1.5 text-ink"
-        >
+        <select value={node} onChange={(event) => setNode(event.target.value)} className="min-h-7">
           {nodes.map((name) => (
             <option key={name}>{name}</option>
           ))}

@@ -15,9 +15,13 @@ import { Button } from "../../ui/button";
 import { ClockTime } from "../../ui/clock-time";
 import { CopyButton } from "../../ui/copy-button";
 import { Problem } from "../../ui/states";
+import { Hint } from "../../ui/tooltip";
 import { useAct } from "../../ui/use-act";
 import { HOLD_CHANGES, OutdatedValue } from "../outdated-value";
 import { isBusyLock } from "./keep-height";
+
+const HOW_TO_TURN_ON =
+  "To see values here, restart the console with --show-values or REDLOCK_SHOW_VALUES=1. For a connection that was saved in the browser, edit it and select Show values. Admins can then read every key that matches its patterns.";
 
 type Props = { readonly lock: LockDetail };
 
@@ -32,14 +36,14 @@ export function ShowValue({ lock }: Props): ReactNode {
   const node = cluster.nodes.find(({ id }) => id === reading?.node);
   if (reading === undefined || node === undefined) return null;
   return (
-    <Command
-      text={redisCliCommand(node, lock.resource, reading.type)}
-      hint={
-        isPermitted
-          ? "To see values here, select Show values in the connection, or set REDLOCK_SHOW_VALUES=1."
-          : "Only an admin with permission for this key can see its value here."
-      }
-    />
+    <>
+      <Hint text={isPermitted ? HOW_TO_TURN_ON : "Only an admin with permission for this key can see its value here."}>
+        <span className="underline decoration-dotted underline-offset-4">
+          {isPermitted ? "Turn on values" : "Value hidden"}
+        </span>
+      </Hint>
+      <Command text={redisCliCommand(node, lock.resource, reading.type)} />
+    </>
   );
 }
 
@@ -124,7 +128,7 @@ function Notes({ of }: { readonly of: readonly string[] }): ReactNode {
   ));
 }
 
-function Command({ text, hint }: { readonly text: string; readonly hint: string }): ReactNode {
+function Command({ text }: { readonly text: string }): ReactNode {
   const [isOpen, setIsOpen] = useState(false);
   return (
     <>
@@ -137,7 +141,6 @@ function Command({ text, hint }: { readonly text: string; readonly hint: string 
             <code className="min-w-0 flex-1">{text}</code>
             <CopyButton text={text} what="command that reads the value" />
           </div>
-          <p className="text-mute">{hint}</p>
         </div>
       )}
     </>

@@ -8,17 +8,17 @@ import { Button } from "../../ui/button";
 import { openOverlay } from "../../ui/overlay";
 import { useAct } from "../../ui/use-act";
 import { AcquireButton } from "../acquire/acquire-dialog";
-import { findOwnHold } from "../acquire/release-button";
+import { findOwnHold, ReleaseButton } from "../acquire/release-button";
 import { ActionMenu } from "../action-menu";
 import { ActionButton, listQuickActions } from "../quick-actions";
 import { useBlockedReason } from "../use-blocked-reason";
 import { TraceButton } from "./unknown-holder";
 
-/** The manual controls. Force-expire is in the menu for data and for a free lock. The tray has the actions for locks held by this tab. */
+/** The manual controls. Force-expire is in the menu for data and for a free lock. */
 export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
   const { verdict } = lock;
   const blocked = useBlockedReason(lock.resource);
-  const isMine = findOwnHold(lock, useHeldLocks()) !== undefined;
+  const own = findOwnHold(lock, useHeldLocks());
   const releasing = useAct();
   // Without a token, the console releases the lock that it keeps alive, also one that another tab has acquired.
   const release = () =>
@@ -40,7 +40,8 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
   return (
     <>
       <div className="flex min-h-9 flex-wrap items-center gap-2 max-sm:gap-x-1">
-        {lock.ownedByConsole?.keepAlive === true && !isMine && (
+        {own !== undefined && <ReleaseButton held={own} look="primary" />}
+        {lock.ownedByConsole?.keepAlive === true && own === undefined && (
           <Button disabledReason={blocked ?? (releasing.isBusy ? "in progress" : null)} onClick={release}>
             Release
           </Button>

@@ -6,6 +6,7 @@ import { HoldFindings, LockHolds } from "../holds/lock-holds";
 import { LastTrace } from "../trace/lock-trace";
 import { LockNotes } from "./lock-notes";
 import { Timeline } from "./timeline";
+import { TraceButton } from "./unknown-holder";
 
 const TAB =
   "min-h-11 border-transparent border-b-2 text-mute -outline-offset-2 hover:text-ink aria-selected:border-ink aria-selected:font-semibold aria-selected:text-ink";
@@ -39,7 +40,10 @@ export function LockTabs({ lock }: { readonly lock: Timed<LockDetail> }): ReactN
       </Tabs.Content>
       <Tabs.Content value="commands" className="p-3 sm:px-5">
         {trace == null ? (
-          <p className="text-mute">Select Trace to list the commands that clients send to this lock.</p>
+          <div className="flex flex-wrap items-center gap-x-3 gap-y-2">
+            <p className="text-mute">A trace lists the commands that clients send to this lock.</p>
+            <TraceButton lock={lock} label="Trace commands" />
+          </div>
         ) : (
           <LastTrace trace={trace} />
         )}

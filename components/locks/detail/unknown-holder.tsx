@@ -7,11 +7,11 @@ import { useTraceAction } from "../trace/lock-trace";
 
 type Props = { readonly lock: LockDetail };
 
-export function TraceButton({ lock }: Props): ReactNode {
+export function TraceButton({ lock, label = "Trace" }: Props & { readonly label?: string }): ReactNode {
   const { disabledReason, open } = useTraceAction(lock);
   return (
     <Button disabledReason={disabledReason} onClick={open}>
-      Trace…
+      {label}…
     </Button>
   );
 }

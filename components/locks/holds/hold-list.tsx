@@ -76,8 +76,7 @@ function HoldRow({ hold, readAt }: { readonly hold: Hold; readonly readAt: numbe
               "with no end"
             ) : (
               <>
-                for another <Duration ms={Math.max(0, hold.validUntil - endedAt)} />, until{" "}
-                <ClockTime at={hold.validUntil} />
+                until <ClockTime at={hold.validUntil} /> at the latest
               </>
             )}
           </p>

@@ -57,7 +57,7 @@ const LABELS: Readonly<Record<Preset, string>> = {
   all: "All",
   confirmed: "Confirmed",
   possible: "Possible",
-  problems: "Issues",
+  problems: "With issues",
   "no-expiry": "No TTL",
   leftover: "Leftover",
 };
@@ -72,6 +72,8 @@ type ChipsProps = {
   readonly page: LockPage;
   /** The number of folded keys, which no count includes. */
   readonly folded: number;
+  /** The counts ignore a search, so they are not shown beside one. */
+  readonly isSearched: boolean;
   readonly onChoose: (preset: Preset) => void;
   readonly children?: ReactNode;
 };
@@ -95,7 +97,7 @@ export function FamilyChip({
   );
 }
 
-export function PresetChips({ chosen, page, folded, onChoose, children }: ChipsProps) {
+export function PresetChips({ chosen, page, folded, isSearched, onChoose, children }: ChipsProps) {
   const count = (preset: Preset): number => countRows(preset, page) - (FOLDING_PRESETS.includes(preset) ? folded : 0);
   const presets = PRESETS.filter(
     (preset) =>
@@ -114,7 +116,7 @@ export function PresetChips({ chosen, page, folded, onChoose, children }: ChipsP
           onClick={() => onChoose(preset)}
           className={FILTER_CHIP}
         >
-          {LABELS[preset]} {count(preset).toLocaleString("en-US")}
+          {isSearched ? LABELS[preset] : `${LABELS[preset]} ${count(preset).toLocaleString("en-US")}`}
         </button>
       ))}
     </fieldset>

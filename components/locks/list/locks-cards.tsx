@@ -45,10 +45,10 @@ const LockCard = memo(function LockCard({ lock, gone, isSelected, onToggle }: Ro
         <span className="mt-3 grow">{GONE_WORDS[gone]}</span>
       ) : (
         <>
-          <div className="flex h-8 items-center gap-3">
+          <div className="flex h-8 items-center gap-2">
             <StatusLabel lock={lock} />
             {lock.nodes.length > 1 && <LockPips lock={lock} />}
-            <span className="ml-auto shrink-0 text-right">
+            <span className="ml-auto min-w-0 text-right">
               <HeldFor lock={lock} times={times} />
             </span>
           </div>

@@ -33,7 +33,7 @@ export function LocksEmpty({ page, folded, preset, q, isNamed, onClear, children
         title={preset === "possible" && q === "" ? "No possible locks to review" : "No matching locks"}
         actions={<Button onClick={onClear}>Clear filter</Button>}
       >
-        {all.toLocaleString("en-US")} hidden by the filter.
+        The filter hides the others.
       </Empty>
     );
   }

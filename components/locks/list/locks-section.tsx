@@ -32,6 +32,7 @@ import { ExactKeyLine } from "../exact-key";
 import { KeySearch } from "../key-search";
 import { LocksHeader } from "../locks-header";
 import { PossibleLocksNotice } from "../possible-locks";
+import { RefusedKeysButton } from "../trace/refused-keys";
 import { ExportMenu } from "./export-menu";
 import { HOLDER_RESULTS_TITLE, HolderResults } from "./holder-results";
 import { FamilyChip, PresetChips, ScanStatus, SEARCH_MAX, SearchBox } from "./list-controls";
@@ -71,6 +72,8 @@ export function LocksSection() {
   const page = useCalmPage(state.data);
   const likeData = foldsData({ ...filter, mayFoldData: true }) ? (page?.likeData ?? 0) : 0;
   const folded = foldsData({ ...filter, preset: "all" }) ? (page?.likeData ?? 0) : 0;
+  const isSearched = q !== "" || family !== "";
+  const [hasFoundKeys, setHasFoundKeys] = useState(false);
   const exactKey = useExactKey(page === undefined || state.isPending ? "" : search.q, page?.rows ?? []);
   const { q: wanted, exclude } = splitSearch(search.q);
   const hints = searchHints(
@@ -92,6 +95,7 @@ export function LocksSection() {
   return (
     <div className="grid grid-cols-1 gap-3">
       <LocksHeader current="/locks">
+        <RefusedKeysButton className="max-sm:hidden" />
         <ExportMenu filter={filter} total={secret === null ? (page?.total ?? 0) : 0} />
         <AcquireButton>
           <span>
@@ -108,10 +112,11 @@ export function LocksSection() {
               chosen={show}
               page={page}
               folded={folded}
+              isSearched={isSearched}
               onChoose={(preset) => void setFilter({ show: preset })}
             >
               {family !== "" && <FamilyChip family={family} onRemove={() => void setFilter({ family: null })} />}
-              {(q !== "" || family !== "") && !state.isPending && (
+              {isSearched && page.total > 0 && !state.isPending && (
                 <span className="self-center pr-1 text-[13px] text-mute">
                   {page.total.toLocaleString("en-US")} {page.total === 1 ? "match" : "matches"}
                 </span>
@@ -171,13 +176,17 @@ export function LocksSection() {
                   <ProcessOffer filter={filter} onSearch={(next) => void setFilter({ q: next })} />
                 )}
                 {page.total === 0 && exactKey === undefined && (
-                  <KeySearch text={name} autoScan={entered === q && !state.isPending ? "small_servers" : undefined} />
+                  <KeySearch
+                    text={name}
+                    autoScan={entered === q && !state.isPending ? "small_servers" : undefined}
+                    onFound={setHasFoundKeys}
+                  />
                 )}
                 {name !== "" && <RecordedHoldsSection key={named} q={named} family={search.family} />}
               </>
             }
           >
-            {exactKey === undefined && (
+            {exactKey === undefined && !hasFoundKeys && (
               <LocksEmpty
                 folded={folded}
                 preset={show}

@@ -1,5 +1,6 @@
 import { useEffect, useRef } from "react";
 import { type LockState, readableKey } from "@/lib/contract";
+import { useDisabledReason } from "../../ui/tooltip";
 import { type SelectAll, unselectableBecause } from "./selection";
 
 type RowProps = {
@@ -13,6 +14,7 @@ type RowProps = {
 export function SelectRow({ lock, isGone, isSelected, onToggle }: RowProps) {
   const because = isGone ? "no longer listed" : unselectableBecause(lock);
   const isDisabled = because !== null && !isSelected;
+  const { listeners, tooltip } = useDisabledReason(isDisabled ? `Cannot be selected: ${because}` : null);
   return (
     <label className={targetLook(isDisabled)}>
       <input
@@ -21,7 +23,8 @@ export function SelectRow({ lock, isGone, isSelected, onToggle }: RowProps) {
         data-row-select
         aria-keyshortcuts="x"
         aria-disabled={isDisabled}
-        title={isDisabled ? `Cannot be selected: ${because}` : "Select (x)"}
+        title={isDisabled ? undefined : "Select (x)"}
+        {...listeners}
         aria-label={
           isDisabled
             ? `Select ${readableKey(lock.resource)} (unavailable: ${because})`
@@ -30,6 +33,7 @@ export function SelectRow({ lock, isGone, isSelected, onToggle }: RowProps) {
         checked={isSelected}
         onChange={() => !isDisabled && onToggle(lock)}
       />
+      {tooltip}
     </label>
   );
 }
@@ -37,6 +41,7 @@ export function SelectRow({ lock, isGone, isSelected, onToggle }: RowProps) {
 /** Selects the loaded rows, or none. */
 export function SelectAllBox({ all }: { readonly all: SelectAll }) {
   const { selected, isDisabled, toggle } = all;
+  const { listeners, tooltip } = useDisabledReason(isDisabled ? "None of these locks can be selected" : null);
   const input = useRef<HTMLInputElement>(null);
   useEffect(() => {
     // HTML has no attribute for it.
@@ -49,11 +54,13 @@ export function SelectAllBox({ all }: { readonly all: SelectAll }) {
         type="checkbox"
         className={BOX_LOOK}
         aria-label={isDisabled ? "Select all (no selectable locks)" : "Select all"}
-        title={isDisabled ? "None of these locks can be selected" : "Select the loaded rows"}
+        title={isDisabled ? undefined : "Select the loaded rows"}
+        {...listeners}
         aria-disabled={isDisabled}
         checked={selected === "all"}
         onChange={() => !isDisabled && toggle()}
       />
+      {tooltip}
     </label>
   );
 }

@@ -23,11 +23,7 @@ export function SortMenu({ sort, onSort }: Props) {
   return (
     <label className="ml-auto flex shrink-0 items-center gap-2 text-[13px] text-mute md:hidden">
       Sort
-      <select
-        value={sort}
-        onChange={(event) => onSort(event.target.value)}
-        className="min-h-7 text-ink rounded-lg border border-edge bg-panel px-2"
-      >
+      <select value={sort} onChange={(event) => onSort(event.target.value)} className="min-h-7">
         {!(sort in ORDERS) && <option value={sort}>Other order</option>}
         <Options of={Object.entries(ORDERS)} />
       </select>

@@ -1,4 +1,4 @@
-import type { ReactNode } from "react";
+import type { ComponentProps, ReactNode } from "react";
 import { countOf, getLockPath, type RefusedKeys, readableKey, suggestPattern } from "@/lib/contract";
 import { change, useRules } from "@/lib/web";
 import { MarkButtons } from "../../rules/rule-buttons";
@@ -8,6 +8,7 @@ import { Button } from "../../ui/button";
 import { Link } from "../../ui/link";
 import { closeOverlay, openOverlay } from "../../ui/overlay";
 import { ResourceName } from "../../ui/resource-name";
+import type { MenuAction } from "../action-menu";
 import { AdviceText } from "../detail/lock-advice";
 import { useBlockedReason } from "../use-blocked-reason";
 import { Conclusions } from "./conclusions";
@@ -16,30 +17,37 @@ import { TraceDialog } from "./trace-dialog";
 const CLIENTS_SHOWN = 3;
 
 /** For an operator who knows that the application is blocked, but not by which key. */
-export function RefusedKeysButton({ size }: { readonly size?: "small" }): ReactNode {
-  const blocked = useBlockedReason(null, "admin");
-  const open = (): void =>
-    openOverlay(
-      <TraceDialog
-        title="What is my application being refused?"
-        description="Lists the keys that clients keep failing to take, and the connections that try."
-        hint="A client appears only if it retries during the trace."
-        resource={null}
-        run={(request) => change("POST /trace", request)}
-      >
-        {({ refused }) => (
-          <ul aria-label="Refused keys" className="divide-y divide-line empty:hidden">
-            {refused.map((key) => (
-              <RefusedKey key={`${key.id} ${key.field}`} refused={key} />
-            ))}
-          </ul>
-        )}
-      </TraceDialog>,
-    );
+export function RefusedKeysButton(props: Pick<ComponentProps<typeof Button>, "size" | "className">): ReactNode {
+  const { label, disabledReason, open } = useRefusedKeysAction();
   return (
-    <Button size={size} disabledReason={blocked} onClick={open}>
-      Trace refused keys…
+    <Button {...props} disabledReason={disabledReason} onClick={open}>
+      {label}…
     </Button>
+  );
+}
+
+export function useRefusedKeysAction(): MenuAction {
+  const blocked = useBlockedReason(null, "admin");
+  return { label: "Trace refused keys", disabledReason: blocked, open: () => openOverlay(<RefusedKeysDialog />) };
+}
+
+function RefusedKeysDialog(): ReactNode {
+  return (
+    <TraceDialog
+      title="What is my application being refused?"
+      description="Lists the keys that clients keep failing to take, and the connections that try."
+      hint="A client appears only if it retries during the trace."
+      resource={null}
+      run={(request) => change("POST /trace", request)}
+    >
+      {({ refused }) => (
+        <ul aria-label="Refused keys" className="divide-y divide-line empty:hidden">
+          {refused.map((key) => (
+            <RefusedKey key={`${key.id} ${key.field}`} refused={key} />
+          ))}
+        </ul>
+      )}
+    </TraceDialog>
   );
 }
 

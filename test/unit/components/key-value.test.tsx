@@ -56,13 +56,17 @@ it("says why the console refused", async () => {
 });
 
 it.each([
-  [{}, undefined, /REDLOCK_SHOW_VALUES/],
-  [{ role: "operator" }, true, /Only an admin/],
-  [{ patterns: ["orders:*"] }, true, /Only an admin/],
-] as const)("offers %j the command for the key's type where showsValues is %s", async (me, showsValues, hint) => {
-  showLock(me, showsValues);
-  await userEvent.click(await screen.findByText("Read with redis-cli"));
-  screen.getByText(/^redis-cli .* HGETALL 'job'/);
-  screen.getByText(hint);
-  expect(screen.queryByText("Show value")).toBeNull();
-});
+  [{}, undefined, "Turn on values", /--show-values/],
+  [{ role: "operator" }, true, "Value hidden", /Only an admin/],
+  [{ patterns: ["orders:*"] }, true, "Value hidden", /Only an admin/],
+] as const)(
+  "offers %j the command for the key's type where showsValues is %s",
+  async (me, showsValues, label, hint) => {
+    showLock(me, showsValues);
+    await userEvent.click(await screen.findByText(label));
+    expect(screen.getByRole("tooltip").textContent).toMatch(hint);
+    await userEvent.click(screen.getByText("Read with redis-cli"));
+    screen.getByText(/^redis-cli .* HGETALL 'job'/);
+    expect(screen.queryByText("Show value")).toBeNull();
+  },
+);

@@ -2,6 +2,7 @@ import { screen } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it, vi } from "vitest";
 import { LockActions } from "@/components/locks/detail/lock-actions";
+import { heldLocks } from "@/lib/web";
 import { clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 
@@ -21,6 +22,29 @@ it("a lock that the console keeps alive for another tab can be released here, wi
   show(<LockActions lock={{ ...lock, takenAt: 0 }} />);
   await userEvent.click(await screen.findByRole("button", { name: "Release" }));
   await vi.waitFor(() => expect(released).toHaveBeenCalledWith({}));
+});
+
+it("a lock that this tab holds is released in its header, and the keyboard focus stays there", async () => {
+  const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }));
+  const seen = stubApi({
+    "GET /cluster": () => [clusterOf()],
+    "POST /locks/job/release": () => [{ outcome: "released", votes: [] }],
+  });
+  const times = { ttlMs: 600_000, validityMs: 590_000, validFrom: null, wantedUntil: Date.now() + 590_000 };
+  const fingerprint = lock.holder?.fingerprint ?? "";
+  heldLocks.set([
+    { id: "job", resources: ["job"], token: "mine", fingerprint, keepAlive: false, note: null, ...times },
+  ]);
+  show(
+    <main>
+      <LockActions lock={{ ...lock, takenAt: 0 }} />
+    </main>,
+  );
+  await userEvent.tab();
+  expect(document.activeElement?.textContent).toBe("Release");
+  await userEvent.keyboard("{Enter}");
+  await expect.poll(() => document.activeElement?.textContent).toBe("Trace…");
+  expect(seen.find(({ method }) => method === "POST")?.body).toMatchObject({ token: "mine" });
 });
 
 const NUMBER = lockDetail(lockView("held", HELD_SPECS, { resource: "sync[eu]:running" }), { mayMarkAsLock: true });

@@ -1,12 +1,13 @@
-import { act, render, renderHook, screen, waitFor, within } from "@testing-library/react";
+import { act, fireEvent, render, renderHook, screen, waitFor, within } from "@testing-library/react";
 import { afterEach, expect, it, vi } from "vitest";
 import { QuorumDiagram } from "@/components/lab/diagram/quorum-diagram";
 import { buildRunDiagram } from "@/components/lab/diagram/run-diagram";
+import { FreePlay } from "@/components/stage/free-play";
 import { buildFreePlayDiagram, describeFreePlay } from "@/components/stage/free-play-diagram";
 import { acquire, freeLock, LOCK_ID, RESOURCE, release } from "@/components/stage/stage-lock";
 import { useFreeClient } from "@/components/stage/use-free-client";
 import type { LabEvent } from "@/lib/contract";
-import { clearBrowser, stubApi } from "../../support/browser/browser-rig";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 import { RUN } from "../../support/lab/lab-page";
 
@@ -104,8 +105,8 @@ it("Present shows votes until the next reading, and sends one release per reques
   expect(seen.filter(({ path }) => path.endsWith("/release"))).toHaveLength(1);
 
   const bob = result.current;
-  const getOwners = (takenAt: number): string[] => {
-    const lock = { ...lockDetail(lockView("free", ["-", "-", "-", "-", "-"])), takenAt };
+  const getOwners = (takenAt: number, view = lockView("free", ["-", "-", "-", "-", "-"])): string[] => {
+    const lock = { ...lockDetail(view), takenAt };
     const { nodes } = buildFreePlayDiagram({
       disconnected: [],
       cluster: clusterOf(),
@@ -113,11 +114,14 @@ it("Present shows votes until the next reading, and sends one release per reques
       clients: [bob],
       active: bob,
       nowMs: takenAt,
+      isResetting: false,
     });
     return nodes.flatMap(({ key }) => key?.owner ?? []);
   };
   expect(getOwners(bob.sinceMs - 1)).toEqual(["Bob"]);
   expect(getOwners(bob.sinceMs + 1)).toEqual([]);
+  // A node that missed the release still has Bob's earlier token.
+  expect(getOwners(bob.sinceMs + 1, lockView("leftover", ["-", ["f1", 9000], "-", "-", "-"]))).toEqual(["Bob"]);
 });
 
 it("a refusal is red only without a quorum, and clears itself", async () => {
@@ -126,7 +130,14 @@ it("a refusal is red only without a quorum, and clears itself", async () => {
   const { result } = renderHook(() => useFreeClient("B", undefined));
   await act(async () => result.current.toggle());
   await vi.waitFor(() => expect(result.current.outcome.kind).toBe("refused"));
-  const state = { cluster: clusterOf(), lock: undefined, clients: [], active: result.current, nowMs: 0 };
+  const state = {
+    cluster: clusterOf(),
+    lock: undefined,
+    clients: [],
+    active: result.current,
+    nowMs: 0,
+    isResetting: false,
+  };
   expect(describeFreePlay({ ...state, disconnected: [] }).tone).toBeUndefined();
   expect(describeFreePlay({ ...state, disconnected: ["a", "b", "c"] }).tone).toBe("bad");
   await act(() => vi.advanceTimersByTimeAsync(6000));
@@ -150,4 +161,14 @@ it("Reset deletes the key on a node that missed the release, and no key of anoth
   await release("alice", undefined);
   await freeLock(true);
   expect(released).toEqual(["alice", "alice"]);
+});
+
+it("Reset calls a token another client's only if a later reading still finds it", async () => {
+  const lock = lockDetail(lockView("leftover", [["bbbbbbbb", 9000], "-", "-", "-", "-"], { resource: RESOURCE }));
+  stubApi({ "GET /cluster": () => [clusterOf()], [`GET /locks/${LOCK_ID}`]: () => [lock] });
+  show(<FreePlay cluster={clusterOf()} staleBecause={null} onScenario={() => undefined} />);
+  await screen.findByText("Token of another client");
+  fireEvent.click(screen.getByRole("button", { name: "Reset" }));
+  expect(screen.queryByText("Token of another client")).toBeNull();
+  await screen.findByText("Token of another client");
 });

@@ -121,6 +121,13 @@ describe("the holds on a lock's page", () => {
     expect(screen.getByText(/restart on/).textContent).toBe("restart on a / restart on b");
   });
 
+  it("give a force-expired hold no second duration beside the page's countdown", async () => {
+    open(holdListOf([holdOf(60, 30, { end: "force_expired", validUntil: NOW + 600_000 })]));
+    expect((await screen.findByText(/^Valid for its holder/)).textContent).toMatch(
+      /^Valid for its holder until [^m]*\d:\d\d[^m]* at the latest$/,
+    );
+  });
+
   it("are all available as text, and lead to their pattern in Insights", async () => {
     open(OVERLAPPING);
     await userEvent.click(await screen.findByRole("button", { name: "2 holds, 1 expired" }));

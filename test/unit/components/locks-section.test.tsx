@@ -77,7 +77,7 @@ describe("the list of locks", () => {
         .getAllByRole("link")
         .map(({ textContent }) => textContent),
     ).toEqual(["cron:nightly", "orders:42"]);
-    expect(screen.getByRole("button", { name: "Issues 1" })).toBeTruthy();
+    expect(screen.getByRole("button", { name: "With issues 1" })).toBeTruthy();
     expect(screen.queryByRole("button", { name: /^Leftover/ })).toBeNull();
     expect(screen.queryByText(/nodes scanned/)).toBeNull();
   });
@@ -105,6 +105,22 @@ describe("the list of locks", () => {
     expect(await screen.findByRole("link", { name: "orders:42" })).toBeTruthy();
   });
 
+  it("has one count, of what is listed, with and without a search beside folded sessions", async () => {
+    const { counts } = lockList([]);
+    const rest = { counts: { ...counts, held: 222 }, likeData: 220 };
+    open(({ query }) => [lockList(query.has("q") ? [held] : [risky, held], rest)]);
+    await screen.findByRole("button", { name: "All 2" });
+    await userEvent.type(screen.getByLabelText("Search locks"), "orders");
+    await screen.findByText("1 match");
+    expect(screen.getByRole("group", { name: "Filter" }).textContent.match(/\d+/g)).toEqual(["1"]);
+  });
+
+  it("offers the trace of refused keys without a search", async () => {
+    open(list(lockList([held])));
+    await userEvent.click(await screen.findByRole("button", { name: "Trace refused keys…" }));
+    await screen.findByRole("dialog", { name: /being refused/ });
+  });
+
   it("scans small servers after Enter but not after typing, and does not let a match be selected", async () => {
     const match = { id: "app%3Ajob", resource: "app:job", database: 0, nodes: ["a"], howToOpen: null };
     const seen = stubApi({
@@ -118,8 +134,10 @@ describe("the list of locks", () => {
     await userEvent.type(screen.getByLabelText("Search locks"), "jo");
     await screen.findByRole("button", { name: "Scan key names" });
     expect(listScans()).toEqual([]);
+    screen.getByText("No listed locks");
     await userEvent.keyboard("b{Enter}");
     await screen.findByRole("link", { name: "app:job" });
+    expect(screen.queryByText(/^No (listed|matching) locks|^0 matches/)).toBeNull();
     expect(listScans()).toEqual([["job", "100000"]]);
     expect(screen.queryByRole("checkbox")).toBeNull();
   });
@@ -186,7 +204,7 @@ describe("the list of locks", () => {
       answer = resolve;
     });
     open(({ query }) => (query.has("q") ? later : [lockList([risky, held])]));
-    await userEvent.click(await screen.findByRole("button", { name: /^Issues/ }));
+    await userEvent.click(await screen.findByRole("button", { name: /^With issues/ }));
     expect(screen.getByRole("link", { name: "orders:42" })).toBeTruthy();
     answer([lockList([risky, held], { locks: [], total: 0 })]);
     expect(await screen.findByText("No matching locks")).toBeTruthy();
@@ -200,7 +218,7 @@ describe("the list of locks", () => {
     });
     show(<LocksSection />, { cache: "shared" });
     await userEvent.hover(await screen.findByRole("link", { name: "orders:42" }));
-    await userEvent.click(screen.getByRole("button", { name: /^Issues/ }));
+    await userEvent.click(screen.getByRole("button", { name: /^With issues/ }));
     expect(screen.getByRole("link", { name: "orders:42" })).toBeTruthy();
     const left = lockView("leftover", [token, "-", "-", "-", "-"], { resource: "left:1" });
     const { scan, readAt } = part;

@@ -133,8 +133,8 @@ describe("the nodes", () => {
     const { seen, card } = await open(clusterOf({ readOnly: true }));
     const button = card.getByRole("button", { name: /^Stop node e/ });
     expect(button.getAttribute("aria-disabled")).toBe("true");
-    expect(button.title).toContain("read-only");
     await userEvent.click(button);
+    expect(screen.getByRole("tooltip").textContent).toContain("read-only");
     expect(seen.some(({ method }) => method === "POST")).toBe(false);
   });
 });

@@ -161,3 +161,12 @@ it("an empty trace links to the keys that contain its name, and offers no longer
   await screen.findByRole("link", { name: "app:job" });
   expect(screen.getByRole("dialog").textContent).toMatch(/Other keys got 12 commands.*Trace again…/);
 });
+
+it("the Commands tab starts a trace", async () => {
+  const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }));
+  stubApi({ "GET /cluster": () => [clusterOf()], "GET /locks/job": () => [lock] });
+  show(<LockSection id="job" resource="job" />);
+  await userEvent.click(await screen.findByRole("tab", { name: "Commands" }));
+  await userEvent.click(within(screen.getByRole("tabpanel")).getByRole("button", { name: "Trace commands…" }));
+  await screen.findByRole("dialog", { name: /^Trace job/ });
+});

@@ -49,7 +49,7 @@ export const LOCK_STATUS_TABLE = {
   },
   expiring: {
     label: "expires unreleased",
-    meaning: "Its holds keep expiring without a release.",
+    meaning: "Its holds keep expiring instead of being released.",
     action:
       "If the work outlasts the TTL, raise the TTL or renew the lock. Otherwise check that its release works, or add a rule if it is meant to expire.",
   },

@@ -107,8 +107,9 @@ export const EXPIRING: ConditionRow = {
       const text = `Jobs of ${readableKey(name)} stalled and were locked again at ${reruns} separate times within an hour.`;
       return { kind: "expiring", text, numbers: { expired, holds, releasedLate, reruns } };
     }
+    const ending = releasedLate === 0 ? "without a release" : "before their release";
     const text = [
-      `${expired} of the last ${holds} holds${name === resource ? "" : ` of ${readableKey(name)}`} expired without a release.`,
+      `${expired} of the last ${holds} holds${name === resource ? "" : ` of ${readableKey(name)}`} expired ${ending}.`,
       ttlMs === null || series.hasShortenedTtl ? [] : `TTL ${formatDuration(ttlMs)}.`,
       releasedLate === 0
         ? []
