@@ -1,7 +1,8 @@
 import { type FocusEvent, useLayoutEffect, useRef } from "react";
 
 const ROW = "[data-row], tr, li";
-const FOCUSABLE = "a[href], button:not([disabled]), input:not([disabled])";
+/** No fields: the page takes a focused one for typing, and suspends its shortcuts. */
+const FOCUSABLE = "a[href], button:not([disabled])";
 
 /**
  * Remembers where the focus is.
@@ -35,7 +36,7 @@ function focusContent(): void {
 
 /**
  * Passes the keyboard focus on when a control is removed, as Release is with its lock. After a click or a tap it does
- * not, since the focus would freeze a list or open a phone's keyboard. A dialog keeps its focus by itself.
+ * not, since a focused row freezes its list. A dialog keeps its focus by itself.
  *
  * @returns the control's `onFocus`
  */

@@ -22,7 +22,6 @@ test("the focus stays in the page after a dialog that Ctrl K opened, and after R
   await page.getByRole("combobox").fill("trace refused");
   await page.getByRole("option", { name: "Trace refused keys…" }).click();
   await expect(page.getByRole("dialog", { name: /being refused/ })).toBeVisible();
-  await page.screenshot({ path: "/tmp/faults-0.png" });
   await page.keyboard.press("Escape");
   await expect(page.getByRole("main")).toBeFocused();
 
@@ -37,7 +36,6 @@ test("the focus stays in the page after a dialog that Ctrl K opened, and after R
     await expect(page.getByRole("dialog").getByRole("status").first()).toContainText("Acquired");
     await page.keyboard.press("Escape");
     await expect(page.locator(":focus")).toHaveCount(1);
-    await page.screenshot({ path: "/tmp/faults-1.png" });
     await place.getByRole("button", { name: "Release", exact: true }).press("Enter");
     await expect(tray).toBeHidden();
     await expect(next).toBeFocused();
@@ -65,9 +63,7 @@ test("a phone has five squares in one row, readable warnings, and a select in th
     .evaluate((button) => getComputedStyle(button).borderColor);
   await expect(page.getByLabel("Sort")).toHaveCSS("border-color", border);
   await expect(page.getByLabel("Sort")).toHaveCSS("appearance", "none");
-  await page.screenshot({ path: "/tmp/faults-2.png" });
   await openPage(page, `${running.url}/locks/lock:report`);
   await expect(page.getByRole("region", { name: "Issue" })).toBeVisible();
-  await page.screenshot({ path: "/tmp/faults-3.png" });
   await expectNoViolationsInBothThemes(page);
 });

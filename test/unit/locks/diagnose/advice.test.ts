@@ -13,7 +13,6 @@ import {
 import { listActions } from "@/lib/locks/diagnose/assess/actions";
 import { advise } from "@/lib/locks/diagnose/assess/advice";
 import { assess, describeEvidence } from "@/lib/locks/diagnose/assess/assess";
-import { EXPIRING } from "@/lib/locks/diagnose/assess/conditions/series";
 import { diagnose } from "@/lib/locks/diagnose/assess/diagnose";
 import type { HolderFacts } from "@/lib/locks/observe/clients/directory";
 import type { Recognition } from "@/lib/masters/layouts";
@@ -398,6 +397,8 @@ test.each([
   [3, "expired before their release"],
 ])("of expired holds, %i were released late: they %s", (releasedLate, words) => {
   const expiries = { name: "job", holds: 4, expired: 3, releasedLate, ttlMs: 1000, client: null, lastAt: 0, until: 0 };
-  const facts = factsOf(expand("A A A A A"), { series: { expiries } });
-  expect(EXPIRING.evidence?.(facts)?.text).toContain(words);
+  const facts = factsOf(expand("A A A A A"), {
+    series: { pattern: "job", expiries, lastExpiry: expiries, crashLoop: null },
+  });
+  expect(describeEvidence(facts, assess(facts)).find(({ kind }) => kind === "expiring")?.text).toContain(words);
 });
