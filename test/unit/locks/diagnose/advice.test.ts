@@ -391,3 +391,14 @@ test.each<[string, FactChanges]>([
   expect(reason).not.toContain("search your");
   expect(adviceFor(HELD, leader).reason).not.toContain("web-1");
 });
+
+test.each([
+  [0, "expired without a release"],
+  [3, "expired before their release"],
+])("of expired holds, %i were released late: they %s", (releasedLate, words) => {
+  const expiries = { name: "job", holds: 4, expired: 3, releasedLate, ttlMs: 1000, client: null, lastAt: 0, until: 0 };
+  const facts = factsOf(expand("A A A A A"), {
+    series: { pattern: "job", expiries, lastExpiry: expiries, crashLoop: null },
+  });
+  expect(describeEvidence(facts, assess(facts)).find(({ kind }) => kind === "expiring")?.text).toContain(words);
+});
