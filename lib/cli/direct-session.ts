@@ -8,7 +8,7 @@ import {
   createLocalCall,
   findEndpoint,
 } from "@/lib/api/run-endpoint";
-import { readSettings } from "@/lib/config";
+import { listDatabases, readSettings, withDatabase } from "@/lib/config";
 import { AppError, type Endpoint, mayUse, needsShellToken, type Person, SHELL_TOKEN_COMMAND } from "@/lib/contract";
 import { describeDatabase } from "@/lib/database";
 import { embeddedNodesIn } from "@/lib/embedded";
@@ -86,6 +86,10 @@ export async function openDirectSession(
   return {
     ...sessionOf(runtime, person, defaultCluster),
     async openDatabase(redisDatabase, urls) {
+      // A cluster that reads this database has its rules, key patterns and audit log.
+      const moved = (runtime.cluster.config.nodes ?? []).map((url) => withDatabase(url, redisDatabase));
+      const owner = permitted.find(({ nodes }) => nodes && listDatabases(nodes).join() === listDatabases(moved).join());
+      if (owner) return sessionOf(await openSingleCluster(config, caller, { ...options, only: owner.id }), person);
       const other = await openSingleCluster(config, caller, { ...options, only, embeddedNodes, redisDatabase });
       return { ...sessionOf(other, person), formatCommand: (words) => formatCommandForNodes(words, urls) };
     },

@@ -26,9 +26,13 @@ export function describeDiagnosis({ diagnosis: { headline, facts } }: LockDetail
   return [headline === null ? [] : `${headline}.`, facts.length === 0 ? [] : facts.join(" ")].flat();
 }
 
+export function labelStatus(lock: LockDetail): string {
+  return lock.looksLikeData && lock.severity === null ? "looks like data" : formatLockStatus(lock);
+}
+
 /** Its status, and for a held key its TTL. */
 export function describeStatus(lock: LockDetail): string {
-  const status = lock.looksLikeData && lock.severity === null ? "looks like data" : formatLockStatus(lock);
+  const status = labelStatus(lock);
   const ttlsMs = lock.nodes.flatMap(({ remainingMs }) => remainingMs ?? []);
   if (lock.noExpiry) return /no TTL/i.test(status) ? status : `${status}, no TTL`;
   return ttlsMs.length === 0 ? status : `${status}, TTL ${time(Math.max(...ttlsMs))}`;
@@ -83,7 +87,7 @@ export function describeNextStep(lock: LockDetail, scope: Scope | null): string[
   // An older console sends no next step.
   if (advice.steps === undefined || advice.nextStep === undefined) return describeAdvice(lock, scope);
   const hasSummary = advice.action !== "none" || lock.purpose !== "mutex";
-  const label = lock.severity === null ? null : labelAdvice(advice, lock);
+  const label = labelAdvice(advice, lock);
   return [`Advice: ${label === null ? "" : `${label}. `}${formatNextStep(advice, hasSummary)}`];
 }
 

@@ -7,6 +7,7 @@ import { formatFind, type KeySearch, labelFoundKeys } from "./similar-keys";
 
 /** More keys than this in another database are only listed. */
 const READ_KEYS_MAX = 10;
+const NAMED_MAX = 3;
 
 /**
  * Calls `use` with a session for the database of the match: the only key with this exact name, else the only key that
@@ -38,14 +39,21 @@ export async function withOtherDatabaseMatch<Result>(
   }
 }
 
-/** The line above the answer about the match. */
+/** The lines above the answer about the match. */
 export function describeOtherDatabaseMatch(
   text: string,
   { resource, database }: FoundKey,
   { similarKeys }: KeySearch,
   session: Session,
-): string {
+): string[] {
   const subject = resource === text ? "the key with this name" : formatName(resource);
-  const line = `No key is named ${formatName(text)} in this database. This explains ${subject} in database ${database}.`;
-  return similarKeys?.complete ? line : `${line} The search was incomplete: ${formatFind(text, session)}`;
+  const others = (similarKeys?.keys ?? []).filter((key) => key.resource !== resource || key.database !== database);
+  const find = formatFind(text, session);
+  const named = others.slice(0, NAMED_MAX).map((key) => `${formatName(key.resource)} in database ${key.database}`);
+  return [
+    `No key is named ${formatName(text)} in this database. This explains ${subject} in database ${database}.`,
+    "Another database may be another environment.",
+    ...(named.length === 0 ? [] : [`Other keys contain the name too, such as ${named.join(", ")}: ${find}`]),
+    ...(similarKeys?.complete ? [] : [`The search was incomplete: ${find}`]),
+  ];
 }

@@ -40,7 +40,8 @@ const SETTINGS_FOOTER = `Every setting is a flag of every command.
 Flags override environment variables, which override .env files.`;
 
 const HELP_FOOTER = `
-Every setting is also a flag, such as --nodes, --url and --env-file: see help settings.
+Settings are flags too, such as --nodes URLS, --url URL, --token TOKEN, --env-file FILE,
+--data-dir FOLDER and --database-url URL. For all, run help settings.
 
 Exit codes: ${EXIT.done} done, ${EXIT.refused} refused or free, ${EXIT.usage} usage or settings error, ${EXIT.unknown} unknown or incomplete.
 run returns the program's code, ${EXIT.notStarted} if it did not acquire the lock, or ${EXIT.lost} if it lost it.`;

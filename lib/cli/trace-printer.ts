@@ -21,16 +21,19 @@ import { plain } from "./text";
 
 const ROWS_MAX = 1000;
 
+/** @param all the values of the same command */
+type ValueFilter = (value: TraceValue, all: readonly TraceValue[]) => boolean;
+
 export class TracePrinter {
   readonly #output: Pick<Output, "print">;
-  readonly #mayPrint: (value: TraceValue) => boolean;
+  readonly #mayPrint: ValueFilter;
   readonly #printed = new Map<string, TraceCommand>();
   readonly #scripts = new Set<string>();
   #widths: readonly number[] = [];
   #hasStartValue = false;
 
   /** @param mayPrint a value that it rejects stays a letter */
-  constructor(output: Pick<Output, "print">, mayPrint: (value: TraceValue) => boolean) {
+  constructor(output: Pick<Output, "print">, mayPrint: ValueFilter) {
     this.#output = output;
     this.#mayPrint = mayPrint;
   }
@@ -65,7 +68,8 @@ export class TracePrinter {
       // A full list also loses rows by dropping them.
       if (row === undefined && omittedCommands > 0) return [];
       const update = describeUpdate(printed, row, startedAt);
-      return update === null ? [] : `${formatTraceTime(printed.at, startedAt)} ${printed.command}: ${update}`;
+      const label = [formatTraceTime(printed.at, startedAt), printed.name ?? [], printed.command].flat().join(" ");
+      return update === null ? [] : `${label}: ${update}`;
     });
     for (const line of updates.length === 0 ? [] : ["", ...updates]) this.#print(line);
   }
@@ -73,20 +77,22 @@ export class TracePrinter {
   #printStartValue({ valueAtStart }: CommandList): void {
     if (valueAtStart === null || this.#hasStartValue) return;
     this.#hasStartValue = true;
-    this.#print(describeStartValue(this.#conceal(valueAtStart)));
+    this.#print(describeStartValue(this.#conceal(valueAtStart, [valueAtStart])));
   }
 
   #printRows(rows: readonly TraceCommand[], startedAt: number): void {
     if (rows.length === 0) return;
-    const hideValues = <Call extends TraceCommand["inner"][number]>(call: Call): Call => ({
-      ...call,
-      args: call.args.map((each) => (typeof each === "string" ? each : this.#conceal(each))),
-    });
+    const hideValues = (row: TraceCommand): TraceCommand => {
+      const values = [row, ...row.inner].flatMap(({ args }) => args.filter((each) => typeof each !== "string"));
+      const hide = <Call extends TraceCommand["inner"][number]>(call: Call): Call => ({
+        ...call,
+        args: call.args.map((each) => (typeof each === "string" ? each : this.#conceal(each, values))),
+      });
+      return { ...hide(row), inner: this.#selectInner(row).map(hide) };
+    };
     const cells = [
       ...(this.#widths.length === 0 ? [TRACE_HEADER] : []),
-      ...rows.flatMap((row) =>
-        toTraceCells({ ...hideValues(row), inner: this.#selectInner(row).map(hideValues) }, startedAt),
-      ),
+      ...rows.flatMap((row) => toTraceCells(hideValues(row), startedAt)),
     ];
     this.#widths = measureTraceCells(cells).map((width, column) => Math.max(width, this.#widths[column] ?? 0));
     for (const line of alignTraceCells(cells, this.#widths)) this.#print(line);
@@ -99,9 +105,9 @@ export class TracePrinter {
     return isNew || conclusion !== undefined || inner.some(({ isInvalid }) => isInvalid) ? inner : [];
   }
 
-  #conceal(value: TraceValue): TraceValue {
+  #conceal(value: TraceValue, all: readonly TraceValue[]): TraceValue {
     const { letter, bytes } = value;
-    return this.#mayPrint(value) ? value : { letter, bytes };
+    return this.#mayPrint(value, all) ? value : { letter, bytes };
   }
 
   #print(line: string): void {

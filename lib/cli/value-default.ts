@@ -40,9 +40,15 @@ export function mayReadValue(resource: string, session: Session): boolean {
   );
 }
 
-/** Whether a lock's value has a password in a URL or a field. A field named `token` is the lock's own. */
+/** `scheme://user:password@host`, a bearer token, or a field of JSON, Python, PHP or a query that names a secret. */
+const CREDENTIALS: readonly RegExp[] = [
+  /:\/\/[^\s/@]*:[^\s/@]+@/,
+  /bearer\s/i,
+  /(?:passw|passphrase|passcode|secret|credential|(?:api|access|private|auth|refresh)[-_]?(?:key|token))\w*\\?["']?\s*[:=;]/i,
+  /(?<![a-z\d])(?:pass|pwd|pin|otp|jwt)\\?["']?\s*[:=;]/i,
+];
+
+/** Whether a lock's value seems to contain a secret. A field named `token` is the lock's own. */
 export function containsCredential(text: string): boolean {
-  return /:\/\/[^\s/@]*:[^\s/@]+@|(?:pass(?:w(?:or)?d|phrase)|secret|(?:api|access|private)[-_]?(?:key|token))\w*"?\s*[:=]|bearer\s/i.test(
-    text,
-  );
+  return CREDENTIALS.some((pattern) => pattern.test(text));
 }

@@ -1,11 +1,4 @@
-import {
-  CONFIRMATION_TEXTS,
-  codedIdOf,
-  describeLibrary,
-  formatLockStatus,
-  type LockDetail,
-  lockWord,
-} from "@/lib/contract";
+import { CONFIRMATION_TEXTS, codedIdOf, describeLibrary, type LockDetail, lockWord } from "@/lib/contract";
 import { isUnknownName, printSearch, searchElsewhere } from "../absent-name";
 import { describeValueCommand } from "../advised-command";
 import { describeClients } from "../client-text";
@@ -17,6 +10,7 @@ import {
   describeNextStep,
   describeState,
   hasMoreSteps,
+  labelStatus,
   type Scope,
 } from "../lock-text";
 import { observeLock } from "../observation";
@@ -69,7 +63,7 @@ export async function readLock(
 
 function printLock(lock: LockDetail, scope: Scope | null, hasValue: boolean, output: Output): void {
   const { resource, nodes, quorum, layout, revoked } = lock;
-  output.print(`${formatName(resource)}: ${formatLockStatus(lock)}${scope === null ? "" : ` in ${scope.place}`}`);
+  output.print(`${formatName(resource)}: ${labelStatus(lock)}${scope === null ? "" : ` in ${scope.place}`}`);
   for (const line of describeDiagnosis(lock)) output.print(plain(line));
   if (revoked) output.print("Revoked by an operator.");
   if (lock.holder !== null && !lock.looksLikeData) {

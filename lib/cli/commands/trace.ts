@@ -20,7 +20,7 @@ import type { Session } from "../session";
 import { findSimilarKeys } from "../similar-keys";
 import { durationOf, plain, table, time } from "../text";
 import { TracePrinter } from "../trace-printer";
-import { containsCredential, NO_VALUE_OPTION, SHORT_VALUE_LENGTH, showsValueByDefault } from "../value-default";
+import { containsCredential, NO_VALUE_OPTION, showsValueByDefault } from "../value-default";
 import { isConfirmed } from "./remove-hold";
 
 const CLIENTS_SHOWN = 3;
@@ -74,7 +74,7 @@ export const trace: Command = {
     if (untilHolder) await readAllKeys(session, output, signal);
     output.note(`Tracing for ${untilHolder ? "up to " : ""}${time(durationMs)}.`);
     const node = typeof values.node === "string" ? values.node : undefined;
-    const printer = new TracePrinter(output, (value) => !showsShortValues || isShortAndHarmless(value));
+    const printer = new TracePrinter(output, showsShortValues ? isShortAndHarmless : () => true);
     const request =
       resource === null
         ? session.call("POST /trace", { body: { durationMs, node }, signal })
@@ -102,8 +102,9 @@ export const trace: Command = {
   },
 };
 
-function isShortAndHarmless({ bytes, text = "" }: TraceValue): boolean {
-  return bytes !== null && bytes <= SHORT_VALUE_LENGTH && !containsCredential(text);
+/** @param all the values of its command, in which a field's name precedes its value */
+function isShortAndHarmless({ isCut }: TraceValue, all: readonly TraceValue[]): boolean {
+  return !isCut && !containsCredential(all.map(({ text = "" }) => text).join(": "));
 }
 
 /** Prints the rows of the running trace until its request has ended. */
@@ -132,7 +133,11 @@ async function suggestNextTrace(
     return;
   }
   if (otherTraffic?.hasKey === false && session.direct !== null && values.json !== true && !signal.aborted) {
-    const { lines, labeled = [] } = await findSimilarKeys(resource, given, session);
+    const { lines, labeled = [] } = await findSimilarKeys(
+      resource.replace(/^\*+|\*+$/g, "") || resource,
+      given,
+      session,
+    );
     for (const line of lines) output.print(line);
     if (labeled.length > 0) return;
   }

@@ -69,9 +69,9 @@ export const why: Command = {
       isUnknown && match === undefined
         ? await withOtherDatabaseMatch(resource, elsewhere, session, async (key, other) => {
             const found = { resource: key.resource, matchedBy: "name", database: key.database };
-            const line = describeOtherDatabaseMatch(resource, key, elsewhere, session);
+            const lines = describeOtherDatabaseMatch(resource, key, elsewhere, session);
             const meant = await explainMatch(key.resource, given, other);
-            return answer([line], meant, { ...found, complete: similarKeys?.complete === true });
+            return answer(lines, meant, { ...found, complete: similarKeys?.complete === true });
           })
         : null;
     return (

@@ -16,7 +16,10 @@ import {
 import { isHeld, type Reading } from "./observation";
 import { type HoldState, isLasting } from "./state";
 
-const ZERO = fingerprintOf("0");
+/** The counts by their fingerprints, since the mirror keeps no values. Zero may mean that the lock is free. */
+const COUNTS = new Map<string, number>(
+  Array.from({ length: 1000 }, (_, index) => [fingerprintOf(String(index + 1)), index + 1]),
+);
 
 /**
  * Whether the write behind a new reading (`seen`) ended the recorded hold. The caller has already found that the
@@ -77,14 +80,13 @@ function isSharedCount({ recognition }: KeyState): boolean {
 }
 
 /**
- * Whether one write turned a count into another and left the expiry as it was, as `INCRBY` does. A count of zero may
- * mean that the lock is free.
+ * Whether one write changed a count by one and left the expiry as it was, as `INCR` does. A larger step may be another
+ * holder's process ID.
  */
 function looksCounted(before: KeyState, after: KeyState, seen: Reading): boolean {
-  const isCount = ({ valueShape, valueKind, fingerprint }: KeyState): boolean =>
-    valueShape === "number" && valueKind === "other" && fingerprint !== ZERO;
+  const [from = Number.NaN, to = Number.NaN] = [before, after].map(({ fingerprint }) => COUNTS.get(fingerprint ?? ""));
   const isExtended = earliestEnd(after) > latestEnd(before) + EXPIRY_CHANGE_MS_MIN;
-  return isCount(before) && isCount(after) && !isExtended && isSingleWrite(seen);
+  return Math.abs(to - from) === 1 && !isExtended && isSingleWrite(seen);
 }
 
 /** Whether each changed node reported a single write. That rules out a release and an acquire, which are two. */

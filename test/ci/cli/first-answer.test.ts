@@ -111,6 +111,13 @@ describe("a direct command", () => {
     expect(answer).not.toMatch(/like data|leave it alone/);
   });
 
+  test("a second key that one client took with the same token is not called data", async () => {
+    const token = randomUUID();
+    for (const name of ["invoice:7", "lock:invoice:7"]) await set(name, token);
+    expect(await why("invoice:7")).toMatch(/^Same value: +lock:invoice:7$.* force-expire invoice:7 /ms);
+    expect(JSON.parse((await run("why", "invoice:7", "--json")).out).related.sameValueCount).toBeNull();
+  });
+
   test("a Redisson lock with a hold count of 2 is called re-entered first", async () => {
     await server.client.multi().hset("orders", `${randomUUID()}:42`, 2).pexpire("orders", 30_000).exec();
     expect((await why("orders")).split("\n")[1]).toMatch(/^Re-entered: one thread holds it twice/);
@@ -142,6 +149,7 @@ describe("a direct command", () => {
       "lock:refreshToken:alice44": SECRET,
       "otp:lock:alice45": SECRET,
       "lock:db:alice46": `postgres://app:${SECRET}@db`,
+      "lock:py:alice47": `{'password': '${SECRET}'}`,
     };
     for (const database of [0, 1]) {
       await server.client.flushall();

@@ -78,7 +78,7 @@ test("searches a million keys, and reports a timeout as incomplete", async () =>
 
 test("a match in another database comes first, and all missing options are named at once", async () => {
   await set(3, "lock:b");
-  expect((await run("why", "lock:b")).out).toMatch(/^No key .* in database 3\.\nlock:b: held/);
+  expect((await run("why", "lock:b")).out).toMatch(/^No key .* in database 3\..*^lock:b: held/ms);
   expect((await run("show", "lock:b")).out).toMatch(/^Other keys.*database 3.*free in database 0/s);
   await set(0, "lock:b");
   expect(await run("force-expire", "lock:b")).toMatchObject({

@@ -414,7 +414,10 @@ export const lockDetailSchema = lockSchema
           .array(z.string())
           .describe("Locks that have this key's name with a prefix or suffix, such as `NAME.lock`."),
         sameValue: z.array(z.string()).describe("A few other listed locks with this token, if every role sees them."),
-        sameValueCount: z.int().describe("Number of other listed keys with this token that the caller may see."),
+        sameValueCount: z
+          .int()
+          .nullable()
+          .describe("Number of other listed keys with this token that the caller may see; null if no list was read."),
       })
       .optional()
       .describe(

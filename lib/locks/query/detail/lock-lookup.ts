@@ -137,12 +137,15 @@ export class LockLookup {
     asker: Pick<Person, "role" | "patterns" | "clusters">,
   ): Promise<Pick<LockDetail, "alsoHeld" | "related">> {
     if (states.every(({ key }) => key === null)) return {};
-    const { options, namesakes, store, names } = this.#setup;
+    const { options, namesakes, store, names, freshness } = this.#setup;
     const responding = lock.nodes.flatMap(({ node, reading }) => (reading === "unknown" ? [] : node));
     const found = await namesakes.read(lock.resource, responding);
     const locks = listOwnLocks(lock, found, asker, options.rules);
     const hasValue = hasHolderValue(lock, states);
-    const sameValue = findSameValue(lock, hasValue ? store.rows.all.values() : [], asker, names);
+    const sameValue =
+      hasValue && !freshness.isOpen
+        ? { sameValue: [], sameValueCount: null }
+        : findSameValue(lock, hasValue ? store.rows.all.values() : [], asker, names);
     return {
       alsoHeld: describeAlsoHeld(lock, found, asker, options.rules),
       related: hasValue || locks.length > 0 ? { locks, ...sameValue } : undefined,

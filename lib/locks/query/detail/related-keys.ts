@@ -16,7 +16,7 @@ const VIEWER: Reader = { role: "viewer", patterns: [] };
 
 /** The locks whose names are this name with a lock word before or after it, as `SESSION.lock` is for a session. */
 export function listOwnLocks(
-  { resource }: LockState,
+  { resource, holder }: LockState,
   namesakes: readonly Namesake[],
   reader: Reader,
   rules: LockRules | undefined,
@@ -27,6 +27,8 @@ export function listOwnLocks(
     return (
       other.database === null &&
       addsLockWord &&
+      // One client may take several keys with one token.
+      other.content.fingerprint !== holder?.fingerprint &&
       certainty !== "data" &&
       maySeeLock(reader, { resource: other.resource, certainty })
     );
