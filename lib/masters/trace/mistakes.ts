@@ -62,7 +62,8 @@ export function findMistakes(
     log?.releases.judge(durationMs) ?? null,
     unchecked && isOverwritten ? { ...unchecked, after: "overwritten" as const } : unchecked,
     separate,
-    findSaturation(totals, holds, durationMs),
+    // Holds that other clients end say nothing about the load, and splitting the lock would not help.
+    unchecked ? null : findSaturation(totals, holds, durationMs),
   ].filter((each) => each !== null);
 }
 
