@@ -5,6 +5,7 @@ import type { ReactNode } from "react";
 import { countOf, type DiscoveryAnswer } from "@/lib/contract";
 import { type DiscoveryState, useDiscovery, useForbiddenReason, useReview, useRules } from "@/lib/web";
 import { RefusedKeysButton } from "../locks/trace/refused-keys";
+import { NodeText } from "../nodes/node-text";
 import { Button } from "../ui/button";
 import { TimeAgo } from "../ui/clock-time";
 import { Panel, PanelWaiting } from "../ui/panel";
@@ -73,7 +74,10 @@ function SampleCoverage({ answer: { nodes, readAt, current } }: { readonly answe
       <ul aria-label="Nodes sampled" className="wrap-anywhere flex flex-wrap gap-x-5">
         {nodes.map((each) => (
           <li key={each.node} className={each.reason === null ? undefined : "text-risk"}>
-            <b>{each.node}</b>: {describeCoverage(each)}
+            <b>
+              <NodeText>{each.node}</NodeText>
+            </b>
+            : {describeCoverage(each)}
           </li>
         ))}
       </ul>

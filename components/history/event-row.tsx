@@ -2,12 +2,12 @@ import { ChevronRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { type HistoryEvent, isServerEvent, STALLED_JOB_CURE } from "@/lib/contract";
 import { useServerTime } from "@/lib/web";
+import { NodeText } from "../nodes/node-text";
 import { Badge } from "../ui/badge";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { WrappingName } from "../ui/resource-name";
-import { TextWithDurations } from "../ui/time-left";
 import { ActionDetails } from "./action-details";
 import type { Entry } from "./entries";
 import { entryWords, findLeadingEvent, getEventLook, lengthWords } from "./event-looks";
@@ -45,11 +45,11 @@ export function EventRow({ entry, to }: Props) {
         )}
         {subject !== "" && (
           <b className="mr-2 inline-block max-w-[min(100%,66ch)] truncate align-bottom font-mono font-semibold group-open:inline group-open:whitespace-normal max-md:not-group-open:line-clamp-2 max-md:whitespace-normal">
-            <WrappingName text={subject} />
+            {"node" in event || "nodes" in event ? <NodeText>{subject}</NodeText> : <WrappingName text={subject} />}
           </b>
         )}
         <span className="text-mute">
-          <TextWithDurations>{text}</TextWithDurations>
+          <NodeText>{text}</NodeText>
         </span>
         {event.kind === "action" && event.reason !== null && <span> “{event.reason}”</span>}
       </span>

@@ -8,6 +8,7 @@ import {
 } from "@/lib/contract";
 import { OverlapFacts } from "../locks/holds/overlap-answers";
 import { tokenHues } from "../locks/token-hue";
+import { NodeText } from "../nodes/node-text";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
@@ -47,7 +48,10 @@ function WhatWasSeen({ incident }: { readonly incident: DoubleHolder }) {
           {nodes.map(({ node, fate }) => (
             <li key={node}>
               <Badge tone={fate === "kept" ? "ok" : "plain"} isSmall>
-                <b>{node}</b> {FATE_WORDS[fate]}
+                <b>
+                  <NodeText>{node}</NodeText>
+                </b>{" "}
+                {FATE_WORDS[fate]}
               </Badge>
             </li>
           ))}

@@ -1,14 +1,15 @@
 import clsx from "clsx";
 import { type ReactNode, useState } from "react";
 import { type History, type HistoryEvent, isExpectedOverlap, isServerEvent } from "@/lib/contract";
-import { shortenNodeIds } from "../nodes/node-labels";
+import { NodeText } from "../nodes/node-text";
 import { Button } from "../ui/button";
 import { Hint } from "../ui/tooltip";
 import { useIsNarrow } from "../ui/use-media";
+import { EventsLane } from "./events-lane";
 import { Bar, LANES_LOOK, Lane, OVER_ALL_LANES } from "./lane";
 import { LAYERS, LocksLane } from "./locks-lane";
-import { MarkersLane } from "./markers-lane";
-import { PeriodsLane } from "./periods-lane";
+import { Markers } from "./markers";
+import { Periods } from "./periods";
 import { type QuorumLook, quorumLook, spansOf } from "./spans";
 import { TimeAxis, type TimeScale } from "./time-axis";
 import { TimeCursor } from "./time-cursor";
@@ -58,19 +59,12 @@ function isIncident(event: HistoryEvent): boolean {
 
 type Props = { readonly history: History; readonly scale: TimeScale };
 
-/** Everything that was measured, over one time axis. Hidden from screen readers: the tables have the same. */
+/** The quorum, locks and issues over one time axis, and the other lanes on request. Hidden from screen readers: the tables have the same. */
 export function Lanes({ history, scale }: Props): ReactNode {
-  const [choice, setChoice] = useState<boolean | null>(null);
-  const hasFailure = history.nodes.some(({ states }) => states.some(({ state }) => nodeLook(state) !== "hidden"));
-  const showsNodes = choice ?? hasFailure;
+  const [showsAll, setShowsAll] = useState(false);
+  const nodes = showsAll ? history.nodes : [];
   const isNarrow = useIsNarrow();
   const quorum = spansOf(history.quorum, history.to);
-  const labels = shortenNodeIds(history.nodes.map(({ node }) => node));
-  const { events } = history;
-  const periods = events.filter((event) => "evidence" in event);
-  const actions = events.filter(({ kind }) => kind === "action" || kind === "more");
-  const evictions = events.filter(isServerEvent).filter(({ kind }) => kind === "eviction");
-  const serverEvents = events.filter(isServerEvent).filter(({ kind }) => kind !== "eviction");
   return (
     <div className={clsx("relative grid grid-cols-1", LANES_LOOK)}>
       <div aria-hidden className="relative grid px-4 pt-7">
@@ -88,30 +82,17 @@ export function Lanes({ history, scale }: Props): ReactNode {
           ))}
         </Lane>
         <LocksLane history={history} scale={scale} />
-        <PeriodsLane label="Stuck" scale={scale} periods={periods.filter(({ kind }) => kind === "stuck")} />
-        <PeriodsLane label="TTL issues" scale={scale} periods={periods.filter(({ kind }) => kind === "ttl")} />
-        <MarkersLane label="Incidents" scale={scale} events={events.filter(isIncident)} />
-        {evictions.length > 0 && (
-          <Lane label={<b className="font-semibold">Evictions</b>} className="h-5 overflow-x-clip border-line border-b">
-            {evictions.map((event) => (
-              <Bar
-                key={`${event.at} ${event.id}`}
-                scale={scale}
-                span={{ from: event.at, until: event.until }}
-                className={clsx("top-1.5 h-1.5 rounded-sm", event.lost > 0 ? "bg-risk" : "bg-node")}
-              />
-            ))}
-          </Lane>
-        )}
-        {serverEvents.length > 0 && <MarkersLane label="Servers" scale={scale} events={serverEvents} />}
-        <MarkersLane label="Actions" scale={scale} events={actions} />
-        {(showsNodes ? history.nodes : []).map(({ node, states }) => (
+        <IssuesLane history={history} scale={scale} />
+        {showsAll && <OtherEventLanes history={history} scale={scale} />}
+        {nodes.map(({ node, states }) => (
           <Lane
             key={node}
             label={
               // Cut at the start: node names usually differ at the end.
               <span title={node} dir="rtl" className="block truncate text-left text-mute">
-                <bdi dir="ltr">{labels.get(node)}</bdi>
+                <bdi dir="ltr">
+                  <NodeText>{node}</NodeText>
+                </bdi>
               </span>
             }
             className="h-2 overflow-hidden bg-track"
@@ -133,12 +114,57 @@ export function Lanes({ history, scale }: Props): ReactNode {
         </div>
       </div>
       <div className="flex flex-wrap items-center gap-x-3 px-4 py-1 text-[12px] text-mute">
-        <Button look="link" size="small" className="mr-auto" onClick={() => setChoice(!showsNodes)}>
-          {showsNodes ? "Hide nodes" : "Show nodes"}
+        <Button look="link" size="small" className="mr-auto" onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? "Hide actions and nodes" : "Show actions and nodes"}
         </Button>
-        <Legend history={history} />
+        <Legend history={{ ...history, nodes }} />
         <Hint label="About the chart" text="Drag to zoom, or click for a snapshot." />
       </div>
     </div>
+  );
+}
+
+/** One period can have many locks, and one lock many periods, so the summary's counts of locks differ from these. */
+function IssuesLane({ history: { events }, scale }: Props): ReactNode {
+  const incidents = events.filter(isIncident);
+  const periods = events.filter((event) => "evidence" in event);
+  const stuck = periods.filter(({ kind }) => kind === "stuck").length;
+  const totals = { incident: incidents.length, "stuck period": stuck, "TTL issue period": periods.length - stuck };
+  return (
+    <EventsLane label="Issues" totals={totals}>
+      <Markers scale={scale} events={incidents} />
+      <Periods scale={scale} periods={periods} />
+    </EventsLane>
+  );
+}
+
+function OtherEventLanes({ history: { events }, scale }: Props): ReactNode {
+  const actions = events.filter(({ kind }) => kind === "action" || kind === "more");
+  const actionCount = actions.reduce((sum, event) => sum + (event.kind === "more" ? event.count : 1), 0);
+  const evictions = events.filter(isServerEvent).filter(({ kind }) => kind === "eviction");
+  const serverEvents = events.filter(isServerEvent).filter(({ kind }) => kind !== "eviction");
+  return (
+    <>
+      {evictions.length > 0 && (
+        <Lane label={<b className="font-semibold">Evictions</b>} className="h-5 overflow-x-clip border-line border-b">
+          {evictions.map((event) => (
+            <Bar
+              key={`${event.at} ${event.id}`}
+              scale={scale}
+              span={{ from: event.at, until: event.until }}
+              className={clsx("top-1.5 h-1.5 rounded-sm", event.lost > 0 ? "bg-risk" : "bg-node")}
+            />
+          ))}
+        </Lane>
+      )}
+      {serverEvents.length > 0 && (
+        <EventsLane label="Servers" totals={{ "server event": serverEvents.length }}>
+          <Markers scale={scale} events={serverEvents} />
+        </EventsLane>
+      )}
+      <EventsLane label="Actions" totals={{ action: actionCount }}>
+        <Markers scale={scale} events={actions} />
+      </EventsLane>
+    </>
   );
 }

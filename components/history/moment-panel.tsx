@@ -2,6 +2,7 @@ import { describeClient, groupedBy, type HistoryMoment, resourceIdOf } from "@/l
 import { useMoment } from "@/lib/web";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { getLockLook } from "../locks/verdicts";
+import { NodeText } from "../nodes/node-text";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { PanelWaiting } from "../ui/panel";
@@ -49,7 +50,9 @@ function Moment({ moment }: { readonly moment: HistoryMoment }) {
         <ul className="mt-1.5 grid gap-1">
           {nodes.map(({ node, state, since }) => (
             <li key={node}>
-              <b className="font-mono font-semibold">{node}</b>{" "}
+              <b className="font-mono font-semibold">
+                <NodeText>{node}</NodeText>
+              </b>{" "}
               <span className={state === "admitted" ? "text-mute" : "font-semibold text-bad"}>
                 {state === "admitted" ? "up" : (STATE_WORDS[state] ?? state)}
               </span>

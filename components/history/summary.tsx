@@ -1,8 +1,8 @@
 import { type ReactNode, useState } from "react";
 import type { History } from "@/lib/contract";
+import { NodeText } from "../nodes/node-text";
 import { Button } from "../ui/button";
 import { CopyButton } from "../ui/copy-button";
-import { TextWithDurations } from "../ui/time-left";
 
 /** More would push the events below the fold. */
 const FIRST_ITEMS = 3;
@@ -28,7 +28,7 @@ export function Summary({ history }: { readonly history: History }): ReactNode {
         {(isExpanded ? items : items.slice(0, FIRST_ITEMS)).map((item, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: two outages in one minute can read the same
           <li key={index}>
-            <TextWithDurations>{item}</TextWithDurations>
+            <NodeText>{item}</NodeText>
           </li>
         ))}
       </ul>

@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import { type ExactKey, getLockPath } from "@/lib/contract";
+import { NodeText } from "../nodes/node-text";
 import { Link } from "../ui/link";
 import { closeOverlay } from "../ui/overlay";
 import { ResourceName } from "../ui/resource-name";
@@ -30,8 +31,8 @@ export function ExactKeyLine({ found: { id, resource, nodes, remainingMs, takenA
         )}
       </p>
       <p className="text-[13px] text-mute">
-        A key with exactly this name is on {nodes.length === 1 ? "node" : "nodes"} {nodes.join(", ")}. Open it for
-        details.
+        A key with exactly this name is on {nodes.length === 1 ? "node" : "nodes"}{" "}
+        <NodeText>{nodes.join(", ")}</NodeText>. Open it for details.
       </p>
     </section>
   );

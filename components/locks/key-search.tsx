@@ -10,6 +10,7 @@ import {
   readableKey,
 } from "@/lib/contract";
 import { useForbiddenReason, useKeySearch } from "@/lib/web";
+import { NodeText } from "../nodes/node-text";
 import { DatabaseOffer } from "../overview/other-databases";
 import { Button } from "../ui/button";
 import { CliProgram } from "../ui/command-line";
@@ -109,7 +110,7 @@ function FoundKeys({ keys }: { readonly keys: readonly FoundKey[] }) {
               </code>
             )}{" "}
             <span className="text-mute">
-              in database {database} on {nodes.join(", ")}
+              in database {database} on <NodeText>{nodes.join(", ")}</NodeText>
             </span>
             {otherDatabase && (
               <div className="mt-1.5 grid justify-items-start gap-1.5">

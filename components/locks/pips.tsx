@@ -1,7 +1,6 @@
 import clsx from "clsx";
 import { type CSSProperties, memo, type ReactNode } from "react";
 import type { LockState, Reading } from "@/lib/contract";
-import { abbreviateNodes } from "./abbreviate-nodes";
 
 /** OKLCH hues of competing tokens. None is green, amber or red, which mean state. */
 const OTHER_TOKEN_HUES = [305, 225, 345, 265] as const;
@@ -56,20 +55,28 @@ export function Pips({ readings, holder, votes }: Props): ReactNode {
   );
 }
 
-/** For a column's header: each node's name in the place of its square. */
-export function PipNames({ nodes }: { readonly nodes: readonly string[] }): ReactNode {
-  const labels = abbreviateNodes(nodes);
+type NamesProps = { readonly nodes: readonly string[]; readonly children?: ReactNode };
+
+/** For a column's header: each node's letter in the place of its square. Longer names would run together, so `children` replace them. */
+export function PipNames({ nodes, children }: NamesProps): ReactNode {
+  const width = measurePips(nodes.length);
+  if (nodes.some(({ length }) => length > 1))
+    return (
+      <span title={`One square for each node: ${nodes.join(", ")}`} style={{ width }} className="min-w-fit shrink-0">
+        {children}
+      </span>
+    );
   return (
     <>
       <span className="sr-only">{nodes.join(", ")}</span>
       <span
         aria-hidden
-        style={{ width: measurePips(nodes.length) }}
+        style={{ width }}
         className={`${SQUARES} shrink-0 font-mono font-normal text-[11px] leading-none`}
       >
-        {nodes.map((node, index) => (
-          <span key={node} title={node} className="w-[13px] whitespace-nowrap text-center">
-            {labels[index]}
+        {nodes.map((node) => (
+          <span key={node} className="w-[13px] text-center">
+            {node}
           </span>
         ))}
       </span>

@@ -11,6 +11,7 @@ import { ReasonedForm } from "../ui/reasoned-form";
 import { WrappingName } from "../ui/resource-name";
 import { TimeLeft } from "../ui/time-left";
 import { useAct } from "../ui/use-act";
+import { NodeText } from "./node-text";
 
 /** Nodes that the restart guard keeps from voting, with a button that ends their quarantine. */
 export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
@@ -37,7 +38,7 @@ export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
       <ShieldAlert aria-hidden className="size-5 text-risk" />
       <p className="min-w-0 grow basis-64">
         <b>
-          {barred.length === 1 ? "Node" : "Nodes"} {barred.map(({ id }) => id).join(", ")}{" "}
+          {barred.length === 1 ? "Node" : "Nodes"} <NodeText>{barred.map(({ id }) => id).join(", ")}</NodeText>{" "}
           {cluster.n === 1 ? "is blocked by the restart guard" : "cannot vote"}
         </b>
         {longestMs > 0 && (

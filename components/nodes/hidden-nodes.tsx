@@ -4,6 +4,7 @@ import { useEffect, useRef } from "react";
 import type { ClusterNode } from "@/lib/contract";
 import { Button } from "../ui/button";
 import { nodeLook } from "./node-looks";
+import { NodeText } from "./node-text";
 
 type Props = { readonly hidden: readonly ClusterNode[]; readonly n: number; readonly onShow: () => void };
 
@@ -29,7 +30,8 @@ export function HiddenNodesNotice({ hidden, n, onShow }: Props) {
           return (
             <span key={node.id}>
               {index > 0 && ", "}
-              {node.id} <span className={word === "up" ? "text-mute" : "font-semibold text-risk"}>({word})</span>
+              <NodeText>{node.id}</NodeText>{" "}
+              <span className={word === "up" ? "text-mute" : "font-semibold text-risk"}>({word})</span>
             </span>
           );
         })}

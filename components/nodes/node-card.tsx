@@ -12,6 +12,7 @@ import { DrainControls } from "./drain-controls";
 import { FaultControls } from "./fault-controls";
 import { shortenNodeIds } from "./node-labels";
 import { nodeLook } from "./node-looks";
+import { NodeText } from "./node-text";
 import { ShardList } from "./shard-list";
 
 type Props = {
@@ -84,7 +85,7 @@ export function Fault({ fault, nodes }: FaultProps): ReactNode {
       <span className="wrap-anywhere">
         {nodes && (
           <b>
-            {nodes.length === 1 ? "Node" : "Nodes"} {nodes.map(({ id }) => id).join(", ")}:{" "}
+            {nodes.length === 1 ? "Node" : "Nodes"} <NodeText>{nodes.map(({ id }) => id).join(", ")}</NodeText>:{" "}
           </b>
         )}
         <TextWithDurations>{fault}</TextWithDurations>

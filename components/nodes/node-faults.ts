@@ -9,3 +9,12 @@ export function groupByFault(
   for (const node of nodes) for (const fault of listFaults(node)) append(groups, fault, node);
   return [...groups];
 }
+
+/**
+ * A fault's cause, without its error code and its next step. For example, "Connection refused (ECONNREFUSED): correct
+ * its address." becomes "Connection refused". Keep the whole text one click away.
+ */
+export function shortenFault(fault: string): string {
+  const [sentence = fault] = fault.split(/\.(?: |$)/);
+  return sentence.replace(/: [^:]*$/, "").replace(/ \([A-Z_]+\)$/, "");
+}

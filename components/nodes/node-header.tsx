@@ -18,7 +18,7 @@ type Props = {
   readonly onToggle: () => void;
 };
 
-/** The head of a node's column: its state, which opens its details, its latency and address, and Stop or Start. */
+/** The head of a node's column: its state, which opens its details, its latency, the address of a node with a label, and Stop or Start. */
 export function NodeHeader({ node, cluster, isOpen, onToggle }: Props): ReactNode {
   const { word, tone } = nodeLook(node);
   const label = shortenNodeIds(cluster.nodes.map(({ id }) => id)).get(node.id) ?? node.id;
@@ -49,7 +49,7 @@ export function NodeHeader({ node, cluster, isOpen, onToggle }: Props): ReactNod
           {formatRoundTrip(isNodeDown(node) ? null : node.roundTripMs)}
         </p>
         <p title={node.address} className="wrap-anywhere line-clamp-3">
-          {address !== label && <WrappingName text={address} />}
+          {node.address !== node.id && <WrappingName text={address} />}
         </p>
       </div>
       {cluster.embedded && <PowerButton node={node} />}

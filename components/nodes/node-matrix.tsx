@@ -47,7 +47,7 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen, children }: Props):
         </div>
         <p className="min-w-20 max-lg:grow">{page !== undefined && countOf(page.total, "lock")}</p>
         <div className="min-w-0 leading-4 max-lg:order-last max-lg:basis-full max-lg:empty:hidden lg:flex-1">
-          {page !== undefined && !isComplete && <ScanStatus scan={page.scan} />}
+          {page !== undefined && !isComplete && <ScanStatus scan={page.scan} omitsDown />}
         </div>
         {refreshButton}
         <WithheldSearch search={search} />

@@ -182,7 +182,8 @@ const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
   expiry: "",
 };
 
-function describeAffected({ kind, locks, counts, locksListedSeparately: others }: Cause): string {
+/** The locks that an issue with nodes affects. */
+export function describeAffected({ kind, locks, counts, locksListedSeparately: others }: Cause): string {
   if (others === undefined) return locks === 0 ? NOTHING_MORE[kind] : affectedWords(locks, counts);
   const count = others.toLocaleString("en-US");
   if (locks > 0) return `${affectedWords(locks, counts)}; ${count} more in other issues`;

@@ -18,7 +18,7 @@ import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { WrappingName } from "../ui/resource-name";
 import { markLowerBound, Timer } from "../ui/time-left";
-import { Hint } from "../ui/tooltip";
+import { Hint, Unknown } from "../ui/tooltip";
 import { VotesAndValidity } from "./votes-and-validity";
 
 /** The columns have fixed widths, so that no figure moves another. Narrow screens get several lines. */
@@ -43,10 +43,13 @@ type Props = {
 };
 
 export function FamilyRow({ family, list, missesLocks, lone, isExpanded, onToggle }: Props): ReactNode {
-  const { held, worst, severity, library, purpose, typicalMs, oldest, estimated, lastHeldAt } = family;
+  const { held, worst, severity, library, purpose, typicalMs, oldest, estimated, lastHeldAt, status } = family;
   const name = lone?.resources[0] ?? family.family;
   const isOneName = lone !== undefined || !hasManyNames(name);
-  const word = held > 0 ? null : missesLocks ? "unknown" : isOneName ? "free" : null;
+  // In an outage, this is the status of nearly every lock, and the column's header says so.
+  const hasBadge = severity !== null && !(missesLocks && status === "possibly_held");
+  const isOldestWorst = isOneName || severity === null || oldest?.status === status;
+  const lock = isOldestWorst ? oldest : family.worstLock;
   return (
     <tr className={`${ROW} relative h-21 content-center hover:bg-hover md:h-16 lg:h-10`}>
       <th scope="row" className="flex min-w-0 items-center gap-2 text-left font-normal max-md:col-span-full">
@@ -75,10 +78,9 @@ export function FamilyRow({ family, list, missesLocks, lone, isExpanded, onToggl
       </th>
       <td className="flex items-center gap-2 tabular-nums">
         <span className={held === 0 ? "text-mute" : "whitespace-nowrap"}>
-          {word ?? held.toLocaleString("en-US")}
-          {word === null && <span className="text-mute lg:hidden"> held</span>}
+          <HeldCount {...{ held, missesLocks, isOneName }} />
         </span>{" "}
-        {severity !== null && (
+        {hasBadge && (
           <Badge isSmall tone={getLockLook(family).tone ?? "unk"}>
             {worst !== held && !isOneName && `${worst.toLocaleString("en-US")} `}
             {getLockLook(family).word}
@@ -87,7 +89,7 @@ export function FamilyRow({ family, list, missesLocks, lone, isExpanded, onToggl
         {severity === null && purpose === "leader" && <Badge isSmall>leader</Badge>}
       </td>
       <td className="flex items-center gap-2.5 whitespace-nowrap tabular-nums max-md:justify-end">
-        <Activity family={family} />
+        <Activity family={family} list={list} />
       </td>
       <td className="tabular-nums max-md:text-right">
         {typicalMs === null || purpose === "leader" ? (
@@ -100,22 +102,38 @@ export function FamilyRow({ family, list, missesLocks, lone, isExpanded, onToggl
           </span>
         )}
       </td>
-      {held === 0 && !oldest && lastHeldAt !== null ? (
+      {held === 0 && !lock && lastHeldAt !== null ? (
         <td className="flex min-h-6 items-center gap-1 text-[13px] text-mute max-lg:col-span-full">
           last held <ClockTime at={lastHeldAt} />
         </td>
       ) : (
-        <HoldCell lock={oldest && timedWithin(list, oldest)} hasLink={!isOneName} />
+        <HoldCell lock={lock && timedWithin(list, lock)} hasLink={!isOneName} />
       )}
     </tr>
   );
 }
 
-/** The header of `HoldCell`, with each node's name above its square. */
+type CountProps = { readonly held: number; readonly missesLocks: boolean; readonly isOneName: boolean };
+
+function HeldCount({ held, missesLocks, isOneName }: CountProps): ReactNode {
+  if (held === 0 && missesLocks) return <Unknown reason="The nodes that are down may have its locks." />;
+  if (held === 0 && isOneName) return "free";
+  return (
+    <>
+      {held.toLocaleString("en-US")}
+      <span className="text-mute lg:hidden"> held{missesLocks && " before"}</span>
+    </>
+  );
+}
+
+/** The header of `HoldCell`. */
 export function HoldHead({ nodes }: { readonly nodes: readonly string[] }): ReactNode {
   return (
     <th scope="col" className="flex items-center gap-2 whitespace-nowrap font-medium">
-      <span className="w-22 shrink-0">Oldest</span> {nodes.length > 1 && <PipNames nodes={nodes} />}{" "}
+      <span title="The oldest lock that has the status of its row" className="w-22 shrink-0">
+        Oldest
+      </span>{" "}
+      {nodes.length > 1 && <PipNames nodes={nodes}>Nodes</PipNames>}{" "}
       <span className={nodes.length > 1 ? undefined : "ml-6"}>Validity</span>
     </th>
   );
@@ -134,7 +152,7 @@ export function HoldCell({ lock, hasLink }: HoldProps): ReactNode {
         <Link
           href={getLockPath(resourceIdOf(lock.resource))}
           prefetch={false}
-          title={`Oldest lock: ${readableKey(lock.resource)}`}
+          title={`Open ${readableKey(lock.resource)}`}
           className="absolute inset-0"
         />
       )}
@@ -174,12 +192,16 @@ export function ExpandButton({ name, isExpanded, onToggle }: ExpandProps): React
   );
 }
 
-function Activity({ family: { perSecond, averagedOverMs, minutes, partial } }: Pick<Props, "family">): ReactNode {
+function Activity({
+  family: { perSecond, averagedOverMs, minutes, partial },
+  list,
+}: Pick<Props, "family" | "list">): ReactNode {
   const top = Math.max(0, ...minutes.map((rate) => rate ?? 0));
   const observed = minutes.filter((each) => each !== null);
   // A family that is idle now shows its average, so that the figure agrees with the bars.
   const perMinute = 60 * (perSecond || observed.reduce((sum, each) => sum + each, 0) / (observed.length || 1));
-  if (perMinute === 0) return NO_FIGURE;
+  // Until a minute has a bar, the rate is extrapolated from the first few acquires. The bars need the database.
+  if (perMinute === 0 || (top === 0 && !list.historyUnavailable)) return NO_FIGURE;
   const periodMs = perSecond ? averagedOverMs : 60_000 * observed.length;
   const caveats = [
     periodMs && `The average over ${formatDuration(periodMs)}.`,

@@ -24,11 +24,11 @@ import { ExpandButton, FamilyRow, HoldHead, hasManyNames, ROW } from "./family-r
 
 /** The server takes no more. */
 const EXPANDED_MAX = 50;
-const COLUMNS = ["Family", "Held now", "Holds a minute", "Typical hold"] as const;
 
 /** One row for each family of confirmed locks. A family with many names expands to its first locks. */
 export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNode {
   const missesLocks = mayHideLocks(cluster);
+  const columns = ["Family", missesLocks ? "Held before the outage" : "Held now", "Holds a minute", "Typical hold"];
   // The number of lock rows of each expanded family, by its ID.
   const [expansion, setExpansion] = useState<Readonly<Record<string, number>>>({});
   const [showsFree, setShowsFree] = useState(false);
@@ -89,7 +89,7 @@ export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNo
             <table aria-label="Families" className="block" {...listeners}>
               <thead className="block">
                 <tr className={`${ROW} h-8 text-left text-[12.5px] text-mute max-lg:sr-only`}>
-                  {COLUMNS.map((name) => (
+                  {columns.map((name) => (
                     <th key={name} scope="col" className="truncate font-medium">
                       {name}
                     </th>

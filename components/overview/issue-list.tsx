@@ -3,6 +3,7 @@ import { StickyNote } from "lucide-react";
 import type { KeyboardEvent, ReactNode } from "react";
 import { type Cause, type CauseList, capitalize } from "@/lib/contract";
 import { useStableOrder } from "@/lib/web";
+import { NodeText } from "../nodes/node-text";
 import { describeImpact, getCauseLook, nameSubject } from "./cause-words";
 import { Age } from "./family-row";
 
@@ -87,7 +88,9 @@ function Entry({ cause, readAt, isSelected, onOpen }: EntryProps): ReactNode {
           <Age since={since} isLowerBound />
         </span>{" "}
         <span className="col-span-full flex items-baseline gap-2 whitespace-nowrap">
-          <span className={clsx("truncate", trouble === null && "font-mono")}>{nameSubject(cause)}</span>{" "}
+          <span className={clsx("truncate", trouble === null && "font-mono")}>
+            <NodeText>{nameSubject(cause)}</NodeText>
+          </span>{" "}
           {describeImpact(cause) !== null && (
             <span className="text-mute">
               {cause.waiting?.count.toLocaleString("en-US")} waiting{cause.locks > 1 && " in total"}

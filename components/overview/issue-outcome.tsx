@@ -2,6 +2,7 @@ import { CircleCheck, CircleQuestionMark, ShieldBan, TriangleAlert } from "lucid
 import type { ReactNode } from "react";
 import type { Cause, CauseList, LockDetail } from "@/lib/contract";
 import type { Loadable } from "@/lib/web";
+import { NodeText } from "../nodes/node-text";
 import { Button } from "../ui/button";
 import { causeTitle } from "./cause-words";
 
@@ -62,7 +63,9 @@ export function IssueOutcome({ outcome, next, onChoose, children }: Props): Reac
           {title}
         </p>
         <Button isLong onClick={() => onChoose(next?.id ?? null)}>
-          <span className="line-clamp-2">{next === undefined ? "Dismiss" : `Next: ${causeTitle(next)}`}</span>
+          <span className="line-clamp-2">
+            <NodeText>{next === undefined ? "Dismiss" : `Next: ${causeTitle(next)}`}</NodeText>
+          </span>
         </Button>
       </div>
       {children}

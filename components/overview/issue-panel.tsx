@@ -25,11 +25,12 @@ import { CopyCommand, StepButtons } from "../locks/detail/step-buttons";
 import { getHost } from "../locks/holder-connection";
 import { isFromTrace } from "../locks/impact";
 import { Conclusions } from "../locks/trace/conclusions";
+import { NodeText } from "../nodes/node-text";
 import { RunbookLink } from "../rules/runbook-link";
 import { Options } from "../ui/field";
 import { PanelLink, PanelWaiting } from "../ui/panel";
 import { WrappingName } from "../ui/resource-name";
-import { TextWithDurations, TimeLeft } from "../ui/time-left";
+import { TimeLeft } from "../ui/time-left";
 import { AdvisedAction } from "./advised-action";
 import { AffectedLocks } from "./affected-locks";
 import {
@@ -135,7 +136,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
       <Figures cause={cause} lock={hasAction ? lock : undefined} list={list}>
         {lock?.diagnosis.headline && showsDiagnosis(cause, lock) && (
           <span className="text-mute">
-            <TextWithDurations>{lock.diagnosis.headline}</TextWithDurations>
+            <NodeText>{lock.diagnosis.headline}</NodeText>
           </span>
         )}
       </Figures>
@@ -257,7 +258,11 @@ function Figures({ cause, lock, list: { takenAt, readAt }, children }: FiguresPr
               , across {countOf(cause.locks, "lock")}
             </span>
           )}
-          {!isAboutHolder(cause) && <span className="text-mute">{capitalize(causeFacts(cause))}</span>}
+          {!isAboutHolder(cause) && (
+            <span className="text-mute">
+              <NodeText>{capitalize(causeFacts(cause))}</NodeText>
+            </span>
+          )}
         </>
       )}
       {cause.past !== undefined && (

@@ -1,107 +1,157 @@
 import type { ReactNode } from "react";
-import { type Cause, type Cluster, type ClusterNode, isServerEvent } from "@/lib/contract";
+import { type Cause, type Cluster, type ClusterNode, capitalize, groupedBy, isServerEvent } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { LockLink } from "../clients/client-identity";
-import { groupByFault } from "../nodes/node-faults";
+import { Fold } from "../locks/detail/fold";
+import { clusterStatus } from "../nodes/cluster-status";
+import { Downtime } from "../nodes/downtime";
+import { groupByFault, shortenFault } from "../nodes/node-faults";
 import { nodeLook } from "../nodes/node-looks";
+import { NodeText } from "../nodes/node-text";
 import { QuorumWords } from "../nodes/quorum-meter";
 import { TimeAgo } from "../ui/clock-time";
 import { PanelLink } from "../ui/panel";
 import { TextWithDurations, TimeLeft, TimeSince } from "../ui/time-left";
 import { AffectedLocks } from "./affected-locks";
-import { causeFacts, causeTitle } from "./cause-words";
+import { causeTitle, describeAffected } from "./cause-words";
+import { adviseRestoring, BEFORE_EMPTY_START, BEFORE_EXPOSING, describeOutage } from "./outage-words";
 import { useLastHour } from "./use-last-hour";
 
 type Props = { readonly cause: Cause; readonly cluster: Timed<Cluster>; readonly issues: readonly Cause[] };
 
-/** An issue with nodes: its impact, the affected locks and each node's fault. */
+/** An issue with nodes: a headline, the next step, and a line for each fault. Warnings about restarts never fold. */
 export function NodePanel({ cause, cluster, issues }: Props): ReactNode {
   const nodes = cluster.nodes.filter(({ id }) => cause.nodes.includes(id));
+  const down = nodes.filter(({ state }) => state === "down");
   const losses = issues.filter((issue) => issue.kind === "lost" && issue.nodes.some((id) => cause.nodes.includes(id)));
   // Only the outage keeps a second client from these locks.
   const exposed =
     cause.trouble === "down" ? issues.filter(({ kind, counts }) => kind === "lost" && counts.possibly_held > 0) : [];
+  const isLockingUnknown = clusterStatus(cluster).locking === "unknown";
+  const affected = capitalize(describeAffected(cause));
   return (
-    <article aria-label={causeTitle(cause)} className="wrap-anywhere grid grid-cols-1 gap-2 px-5 py-3.5">
-      <header className="flex flex-wrap items-center gap-x-3">
-        <h2 className="flex-1 font-semibold text-[17px]">{causeTitle(cause)}</h2>
-        <PanelLink href={`/nodes#node-${encodeURIComponent(cause.nodes[0] ?? "")}`}>View nodes</PanelLink>
-      </header>
-      <Row title="Impact">
-        <QuorumWords cluster={cluster} />
-      </Row>
-      <Row title="Affected locks">
-        <p className="font-semibold first-letter:uppercase">{causeFacts(cause)}</p>
-        {cause.lostVotes && (
-          <>
-            <p className="text-mute">{cause.lostVotes.nextStep}</p>
-            <div className="flex flex-wrap gap-x-4">
-              {cause.lostVotes.items.map((lock) => (
-                <LockLink key={lock.id} lock={lock} />
-              ))}
-            </div>
-          </>
-        )}
-        {exposed.length > 0 && (
-          <p className="text-bad">
-            Before you restore a node, check that the holders of these lost locks have stopped, or let their validity
-            end. Otherwise a second client can acquire them.
-          </p>
-        )}
+    <article aria-label={causeTitle(cause)} className="wrap-anywhere grid grid-cols-1 gap-1.5 px-5 py-3.5">
+      <h2 className="font-semibold text-[18px]">
+        <NodeText>{describeOutage(cause, cluster)}</NodeText>
+      </h2>
+      {isLockingUnknown && <QuorumWords cluster={cluster} />}
+      {down.length > 0 && (
+        <p className="max-w-4xl">
+          {exposed.length === 0 && <b className="font-semibold">{adviseRestoring(down, cluster)} </b>}
+          {!cause.isPaused && BEFORE_EMPTY_START}
+        </p>
+      )}
+      <section aria-label="Affected locks" className="grid gap-1 empty:hidden">
+        {cause.lostVotes && <LostVotes {...cause.lostVotes} />}
+        {exposed.length > 0 && <p className="text-bad">{BEFORE_EXPOSING}</p>}
         {[...new Set([...exposed, ...losses])].map((loss) => (
           <AffectedLocks key={loss.id} cause={loss} />
         ))}
         {losses.length === 0 && <EarlierLosses nodes={cause.nodes} />}
-        {cause.locks > 0 && (
-          <>
-            {exposed.length === 0 && (
-              <p className="text-mute">
+      </section>
+      <Faults nodes={nodes} cluster={cluster} />
+      <div className="flex flex-wrap items-center gap-x-5 gap-y-1">
+        <Fold label="All steps">
+          <div className="order-last grid basis-full gap-2 rounded-lg bg-bg p-3">
+            {!isLockingUnknown && <QuorumWords cluster={cluster} />}
+            <NodeDetails nodes={nodes} takenAt={cluster.takenAt} />
+            {cause.locks > 0 && exposed.length === 0 && (
+              <p>
                 Restore the {nodes.length === 1 ? "node" : "nodes"} first: the holders may still be working. If a lock
                 blocks clients, open it to check its holder.
               </p>
             )}
-            <PanelLink href={`/locks?q=${encodeURIComponent(cause.search)}`}>View locks</PanelLink>
-          </>
+          </div>
+        </Fold>
+        <PanelLink href={`/nodes#node-${encodeURIComponent(cause.nodes[0] ?? "")}`}>View nodes</PanelLink>
+        {cause.locks > 0 ? (
+          <PanelLink href={`/locks?q=${encodeURIComponent(cause.search)}`}>{affected}</PanelLink>
+        ) : (
+          (cause.lostVotes === undefined || Boolean(cause.locksListedSeparately)) && (
+            <span className="text-[13px] text-mute">{affected}</span>
+          )
         )}
-      </Row>
-      <Row title="Faults">
-        <ul className="grid gap-2 text-[13px]">
-          {groupByFault(nodes, ({ faults }) => [faults[0] ?? NO_FAULT]).map(([fault, affected]) => (
-            <li key={fault}>
-              <p>
-                <TextWithDurations>{fault}</TextWithDurations>
-              </p>
-              {affected.map((node) => (
-                <NodeLine key={node.id} node={node} takenAt={cluster.takenAt} />
-              ))}
-            </li>
-          ))}
-        </ul>
-      </Row>
+      </div>
     </article>
   );
 }
 
-const NO_FAULT = "This console cannot acquire locks there.";
-
-function NodeLine({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt: number | null }): ReactNode {
-  const { id, address, state, lastAnswerMsAgo, quarantinedForMs } = node;
+function LostVotes({ summary, nextStep, items }: NonNullable<Cause["lostVotes"]>): ReactNode {
   return (
-    <p>
-      <b className="font-semibold">{id}</b>{" "}
-      {address !== id && <code className="text-[12.5px] text-mute">{address}</code>} {nodeLook(node).word}
-      {state === "down" && lastAnswerMsAgo !== null && (
-        <>
-          , last response <TimeSince ageMs={lastAnswerMsAgo} takenAt={takenAt} /> ago
-        </>
-      )}
-      {quarantinedForMs > 0 && (
-        <>
-          . Quarantine ends in <TimeLeft remainingMs={quarantinedForMs} takenAt={takenAt} />
-        </>
-      )}
-    </p>
+    <>
+      <p className="max-w-4xl">
+        <b className="font-semibold">{summary}.</b> {nextStep}
+      </p>
+      <div className="flex flex-wrap gap-x-4">
+        {items.map((lock) => (
+          <LockLink key={lock.id} lock={lock} />
+        ))}
+      </div>
+    </>
   );
+}
+
+function getFault({ faults }: ClusterNode): string {
+  return faults[0] ?? "This console cannot acquire locks there.";
+}
+
+/**
+ * The panel has the next step for a node that has failed. Any other fault keeps its own step, as does a node that has
+ * never responded, which is probably misconfigured.
+ */
+function describeFault(node: ClusterNode): string {
+  const hasFailed = node.state === "down" && node.lastAnswerMsAgo !== null && node.shards === undefined;
+  return hasFailed ? shortenFault(getFault(node)) : getFault(node);
+}
+
+/** One line for each fault, with the nodes that have it. */
+function Faults({ nodes, cluster }: Pick<Props, "cluster"> & { readonly nodes: readonly ClusterNode[] }): ReactNode {
+  return (
+    <ul aria-label="Faults" className="grid gap-1 text-[13px] text-mute">
+      {Array.from(groupedBy(nodes, describeFault), ([fault, group]) => {
+        const quarantinedForMs = Math.max(...group.map((node) => node.quarantinedForMs));
+        return (
+          <li key={fault}>
+            <b className="font-semibold text-ink">
+              <NodeText>{group.map(({ id }) => id).join(", ")}</NodeText>
+            </b>{" "}
+            {group[0].state === "down" && <Downtime nodes={group} cluster={cluster} />} ·{" "}
+            <TextWithDurations>{fault}</TextWithDurations>
+            {quarantinedForMs > 0 && (
+              <>
+                {" "}
+                Quarantine ends in <TimeLeft remainingMs={quarantinedForMs} takenAt={cluster.takenAt} />
+              </>
+            )}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+type DetailsProps = { readonly nodes: readonly ClusterNode[]; readonly takenAt: number | null };
+
+/** Each fault in full, with the addresses of its nodes. */
+function NodeDetails({ nodes, takenAt }: DetailsProps): ReactNode {
+  return groupByFault(nodes, (node) => [getFault(node)]).map(([fault, affected]) => (
+    <div key={fault}>
+      <p>
+        <TextWithDurations>{fault}</TextWithDurations>
+      </p>
+      {affected.map((node) => (
+        <p key={node.id} className="text-[13px] text-mute">
+          {node.address !== node.id && <b className="font-semibold text-ink">{node.id} </b>}
+          <code>{node.address}</code> {nodeLook(node).word}
+          {node.state === "down" && node.lastAnswerMsAgo !== null && (
+            <>
+              , last response <TimeSince ageMs={node.lastAnswerMsAgo} takenAt={takenAt} /> ago
+            </>
+          )}
+        </p>
+      ))}
+    </div>
+  ));
 }
 
 const LOSSES_MAX = 3;
@@ -125,13 +175,4 @@ function EarlierLosses({ nodes }: Pick<Cause, "nodes">): ReactNode {
       </div>
     );
   });
-}
-
-function Row({ title, children }: { readonly title: string; readonly children: ReactNode }): ReactNode {
-  return (
-    <section aria-label={title} className="grid gap-x-4 gap-y-1 lg:grid-cols-[8rem_minmax(0,1fr)]">
-      <h3 className="text-mute">{title}</h3>
-      <div>{children}</div>
-    </section>
-  );
 }

@@ -45,8 +45,11 @@ function Overview({ cluster, list }: Props): ReactNode {
   const selection = useChosen(list.causes);
   const { cause, isOpen, isOver, choose } = selection;
   const hasPanel = cause !== null || isOver;
+  // A list with one outage would only repeat the panel's headline.
+  const isOnlyOutage = list.total === 1 && !isOver && cause !== null && cause.trouble !== null;
+  const isCovering = isOpen && !isOnlyOutage;
   // On a phone, an open issue replaces the rest of the page.
-  const outsidePanel = clsx("grid grid-cols-1 gap-3", isOpen && "max-md:hidden");
+  const outsidePanel = clsx("grid grid-cols-1 gap-3", isCovering && "max-md:hidden");
   const total = useFamilyTotal();
   const review = useReview().data;
   const candidates = describeCandidates(review, list.possible);
@@ -84,24 +87,35 @@ function Overview({ cluster, list }: Props): ReactNode {
         </p>
       )}
       {hasPanel && (
-        <div className="grid grid-cols-1 overflow-clip rounded-xl border border-line bg-panel md:min-h-47 md:grid-cols-[minmax(17rem,1fr)_minmax(0,2.1fr)]">
-          <div className={clsx("relative border-line md:border-r", isOpen && "max-md:hidden")}>
-            <IssueList list={list} selectedId={cause?.id ?? null} onSelect={choose} onOpen={open} />
-          </div>
+        <div
+          className={clsx(
+            "grid grid-cols-1 overflow-clip rounded-xl border border-line bg-panel",
+            isOnlyOutage
+              ? ["border-l-4", cause.severity === "critical" ? "border-l-bad" : "border-l-risk"]
+              : "md:min-h-47 md:grid-cols-[minmax(17rem,1fr)_minmax(0,2.1fr)]",
+          )}
+        >
+          {!isOnlyOutage && (
+            <div className={clsx("relative border-line md:border-r", isOpen && "max-md:hidden")}>
+              <IssueList list={list} selectedId={cause?.id ?? null} onSelect={choose} onOpen={open} />
+            </div>
+          )}
           <div
             ref={panel}
             tabIndex={-1}
             {...selection.listeners}
-            className={clsx("min-w-0 outline-none", !isOpen && "max-md:hidden")}
+            className={clsx("min-w-0 outline-none", !isOpen && !isOnlyOutage && "max-md:hidden")}
           >
-            <button
-              type="button"
-              onClick={() => choose(null)}
-              className="mt-2 ml-3 inline-flex min-h-8 items-center gap-1 font-semibold text-accent md:hidden"
-            >
-              <ChevronLeft aria-hidden className="size-4" />
-              All issues
-            </button>
+            {isCovering && (
+              <button
+                type="button"
+                onClick={() => choose(null)}
+                className="mt-2 ml-3 inline-flex min-h-8 items-center gap-1 font-semibold text-accent md:hidden"
+              >
+                <ChevronLeft aria-hidden className="size-4" />
+                All issues
+              </button>
+            )}
             <IssuePanel selection={selection} list={list} cluster={cluster} />
           </div>
         </div>

@@ -19,6 +19,7 @@ const SIGNS: Readonly<Record<ReviewSign, string>> = {
   accessed: "Another client keeps accessing it, and may be waiting.",
   renewed_long: "Renewed for minutes without a release. Its holder may be hung.",
   expiring: "Keeps expiring and being taken again. Its TTL may be too short.",
+  held_long: "Held for longer than expected. If it is a lock, it may be stuck.",
 };
 
 type Props = { readonly groups: readonly ReviewGroup[] };

@@ -44,10 +44,9 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   const missesLocks = cluster.gaps?.includes("new_names") ?? true;
   const isBlind = mayHideLocks(cluster);
   const held = total && markLowerBound(total.held.toLocaleString("en-US"), missesLocks);
-  const figures = [
-    waiting > 0 && `${waiting.toLocaleString("en-US")} waiting`,
-    isBlind ? "Held locks unknown" : total?.families === 0 ? "No confirmed locks" : held && `${held} held`,
-  ];
+  const heldNow = total?.families === 0 ? "No confirmed locks" : held && `${held} held`;
+  const heldBefore = total?.held ? `${held} held before the outage` : "Held locks unknown";
+  const figures = [waiting > 0 && `${waiting.toLocaleString("en-US")} waiting`, isBlind ? heldBefore : heldNow];
   const { locking, tone, title: quorumTitle, meaning } = clusterStatus(cluster);
   const { n, quorum, available } = assessAvailability(cluster);
   const labels = shortenNodeIds(cluster.nodes.map(({ id }) => id));
@@ -100,6 +99,9 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   );
 }
 
+/** The states that a node's square shows without a word. */
+const SHOWN_BY_PIP: readonly string[] = ["up", "slow", "down"];
+
 function NodeTile({ node, label }: { readonly node: ClusterNode; readonly label: string }): ReactNode {
   const look = nodeLook(node);
   return (
@@ -111,9 +113,7 @@ function NodeTile({ node, label }: { readonly node: ClusterNode; readonly label:
       >
         <NodePip look={look} className="size-2.5" />
         <span className="truncate font-semibold">{label}</span>{" "}
-        <span
-          className={look.word === "up" || look.word === "slow" ? "sr-only" : (TONE_COLORS[look.tone] ?? "text-bad")}
-        >
+        <span className={SHOWN_BY_PIP.includes(look.word) ? "sr-only" : (TONE_COLORS[look.tone] ?? "text-bad")}>
           {look.word}
         </span>
       </Link>

@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import type { Cluster, ClusterNode } from "@/lib/contract";
+import { NodeText } from "../nodes/node-text";
 import { ClockTime } from "../ui/clock-time";
 
 /** Says that *Identify holders* is on but does not run. It lies on its parent's lower border, so a pause moves nothing. */
@@ -23,7 +24,7 @@ export function TracePauseNote({ cluster }: { readonly cluster: Cluster }): Reac
           since <ClockTime at={since} />
         </>
       )}
-      {cluster.n > 1 && ` on ${first.id}${others}`}: {reason}
+      {cluster.n > 1 && <NodeText>{` on ${first.id}${others}`}</NodeText>}: {reason}
     </p>
   );
 }

@@ -1,6 +1,7 @@
 import { TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Cluster, formatDuration, groupedBy } from "@/lib/contract";
+import { NodeText } from "../nodes/node-text";
 
 /** Why locks may be missing, with the next step. Unreachable nodes are a cause of their own. */
 export function UnreadNotice({ cluster }: { readonly cluster: Cluster }) {
@@ -15,7 +16,11 @@ export function UnreadNotice({ cluster }: { readonly cluster: Cluster }) {
       </p>
       {alikeTogether(problems).map(({ nodes, message }) => (
         <p key={message} className="wrap-anywhere mt-1">
-          {nodes.length > 0 && <b className="font-semibold">{nodes.join(", ")}: </b>}
+          {nodes.length > 0 && (
+            <b className="font-semibold">
+              <NodeText>{nodes.join(", ")}</NodeText>:{" "}
+            </b>
+          )}
           {message}
         </p>
       ))}

@@ -6,6 +6,7 @@ import { REVIEW_PATH } from "../locks/possible-locks";
 import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
+import { NodeText } from "../nodes/node-text";
 import { assessAllClear, describeOlderLocks, OLDER_LOCKS_PATH } from "../overview/all-clear";
 import { describeCandidates } from "../overview/candidates";
 import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
@@ -72,7 +73,10 @@ export function Wallboard({ cluster, staleBecause }: Props) {
         {causes.slice(0, shown).map((cause) => (
           <li key={cause.id} className={styles.cause}>
             <span className={look === "works" ? getCauseLook(cause).color : ""}>{getCauseLook(cause).word}</span>{" "}
-            <b>{causeTitle(cause)}</b> <small>{causeFacts(cause)}</small>
+            <b>
+              <NodeText>{causeTitle(cause)}</NodeText>
+            </b>{" "}
+            <small>{causeFacts(cause)}</small>
           </li>
         ))}
         {total > shown && <li>and {total - shown} more</li>}

@@ -1,8 +1,8 @@
 import { CircleCheck, CircleX, Clock, type LucideIcon, ShieldAlert, Unplug } from "lucide-react";
 import { formatDuration, formatRoundTrip, type Vote } from "@/lib/web";
+import { NodeText } from "../../nodes/node-text";
 import { ResourceName } from "../../ui/resource-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
-import { TextWithDurations } from "../../ui/time-left";
 
 interface Look {
   readonly icon: LucideIcon;
@@ -39,7 +39,7 @@ export function VotesTable({ votes }: { readonly votes: readonly Vote[] }) {
           return (
             <tr key={`${vote.node} ${vote.resource ?? ""}`} className="border-line border-b last:border-b-0">
               <th scope="row" className="wrap-anywhere px-2.5 py-2 text-left font-semibold">
-                {vote.node}
+                <NodeText>{vote.node}</NodeText>
               </th>
               <Cell>
                 <span className={`inline-flex items-center gap-1.5 font-semibold ${color}`}>
@@ -53,7 +53,7 @@ export function VotesTable({ votes }: { readonly votes: readonly Vote[] }) {
                     <ResourceName name={vote.resource} />:{" "}
                   </>
                 )}
-                <TextWithDurations>{whyOf(vote)}</TextWithDurations>
+                <NodeText>{whyOf(vote)}</NodeText>
               </Cell>
               <Cell className="max-sm:hidden">{formatRoundTrip(hasReplied(vote) ? vote.roundTripMs : null)}</Cell>
             </tr>

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { groupedBy, joinWithAnd, labelNodeResult, listStatements } from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
+import { NodeText } from "../../nodes/node-text";
 import { TimeLeft } from "../../ui/time-left";
 import { Availability } from "./cautions";
 import { AWAITING_PREVIEW, getCountdownStart } from "./outcomes";
@@ -55,7 +56,7 @@ export function NodeResults({ report }: { readonly report: BulkReport }): ReactN
     <ul aria-label={`${dryRun ? "Preview" : "Result"} per node`} className="wrap-anywhere grid gap-1">
       {applied.length > 0 && (
         <li>
-          {isOldKey ? action.replace("the key", "the old key") : action} on {where}
+          {isOldKey ? action.replace("the key", "the old key") : action} on <NodeText>{where}</NodeText>
           {situation && !isOldKey && (
             <span className="text-mute">
               {" · holder "}
@@ -70,7 +71,9 @@ export function NodeResults({ report }: { readonly report: BulkReport }): ReactN
         const known = group.flatMap(({ remainingMs }) => remainingMs ?? []);
         return (
           <li key={key}>
-            <b className="font-semibold">{group.map(({ node }) => node).join(", ")}:</b>{" "}
+            <b className="font-semibold">
+              <NodeText>{group.map(({ node }) => node).join(", ")}</NodeText>:
+            </b>{" "}
             <span className={COLORS[result]}>{labelNodeResult({ result, isRefused }, dryRun)}</span>
             {reason !== null && <span className="text-mute"> · {reason}</span>}
             {result !== "gone" &&

@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { type SituationStatement, summarizeSituations } from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
-import { TextWithDurations } from "../../ui/time-left";
+import { NodeText } from "../../nodes/node-text";
 import { findSharedWarnings, listWarnings } from "./cautions";
 
 const BACKGROUNDS: Readonly<Record<SituationStatement["tone"], string>> = {
@@ -36,14 +36,14 @@ export function Situation({ reports, isInDoubt = false }: Props): ReactNode {
           <span
             className={index === 0 || ownTone === "danger" || kind === "successor" ? "block font-semibold" : undefined}
           >
-            <TextWithDurations>{fact}</TextWithDurations>
+            <NodeText>{fact}</NodeText>
           </span>
-          {check !== null && <TextWithDurations>{` ${check}`}</TextWithDurations>}
+          {check !== null && <NodeText>{` ${check}`}</NodeText>}
         </li>
       ))}
       {warnings.map((text) => (
         <li key={text} className="text-[13.5px]">
-          <TextWithDurations>{text}</TextWithDurations>
+          <NodeText>{text}</NodeText>
         </li>
       ))}
     </ul>

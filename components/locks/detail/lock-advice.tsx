@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { type Advice, formatNextStep } from "@/lib/contract";
-import { TextWithDurations } from "../../ui/time-left";
+import { NodeText } from "../../nodes/node-text";
 import { Fold } from "./fold";
 
 /** The next thing to do. The other steps fold, followed by `children`. */
@@ -53,6 +53,6 @@ export function AdviceSteps({ advice }: { readonly advice: Advice }): ReactNode 
 export function AdviceText({ text }: { readonly text: string }): ReactNode {
   return text.split(/`([^`]+)`/).map((part, index) =>
     // biome-ignore lint/suspicious/noArrayIndexKey: the parts of one text never change their order
-    index % 2 === 0 ? <TextWithDurations key={index}>{part}</TextWithDurations> : <code key={index}>{part}</code>,
+    index % 2 === 0 ? <NodeText key={index}>{part}</NodeText> : <code key={index}>{part}</code>,
   );
 }

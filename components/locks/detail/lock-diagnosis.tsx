@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import type { Blocker, LockDetail } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
-import { TextWithDurations } from "../../ui/time-left";
+import { NodeText } from "../../nodes/node-text";
 import { Conclusions } from "../trace/conclusions";
 import { meaningOf } from "../verdicts";
 import { DeadlockCycle, findCycle } from "./deadlock-cycle";
@@ -23,7 +23,7 @@ export function LockDiagnosis({ lock }: Props): ReactNode {
     >
       <div className="grid min-w-0 flex-1 content-start gap-1.5">
         <h2 className="font-semibold text-[18px]">
-          <TextWithDurations>{lock.diagnosis.headline || meaningOf(lock, lock.quorum === 1)}</TextWithDurations>
+          <NodeText>{lock.diagnosis.headline || meaningOf(lock, lock.quorum === 1)}</NodeText>
         </h2>
         <LockWarnings lock={lock} />
         <NextStep key={isBusyLock(lock) ? undefined : lock.holder?.fingerprint} advice={lock.advice}>

@@ -1,13 +1,13 @@
 import type { ReactNode } from "react";
 import type { LockDetail } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
-import { TextWithDurations } from "../../ui/time-left";
+import { NodeText } from "../../nodes/node-text";
 import { LockHolder } from "./holder-facts";
 
 export function Sentences({ of }: { readonly of: readonly string[] }): ReactNode {
   return (
     <p className="basis-full text-mute empty:hidden">
-      <TextWithDurations>{of.join(" ")}</TextWithDurations>
+      <NodeText>{of.join(" ")}</NodeText>
     </p>
   );
 }

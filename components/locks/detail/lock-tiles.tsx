@@ -16,27 +16,33 @@ export function LockTiles({ lock }: Props): ReactNode {
   const { held, renewed, waiting, previousHold } = lock.facts ?? {};
   const { waiters } = lock;
   const count = Math.max(waiters.atMost ? 0 : (waiters.count ?? 0), lock.waiting?.count ?? 0);
+  // A free lock keeps its empty tiles, so that nothing moves between the holds of a busy one.
+  const isInDoubt = lock.verdict === "possibly_held" && !lock.looksLikeData;
+  const hasHolderTile = !isInDoubt || lock.ownedByConsole || Object.values(summarizeHolder(lock)).some(Boolean);
+  const hasAgeTile = !isInDoubt || held?.durationMs !== undefined;
   return (
     <div className="-mr-px flex flex-wrap">
-      <HolderTile lock={lock} />
-      <Tile
-        label={lock.looksLikeData ? "Age" : "Held for"}
-        figure={
-          held?.durationMs === undefined ? null : (
-            <>
-              {held.precision === "estimate" && "~"}
-              <TimeSince
-                ageMs={held.durationMs}
-                takenAt={lock.takenAt}
-                isLowerBound={held.precision === "lower_bound"}
-              />
-            </>
-          )
-        }
-        hint={held && `Held: ${held.text}. Renewed: ${renewed?.text}.`}
-      >
-        {[held?.caption, describeRenewing(lock)?.toLowerCase()].filter(Boolean).join(" · ")}
-      </Tile>
+      {hasHolderTile && <HolderTile lock={lock} />}
+      {hasAgeTile && (
+        <Tile
+          label={lock.looksLikeData ? "Age" : "Held for"}
+          figure={
+            held?.durationMs === undefined ? null : (
+              <>
+                {held.precision === "estimate" && "~"}
+                <TimeSince
+                  ageMs={held.durationMs}
+                  takenAt={lock.takenAt}
+                  isLowerBound={held.precision === "lower_bound"}
+                />
+              </>
+            )
+          }
+          hint={held && `Held: ${held.text}. Renewed: ${renewed?.text}.`}
+        >
+          {[held?.caption, describeRenewing(lock)?.toLowerCase()].filter(Boolean).join(" · ")}
+        </Tile>
+      )}
       <ValidityTile lock={lock} />
       {count > 0 ? (
         <Tile label="Waiting" figure={count.toLocaleString("en-US")} hint={waiting?.text}>
@@ -54,6 +60,11 @@ export function LockTiles({ lock }: Props): ReactNode {
             </span>
           </Tile>
         )
+      )}
+      {!hasHolderTile && (
+        <div className="flex min-w-0 basis-full flex-wrap items-center gap-x-2 px-3 pt-2 text-[13px] text-mute empty:hidden sm:px-5">
+          <ShowValue lock={lock} />
+        </div>
       )}
     </div>
   );

@@ -1,8 +1,9 @@
 import type { ReactNode } from "react";
-import { describeRenewing, type LockDetail, noteFormerHolder, noteUnextendable } from "@/lib/contract";
+import { countOf, describeRenewing, type LockDetail, noteFormerHolder, noteUnextendable } from "@/lib/contract";
 import { driftMs } from "@/lib/engine/core";
 import { formatDuration, type Timed } from "@/lib/web";
-import { TextWithDurations, TimeLeft } from "../../ui/time-left";
+import { NodeText } from "../../nodes/node-text";
+import { TimeLeft } from "../../ui/time-left";
 import { marginSentence, silentNodes } from "../verdicts";
 import { Tile } from "./tile";
 
@@ -35,21 +36,25 @@ export function ValidityTile({ lock }: Props): ReactNode {
       {note !== null ? (
         <span className="text-risk">cannot be extended</span>
       ) : verdict !== "free" ? (
-        place
+        <span>{place}</span>
       ) : (
         isAvailable && "Available now"
       )}
+      {verdict === "possibly_held" && !lock.looksLikeData && <span className="text-ink">Treat the lock as held</span>}
     </Tile>
   );
 }
 
-/** Where the validity alone would mislead: the lock is in doubt, may be granted twice, or stays blocked after its end. */
+/** Where the validity alone would mislead: the lock may be granted twice, or stays blocked after its end. */
 export function ValidityWarnings({ lock }: Props): ReactNode {
   const { verdict, heldForAtLeastMs: held, nextChance } = lock;
   const free = freeForOthersMs(lock);
   const hasNoSpare = lock.quorum > 1 && (lock.margin ?? 2) <= 1;
   const hasEnd = Boolean(free) && describeRenewing(lock) === null;
   const mayOutlast = silentNodes(lock).length > 0 && deadZone(lock) !== null;
+  // The tile and the nodes' rows already explain a lock in doubt.
+  const isInDoubt = verdict === "possibly_held";
+  const isExplained = !isInDoubt && held !== null && free !== 0 && (held === 0 || free === null || mayOutlast);
   if (lock.looksLikeData) return null;
   return (
     <>
@@ -59,12 +64,11 @@ export function ValidityWarnings({ lock }: Props): ReactNode {
         </p>
       )}
       {hasNoSpare && marginSentence(lock) && <p className="text-risk first-letter:uppercase">{marginSentence(lock)}</p>}
-      {(verdict === "possibly_held" ||
-        (held !== null && free !== 0 && (held === 0 || free === null || mayOutlast))) && (
+      {(isExplained || (isInDoubt && hasEnd)) && (
         <p>
-          <TextWithDurations>{deadZone(lock) ?? nextChance.text}</TextWithDurations>{" "}
+          {isExplained && <NodeText>{deadZone(lock) ?? nextChance.text}</NodeText>}{" "}
           {hasEnd && <TimeLeft before="Available in " remainingMs={free} takenAt={lock.takenAt} />}
-          {hasEnd && (held !== 0 || verdict === "possibly_held") && !lock.revoked && " if not renewed"}
+          {hasEnd && (held !== 0 || isInDoubt) && !lock.revoked && " if not renewed"}
         </p>
       )}
     </>
@@ -86,7 +90,7 @@ function deadZone(lock: LockDetail): string | null {
   if (held === null || verdict === "free") return null;
   const silent = silentNodes(lock);
   if (verdict === "possibly_held")
-    return `${lock.holderValidityMs ? "Holder not confirmed" : "Holder unknown"}${silent.length === 0 ? "" : `: ${describeDown(silent)}`}. Treat the lock as held.`;
+    return `${lock.holderValidityMs ? "Holder not confirmed" : "Holder unknown"}${silent.length === 0 ? "" : `: ${describeDown(silent)}`}.`;
   const free = freeForOthersMs(lock);
   const barred = lock.obstacles.filter(({ canAcquire }, index) => {
     return canAcquire === false && lock.nodes[index]?.reading === "free";
@@ -107,7 +111,7 @@ function deadZone(lock: LockDetail): string | null {
 }
 
 function describeDown(nodes: readonly string[]): string {
-  return `${nodes.join(", ")} ${nodes.length === 1 ? "is" : "are"} down or cannot be read`;
+  return `${countOf(nodes.length, "node")} ${nodes.length === 1 ? "is" : "are"} down or cannot be read`;
 }
 
 function isUneven(lock: LockDetail): boolean {

@@ -1,19 +1,22 @@
 import type { ReactNode } from "react";
 import { groupedBy, type LockDetail, type Reading, redisCliCommand } from "@/lib/contract";
 import { type Timed, useCluster, useForbiddenReason } from "@/lib/web";
+import { Downtime } from "../../nodes/downtime";
+import { shortenFault } from "../../nodes/node-faults";
+import { NodeName, NodeText } from "../../nodes/node-text";
 import { CopyButton } from "../../ui/copy-button";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";
+import { Hint } from "../../ui/tooltip";
 import { Pip, tokensOf } from "../pips";
 import { ValidityBar } from "../validity-bar";
 
 type Props = { readonly lock: Timed<LockDetail> };
 
-const READING_WORDS = { token: null, free: "no key", unknown: "unknown", foreign: "foreign key" } as const;
+const READING_WORDS = { token: null, free: "no key", unknown: null, foreign: "foreign key" } as const;
 
 /** A bar for each node with its key's TTL, and why nodes would refuse an acquire. */
 export function NodeStates({ lock }: Props): ReactNode {
   const { nodes, holder, takenAt } = lock;
-  const down = useCluster().data?.nodes.flatMap(({ id, state }) => (state === "down" ? id : []));
   const tokens = tokensOf(nodes, holder?.fingerprint ?? null);
   const fullMs = Math.max(lock.fullMs ?? 0, ...nodes.map(({ remainingMs }) => remainingMs ?? 0));
   return (
@@ -24,7 +27,7 @@ export function NodeStates({ lock }: Props): ReactNode {
           const hasKey = reading.reading === "token" || reading.reading === "foreign";
           const rank = tokens.indexOf(fingerprint ?? "");
           const notes = [
-            reading.reading === "unknown" && down?.includes(node) ? "down" : READING_WORDS[reading.reading],
+            READING_WORDS[reading.reading],
             tokens.length > 1 && fingerprint,
             quarantined && "quarantined",
             notCounted && `not counted: ${notCounted}`,
@@ -32,14 +35,17 @@ export function NodeStates({ lock }: Props): ReactNode {
           return (
             <li key={node} className="col-span-full grid group min-h-6.5 grid-cols-subgrid items-center">
               <Pip reading={reading} rank={rank} />
-              <span className="wrap-anywhere min-w-5">{node}</span>{" "}
+              <span className="wrap-anywhere min-w-5">
+                <NodeName id={node} />
+              </span>{" "}
               <span className="flex flex-wrap items-center gap-x-3 text-[13px] text-mute">
                 {hasKey && (
                   <span className="min-w-[min(5rem,100%)] flex-1">
                     <ValidityBar {...{ remainingMs, takenAt, fullMs }} />
                   </span>
                 )}
-                <span className={reading.reading === "unknown" ? "text-bad" : "empty:hidden"}>{notes.join(", ")}</span>
+                {reading.reading === "unknown" && <Unread reading={reading} />}
+                <span className="empty:hidden">{notes.join(", ")}</span>
               </span>{" "}
               <span className="min-w-12 text-right tabular-nums">
                 {hasKey && <TimeLeft remainingMs={remainingMs} takenAt={takenAt} over="expired" />}
@@ -57,13 +63,31 @@ export function NodeStates({ lock }: Props): ReactNode {
   );
 }
 
-/** Nodes with the same reason share a line. */
+/** Why a node has no reading. */
+function Unread({ reading }: { readonly reading: Reading }): ReactNode {
+  const cluster = useCluster().data;
+  const node = cluster?.nodes.find(({ id }) => id === reading.node);
+  if (cluster === undefined || node?.state !== "down")
+    return (
+      <>
+        <span className="text-bad">not read</span> <span>{reading.reason ?? "no response"}</span>
+      </>
+    );
+  const [fault = reading.reason] = node.faults;
+  return (
+    <>
+      <Downtime nodes={[node]} cluster={cluster} /> {fault && <Hint text={fault}>{shortenFault(fault)}</Hint>}
+    </>
+  );
+}
+
+/** Why nodes would refuse an acquire. Nodes with the same reason share a line. */
 function Obstacles({ lock: { obstacles, nodes, takenAt, verdict } }: Props): ReactNode {
   // The bar of a held lock's key says it all.
   const isPlain = ({ node, freeInMs }: (typeof obstacles)[number]): boolean =>
     (verdict === "held" || verdict === "at_risk") &&
     nodes.some((each) => each.node === node && each.reading === "token" && (freeInMs ?? 0) <= (each.remainingMs ?? 0));
-  const refusing = obstacles.filter((each) => each.canAcquire !== true && !isPlain(each));
+  const refusing = obstacles.filter((each) => each.canAcquire === false && !isPlain(each));
   return [...groupedBy(refusing, ({ reason }) => reason)].map(([reason, group]) => {
     // If only the key is in the way, its bar already shows the time.
     const waits = group.flatMap(({ node, freeInMs }) => {
@@ -72,7 +96,9 @@ function Obstacles({ lock: { obstacles, nodes, takenAt, verdict } }: Props): Rea
     });
     return (
       <p key={reason} className="wrap-anywhere text-[13px] text-mute">
-        <b className="font-semibold text-ink">{group.map(({ node }) => node).join(", ")}:</b>{" "}
+        <b className="font-semibold text-ink">
+          <NodeText>{group.map(({ node }) => node).join(", ")}</NodeText>:
+        </b>{" "}
         <TextWithDurations>{reason}</TextWithDurations>
         {waits.length > 0 && (
           <>

@@ -1,4 +1,5 @@
 import type { ReactNode } from "react";
+import { NodeText } from "../../nodes/node-text";
 import { Hint, Unknown } from "../../ui/tooltip";
 
 type Props = {
@@ -19,7 +20,7 @@ export function Tile({ label, figure, hint, children }: Props): ReactNode {
     >
       <p className="text-[13px] text-mute leading-6">
         {label}
-        {hint && <Hint text={hint} label="Explanation" />}
+        {hint && <Hint text={<NodeText>{hint}</NodeText>} label="Explanation" />}
       </p>
       <p className="line-clamp-2 font-semibold text-[18px] leading-7 sm:text-[22px]">{figure ?? <Unknown />}</p>
       <div className="flex min-h-6 flex-wrap items-center gap-x-2 text-[13px] text-mute">{children}</div>

@@ -11,8 +11,9 @@ import {
 } from "lucide-react";
 import type { LockDetail, LockEvent } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
+import { NodeText } from "../../nodes/node-text";
 import { ClockTime } from "../../ui/clock-time";
-import { TextWithDurations, TimeSince } from "../../ui/time-left";
+import { TimeSince } from "../../ui/time-left";
 import { Fold } from "./fold";
 
 const ICONS: Readonly<Record<LockEvent["kind"], LucideIcon>> = {
@@ -59,7 +60,7 @@ export function Timeline({ lock }: { readonly lock: Timed<LockDetail> }) {
                 <ClockTime at={event.at} /> · <TimeSince ageMs={readAt - event.at} takenAt={lock.takenAt} /> ago
               </span>
               <span className="wrap-anywhere max-sm:col-start-2">
-                <TextWithDurations>{event.text}</TextWithDurations>
+                <NodeText>{event.text}</NodeText>
                 {event.fingerprint !== null && event.kind !== "handed_over" && (
                   <code className="text-mute"> {event.fingerprint}</code>
                 )}

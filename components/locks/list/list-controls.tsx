@@ -2,6 +2,7 @@ import { CircleDashed, Search, X } from "lucide-react";
 import { type ReactNode, useRef } from "react";
 import { append, FOLDING_PRESETS, mayLackLocks, PRESETS, type Preset, type Scan, SLOW_SCAN_GAPS } from "@/lib/contract";
 import { type LockPage, presetCounts, QUALIFIERS } from "@/lib/web";
+import { NodeText } from "../../nodes/node-text";
 import { badgeLook } from "../../ui/badge";
 import { inputLook } from "../../ui/field";
 import { ShortName } from "../../ui/short-name";
@@ -128,8 +129,12 @@ function countRows(preset: Preset, page: LockPage): number {
   return preset === "no-expiry" ? count + (page.possibleNoExpiry ?? 0) : count;
 }
 
-/** Why the list may be incomplete; nothing if it is not. */
-export function ScanStatus({ scan }: { readonly scan: Scan }) {
+/** Why the list may be incomplete; nothing if it is not. @param omitsDown the page already says why nodes are down */
+export function ScanStatus({ scan, omitsDown }: { readonly scan: Scan; readonly omitsDown?: boolean }) {
+  const reasons = reasonsOf({
+    ...scan,
+    nodes: scan.nodes.filter(({ problem }) => !omitsDown || problem !== "unreachable"),
+  });
   const isComplete = !mayLackLocks(scan, SLOW_SCAN_GAPS) && reasonsOf(scan).length === 0;
   if (isComplete && !mayLackLocks(scan)) return null;
   return (
@@ -137,7 +142,7 @@ export function ScanStatus({ scan }: { readonly scan: Scan }) {
       <CircleDashed aria-hidden className="mt-0.5 size-4 shrink-0" />
       <span className="wrap-anywhere">
         {describeScan(scan)}
-        {reasonsOf(scan).map(([reason, nodes]) => ` · ${nodes.join(", ")}: ${reason}`)}
+        <NodeText>{reasons.map(([reason, nodes]) => ` · ${nodes.join(", ")}: ${reason}`).join("")}</NodeText>
         {scan.unjudged === undefined || scan.failure ? "" : ` · ${scan.unjudged.toLocaleString("en-US")} locks pending`}
       </span>
     </p>

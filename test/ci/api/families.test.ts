@@ -32,9 +32,15 @@ test("the families show what is held now and what is wrong, and keep those that 
     undefined,
     [families[2]?.locks?.[0]?.resource, "token"],
   ]);
+  expect(families.filter(({ worstLock }) => worstLock)).toEqual([]);
   expect(total).toMatchObject({ families: 3, held: 9 });
   expect(await read({ limit: "1" })).toMatchObject({ matches: 3, families: [{ family: "lock:report" }] });
   expect(await read({ q: "ORDER" })).toMatchObject({ matches: 1, total: { families: 3 } });
+
+  await world.redis.set("lock:order:9", randomUUID());
+  await expect
+    .poll(async () => (await read({ q: "order" })).families[0], { timeout: 30_000 })
+    .toMatchObject({ status: "no_expiry", oldest: { status: "held" }, worstLock: { resource: "lock:order:9" } });
 });
 
 test("a force-expired key that was never confirmed has a former holder, without its value", async () => {

@@ -66,7 +66,9 @@ describe("the history page", () => {
     const lasting = { at: AT - 60_000, until: AT, name: "orders:42", locks: 1 };
     open([{ ...lasting, kind: "stuck", severity: "critical", evidence: ["holder_disconnected"], client }]);
     await screen.findByText("held by billing (PID 7 on web-1): holder disconnected");
-    expect(screen.getByText("Stuck").closest("div")?.textContent).toContain("orders:42 held by billing on web-1");
+    expect(screen.getByText("Issues").closest("div")?.textContent).toBe(
+      "IssuesStuck: orders:42 held by billing on web-11 stuck period",
+    );
   });
 
   it("counts overlaps as incidents, but neither stuck locks nor a new holder after a force-expire", async () => {
@@ -79,9 +81,9 @@ describe("the history page", () => {
     };
     open([
       ...[forced, overlap].map((incident) => ({ at: incident.at, kind: "double_holder" as const, incident })),
-      { at: AT, until: null, kind: "stuck", name: "orders:42", locks: 1, severity: "critical", evidence: [] },
+      { at: AT, until: null, kind: "stuck", name: "orders:*", locks: 13, severity: "critical", evidence: [] },
     ]);
-    expect((await screen.findByText("Incidents")).closest("div")?.textContent).toBe("Incidents1");
+    expect((await screen.findByText("Issues")).closest("div")?.textContent).toMatch(/\D1 incident\n1 stuck period$/);
   });
 
   it("shows an outage as one row, but hides neither lost locks nor a node that is still down", async () => {
@@ -102,9 +104,9 @@ describe("the history page", () => {
     await waitFor(() => expect(outage.closest("li")?.textContent).toContain("Node adown"));
   });
 
-  it("folds the lanes of healthy nodes", async () => {
+  it("folds the lanes of nodes", async () => {
     open([]);
-    const unfold = await screen.findByRole("button", { name: "Show nodes" });
+    const unfold = await screen.findByRole("button", { name: "Show actions and nodes" });
     expect(screen.queryByTitle("a")).toBeNull();
     await userEvent.click(unfold);
     expect(screen.getByTitle("a")).toBeTruthy();
@@ -160,7 +162,7 @@ describe("the history page", () => {
     const requests = open([FREED]);
     await userEvent.selectOptions(await screen.findByLabelText("Event type"), "Actions (audit log)");
     await waitFor(() => expect(lastQuery(requests)?.get("kind")).toBe("action"));
-    expect(screen.getByText("Incidents").closest("div")?.textContent).toBe("Incidents0 (filtered)");
+    expect(screen.getByText("Issues").closest("div")?.textContent).toBe("Issuesnone\n(filtered)");
   });
 
   it("shows a custom range, and closes its form", async () => {

@@ -29,7 +29,8 @@ describe("the two clocks of a lock", () => {
     const lock = lockView("possibly_held", specs, { heldForAtLeastMs: 0, freeFromMs: 20_000 });
     const text = textOf(lockDetail(lock, { nextChance: { inMs: 20_000, text: "" } }));
     expect(text).not.toContain("Not held");
-    expect(text).toContain("Holder unknown: c is down or cannot be read. Treat the lock as held.");
+    expect(text).toContain("Treat the lock as held");
+    expect(screen.getByRole("tooltip").textContent).toContain("Holder unknown: 1 node is down or cannot be read.");
   });
 
   it("do not promise either that it is over for a holder whose last key may be on a silent node", () => {
@@ -37,7 +38,7 @@ describe("the two clocks of a lock", () => {
     const lock = lockView("held", specs, { heldForAtLeastMs: 4900, freeFromMs: 20_000 });
     const text = textOf(lockDetail(lock, { nextChance: { inMs: 20_000, text: "" } }));
     expect(text).not.toContain("Not held");
-    expect(text).toContain("May still be held for 15.1s after validity ends: d is down or cannot be read");
+    expect(text).toContain("May still be held for 15.1s after validity ends: 1 node is down or cannot be read");
   });
 
   it("say that nobody holds a leftover, and why nobody can acquire it", () => {
@@ -46,7 +47,7 @@ describe("the two clocks of a lock", () => {
       freeFromMs: 9000,
     });
     const text = textOf(lockDetail(lock, { nextChance: { inMs: 9000, text: "" } }));
-    expect(text).toContain("Not held, but blocked: e is down or cannot be read");
+    expect(text).toContain("Not held, but blocked: 1 node is down or cannot be read");
   });
 
   it.each([

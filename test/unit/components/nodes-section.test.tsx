@@ -193,7 +193,7 @@ describe("a quarantine", () => {
     const cause = causeOf({ kind: "nodes", trouble: "quarantined", nodes: ["e"], locks: 0 });
     show(<NodePanel issues={[]} cause={cause} cluster={{ ...cluster, takenAt: null }} />);
     expect(screen.getByRole("heading", { name: "Node e is quarantined" })).toBeTruthy();
-    expect(screen.getByRole("region", { name: "Faults" }).textContent).toMatch(/forgotten votes\..* 23(\.\d)?s$/);
+    expect(screen.getByRole("list", { name: "Faults" }).textContent).toMatch(/forgotten votes\..* 23(\.\d)?s$/);
   });
 
   it("can be ended by an operator who gives a reason and types that no lock is held", async () => {

@@ -72,7 +72,7 @@ async function open(
   {
     url = "",
     cluster = clusterOf(),
-    families = { now: [familyOf("order:*", { held: 2, perSecond: 0.2 })] },
+    families = { now: [familyOf("order:*", { held: 2, perSecond: 0.2, minutes: [0.2] })] },
     events = [],
     list = {},
     advice = lockDetail().advice,
@@ -157,7 +157,7 @@ describe("the Overview", () => {
     expect(screen.queryByText(/Identify holders/) !== null).toBe(isShown);
   });
 
-  it("shows each family with its locks, its rate and what is wrong, and the votes of its oldest lock", async () => {
+  it("shows each family with its locks, its rate and what is wrong, and the votes of the lock that has the issue", async () => {
     const stuck = { held: 9, problems: 3, worst: 2, status: "stuck", severity: "critical" } as const;
     const now = [
       familyOf("order:*", {
@@ -165,7 +165,8 @@ describe("the Overview", () => {
         perSecond: 6.2,
         minutes: [6, 7],
         typicalMs: 1200,
-        oldest: held("order:2"),
+        oldest: lockView("held", [["8f3a91c2", 9000], "-"], { resource: "order:2" }),
+        worstLock: { ...held("order:3"), status: "stuck" },
         locks: [held("order:1")],
       }),
       familyOf("report"),
@@ -175,6 +176,7 @@ describe("the Overview", () => {
     const family = within(table).getByRole("row", { name: /order:/ });
     expect(within(family).getByRole("img").getAttribute("aria-label")).toMatch(/^a holds/);
     expect(family.textContent).toMatch(/\ds left$/);
+    expect(within(family).getByRole("link").title).toBe("Open order:3");
     await userEvent.click(within(family).getByRole("button"));
     const lock = await within(table).findByRole("row", { name: /order:1/ });
     expect(within(lock).getByRole("img").getAttribute("aria-label")).toMatch(/^a holds/);
@@ -214,8 +216,14 @@ describe("the Overview", () => {
     const cluster = clusterOf();
     const nodes = cluster.nodes.map((node, index) => (index < 3 ? { ...node, state: "down" as const } : node));
     await open({ now: [] }, { cluster: { ...cluster, nodes }, families: { now: [familyOf("report")] } });
-    expect((await screen.findByRole("row", { name: /report/ })).textContent).toMatch(/^reportunknown/);
-    expect(screen.getByRole("region", { name: "State" }).textContent).toContain("Held locks unknown");
+    expect((await screen.findByRole("row", { name: /report/ })).textContent).toMatch(/^report–/);
+    expect(screen.getByRole("columnheader", { name: "Held before the outage" })).toBeTruthy();
+    expect(screen.getByRole("region", { name: "State" }).textContent).toContain("2 held before the outage");
+  });
+
+  it.each([[[null, null]], [[0, null]]])("shows no rate for a burst beside the empty bars %j", async (minutes) => {
+    await open({ now: [] }, { families: { now: [familyOf("order:*", { held: 12, perSecond: 0.7, minutes })] } });
+    expect((await screen.findByRole("row", { name: /order:/ })).textContent).not.toContain("/min");
   });
 
   it("gives an idle family the rate of its recent holds", async () => {
@@ -449,10 +457,12 @@ describe("the Overview", () => {
   it("does not advise restoring nodes whose return would expose a lost lock", async () => {
     const outage = causeOf({ id: "n", kind: "nodes", trouble: "down", nodes: ["d", "e"], locks: 1 });
     const lost: Cause = { ...first, kind: "lost", nodes: ["c"], counts: { ...first.counts, possibly_held: 1 } };
-    await open({ now: [outage, lost] });
+    const nodes = clusterOf().nodes.map((node) => (node.id >= "d" ? { ...node, state: "down" as const } : node));
+    await open({ now: [outage, lost] }, { cluster: clusterOf({ nodes }) });
+    await press("All steps");
     const { textContent } = screen.getByRole("region", { name: "Affected locks" });
     expect(textContent).toContain("Before you restore a node, check that the holders");
-    expect(textContent).not.toContain("Restore the nodes first");
+    expect(screen.getByRole("article").textContent).not.toMatch(/Restore the nodes|Restore at least/);
   });
 
   it("shows that nothing needs anybody with the numbers for it", async () => {

@@ -34,16 +34,11 @@ describe("the pips", () => {
   });
 
   it.each([
-    ["a b c d e f g h i", "a b c d e f g h i"],
-    ["redis-locks-9 redis-locks-10 redis-locks-11", "9 10 11"],
-    ["prod-eu-west-1a prod-eu-west-1b prod-eu-west-1c", "a b c"],
-    ["frankfurt dublin paris", "fr du pa"],
-    ["local-6379 local-6380 local-6381", "79 80 81"],
-    ["east-1 east-2 west-1", "1 2 3"],
-  ])("of the nodes %s have the header %s, with the full names", (names, labels) => {
-    const nodes = names.split(" ");
-    show(<PipNames nodes={nodes} />);
-    expect(nodes.map((node) => screen.getByTitle(node).textContent).join(" ")).toBe(labels);
+    ["a b c", "a, b, cabc"],
+    ["redis-9:6379 redis-10:6379 redis-11:6379", "Nodes"],
+  ])("of the nodes %s have a header in which no names run together", (names, header) => {
+    const { container } = show(<PipNames nodes={names.split(" ")}>Nodes</PipNames>);
+    expect(container.textContent).toBe(header);
   });
 
   it("say in words what they show", () => {

@@ -65,12 +65,18 @@ export async function readFamilies(
     }
     return undefined;
   };
+  const findExamples = (family: FamilySummary): Pick<FamilySummary, "oldest" | "worstLock"> => {
+    const oldest = findOldest(family);
+    if (family.severity === null || oldest?.status === family.status) return { oldest };
+    const worst = listLocks(family).find(({ status }) => status === family.status);
+    return { oldest, worstLock: worst && summarizeLock(worst) };
+  };
   const rates = all.flatMap(({ perSecond }) => perSecond ?? []);
   return {
     readAt,
     families: shown.map((each) => ({
       ...each,
-      oldest: findOldest(each),
+      ...findExamples(each),
       ...(isOpen(each) && { locks: listLocks(each) }),
     })),
     matches: matches.length,

@@ -48,6 +48,11 @@ const familySummarySchema = z
     oldest: oldestLockSchema
       .optional()
       .describe("Votes and validity of the oldest current hold, or of the next if it has just ended."),
+    worstLock: oldestLockSchema
+      .optional()
+      .describe(
+        "The oldest listed lock that has the family's `status`; only with an issue that `oldest` does not have.",
+      ),
     library: lockSchema.shape.layout
       .unwrap()
       .pick({ id: true, label: true, confidence: true })

@@ -3,7 +3,7 @@ import { LOCK_IDS } from "../../logic/names/resource-id";
 import { count, epochMs } from "../numbers";
 
 /** Signs that a possible lock is a lock in trouble, the most urgent first. */
-export const REVIEW_SIGNS = ["accessed", "renewed_long", "expiring"] as const;
+export const REVIEW_SIGNS = ["accessed", "renewed_long", "expiring", "held_long"] as const;
 const REVIEW_EVIDENCE = [
   ...REVIEW_SIGNS,
   "renewed",

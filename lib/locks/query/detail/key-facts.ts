@@ -73,10 +73,21 @@ function describeMissingHolder(facts: LockFacts): Record<"held" | "holder" | "re
   if (verdict.kind === "free") return { held: known("No"), holder: known("None on the nodes"), renewed: known("No") };
   if (isHeld(facts)) return null;
   if (verdict.kind === "possibly_held")
-    return { held: unknown("too few nodes can be read"), holder: unknown(), renewed: unknown() };
+    return { held: describeDoubtfulAge(facts), holder: unknown(), renewed: unknown() };
   // A key without a fingerprint has no token that could have a quorum, so the texts below would mislead.
   if (key?.fingerprint === null) return null;
   return { held: known("Not on a quorum"), holder: known("None: no token has a quorum"), renewed: unknown() };
+}
+
+/** The age of a hold that may have ended on nodes that cannot be read. */
+function describeDoubtfulAge(facts: LockFacts): KeyFact {
+  const age = describeAge(facts);
+  if (!age.isKnown) return unknown("too few nodes can be read");
+  return {
+    ...age,
+    text: `${age.text}. Too few nodes can be read to confirm that it is still held`,
+    caption: age.caption ? `if still held; ${age.caption}` : "if still held",
+  };
 }
 
 function describeValue(facts: LockFacts): KeyFact {

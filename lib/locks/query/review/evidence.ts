@@ -50,6 +50,7 @@ const WEIGHTS: Readonly<Record<ReviewGroup["evidence"][number]["kind"], number>>
   accessed: 400,
   renewed_long: 200,
   expiring: 100,
+  held_long: 60,
   renewed: 8,
   released: 4,
   lock_word: 2,
@@ -68,7 +69,7 @@ const DATA_SCORE = -1000;
  * applies:
  * - `data`: at least half of the names suggest data (unless each candidate has a library's token), or at least half of
  *   the candidates are counters that exist while nobody holds them. A *sign* of trouble, one of `REVIEW_SIGNS`, rules
- *   this out.
+ *   this out, except for a long hold: data gets old too.
  * - `likely`: the keys act as locks (`actsAsLock`), and none is a counter or is named like data or a secret. If a key
  *   has no TTL, the evidence must also include `released`.
  * - `unclear`: any other pattern
@@ -99,6 +100,7 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
   add("accessed", "Another client keeps accessing it", withSign("accessed"));
   add("renewed_long", "Renewed for minutes without a release", withSign("renewed_long"));
   add("expiring", "Keeps expiring and being taken again", withSign("expiring"));
+  add("held_long", "Held for longer than expected", withSign("held_long"));
   if (intervalsMs.length > 0) add("renewed", `Renewed every ${formatRange(intervalsMs)}`);
   const isReleased = retaken.some(({ holds }) => holds.some(({ end, overwrite }) => end === "released" && !overwrite));
   add("released", isReleased ? "Released and taken again" : "Written again without being seen free", retaken);
@@ -127,7 +129,7 @@ export function ratePattern(candidates: readonly Candidate[], dataShare: number)
   const standing = counters.filter((each) => !hasLockWord(each.resource) || hadValue(each, ZERO));
   const isData =
     (dataShare >= 0.5 && !candidates.every((each) => each.hasLibraryToken)) || standing.length >= candidates.length / 2;
-  const likelihood = isData && !has(...REVIEW_SIGNS) ? "data" : isLikely ? "likely" : "unclear";
+  const likelihood = isData && !has("accessed", "renewed_long", "expiring") ? "data" : isLikely ? "likely" : "unclear";
   const base = likelihood === "data" ? DATA_SCORE : isLikely ? LIKELY_SCORE : 0;
   const score = evidence.reduce((sum, { kind }) => sum + WEIGHTS[kind], base);
 

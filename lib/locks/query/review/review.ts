@@ -1,7 +1,7 @@
 // Builds the *review*: the possible locks, grouped by a glob pattern such as `orders:*` and sorted by how likely they
 // are to be real locks, so that an admin can decide on each pattern with a rule. A *sign* (`ReviewSign`) suggests a
-// lock in trouble: its key is accessed by others, is renewed for long, or keeps expiring. A *data name* suggests
-// application data, such as a cache entry or a rate limit, and has no lock word.
+// lock in trouble: its key is accessed by others, is renewed for long, keeps expiring, or is held for long.
+// A *data name* suggests application data, such as a cache entry or a rate limit, and has no lock word.
 
 import {
   escapeGlob,

@@ -63,6 +63,15 @@ test("trouble comes first, then likely locks, and data last however it behaves",
   ]);
 });
 
+test("a key with a long hold is named in its pattern, but age does not turn data into locks", () => {
+  const { set, review } = watchServer();
+  for (const at of [0, 3600]) for (const name of ["export", "session:7"]) set(at, name, token(1), 7200 - at);
+  expect(review(3600)).toMatchObject([
+    { pattern: "export", examples: [{ resource: "export", sign: "held_long" }] },
+    { pattern: "session:*", likelihood: "data" },
+  ]);
+});
+
 test("a pattern stays between holds, until a rule decides or nothing was seen for a while", () => {
   const { set, review, rules } = watchServer();
   for (const name of ["invoice:1", "invoice:2", "mail:1"]) {

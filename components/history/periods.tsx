@@ -2,9 +2,8 @@ import clsx from "clsx";
 import type { HistoryEvent } from "@/lib/contract";
 import { useIsNarrow } from "../ui/use-media";
 import { eventWords } from "./event-looks";
-import { Bar, Lane } from "./lane";
+import { Bar } from "./lane";
 import type { TimeScale } from "./time-axis";
-import { useEventFilter } from "./use-event-filter";
 
 type Period = Extract<HistoryEvent, { readonly kind: "stuck" | "ttl" }>;
 
@@ -41,14 +40,11 @@ function placePeriods(periods: readonly Period[], scale: TimeScale, caption: num
   return { rows: rows.filter((row) => row.length > 0), rest };
 }
 
-type Props = { readonly label: string; readonly periods: readonly Period[]; readonly scale: TimeScale };
+type Props = { readonly periods: readonly Period[]; readonly scale: TimeScale };
 
 /** Periods in which locks had a problem, as bars that name the lock and its holder. Nothing without any. */
-export function PeriodsLane({ label, periods, scale }: Props) {
+export function Periods({ periods, scale }: Props) {
   const { rows, rest } = placePeriods(periods, scale, useIsNarrow() ? CAPTION.narrow : CAPTION.wide);
-  const { isFiltered } = useEventFilter();
-  if (periods.length === 0) return null;
-  const total = periods.length.toLocaleString("en-US");
   const drawBar = (period: Period) => (
     <Bar
       key={keyOf(period)}
@@ -58,11 +54,7 @@ export function PeriodsLane({ label, periods, scale }: Props) {
     />
   );
   return (
-    <Lane
-      label={<b className="font-semibold">{label}</b>}
-      note={isFiltered ? `${total} (filtered)` : total}
-      className="border-line border-b text-[12px] leading-4"
-    >
+    <span className="block text-[12px] leading-4">
       {rows.map((row) => (
         <span key={row.map(({ period }) => keyOf(period)).join()} className="relative block h-7">
           {row.map(({ period }) => drawBar(period))}
@@ -79,7 +71,7 @@ export function PeriodsLane({ label, periods, scale }: Props) {
           {rest.map(drawBar)}
         </span>
       )}
-    </Lane>
+    </span>
   );
 }
 
@@ -91,6 +83,7 @@ function Caption({ period, left, right, isEndAligned }: Placed) {
       className={clsx("pointer-events-none absolute top-1 z-10 truncate *:bg-panel", isEndAligned && "text-right")}
       style={{ left: `${left}%`, width: `${right - left}%` }}
     >
+      <span className="text-mute">{period.kind === "stuck" ? "Stuck" : "TTL issue"}: </span>
       <bdi className="font-mono">{eventWords(period).subject}</bdi>
       {client !== undefined && (
         <span className="text-mute">

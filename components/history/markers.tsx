@@ -2,15 +2,12 @@ import clsx from "clsx";
 import { type HistoryEvent, isPossibleOverlap, isServerEvent } from "@/lib/contract";
 import { useIsNarrow } from "../ui/use-media";
 import { getEventLook } from "./event-looks";
-import { Lane } from "./lane";
 import type { TimeScale } from "./time-axis";
-import { useEventFilter } from "./use-event-filter";
 
 /** Markers that are closer than this share one place, per cent of the width. */
 const NEAR = { wide: 4, narrow: 14 };
 
 type Props = {
-  readonly label: string;
   /** Newest first. */
   readonly events: readonly HistoryEvent[];
   readonly scale: TimeScale;
@@ -23,9 +20,8 @@ function isGrave(event: HistoryEvent): boolean {
 }
 
 /** Events at their times. Those that are too close to each other are counted. */
-export function MarkersLane({ label, events, scale }: Props) {
+export function Markers({ events, scale }: Props) {
   const near = useIsNarrow() ? NEAR.narrow : NEAR.wide;
-  const { isFiltered } = useEventFilter();
   const places: { readonly share: number; event: HistoryEvent; count: number }[] = [];
   for (const event of events.toReversed()) {
     // Leaves room for the count at the right edge.
@@ -38,13 +34,8 @@ export function MarkersLane({ label, events, scale }: Props) {
       if (isGrave(event) && !isGrave(last.event)) last.event = event;
     }
   }
-  const total = places.reduce((sum, { count }) => sum + count, 0).toLocaleString("en-US");
   return (
-    <Lane
-      label={<b className="font-semibold">{label}</b>}
-      note={isFiltered ? `${total} (filtered)` : total}
-      className="h-5 border-line border-b"
-    >
+    <span className="relative block h-5">
       {places.map(({ share, event, count }) => {
         const { icon: Icon, color } = getEventLook(event);
         return (
@@ -62,6 +53,6 @@ export function MarkersLane({ label, events, scale }: Props) {
           </span>
         );
       })}
-    </Lane>
+    </span>
   );
 }
