@@ -5,11 +5,12 @@ import {
   isExpectedOverlap,
   type Outage,
 } from "@/lib/contract";
-import { useIncidents } from "@/lib/web";
+import { useCluster, useIncidents } from "@/lib/web";
 import { CAUSE_LOOKS } from "../history/cause-words";
 import { type Entry, groupEvents } from "../history/entries";
 import { EVENT_LOOKS, findLeadingEvent, getEventLook } from "../history/event-looks";
 import { keyOf } from "../history/event-row";
+import { clusterStatus } from "../nodes/cluster-status";
 import { ClockTime, TimeAgo } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { Panel, PanelLink, PanelWaiting } from "../ui/panel";
@@ -28,6 +29,7 @@ export function IncidentsPanel() {
 }
 
 function Latest({ incidents: all, since, historyUnavailable }: IncidentList) {
+  const cluster = useCluster().data;
   // Force-expiring the lock of a holder that never showed up again is an action, and is listed as one.
   const incidents = groupEvents(
     all.flatMap((incident): HistoryEvent | [] => {
@@ -36,6 +38,9 @@ function Latest({ incidents: all, since, historyUnavailable }: IncidentList) {
     }),
   );
   if (incidents.length === 0 && historyUnavailable) return <p className="text-mute">Incident history unavailable</p>;
+  // This list is read less often than the state of the nodes.
+  if (incidents.length === 0 && cluster !== undefined && clusterStatus(cluster).locking === "stopped")
+    return <p className="text-mute">The current outage is not listed yet</p>;
   if (incidents.length === 0) {
     return (
       <p className="text-mute">

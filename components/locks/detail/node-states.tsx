@@ -38,7 +38,7 @@ export function NodeStates({ lock }: Props): ReactNode {
               <span className="wrap-anywhere min-w-5">
                 <NodeName id={node} />
               </span>{" "}
-              <span className="flex flex-wrap items-center gap-x-3 text-[13px] text-mute">
+              <span className="flex flex-wrap items-center gap-x-3 text-[13px] text-mute max-sm:has-[button]:pt-1.5">
                 {hasKey && (
                   <span className="min-w-[min(5rem,100%)] flex-1">
                     <ValidityBar {...{ remainingMs, takenAt, fullMs }} />
@@ -85,7 +85,7 @@ function Unread({ reading }: { readonly reading: Reading }): ReactNode {
 function Obstacles({ lock: { obstacles, nodes, takenAt, verdict } }: Props): ReactNode {
   // The bar of a held lock's key says it all.
   const isPlain = ({ node, freeInMs }: (typeof obstacles)[number]): boolean =>
-    (verdict === "held" || verdict === "at_risk") &&
+    (verdict === "held" || verdict === "at_risk" || verdict === "possibly_held") &&
     nodes.some((each) => each.node === node && each.reading === "token" && (freeInMs ?? 0) <= (each.remainingMs ?? 0));
   const refusing = obstacles.filter((each) => each.canAcquire === false && !isPlain(each));
   return [...groupedBy(refusing, ({ reason }) => reason)].map(([reason, group]) => {

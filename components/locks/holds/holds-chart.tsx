@@ -8,6 +8,7 @@ import { Bar, Lane, OVER_ALL_LANES } from "../../history/lane";
 import type { TimeRange } from "../../history/range";
 import { TimeAxis, type TimeScale, timeScaleOf } from "../../history/time-axis";
 import { TimeCursor } from "../../history/time-cursor";
+import { NodeText } from "../../nodes/node-text";
 import { useIsNarrow } from "../../ui/use-media";
 import { buildLanes, foldLanes, type HolderLane, type MarkKind } from "./hold-lanes";
 import { ACTION_LOOKS, ISSUE_LOOKS, MARK_LOOKS, PIN_LOOKS, type PinLook } from "./hold-looks";
@@ -163,7 +164,9 @@ export function HoldsChart({ list, range }: Props): ReactNode {
         {pinLegend.map(({ word, icon: Icon, color }) => (
           <span key={word} aria-hidden className="flex items-center gap-1">
             <Icon className={`size-3.5 shrink-0 ${color}`} />
-            {word}
+            <span>
+              <NodeText>{word}</NodeText>
+            </span>
           </span>
         ))}
       </div>

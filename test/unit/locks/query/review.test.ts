@@ -65,7 +65,7 @@ test("trouble comes first, then likely locks, and data last however it behaves",
 
 test("a key with a long hold is named in its pattern, but age does not turn data into locks", () => {
   const { set, review } = watchServer();
-  for (const at of [0, 3600]) for (const name of ["export", "session:7"]) set(at, name, token(1), 7200 - at);
+  for (const at of [0, 3600]) for (const name of ["export", "session:7"]) set(at, name, token(1), null);
   expect(review(3600)).toMatchObject([
     { pattern: "export", examples: [{ resource: "export", sign: "held_long" }] },
     { pattern: "session:*", likelihood: "data" },
