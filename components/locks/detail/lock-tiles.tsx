@@ -16,13 +16,10 @@ export function LockTiles({ lock }: Props): ReactNode {
   const { held, renewed, waiting, previousHold } = lock.facts ?? {};
   const { waiters } = lock;
   const count = Math.max(waiters.atMost ? 0 : (waiters.count ?? 0), lock.waiting?.count ?? 0);
-  // A free lock keeps its empty tiles, so that nothing moves between the holds of a busy one.
-  const isInDoubt = lock.verdict === "possibly_held" && !lock.looksLikeData;
-  const hasHolderTile = !isInDoubt || lock.ownedByConsole || Object.values(summarizeHolder(lock)).some(Boolean);
-  const hasAgeTile = !isInDoubt || held?.durationMs !== undefined;
+  const hasAgeTile = !isInDoubt(lock) || held?.durationMs !== undefined;
   return (
     <div className="-mr-px flex flex-wrap">
-      {hasHolderTile && <HolderTile lock={lock} />}
+      <HolderTile lock={lock} />
       {hasAgeTile && (
         <Tile
           label={lock.looksLikeData ? "Age" : "Held for"}
@@ -61,13 +58,13 @@ export function LockTiles({ lock }: Props): ReactNode {
           </Tile>
         )
       )}
-      {!hasHolderTile && (
-        <div className="flex min-w-0 basis-full flex-wrap items-center gap-x-2 px-3 pt-2 text-[13px] text-mute empty:hidden sm:px-5">
-          <ShowValue lock={lock} />
-        </div>
-      )}
     </div>
   );
+}
+
+/** Such a lock has no empty tiles. A free one keeps them, so that nothing moves between the holds of a busy lock. */
+function isInDoubt({ verdict, looksLikeData }: LockDetail): boolean {
+  return verdict === "possibly_held" && !looksLikeData;
 }
 
 function HolderTile({ lock }: Props): ReactNode {
@@ -77,13 +74,15 @@ function HolderTile({ lock }: Props): ReactNode {
   const client = lock.holder?.client;
   const other = sharers.length > 0 ? facts?.holder.text : client ? <ClientLink client={client} /> : name;
   const holder = hasHolder ? (lock.ownedByConsole ? "This console" : other) : null;
+  const isBare = isInDoubt(lock) && !holder && detail === null;
   return (
     <Tile
       label={looksLikeData ? "Value" : "Holder"}
+      isBare={isBare}
       figure={looksLikeData ? facts?.value.text : holder}
       hint={facts && `Holder: ${facts.holder.text}. Value: ${facts.value.text}.`}
     >
-      {hasHolder && <span className="empty:hidden">{client ? formatProcess(client) : detail}</span>}
+      {hasHolder && !isBare && <span className="empty:hidden">{client ? formatProcess(client) : detail}</span>}
       <ShowValue lock={lock} />
     </Tile>
   );

@@ -46,7 +46,8 @@ async function untilVoting(count: number): Promise<void> {
 
 /** The page's text, without the names of the copy buttons, which only screen readers get. */
 async function readText(page: Page): Promise<string> {
-  return (await page.getByRole("main").innerText()).replace(/^Copy .*$/gm, "");
+  const texts = await page.getByRole("main").allInnerTexts();
+  return texts.join("\n").replace(/^Copy .*$/gm, "");
 }
 
 /** No whole address is in view, and axe finds nothing. */
