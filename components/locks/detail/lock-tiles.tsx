@@ -16,27 +16,30 @@ export function LockTiles({ lock }: Props): ReactNode {
   const { held, renewed, waiting, previousHold } = lock.facts ?? {};
   const { waiters } = lock;
   const count = Math.max(waiters.atMost ? 0 : (waiters.count ?? 0), lock.waiting?.count ?? 0);
+  const hasAgeTile = !isInDoubt(lock) || held?.durationMs !== undefined;
   return (
     <div className="-mr-px flex flex-wrap">
       <HolderTile lock={lock} />
-      <Tile
-        label={lock.looksLikeData ? "Age" : "Held for"}
-        figure={
-          held?.durationMs === undefined ? null : (
-            <>
-              {held.precision === "estimate" && "~"}
-              <TimeSince
-                ageMs={held.durationMs}
-                takenAt={lock.takenAt}
-                isLowerBound={held.precision === "lower_bound"}
-              />
-            </>
-          )
-        }
-        hint={held && `Held: ${held.text}. Renewed: ${renewed?.text}.`}
-      >
-        {[held?.caption, describeRenewing(lock)?.toLowerCase()].filter(Boolean).join(" · ")}
-      </Tile>
+      {hasAgeTile && (
+        <Tile
+          label={lock.looksLikeData ? "Age" : "Held for"}
+          figure={
+            held?.durationMs === undefined ? null : (
+              <>
+                {held.precision === "estimate" && "~"}
+                <TimeSince
+                  ageMs={held.durationMs}
+                  takenAt={lock.takenAt}
+                  isLowerBound={held.precision === "lower_bound"}
+                />
+              </>
+            )
+          }
+          hint={held && `Held: ${held.text}. Renewed: ${renewed?.text}.`}
+        >
+          {[held?.caption, describeRenewing(lock)?.toLowerCase()].filter(Boolean).join(" · ")}
+        </Tile>
+      )}
       <ValidityTile lock={lock} />
       {count > 0 ? (
         <Tile label="Waiting" figure={count.toLocaleString("en-US")} hint={waiting?.text}>
@@ -59,6 +62,11 @@ export function LockTiles({ lock }: Props): ReactNode {
   );
 }
 
+/** Such a lock has no empty tiles. A free one keeps them, so that nothing moves between the holds of a busy lock. */
+function isInDoubt({ verdict, looksLikeData }: LockDetail): boolean {
+  return verdict === "possibly_held" && !looksLikeData;
+}
+
 function HolderTile({ lock }: Props): ReactNode {
   const { facts, verdict, looksLikeData, sharers = [] } = lock;
   const hasHolder = !looksLikeData && !lock.revoked && !["free", "leftover", "split"].includes(verdict);
@@ -66,13 +74,15 @@ function HolderTile({ lock }: Props): ReactNode {
   const client = lock.holder?.client;
   const other = sharers.length > 0 ? facts?.holder.text : client ? <ClientLink client={client} /> : name;
   const holder = hasHolder ? (lock.ownedByConsole ? "This console" : other) : null;
+  const isBare = isInDoubt(lock) && !holder && detail === null;
   return (
     <Tile
       label={looksLikeData ? "Value" : "Holder"}
+      isBare={isBare}
       figure={looksLikeData ? facts?.value.text : holder}
       hint={facts && `Holder: ${facts.holder.text}. Value: ${facts.value.text}.`}
     >
-      {hasHolder && <span className="empty:hidden">{client ? formatProcess(client) : detail}</span>}
+      {hasHolder && !isBare && <span className="empty:hidden">{client ? formatProcess(client) : detail}</span>}
       <ShowValue lock={lock} />
     </Tile>
   );
