@@ -17,6 +17,7 @@ export {
   getCliProgram,
   getInvocation,
   getThreadPoolSize,
+  isInImage,
   listIgnoredLines,
   listOverriddenTargets,
   listTargetFlags,

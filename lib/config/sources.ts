@@ -43,6 +43,11 @@ export function getCliProgram(): string {
   return shared.__redlockLauncherDefaults?.program ?? "npm start --";
 }
 
+/** Whether this process runs in the console's container image, whose Containerfile sets the variable. */
+export function isInImage(): boolean {
+  return process.env.IS_REDLOCK_IMAGE === "1";
+}
+
 /** The flags and variables that a command needs to use the same nodes, database and permissions as this process. */
 export function getInvocation(env: Variables = process.env): Invocation {
   const file = selectEnvFile(env);

@@ -8,6 +8,7 @@ import { type ConsoleRuntime, openConsole } from "./console";
 import { BootError, isBuilding, ONLY_CLUSTER } from "./env";
 import { getOwnServer } from "./http/console-handle";
 import { home } from "./instance";
+import { explainLoopback } from "./loopback-note";
 import { log } from "./telemetry/log";
 
 /**
@@ -66,12 +67,11 @@ export async function boot(): Promise<void> {
 
 async function logWhenReady({ ready, status, config }: ClusterRuntime): Promise<void> {
   await ready;
-  const { n, up } = status();
-  log(
-    "info",
-    `${up} of ${countOf(n, "node")} up.`,
-    config.clusters === null && config.id === ONLY_CLUSTER ? {} : { cluster: config.id },
-  );
+  const { n, up, nodes } = status();
+  const fields = config.clusters === null && config.id === ONLY_CLUSTER ? {} : { cluster: config.id };
+  log("info", `${up} of ${countOf(n, "node")} up.`, fields);
+  const notes = nodes.flatMap((node) => explainLoopback(node.address, node) ?? []);
+  for (const note of new Set(notes)) log("warn", note, fields);
 }
 
 async function start(): Promise<ConsoleRuntime> {

@@ -13,6 +13,7 @@ import type { Guard, MasterStatus } from "@/lib/engine/redis";
 import { readTopology, type Topology } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { ClusterRuntime } from "./cluster";
+import { explainLoopback } from "./loopback-note";
 
 /** What the state of the cluster is computed from. */
 interface ClusterParts extends Pick<ClusterRuntime, "config" | "masters" | "embedded" | "demonstration"> {
@@ -87,6 +88,9 @@ function nodeOf(
 ): ClusterNode {
   const status = topology.statuses.get(master.id) ?? master.status();
   const { faults, notes } = describeSetup(status, topology.singleServer !== null);
+  const loopback = explainLoopback(master.address, status);
+  // The Overview and alerts show only the first fault.
+  if (loopback !== null) faults[0] = [loopback, ...faults.slice(0, 1)].join(" ");
   const own = embedded?.nodes.find(({ id }) => id === master.id);
   // The last figures of a node that is down would look like current ones.
   const isDown = status.state === "down";
@@ -202,7 +206,7 @@ function faultsOf(found: readonly string[], process: ProcessView["state"] | null
  */
 export function readingReportOf(
   { nodes, gaps, failure }: Scan,
-  masters: readonly Pick<Master, "id" | "status">[],
+  masters: readonly Pick<Master, "id" | "address" | "status">[],
 ): ReadingReport {
   const unread = nodes.flatMap(({ node, problem, reason }) =>
     problem === undefined || reason === null
@@ -214,7 +218,12 @@ export function readingReportOf(
     return message === null ? [] : [{ node: master.id, kind: "forbidden" as const, message }];
   });
   for (const problem of unread) {
-    if (masters.find(({ id }) => id === problem.node)?.status().isBehindProxy) problem.message += ` ${BEHIND_PROXY}`;
+    const master = masters.find(({ id }) => id === problem.node);
+    if (master === undefined) continue;
+    const status = master.status();
+    if (status.isBehindProxy) problem.message += ` ${BEHIND_PROXY}`;
+    const loopback = explainLoopback(master.address, status);
+    if (loopback !== null) problem.message = `${loopback} ${problem.message}`;
   }
   const failed = failure === undefined ? [] : [{ node: null, kind: "internal_error" as const, message: failure }];
   return { complete: !mayLackLocks({ gaps }, SLOW_SCAN_GAPS), problems: [...failed, ...unread, ...unknown] };

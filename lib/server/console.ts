@@ -4,7 +4,7 @@ import type { Access } from "@/lib/access";
 import type { Alerts } from "@/lib/alerts";
 import { type ActionContext, type Caller, type ConsoleServices, releaseOwnLock } from "@/lib/api/actions";
 import { ANONYMOUS, createCaller } from "@/lib/api/run-endpoint";
-import { getCliProgram, getInvocation, getThreadPoolSize, withDatabase } from "@/lib/config";
+import { getCliProgram, getInvocation, getThreadPoolSize, isInImage, withDatabase } from "@/lib/config";
 import { type ClusterSummary, countDropsFromNow, type ReadDrops } from "@/lib/contract";
 import { type EmbeddedCluster, programFile } from "@/lib/embedded";
 import { type Clock, type Clocks, waitAtMost } from "@/lib/engine/core";
@@ -116,6 +116,7 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
     requests,
     tracing,
     cliProgram: getCliProgram(),
+    isInImage: isInImage(),
     invocation: getInvocation(),
     lab: createLab(config),
     connections: new Connections(config, clusters, replaceCluster),

@@ -68,6 +68,8 @@ export interface ConsoleServices {
   readonly connections: ConnectionServices;
   /** How this installation's CLI is started, for commands in messages. */
   readonly cliProgram: string;
+  /** Whether the console runs in its container image, so that such a command must run in the container too. */
+  readonly isInImage: boolean;
   /** The flags and environment variables that such a command needs. A null value must not be shown. */
   readonly invocation: {
     readonly flags: readonly { readonly name: string; readonly value: string | null }[];

@@ -35,6 +35,10 @@ export async function ensureEmbeddedServer({ nodes, clusters }, command) {
   if (nodes !== null || clusters !== null) return;
   await ensurePrograms(["redis"]).catch((error) => {
     if (!(error instanceof SetupError)) throw error;
+    if (process.env.IS_REDLOCK_IMAGE === "1")
+      throw new SetupError(
+        "Set REDLOCK_NODES to the URLs of your nodes, such as redis://host:6379. This image contains no Redis.",
+      );
     throw new SetupError(`${error.message}\nOr connect to your own nodes: ${command} --nodes redis://host:6379`);
   });
 }

@@ -66,12 +66,25 @@ function nameVariable(flag: string): string {
   return `EMERGENCY_${flag.toUpperCase().replaceAll("-", "_")}`;
 }
 
+/** How to get a shell that has the console's environment variables. */
+function listShellSteps(console: ConsoleServices): string[] {
+  if (console.isInImage) {
+    // The shell inherits the container's variables, and a file of tokens would conflict with the token created there.
+    const hasConflict = needsShellToken(console.config) && console.invocation.variables.includes("REDLOCK_TOKENS_FILE");
+    return [
+      "Open a shell in the console's container (docker exec -it CONTAINER sh, or kubectl exec -it POD -- sh). " +
+        `Unset REDLOCK_CONSOLE_URL${hasConflict ? " and REDLOCK_TOKENS_FILE" : ""} there.`,
+    ];
+  }
+  const { variables } = selectSettings(console);
+  const steps = ["Open a shell on the console's host, as its user and in its folder. Unset REDLOCK_CONSOLE_URL there."];
+  if (variables.length > 0) steps.push(`Export the console's ${variables.join(", ")}.`);
+  return steps;
+}
+
 function listPrerequisites({ console }: ActionContext): EmergencyOffer["prerequisites"] {
-  const { flags, variables } = selectSettings(console);
-  const steps: EmergencyOffer["prerequisites"] = [
-    { text: "Open a shell on the console's host, as its user and in its folder. Unset REDLOCK_CONSOLE_URL there." },
-  ];
-  if (variables.length > 0) steps.push({ text: `Export the console's ${variables.join(", ")}.` });
+  const { flags } = selectSettings(console);
+  const steps: EmergencyOffer["prerequisites"] = listShellSteps(console).map((text) => ({ text }));
   for (const { name, value } of flags)
     if (value === null)
       steps.push({ text: `Set ${nameVariable(name)} to the value of --${name}, which may hold a secret.` });

@@ -51,6 +51,7 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
       lab: new Lab({ folder: "", clientProgram: "", isReadOnly: true, isAllowed: true, newId: () => "id" }),
       stopping: new AbortController().signal,
       cliProgram: "npx redlock-console",
+      isInImage: false,
       invocation: { flags: [], variables: [] },
       summaries: () => [],
       connections: {} as never,

@@ -1,0 +1,18 @@
+import { isInImage, isLoopback } from "@/lib/config";
+import type { MasterStatus } from "@/lib/engine/redis";
+
+/**
+ * Explains what a loopback address means in the container image, for a node that has never answered there. Such an
+ * address can also be right, as for a Redis in the same pod.
+ *
+ * @returns null for any other node
+ */
+export function explainLoopback(
+  address: string,
+  { state, lastAnswerMsAgo }: Pick<MasterStatus, "state" | "lastAnswerMsAgo">,
+): string | null {
+  if (state !== "down" || lastAnswerMsAgo !== null) return null;
+  const host = address.replace(/:\d+$/, "");
+  if (!isLoopback(host) || !isInImage()) return null;
+  return `The console runs in a container, where ${host} means the container itself. If Redis runs outside it, use an address that the container can reach (docs/deployment.md).`;
+}
