@@ -1,19 +1,9 @@
-# One console on SQLite. In a copy of this file, set the image and fill in the Secret, then:
+# One console on SQLite. Its settings are in the Secret `redlock-console`. In a copy of this file, set the image, then:
+#   kubectl create secret generic redlock-console --from-env-file ~/redlock-console.env
 #   kubectl apply -f kubernetes.yaml
-# docs/deployment.md has the steps, and what changes with PostgreSQL and behind an Ingress.
+# Do not add the Secret here: if a setting is removed from `stringData`, `kubectl apply` leaves it in effect.
+# docs/deployment.md has the steps, how to change settings, and what changes with PostgreSQL and behind an Ingress.
 
-apiVersion: v1
-kind: Secret
-metadata:
-  name: redlock-console
-# Any setting can go here. After a change: kubectl rollout restart deployment/redlock-console
-# The console refuses to start until both placeholders are replaced.
-stringData:
-  # One URL for each independent master, such as redis://:password@redis.default.svc:6379
-  REDLOCK_NODES: "REPLACE_WITH_URLS"
-  # `redlock-console password` prints the hash.
-  REDLOCK_USERS: '[{ "name": "admin", "role": "admin", "password": "REPLACE_WITH_HASH" }]'
----
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

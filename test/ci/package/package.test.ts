@@ -86,13 +86,6 @@ describe("the console from its package", () => {
       return cookie;
     }
 
-    test("refuses the placeholders of the Kubernetes Secret", async () => {
-      const { url, output } = await startDeployed(command(), createVolume(), POD_SETTINGS);
-      expect(url).toBe("");
-      expect(output).toContain("REDLOCK_NODES");
-      expect(output).toContain("password must be a hash");
-    });
-
     test("passes the Kubernetes probes, also without Redis, and keeps its records through a kill", async ({
       onTestFinished,
     }) => {
@@ -103,7 +96,7 @@ describe("the console from its package", () => {
       const settings = {
         ...POD_SETTINGS,
         REDLOCK_NODES: servers.map(({ url }) => url).join(),
-        REDLOCK_USERS: String(POD_SETTINGS.REDLOCK_USERS).replace("REPLACE_WITH_HASH", hashPassword),
+        REDLOCK_USERS: JSON.stringify([{ name: "admin", role: "admin", password: hashPassword() }]),
       };
       const first = await startDeployed(command(), volume, settings);
       await expect.poll(() => runProbes(first.url)).toEqual([200, 200, 200]);

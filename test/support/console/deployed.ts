@@ -19,10 +19,10 @@ export const KUBERNETES = Object.fromEntries(manifest.map((each) => [each.kind, 
 const [container] = KUBERNETES.Deployment.spec.template.spec.containers;
 const image = environmentIn(instructionsIn(readFileSync("lib/server/deploy/Containerfile", "utf8")));
 
-export const POD_SETTINGS: Settings = {
-  ...KUBERNETES.Secret.stringData,
-  ...Object.fromEntries(container.env.map(({ name, value }: Settings) => [name, value])),
-};
+/** What the manifest sets in addition to the user's Secret. */
+export const POD_SETTINGS: Settings = Object.fromEntries(
+  container.env.map(({ name, value }: Settings) => [name, value]),
+);
 
 interface Deployed {
   readonly child: ChildProcess;

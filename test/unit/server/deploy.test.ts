@@ -61,7 +61,7 @@ test("the container gets the current version's archive from among several", ({ o
 });
 
 test("the Kubernetes objects refer to each other, and to the image's user, port and data folder", () => {
-  const { Deployment, Service, Secret, PersistentVolumeClaim } = KUBERNETES;
+  const { Deployment, Service, PersistentVolumeClaim } = KUBERNETES;
   const { metadata, spec } = Deployment.spec.template;
   const [user, port] = [Number(container.USER?.[0]), Service.spec.ports[0].targetPort];
   const probe = { httpGet: { port } };
@@ -72,13 +72,49 @@ test("the Kubernetes objects refer to each other, and to the image's user, port 
     persistentVolumeClaim: { claimName: PersistentVolumeClaim.metadata.name },
   });
   expect(spec.containers[0]).toMatchObject({
-    envFrom: [{ secretRef: { name: Secret.metadata.name } }],
     ports: [{ name: port, containerPort: Number(image.PORT) }],
     volumeMounts: expect.arrayContaining([{ name: "data", mountPath: image.REDLOCK_DATA_DIR }]),
     startupProbe: probe,
     livenessProbe: probe,
     readinessProbe: probe,
   });
+});
+
+test("the build context has the files that the Containerfile copies, and no others", () => {
+  const [, sources = ""] = /^COPY (?!--from)(.+) \S+$/m.exec(read("Containerfile")) ?? [];
+  const needed = [join(FOLDER, "Containerfile"), ...sources.split(" ")];
+  expect(read("Containerfile").match(/^(COPY|ADD) (?!--from)/gm)).toHaveLength(1);
+  expect(readFileSync(".dockerignore", "utf8").match(/^[^#\n].*/gm)).toEqual([
+    "*",
+    ...needed.map((path) => `!${path}`),
+  ]);
+});
+
+test("the manual replaces a container with one that has the same options, and that survives a restart of Docker", () => {
+  const [first, ...others] = readFileSync("docs/deployment.md", "utf8").match(/^docker run [^`]+/gm) ?? [];
+  expect(first).toContain("--restart unless-stopped");
+  expect(others).toEqual([first]);
+});
+
+test("the pod reads the Secret that the manual creates and replaces, and the manifest cannot overwrite it", () => {
+  const { name } = KUBERNETES.Deployment.spec.template.spec.containers[0].envFrom[0].secretRef;
+  const create = `kubectl create secret generic ${name} --from-env-file ~/redlock-console.env`;
+  expect(readFileSync("docs/deployment.md", "utf8").match(/kubectl create secret.*/g)).toEqual([
+    create,
+    `${create} --dry-run=client -o yaml | kubectl replace -f -`,
+  ]);
+  expect(KUBERNETES.Secret).toBeUndefined();
+});
+
+test("the pod for restoring has the console's image, user and volumes, and valid settings", () => {
+  const { metadata, spec } = parse(read("kubernetes-restore.yaml"));
+  const { securityContext, volumes, containers } = KUBERNETES.Deployment.spec.template.spec;
+  expect(spec).toMatchObject({ securityContext, volumes });
+  for (const field of ["image", "securityContext", "volumeMounts"])
+    expect(spec.containers[0][field]).toEqual(containers[0][field]);
+  const [{ name, value }] = spec.containers[0].env;
+  expect(readEnvironment({ ...image, [name]: value }).errors).toEqual([]);
+  expect(readFileSync("docs/backup.md", "utf8")).toContain(`kubectl exec ${metadata.name} -- redlock-console restore`);
 });
 
 describe("the compose file", () => {
