@@ -75,7 +75,9 @@ function filesIn(folder: string): string[] {
 }
 
 test("links and anchors work in the repository", () => {
-  const sources = ["docs", "lib", "test"].flatMap((folder) => filesIn(folder).map((path) => join(folder, path)));
+  const sources = [".github", "docs", "lib", "test"].flatMap((folder) =>
+    filesIn(folder).map((path) => join(folder, path)),
+  );
   expect(findBrokenLinks(".", ["README.md", ...sources])).toEqual([]);
 });
 
