@@ -93,6 +93,12 @@ function addOptions(parser: Commander, options: CommandOptions): void {
   }
 }
 
+/** The commands that the parser answers itself, without reading any settings. */
+export const PARSER_COMMANDS = {
+  completion: { takes: "bash|zsh", summary: "Print a shell completion script." },
+  help: { takes: "[COMMAND | settings]", summary: "Print the help of a command, or list the settings." },
+};
+
 function createProgram(): Commander {
   const program = new Program("redlock-console")
     .usage("[COMMAND] [OPTIONS]")
@@ -106,8 +112,7 @@ function createProgram(): Commander {
   addOptions(program, COMMON_OPTIONS);
   const commands: Record<string, Pick<Command, "takes" | "summary" | "options">> = {
     ...COMMANDS,
-    completion: { takes: "bash|zsh", summary: "Print a shell completion script." },
-    help: { takes: "[COMMAND | settings]", summary: "Print the help of a command, or list the settings." },
+    ...PARSER_COMMANDS,
   };
   for (const [name, { takes = "[OPTIONS]", summary, options }] of Object.entries(commands))
     addOptions(program.command(name).usage(takes).description(summary), { ...options, ...COMMON_OPTIONS });

@@ -40,8 +40,8 @@ export const CLUSTER_SETTINGS = {
   }),
   keyPatterns: optional("REDLOCK_KEY_PATTERNS", schema.patterns, {
     value: "PATTERNS",
-    help: "Redis glob patterns of the keys that may be locks",
-    defaultText: "every key that looks like a lock",
+    help: "Redis glob patterns of the keys to read; every match is a confirmed lock, unless the pattern is a catch-all such as *",
+    defaultText: "read all keys, and list those that look like locks",
   }),
   layouts: setting("REDLOCK_LAYOUTS", layouts, [], {
     value: "JSON|FILE",

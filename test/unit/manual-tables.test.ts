@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { COMMANDS } from "@/lib/cli/commands";
+import { PARSER_COMMANDS } from "@/lib/cli/parser";
 import { SCENARIOS } from "@/lib/lab/scenarios/table";
 import { openApi } from "@/lib/server/http/api";
 import { formatTable } from "../support/markdown-table";
@@ -27,7 +28,7 @@ const ROUTES = [
 ];
 
 function listCommands(): string {
-  const rows = Object.entries(COMMANDS).map(([name, { takes, summary }]) => [
+  const rows = Object.entries({ ...COMMANDS, ...PARSER_COMMANDS }).map(([name, { takes, summary }]) => [
     `\`${takes === undefined ? name : `${name} ${takes}`}\``,
     summary,
   ]);
