@@ -40,13 +40,31 @@ async function ready() {
   throw new Error("the console did not become ready within a minute");
 }
 
+/** Runs in the page. @returns the lowest edge in the window that cuts no line of text */
+function findLastGap() {
+  const MARGIN_PX = 3;
+  const lines = [];
+  const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+  for (let node = walker.nextNode(); node !== null; node = walker.nextNode()) {
+    if (node.parentElement.closest(".sr-only") || !node.parentElement.checkVisibility()) continue;
+    const range = document.createRange();
+    range.selectNodeContents(node);
+    lines.push(...range.getClientRects());
+  }
+  const cuts = (edge) => lines.some(({ top, bottom }) => top - MARGIN_PX < edge && edge < bottom + MARGIN_PX);
+  let edge = window.innerHeight;
+  while (cuts(edge)) edge -= 1;
+  return edge;
+}
+
 async function photograph(page, name, path, before) {
   await page.goto(URL + path, { waitUntil: "load" });
   await page.getByRole("heading", { level: 1 }).waitFor();
   await wait(1500); // let the stream's first snapshot arrive
   await page.getByText("Loading…").first().waitFor({ state: "hidden" });
   if (before) await before(page);
-  const picture = await page.screenshot({ animations: "disabled" });
+  const clip = { x: 0, y: 0, width: page.viewportSize().width, height: await page.evaluate(findLastGap) };
+  const picture = await page.screenshot({ animations: "disabled", clip });
   // The package contains the pictures, and a palette makes them much smaller.
   await sharp(picture)
     .png({ palette: true, dither: 0 })
@@ -156,7 +174,7 @@ async function runQuorumScenario(page) {
 async function takeScreenshots(tab) {
   await send("POST", "/api/v1/demonstration", { running: true });
   const stuck = await findStuckLock();
-  await photograph(tab, "locks-light", "/locks?q=-invoices:204");
+  await photograph(tab, "locks-light", "/locks");
   await photograph(tab, "dialog-light", "/locks", openForceExpire);
   await photograph(tab, "lock-light", `/locks/${stuck}`);
   await photograph(tab, "clients-light", "/clients");
@@ -184,9 +202,6 @@ async function takeScreenshots(tab) {
   await tab.setViewportSize({ width: 1280, height: 720 });
   await photograph(tab, "nodes-light", "/nodes", async (page) => {
     await page.getByText("3 of 5 nodes voting").waitFor();
-    await page.getByLabel("Search locks").fill("-invoices");
-    await page.getByLabel("Search locks").blur();
-    await page.getByRole("link", { name: "invoices:2041" }).waitFor({ state: "hidden" });
     await wait(1500); // let the rows arrive
   });
   await tab.setViewportSize({ width: 1280, height: 860 });
