@@ -80,6 +80,8 @@ export async function explainLock(
   const isRedisCluster = lock.n === 1 && (await session.readCluster()).nodes[0]?.shards !== undefined;
   const { row, lines: valueLines } = await wordValue(lock, value, values, session);
   const isFirstReading = session.direct !== null && (lock.firstSeenAt ?? 0) >= performance.timeOrigin;
+  const isUnobserved = session.direct !== null && !lock.trace && !lock.holder?.client && !lock.looksLikeData;
+  const traceHint = isUnobserved && !isFree && traceFirst.length === 0 ? "To see who uses it, run trace. " : "";
   // The ID of a job that has ended asks about the past, as a range does.
   const asksAboutPast =
     isVerbose ||
@@ -121,7 +123,7 @@ export async function explainLock(
       else if (traceFirst.length > 0) print(traceFirst);
       else if (isVerbose || numberLock.length === 0) print(describe(lock, scope));
       print(numberLock.length > 0 ? numberLock : [...next, ...ruleOffer]);
-      if (!isVerbose && hasMoreSteps(lock)) print(["For all steps, add --verbose."]);
+      if (!isVerbose && hasMoreSteps(lock)) print([`${traceHint}For all steps, add --verbose.`]);
       if (isVerbose && !isFree && session.direct !== null) output.note(READING_LIMITS);
     },
   };
