@@ -1,11 +1,11 @@
 import type { ReactNode } from "react";
 import { ALL_KEYS, getLockPath, HASHED_NAME_PREFIX, type HistoryEvent, resourceIdOf } from "@/lib/contract";
 import { useAction } from "@/lib/web";
-import { NodeText } from "../nodes/node-text";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { PanelWaiting } from "../ui/panel";
+import { TextWithDurations } from "../ui/time-left";
 import { type AuditField, listAuditFields } from "./audit-fields";
 import { useEventFilter } from "./use-event-filter";
 
@@ -60,7 +60,11 @@ function DetailsList({ title, fields }: { readonly title: string; readonly field
           <div key={field.label} className="contents">
             <dt className="text-mute">{field.label}</dt>
             <dd className="min-w-0 whitespace-pre-line max-sm:mb-1">
-              {field.kind === "time" ? <ClockTime at={field.at} /> : <NodeText>{field.lines.join("\n")}</NodeText>}
+              {field.kind === "time" ? (
+                <ClockTime at={field.at} />
+              ) : (
+                <TextWithDurations>{field.lines.join("\n")}</TextWithDurations>
+              )}
             </dd>
           </div>
         ))}

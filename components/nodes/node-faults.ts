@@ -18,3 +18,11 @@ export function shortenFault(fault: string): string {
   const [sentence = fault] = fault.split(/\.(?: |$)/);
   return sentence.replace(/: [^:]*$/, "").replace(/ \([A-Z_]+\)$/, "");
 }
+
+const NOT_REACHED =
+  /^(?:connection (?:refused|reset|closed|timed out)|no response|(?:host|network) unreachable|no such socket)/i;
+
+/** False for a node that runs but rejects the console, as with an expired certificate or a changed password. */
+export function mayHaveStopped({ state, faults: [fault], shards }: ClusterNode): boolean {
+  return state === "down" && (fault === undefined || shards !== undefined || NOT_REACHED.test(fault));
+}

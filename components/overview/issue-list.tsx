@@ -89,7 +89,7 @@ function Entry({ cause, readAt, isSelected, onOpen }: EntryProps): ReactNode {
         </span>{" "}
         <span className="col-span-full flex items-baseline gap-2 whitespace-nowrap">
           <span className={clsx("truncate", trouble === null && "font-mono")}>
-            <NodeText>{nameSubject(cause)}</NodeText>
+            {trouble === null ? nameSubject(cause) : <NodeText>{nameSubject(cause)}</NodeText>}
           </span>{" "}
           {describeImpact(cause) !== null && (
             <span className="text-mute">

@@ -5,7 +5,7 @@ import { LockLink } from "../clients/client-identity";
 import { Fold } from "../locks/detail/fold";
 import { clusterStatus } from "../nodes/cluster-status";
 import { Downtime } from "../nodes/downtime";
-import { groupByFault, shortenFault } from "../nodes/node-faults";
+import { groupByFault, mayHaveStopped, shortenFault } from "../nodes/node-faults";
 import { nodeLook } from "../nodes/node-looks";
 import { NodeText } from "../nodes/node-text";
 import { QuorumWords } from "../nodes/quorum-meter";
@@ -23,21 +23,24 @@ type Props = { readonly cause: Cause; readonly cluster: Timed<Cluster>; readonly
 export function NodePanel({ cause, cluster, issues }: Props): ReactNode {
   const nodes = cluster.nodes.filter(({ id }) => cause.nodes.includes(id));
   const down = nodes.filter(({ state }) => state === "down");
+  const stopped = down.filter(mayHaveStopped);
+  const showsQuorum = clusterStatus(cluster).locking === "unknown" || down.length === 0;
   const losses = issues.filter((issue) => issue.kind === "lost" && issue.nodes.some((id) => cause.nodes.includes(id)));
   // Only the outage keeps a second client from these locks.
   const exposed =
     cause.trouble === "down" ? issues.filter(({ kind, counts }) => kind === "lost" && counts.possibly_held > 0) : [];
-  const isLockingUnknown = clusterStatus(cluster).locking === "unknown";
   const affected = capitalize(describeAffected(cause));
   return (
     <article aria-label={causeTitle(cause)} className="wrap-anywhere grid grid-cols-1 gap-1.5 px-5 py-3.5">
       <h2 className="font-semibold text-[18px]">
         <NodeText>{describeOutage(cause, cluster)}</NodeText>
       </h2>
-      {isLockingUnknown && <QuorumWords cluster={cluster} />}
+      {showsQuorum && <QuorumWords cluster={cluster} />}
       {down.length > 0 && (
         <p className="max-w-4xl">
-          {exposed.length === 0 && <b className="font-semibold">{adviseRestoring(down, cluster)} </b>}
+          {exposed.length === 0 && stopped.length > 0 && (
+            <b className="font-semibold">{adviseRestoring(stopped, cluster)} </b>
+          )}
           {!cause.isPaused && BEFORE_EMPTY_START}
         </p>
       )}
@@ -49,18 +52,15 @@ export function NodePanel({ cause, cluster, issues }: Props): ReactNode {
         ))}
         {losses.length === 0 && <EarlierLosses nodes={cause.nodes} />}
       </section>
+      {cause.locks > 0 && exposed.length === 0 && (
+        <p>The holders may still be working. If a lock blocks clients, open it to check its holder.</p>
+      )}
       <Faults nodes={nodes} cluster={cluster} />
       <div className="flex flex-wrap items-center gap-x-5 gap-y-1">
         <Fold label="All steps">
           <div className="order-last grid basis-full gap-2 rounded-lg bg-bg p-3">
-            {!isLockingUnknown && <QuorumWords cluster={cluster} />}
+            {!showsQuorum && <QuorumWords cluster={cluster} />}
             <NodeDetails nodes={nodes} takenAt={cluster.takenAt} />
-            {cause.locks > 0 && exposed.length === 0 && (
-              <p>
-                Restore the {nodes.length === 1 ? "node" : "nodes"} first: the holders may still be working. If a lock
-                blocks clients, open it to check its holder.
-              </p>
-            )}
           </div>
         </Fold>
         <PanelLink href={`/nodes#node-${encodeURIComponent(cause.nodes[0] ?? "")}`}>View nodes</PanelLink>
@@ -100,7 +100,7 @@ function getFault({ faults }: ClusterNode): string {
  * never responded, which is probably misconfigured.
  */
 function describeFault(node: ClusterNode): string {
-  const hasFailed = node.state === "down" && node.lastAnswerMsAgo !== null && node.shards === undefined;
+  const hasFailed = mayHaveStopped(node) && node.lastAnswerMsAgo !== null && node.shards === undefined;
   return hasFailed ? shortenFault(getFault(node)) : getFault(node);
 }
 

@@ -45,7 +45,7 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   const isBlind = mayHideLocks(cluster);
   const held = total && markLowerBound(total.held.toLocaleString("en-US"), missesLocks);
   const heldNow = total?.families === 0 ? "No confirmed locks" : held && `${held} held`;
-  const heldBefore = total?.held ? `${held} held before the outage` : "Held locks unknown";
+  const heldBefore = total?.held ? `${held} held before the outage, not yet expired` : "Held locks unknown";
   const figures = [waiting > 0 && `${waiting.toLocaleString("en-US")} waiting`, isBlind ? heldBefore : heldNow];
   const { locking, tone, title: quorumTitle, meaning } = clusterStatus(cluster);
   const { n, quorum, available } = assessAvailability(cluster);

@@ -109,7 +109,7 @@ test("without a quorum, the counts are those from before the outage", async ({ p
   const down = servers.slice(2);
   await down[0]?.shutDown();
   await untilVoting(2);
-  await expectOverview(page, 2, "held before the outage", "Held before the outage");
+  await expectOverview(page, 2, "held before the outage, not yet expired", "Held before the outage");
   const issue = page.getByRole("article", { name: "3 nodes are down" });
   await expect(issue.getByRole("heading")).toHaveText("3 nodes are down, so no lock can be acquired or extended");
   await expect(issue).toContainText(`Restore at least 1 of them. ${RESTART_WARNING}`);

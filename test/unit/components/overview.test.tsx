@@ -465,6 +465,19 @@ describe("the Overview", () => {
     expect(screen.getByRole("article").textContent).not.toMatch(/Restore the nodes|Restore at least/);
   });
 
+  it("shows the step for a node that runs but rejects the console, and does not advise restoring it", async () => {
+    const outage = causeOf({ id: "n", kind: "nodes", trouble: "down", nodes: ["e"], locks: 1 });
+    const faults = ["Its certificate has expired: renew the server certificate."];
+    const nodes = clusterOf().nodes.map((node) =>
+      node.id === "e" ? { ...node, state: "down" as const, lastAnswerMsAgo: 5000, faults } : node,
+    );
+    await open({ now: [outage] }, { cluster: clusterOf({ nodes }) });
+    const { textContent } = await screen.findByRole("article");
+    expect(textContent).toContain("renew the server certificate");
+    expect(textContent).toContain("The holders may still be working");
+    expect(textContent).not.toContain("Restore the node");
+  });
+
   it("shows that nothing needs anybody with the numbers for it", async () => {
     await open({ now: [] });
     const calm = screen.getByRole("region", { name: "State" });
