@@ -110,6 +110,8 @@ function Faults({ nodes, cluster }: Pick<Props, "cluster"> & { readonly nodes: r
     <ul aria-label="Faults" className="grid gap-1 text-[13px] text-mute">
       {Array.from(groupedBy(nodes, describeFault), ([fault, group]) => {
         const quarantinedForMs = Math.max(...group.map((node) => node.quarantinedForMs));
+        // The address of a node that has never responded may be the fault.
+        const unanswered = group.filter(({ state, lastAnswerMsAgo }) => state === "down" && lastAnswerMsAgo === null);
         return (
           <li key={fault}>
             <b className="font-semibold text-ink">
@@ -117,6 +119,7 @@ function Faults({ nodes, cluster }: Pick<Props, "cluster"> & { readonly nodes: r
             </b>{" "}
             {group[0].state === "down" && <Downtime nodes={group} cluster={cluster} />} ·{" "}
             <TextWithDurations>{fault}</TextWithDurations>
+            {unanswered.length > 0 && <> Tried: {unanswered.map(({ address }) => address).join(", ")}.</>}
             {quarantinedForMs > 0 && (
               <>
                 {" "}
