@@ -21,7 +21,7 @@ async function prepare(options: MirrorWorldOptions = {}) {
   /** The scan that reads every value waits while it is held. */
   const background = { isHeld: true, hasBegun: false };
   master.scan = async (request) => {
-    if (request.match === "*" && request.isKnown && !request.readsAhead) {
+    if (request.match === "*" && request.needsContent && !request.readsAhead) {
       background.hasBegun = true;
       await until(() => !background.isHeld, "the background scan to be allowed", 600_000);
     }
