@@ -43,14 +43,8 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v7
-        with:
-          node-version: 24
-      - run: npm run package
-      - run: docker build -f lib/server/deploy/Containerfile -t redlock-console .
-      - name: Start the image, and check that it can write its database
+      - name: Build and start the image, and check that it can write its database
         run: |
-          docker run -d --name console --read-only -p 127.0.0.1:3000:3000 \
-            -e REDLOCK_NODES=redis://127.0.0.1:6379 -e REDLOCK_ALLOW_INSECURE=1 redlock-console
+          REDLOCK_NODES=redis://127.0.0.1:6379 docker compose up --build -d
           trap 'docker logs console' EXIT
           curl --fail --max-time 5 --retry 30 --retry-delay 2 --retry-all-errors 'http://127.0.0.1:3000/readyz?require=database'

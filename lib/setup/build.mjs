@@ -7,7 +7,7 @@ import { runProgram } from "./children.mjs";
 import { lastLines, SetupError, withProgress } from "./sentences.mjs";
 
 /** The sources of a build. Other files may change without a new build. */
-const SOURCES = [
+export const SOURCES = [
   "app",
   "components",
   "lib",

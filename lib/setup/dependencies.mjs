@@ -6,7 +6,7 @@ import { SetupError, withProgress } from "./sentences.mjs";
 
 /** npm's settings for the connection to the registry. The others in the environment belong to the npm that started this process. */
 const NPM_SETTINGS_KEPT =
-  /^npm_config_(registry|proxy|http_proxy|https_proxy|noproxy|no_proxy|cafile|ca|strict_ssl|cache|userconfig|globalconfig|_.*|.*:.*)$/i;
+  /^npm_config_(registry|proxy|http_proxy|https_proxy|noproxy|no_proxy|cafile|ca|strict_ssl|cache|offline|prefer_offline|userconfig|globalconfig|_.*|.*:.*)$/i;
 const INSTALL_OPTIONS = [
   ...["--include=dev", "--include=optional", "--no-audit", "--no-fund", "--loglevel=error"],
   // By default npm waits many minutes for a dead connection.

@@ -1,6 +1,6 @@
-# A console with five masters, PostgreSQL and Prometheus on one machine: to try it, and as a template. In the project's folder:
-#   npm run package && docker compose -f lib/server/deploy/compose.yaml up --build
-# In the folder of the installed package, type `npm pack --ignore-scripts` instead of `npm run package`.
+# A console with five masters, PostgreSQL and Prometheus on one machine: to try it, and as a template. In a checkout,
+# or in the folder of the installed package:
+#   docker compose -f lib/server/deploy/compose.yaml up --build
 # It needs Docker Compose 2.23.1 or later. After a change, run `up` again: `restart` keeps the old settings.
 
 name: redlock-console

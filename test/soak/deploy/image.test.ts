@@ -37,10 +37,9 @@ test("the image keeps every action through damage and an outage", { timeout: TRI
     buildah ${storage} build --isolation chroot --format docker --pull-never --build-arg BASE=localhost/stand-in \\
       -f lib/server/deploy/Containerfile -t redlock-console ${folder}/context`);
 
-  const start = `HASH=$(echo ${PASSWORD} | docker run --rm -i redlock-console password)
-    ${readSnippet("deployment", "docker run")
-      .replace(/^.*(?=\(umask)/s, "")
-      .replaceAll("~/", "./")}`;
+  const hash = await withDocker(`echo ${PASSWORD} | docker run --rm -i redlock-console password 2>/dev/null`);
+  const settings = readSnippet("deployment", "cat > ~/redlock-console.env").replace("HASH", hash);
+  const start = (settings + readSnippet("deployment", "docker run")).replaceAll("~/", "./");
   await withDocker(start);
   await logIn(inside);
   await acquire(inside, "orders:1");

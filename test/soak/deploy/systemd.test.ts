@@ -31,7 +31,8 @@ async function bootWithPackage(context: TestContext, ...parts: "released"[]) {
 
 async function addSettings(shell: Shell): Promise<void> {
   const hash = await shell(`echo ${PASSWORD} | npx redlock-console password`);
-  await shell(`cat >>${SETTINGS} <<'END'\n${readSnippet("deployment", '"HASH"').replace("HASH", hash)}END`);
+  const settings = readSnippet("deployment", "6379\n   REDLOCK_USERS='").replace("HASH", hash);
+  await shell(`cat >>${SETTINGS} <<'END'\n${settings}END`);
 }
 
 /** Version 0.6, with one action in its audit log. */

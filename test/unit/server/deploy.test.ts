@@ -2,7 +2,7 @@
 
 import { execSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, get } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -13,7 +13,9 @@ import { readEnvironment } from "@/lib/config";
 import { SETTINGS } from "@/lib/config/table";
 import { SHELL_TOKEN_COMMAND } from "@/lib/contract";
 import { refuseForeignName } from "@/lib/server/http/requests";
+import { SOURCES } from "@/lib/setup/build.mjs";
 import { findCliProgram } from "@/lib/setup/launcher/program.mjs";
+import { copyManuals } from "@/lib/setup/package/manuals.mjs";
 import { environmentIn, instructionsIn } from "../../support/console/containerfile";
 import { KUBERNETES } from "../../support/console/deployed";
 
@@ -49,15 +51,28 @@ test("the container refuses to start without a login, and its port is the one th
   expect(container.USER?.join()).toMatch(/^[1-9]\d*$/);
 });
 
-test("the container gets the current version's archive from among several", ({ onTestFinished }) => {
+test.for([
+  [
+    "a checkout is built, even if it has an archive",
+    ["lib/setup/main.mjs", "redlock-console-0.10.0.tgz"],
+    "run package",
+  ],
+  ["an installed package is packed", ["redlock-console-0.9.0.tgz"], "pack --ignore-scripts"],
+  [
+    "the current version's archive is taken from among several",
+    ["redlock-console-0.1.0.tgz", "redlock-console-0.10.0.tgz", "redlock-console-0.9.0.tgz"],
+    "redlock-console-0.10.0.tgz",
+  ],
+] as const)("for the image, %s", ([, files, expected], { onTestFinished }) => {
   const cwd = mkdtempSync(join(tmpdir(), "redlock-archives-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  for (const version of ["0.1.0", "0.10.0", "0.9.0"])
-    writeFileSync(join(cwd, `redlock-console-${version}.tgz`), version);
+  mkdirSync(join(cwd, "lib/setup"), { recursive: true });
+  for (const file of files) writeFileSync(join(cwd, file), file);
   writeFileSync(join(cwd, "package.json"), JSON.stringify({ type: "module", version: "0.10.0" }));
-  const [, copy = "false"] = /^RUN (cp .+) \/tmp\/console\.tgz$/m.exec(read("Containerfile")) ?? [];
-  execSync(`${copy} chosen`, { cwd });
-  expect(readFileSync(join(cwd, "chosen"), "utf8")).toBe("0.10.0");
+  const [, script = "false"] = /^RUN (archive=(?:.*\\\n)*.*)/m.exec(read("Containerfile")) ?? [];
+  const npm = 'npm() { printf %s "$*" > redlock-console-0.10.0.tgz; }';
+  execSync(`${npm}; ${script.replace("/tmp/console.tgz", "chosen")}`, { cwd });
+  expect(readFileSync(join(cwd, "chosen"), "utf8")).toBe(expected);
 });
 
 test("the Kubernetes objects refer to each other, and to the image's user, port and data folder", () => {
@@ -80,20 +95,24 @@ test("the Kubernetes objects refer to each other, and to the image's user, port 
   });
 });
 
-test("the build context has the files that the Containerfile copies, and no others", () => {
-  const [, sources = ""] = /^COPY (?!--from)(.+) \S+$/m.exec(read("Containerfile")) ?? [];
-  const needed = [join(FOLDER, "Containerfile"), ...sources.split(" ")];
-  expect(read("Containerfile").match(/^(COPY|ADD) (?!--from)/gm)).toHaveLength(1);
-  expect(readFileSync(".dockerignore", "utf8").match(/^[^#\n].*/gm)).toEqual([
-    "*",
-    ...needed.map((path) => `!${path}`),
-  ]);
+test("the build context has the sources of the package, and no data or settings", ({ onTestFinished }) => {
+  const [first, ...rules] = readFileSync(".dockerignore", "utf8").match(/^[^#\n].*/gm) ?? [];
+  expect([first, rules.pop()]).toEqual(["*", "**/.env*"]);
+  const manual = mkdtempSync(join(tmpdir(), "redlock-manual-"));
+  onTestFinished(() => rmSync(manual, { recursive: true }));
+  copyManuals(".", manual);
+  const needed = new Set([...SOURCES, ...readdirSync(manual), "LICENSE", "test/package.json"]);
+  expect(rules.toSorted()).toEqual(Array.from(needed, (path) => `!${path}`).toSorted());
 });
 
-test("the manual replaces a container with one that has the same options, and that survives a restart of Docker", () => {
-  const [first, ...others] = readFileSync("docs/deployment.md", "utf8").match(/^docker run [^`]+/gm) ?? [];
-  expect(first).toContain("--restart unless-stopped");
-  expect(others).toEqual([first]);
+test("the manual's `docker run` and compose.yaml create the same container, which survives a restart of Docker", () => {
+  const { services, volumes } = parse(readFileSync("compose.yaml", "utf8"));
+  const { container_name: name, restart, image: tag } = services.console;
+  const commands = readFileSync("docs/deployment.md", "utf8").match(/^ *docker run [^`]+/gm) ?? [];
+  expect(restart).toBe("unless-stopped");
+  expect(commands).toHaveLength(1);
+  for (const part of [`--name ${name} `, `--restart ${restart} `, `-v ${volumes.data.name}:/data `, ` ${tag}\n`])
+    expect(commands[0]).toContain(part);
 });
 
 test("the pod reads the Secret that the manual creates and replaces, and the manifest cannot overwrite it", () => {

@@ -104,7 +104,12 @@ describe("whether the locked packages are there", () => {
 
 describe("the environment of npm ci", () => {
   it("drops what the npm around us has set, and keeps how to reach the registry", () => {
-    const kept = { PATH: "/bin", npm_config_registry: "https://mirror", npm_config_https_proxy: "http://proxy" };
+    const kept = {
+      PATH: "/bin",
+      npm_config_registry: "https://mirror",
+      npm_config_https_proxy: "http://proxy",
+      npm_config_offline: "true",
+    };
     const dropped = { npm_config_omit: "dev", npm_config_dry_run: "true", npm_lifecycle_event: "start" };
     expect(npmEnvironment({ ...kept, ...dropped })).toEqual(kept);
   });
