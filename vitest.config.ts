@@ -21,7 +21,7 @@ const long = (TEST_FOLDER: string) => ({ testTimeout: 600_000, env: { TEST_FOLDE
 /** Tests with servers mostly wait, so they get more workers than there are cores. */
 const WITH_SERVERS = { maxWorkers: 4 };
 
-/** The projects run in this order. docs/development.md says which command runs which folder. */
+/** The projects run in this order. test/README.md says which command runs which folder. */
 const PROJECTS: Record<string, TestUserConfig> = {
   unit: { ...SHARED, include: ["test/unit/**/*.test.ts"] },
   component: {

@@ -3,7 +3,6 @@ import { basename, dirname, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { COMMANDS } from "@/lib/cli/commands";
 import { PARSER_COMMANDS } from "@/lib/cli/parser";
-import { SCENARIOS } from "@/lib/lab/scenarios/table";
 import { openApi } from "@/lib/server/http/api";
 import { formatTable } from "../support/markdown-table";
 import { withMarkedText } from "../support/marked-text.mjs";
@@ -13,19 +12,9 @@ interface OpenApiDocument {
   readonly paths: Record<string, Record<string, { readonly summary: string; readonly description?: string }>>;
 }
 
-/** Every route: those of the OpenAPI document, and the two that it does not describe. */
-const ROUTES = [
-  ...Object.entries((openApi() as OpenApiDocument).paths).flatMap(([path, operations]) =>
-    Object.entries(operations).map(([method, { summary, description }]) => ({
-      method: method.toUpperCase(),
-      path,
-      role: description?.replace(/.*`(\w+)`.*/, "$1") ?? "anyone",
-      summary,
-    })),
-  ),
-  { method: "GET", path: "/api/openapi.json", role: "viewer", summary: "Get the OpenAPI description of the API" },
-  { method: "GET", path: "/login/oidc", role: "anyone", summary: "Start or complete single sign-on in a browser" },
-];
+/** The endpoints that scripts commonly call. The manual refers to the OpenAPI document for the others. */
+const COMMON_PATH =
+  /^\/api\/v1\/(locks(\/\{id\}|\/bulk)?(\/(extend|release|force-expire|revoke|request-release|holds))?|cluster|causes|alerts(\/mutes)?|rules|audit|events)$/;
 
 function listCommands(): string {
   const rows = Object.entries({ ...COMMANDS, ...PARSER_COMMANDS }).map(([name, { takes, summary }]) => [
@@ -36,27 +25,29 @@ function listCommands(): string {
 }
 
 function listEndpoints(): string {
-  const rows = ROUTES.map(({ method, path, role, summary }) => [method, `\`${path}\``, role, summary]);
-  return formatTable(["Method", "Path", "Role", "Purpose"], rows);
-}
-
-function listScenarios(): string {
-  const rows = Object.values(SCENARIOS).map(({ title, question }) => [title, question]);
-  return formatTable(["Scenario", "Question that it answers"], rows);
+  const rows = Object.entries((openApi() as OpenApiDocument).paths)
+    .filter(([path]) => COMMON_PATH.test(path))
+    .flatMap(([path, operations]) =>
+      Object.entries(operations).map(([method, { summary, description }]) => [
+        `\`${method.toUpperCase()} ${path}\``,
+        description?.replace(/.*`(\w+)`.*/, "$1") ?? "anyone",
+        summary,
+      ]),
+    );
+  return formatTable(["Endpoint", "Role", "Purpose"], rows);
 }
 
 test.each([
   ["docs/cli.md", "commands", listCommands],
   ["docs/api.md", "endpoints", listEndpoints],
-  ["docs/demonstration.md", "scenarios", listScenarios],
 ])("%s has the current table of %s; `--update` writes it", async (page, name, list) => {
   await expect(withMarkedText(readFileSync(page, "utf8"), name, list())).toMatchFileSnapshot(resolve(page));
 });
 
-test("the table of endpoints has the path of every route file, except catch-all routes", () => {
+test("the OpenAPI document has the path of every route file, except catch-all routes, itself and single sign-on", () => {
   const paths = readdirSync("app", { recursive: true, encoding: "utf8" })
     .filter((file) => basename(file) === "route.ts" && !file.includes("[..."))
     .map((file) => `/${dirname(file).replace(/\[(\w+)\]/g, "{$1}")}`);
-  expect(paths).toContain("/healthz");
-  expect(ROUTES.map(({ path }) => path)).toEqual(expect.arrayContaining(paths));
+  const described = Object.keys((openApi() as OpenApiDocument).paths);
+  expect(paths.filter((path) => !described.includes(path)).toSorted()).toEqual(["/api/openapi.json", "/login/oidc"]);
 });

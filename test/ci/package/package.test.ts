@@ -17,6 +17,7 @@ import {
   startConsole,
 } from "../../support/console/installed";
 import { makePackages } from "../../support/console/packages";
+import { readSnippet } from "../../support/manual-snippet";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
@@ -117,8 +118,10 @@ describe("the console from its package", () => {
     test("has a login with the manual's `docker run` line", async ({ onTestFinished }) => {
       const { servers, stop } = await startRedisServers(1);
       onTestFinished(stop);
-      const [, script] = /^HASH=.+?\n(.+?)```/ms.exec(readFileSync("docs/deployment.md", "utf8")) ?? [];
-      const env = { ...environment, HOME: base, HASH: hashPassword() };
+      const script = (
+        readSnippet("deployment", "cat > ~/redlock-console.env") + readSnippet("deployment", "docker run")
+      ).replace("HASH", hashPassword());
+      const env = { ...environment, HOME: base };
       const docker = 'docker() { while [ "$1" != --env-file ]; do shift; done; cat "$2"; }';
       const lines = execFileSync("sh", ["-ec", `${docker}\n${script}`], { env, encoding: "utf8" });
       const pairs = lines.replace(/redis:\/\/.+/, String(servers[0]?.url)).matchAll(/^(\w+)=(.*)$/gm);

@@ -2,7 +2,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync } from "node:fs";
+import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, type TestContext } from "vitest";
@@ -71,12 +71,4 @@ export async function bootDebian(context: TestContext, ...parts: ("slim" | "rele
 export async function cacheDependencies(root: string, archive: string): Promise<void> {
   await onHost(`npm install --no-audit --cache ${root}/root/.npm --prefix ${root}/tmp/fill "${archive}"
     rm -r ${root}/tmp/fill`);
-}
-
-/** The manual's first code block with that text, pointed at the local Redis. */
-export function readSnippet(page: string, text: string): string {
-  const blocks = readFileSync(`docs/${page}.md`, "utf8").matchAll(/```\w+\n(.*?)```/gs);
-  const block = Array.from(blocks, ([, code = ""]) => code).find((code) => code.includes(text));
-  if (block === undefined) throw new Error(`docs/${page}.md has no code with "${text}".`);
-  return block.replaceAll("redis.example.com", "127.0.0.1").replace(/^ +/gm, "");
 }

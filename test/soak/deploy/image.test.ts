@@ -3,7 +3,8 @@
 import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { makePackages } from "../../support/console/packages";
-import { bootDebian, CACHE, cacheDependencies, onHost, readSnippet, type Shell, TRIAL_MS_MAX } from "./debian";
+import { readSnippet } from "../../support/manual-snippet";
+import { bootDebian, CACHE, cacheDependencies, onHost, type Shell, TRIAL_MS_MAX } from "./debian";
 import { acquire, createRole, DATABASE_URL, expectAudited, forceExpireDuringOutage, logIn, PASSWORD } from "./operator";
 
 test("the image keeps every action through damage and an outage", { timeout: TRIAL_MS_MAX }, async (context) => {

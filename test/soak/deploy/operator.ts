@@ -1,7 +1,8 @@
 // What an operator does, both under systemd and with the image.
 
 import { expect } from "vitest";
-import { readSnippet, type Shell } from "./debian";
+import { readSnippet } from "../../support/manual-snippet";
+import type { Shell } from "./debian";
 
 export const PASSWORD = "correct-horse-battery";
 export const DATABASE_URL = "postgres://redlock:change-me@127.0.0.1:5432/postgres";

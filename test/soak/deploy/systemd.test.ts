@@ -2,7 +2,8 @@
 
 import { expect, type TestContext, test } from "vitest";
 import { makePackages } from "../../support/console/packages";
-import { bootDebian, CACHE, cacheDependencies, onHost, readSnippet, type Shell, TRIAL_MS_MAX } from "./debian";
+import { readSnippet } from "../../support/manual-snippet";
+import { bootDebian, CACHE, cacheDependencies, onHost, type Shell, TRIAL_MS_MAX } from "./debian";
 import {
   acquire,
   createRole,

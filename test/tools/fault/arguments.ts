@@ -24,7 +24,7 @@ export interface FaultArguments {
   readonly isFair: boolean;
   /** Names of scripted scenarios, or `all`; null = random faults. */
   readonly scenario: string | null;
-  /** The table goes into docs/fault-tests.md, too. */
+  /** The table goes into this folder's README.md, too. */
   readonly isForReadme: boolean;
 }
 
@@ -35,7 +35,7 @@ export const USAGE = `npm run fault -- [--seconds 30] [--seed N] [--nodes 5] [--
                             ${SHIMMED.join(" and ")} need a C compiler)
   [--fair]                  most clients of the engine queue for their locks, beside others that do not
   [--scenario all | NAME]   scripted faults instead of random ones, as a table
-  [--readme]                puts the table of all scenarios and clients into docs/fault-tests.md`;
+  [--readme]                puts the table of all scenarios and clients into test/tools/fault/README.md`;
 
 /** @throws RangeError or TypeError that names the argument */
 export function faultArguments(argv: readonly string[]): FaultArguments {

@@ -55,7 +55,7 @@ export function scenarioSummary(table: string): string {
 }
 
 /**
- * Writes the table of all scenarios and clients, and its summary, into docs/fault-tests.md.
+ * Writes the table of all scenarios and clients into this folder's README.md, and its summary into docs/fault-tests.md.
  *
  * @throws Error when a scenario could not be played: the table would have a hole
  */
@@ -73,10 +73,8 @@ export function writeScenarioTable(root: string, cells: readonly ScenarioCell[])
   ];
   const setup = `Measured with redis-server ${serverVersion()}, ${libraries.join(", ")}:`;
   const table = scenarioTable(cells, true);
-  writeMarkedText(join(root, "docs/fault-tests.md"), {
-    scenarios: `${setup}\n\n${table}`,
-    summary: scenarioSummary(table),
-  });
+  writeMarkedText(join(root, "test/tools/fault/README.md"), { scenarios: `${setup}\n\n${table}` });
+  writeMarkedText(join(root, "docs/fault-tests.md"), { summary: scenarioSummary(table) });
 }
 
 function versionOf(root: string, name: string): string {

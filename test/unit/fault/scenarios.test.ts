@@ -8,7 +8,7 @@ import { isRed, SCENARIOS, type ScenarioCell } from "../../tools/fault/scenario-
 import { scenarioSummary, scenarioTable } from "../../tools/fault/scenario-table";
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
-const table = markedText(read("docs/fault-tests.md"), "scenarios").split("\n\n")[1] ?? "";
+const table = markedText(read("test/tools/fault/README.md"), "scenarios").split("\n\n")[1] ?? "";
 
 function rowsOf(markdown: string): readonly (readonly string[])[] {
   const lines = markdown.split("\n").filter((line) => line.startsWith("| "));
@@ -21,7 +21,7 @@ function cellOf(outcome: ScenarioOutcome, client: ScenarioCell["client"] = "engi
   return { scenario, client, outcome };
 }
 
-describe("the table in docs/fault-tests.md", () => {
+describe("the table in test/tools/fault/README.md", () => {
   test("has a row for each scenario, in their order, and no other", () => {
     expect(rowsOf(table).map(([, name]) => name)).toEqual(SCENARIOS.map(({ name }) => name));
   });

@@ -49,7 +49,7 @@ export const HELD_LONG: ConditionRow = {
 export const STATED_AGE: ConditionRow = {
   kind: "stated_age",
   summary:
-    "The console missed the start of the hold, and [its value states](libraries.md#locks-from-before-the-consoles-start) an age that is longer than expected. Its evidence has the kind `held_long`.",
+    "The console missed the start of the hold, and its value states an age that is longer than expected. Its evidence has the kind `held_long`.",
   detect: (facts, found) => !found.some(({ kind }) => kind === "held_long") && detectStatedAge(facts),
   explainedBy: ["outage", "manual"],
   rating: { status: "suspect", severity: "warning" },
