@@ -1,5 +1,5 @@
 # The console alone, for your own Redis:
-#   REDLOCK_NODES=redis://redis.example.com:6379 docker compose up --build
+#   REDLOCK_NODES=redis://redis.example.com:6379 REDLOCK_ALLOW_INSECURE=1 docker compose up --build
 # Other settings go in the file .env. After a change, run `up` again: `restart` keeps the old settings.
 # It needs Docker Compose 2.24 or later.
 
@@ -16,15 +16,14 @@ services:
       - path: .env
         required: false
     environment:
-      # Without a value here, Compose takes it from the shell or from .env.
+      # Compose takes these two from the shell or from .env. Without the second, the console needs a login to start.
       REDLOCK_NODES:
+      REDLOCK_ALLOW_INSECURE:
       # These three override .env, whose values may be meant for `npm start`.
       HOST: 0.0.0.0
       PORT: ${PORT:-3000}
       REDLOCK_DATA_DIR: /data
-      # The port is published on 127.0.0.1, so a login is optional, as with `npm start`. Remove this line before you change that.
-      REDLOCK_ALLOW_INSECURE: "1"
-      # With any value, the console refuses unknown host names. That prevents DNS rebinding.
+      # With any value, a console without a login refuses unknown host names. That prevents DNS rebinding.
       REDLOCK_ALLOWED_HOSTS: ${REDLOCK_ALLOWED_HOSTS:-localhost}
     ports: ["127.0.0.1:${PORT:-3000}:${PORT:-3000}"]
     extra_hosts: ["host.docker.internal:host-gateway"]

@@ -6,6 +6,7 @@ import { readEnvironment } from "@/lib/config";
 import { runProgram } from "@/lib/setup/children.mjs";
 import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { environmentIn, instructionsIn } from "../../support/console/containerfile";
+import { readSnippet } from "../../support/manual-snippet";
 
 test("Docker Compose accepts the file with five nodes without a warning", async () => {
   const args = ["-f", "lib/server/deploy/compose.yaml", "config", "--quiet"];
@@ -24,15 +25,24 @@ describe("the checkout's compose.yaml", () => {
     const env = { NODE_ENV: "test" as const, PATH: process.env.PATH, HOME: cwd, ...shell };
     const { output } = await runProgram(requireProgram("compose"), ["config", "--format", "json"], { cwd, env });
     const { environment, ports } = JSON.parse(output).services.console;
-    const { config, warnings, errors } = readEnvironment({ ...image, ...environment });
-    expect([warnings, errors]).toEqual([[], []]);
-    return { config, ports };
+    // Compose leaves a variable unset if its value is null.
+    const given = Object.entries<string | null>(environment).filter(([, value]) => value !== null);
+    const { config, warnings, errors } = readEnvironment({ ...image, ...Object.fromEntries(given) } as typeof image);
+    return { config, ports, problems: [...warnings, ...errors] };
   }
 
-  test("needs only the nodes, and then serves only this machine", async () => {
-    const { config, ports } = await resolveService({ REDLOCK_NODES: "redis://redis.example.com:6379" });
-    expect(config).toMatchObject({ nodes: ["redis://redis.example.com:6379"], allowedHosts: ["localhost"] });
+  test("serves only this machine with the manual's command", async () => {
+    const variables = readSnippet("deployment", "docker compose up").matchAll(/(\w+)=(\S+)/g);
+    const shell = Object.fromEntries(Array.from(variables, (pair) => pair.slice(1)));
+    const { config, ports, problems } = await resolveService(shell);
+    expect(problems).toEqual([]);
+    expect(config).toMatchObject({ nodes: ["redis://127.0.0.1:6379"], allowedHosts: ["localhost"] });
     expect(ports).toMatchObject([{ host_ip: "127.0.0.1", published: "3000", target: config.port }]);
+  });
+
+  test("gives no access if the login is missing from the settings", async () => {
+    const { problems } = await resolveService({}, "REDLOCK_NODES=redis://a.example.com:6379");
+    expect(problems).toEqual([expect.stringContaining("no login")]);
   });
 
   test("takes settings from a .env file, even one that was written for npm start", async () => {
@@ -45,7 +55,8 @@ describe("the checkout's compose.yaml", () => {
       "PORT=3100",
       "REDLOCK_DATA_DIR=./data",
     ];
-    const { config, ports } = await resolveService({}, lines.join("\n"));
+    const { config, ports, problems } = await resolveService({}, lines.join("\n"));
+    expect(problems).toEqual([]);
     expect(config).toMatchObject({
       nodes: ["redis://a.example.com:6379#a"],
       hasLogin: true,

@@ -1,5 +1,5 @@
 // `npm run bench -- NAME [--json FILE] [--readme] [--beside FOLDER] [more]`: bundles test/tools/bench/NAME.ts, since Node cannot load its TypeScript,
-// and runs it. `--readme` writes the main figures into docs/benchmarks.md. `--beside` runs the
+// and runs it. `--readme` writes the main figures into one of PAGES. `--beside` runs the
 // same benchmark of another checkout first, and prints both.
 
 import { execFileSync } from "node:child_process";
@@ -12,6 +12,12 @@ import { markdownOf } from "./markdown.mjs";
 import { publishedOf } from "./published.mjs";
 
 const here = join(ROOT, "test/tools/bench");
+const PAGES = [join(ROOT, "docs/benchmarks.md"), join(here, "README.md")];
+
+/** @param {string} name of a benchmark @returns {string} the page with its figures, or the manual's if none has them */
+function findPage(name) {
+  return PAGES.find((page) => readFileSync(page, "utf8").includes(`<!-- ${name}:begin -->`)) ?? PAGES[0];
+}
 
 /** Removes an option with its value from `words`. @returns the value; null without the option, undefined without a value */
 function takeOption(words, option) {
@@ -81,7 +87,7 @@ function placeOf({ machine: { cpus: count, model }, versions: used, rows }) {
 function writeReadme(result, rest) {
   const { name, rows } = result;
   const words = rest.length === 0 ? "" : `With \`${rest.join(" ")}\`, `;
-  writeMarkedText(join(ROOT, "docs/benchmarks.md"), {
+  writeMarkedText(findPage(name), {
     [name]: `${words}${placeOf(result)}:\n\n${publishedOf(name, rows)}`,
   });
 }
@@ -89,7 +95,7 @@ function writeReadme(result, rest) {
 const { name, file, beside, rest, isForReadme } = askedFor(process.argv.slice(2));
 // A benchmark without a place on the page fails now, not after a long run.
 if (isForReadme && beside !== null) throw new Error("--readme is for this checkout alone: leave out --beside.");
-if (isForReadme) markedText(readFileSync(join(ROOT, "docs/benchmarks.md"), "utf8"), name);
+if (isForReadme) markedText(readFileSync(findPage(name), "utf8"), name);
 await runBundled({ [name]: `test/tools/bench/${name}.ts` }, async ({ run }) => {
   const before = beside === null ? [] : rowsBeside(beside, name, rest).map((row) => ({ checkout: beside, ...row }));
   const rows = await run(rest);
