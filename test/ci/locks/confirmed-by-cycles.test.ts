@@ -9,6 +9,8 @@ import { makeCommandLine } from "../../support/console/command-line";
 import type { TestServer } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
+// The search blocks this process for seconds, so it must end before the console starts.
+const python = requireProgram("python");
 const cli = await makeCommandLine();
 const server = cli.servers[0] as TestServer;
 afterAll(cli.remove);
@@ -16,10 +18,17 @@ const settings = { REDLOCK_NODES: server.url, REDLOCK_IDENTIFY_HOLDERS: "false" 
 const dataDir = startConsoleForFile((env) => Object.assign(env, settings));
 const run = (...words: string[]) => cli.run(words, { ...settings, REDLOCK_DATA_DIR: dataDir });
 
+/**
+ * Kills a holder that has worked until the console confirmed its lock. A fixed number of holds would test the machine's
+ * speed: a console that misses them stops probing for 5 seconds or more, and then tries again.
+ */
 async function killHolder(name: string, pauseSeconds: number): Promise<void> {
   const words = ["test/support/applications/report.py", server.url, name, `${pauseSeconds}`];
-  const child = spawn(requireProgram("python"), words, { stdio: ["pipe", "pipe", "inherit"] });
+  const child = spawn(python, words, { stdio: ["pipe", "pipe", "inherit"] });
   onTestFinished(() => void child.kill());
+  const { inventory } = await getCluster();
+  await until(() => inventory.names.isConfirmedByCycles(`:1:${name}`), `the cycles of ${name}`, 240_000);
+  child.stdin.write("hold\n");
   await once(child.stdout, "data");
   child.kill("SIGKILL");
 }
@@ -42,7 +51,7 @@ test("a killed django-redis holder is a warning without a trace or a rule, and o
   expect((await call("GET /rules/preview", { query: body })).warnings).toEqual([]);
   await call("POST /rules", { body });
   await until(() => listWarned().length === 1, "the lock to be hidden");
-}, 150_000);
+});
 
 test("why names the rule that would record the holds of a name", async () => {
   expect((await run("why", "invoice:7")).out).toMatch(/not recorded until.*rules add 'invoice:\*'/);
