@@ -3,7 +3,7 @@ import { type Clock, quorumOf } from "@/lib/engine/core";
 import { confirmKey, hasLockWord, isConfirmedByAgreement, isNameTooLong, looksLikeLock } from "@/lib/masters/layouts";
 import type { Failures } from "../../common/failures";
 import type { Scheduler } from "../../common/scheduler";
-import type { ViewContext } from "../../observe/context";
+import { findUncountedNodes, type ViewContext } from "../../observe/context";
 import { type EventLoopDelay, isGap } from "../../observe/event-loop-delay";
 import type { KeyState, NodeKeyState, TimedKeyReading } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
@@ -313,14 +313,16 @@ export class ShortHolds {
     return activity;
   }
 
-  /** Reads a key on all masters at once, and records in its family whether it is a lock. */
+  /** Reads a key on all nodes at once, and records in its family whether it is a lock. */
   async #probe(resource: string): Promise<void> {
-    const masters = this.#setup.mirror.columns.filter(
-      ({ isSilent, master }) => !isSilent && master.status().role !== "replica",
-    );
-    const keys = (await Promise.all(masters.map((column) => column.peek(resource)))).filter((key) => key != null);
+    const columns = this.#setup.mirror.columns.filter(({ isSilent }) => !isSilent);
+    const copies = findUncountedNodes(new Map(columns.map(({ master }) => [master.id, master.status()])));
+    const found = await Promise.all(columns.map((column) => column.peek(resource)));
+    const keys = found.filter((key) => key != null);
+    // A replica or a second address of a server shows the same value for any key, so its agreement proves nothing.
+    const onMasters = columns.map(({ master }, index) => (copies.has(master.id) ? null : found[index]));
     const isAgreed = (key: KeyState): boolean =>
-      keys.some((other) => other !== key && other.fingerprint === key.fingerprint) &&
+      onMasters.filter((other) => other?.fingerprint === key.fingerprint).length > 1 &&
       isConfirmedByAgreement(resource, key, key.remainingMs !== null);
     if (keys.some(({ clientTag }) => clientTag)) void this.#setup.readNewClients();
     for (const key of keys) {
