@@ -1,8 +1,15 @@
 "use client";
 
 import type { ReactNode } from "react";
-import { type Alert, type AlertCause, describeSuccessor, type HistoryKind, resourceIdOf } from "@/lib/contract";
-import { formatDuration, useAlerts, useServerTime, useStableOrder } from "@/lib/web";
+import {
+  type Alert,
+  type AlertCause,
+  countOf,
+  describeSuccessor,
+  type HistoryKind,
+  resourceIdOf,
+} from "@/lib/contract";
+import { formatDuration, useAlerts, useIssues, useServerTime, useStableOrder } from "@/lib/web";
 import { LockLink } from "../clients/client-identity";
 import { rangeAround, withRange } from "../history/use-range";
 import { AdviceText } from "../locks/detail/lock-advice";
@@ -30,7 +37,7 @@ export function AlertsSection() {
         <h1 className="font-semibold text-[20px]">Alerts</h1>
         <Hint
           label="About alerts"
-          text="Current alerts and those of the last hour. Minor issues are on the Overview."
+          text="Current alerts and those of the last hour: about the quorum, a quarantine, two holders, and critical locks that are stuck or have no TTL."
         />
         <Button
           size="small"
@@ -69,7 +76,14 @@ function listRows(alerts: readonly Alert[]): Alert[] {
 
 function AlertRows({ alerts }: { readonly alerts: readonly Alert[] }): ReactNode {
   const { ordered, listeners } = useStableOrder(listRows(alerts));
-  if (alerts.length === 0) return <p className={`${CARD} py-3 font-semibold`}>No alerts</p>;
+  const issues = useIssues().data?.total ?? 0;
+  if (alerts.length === 0)
+    return (
+      <p className={`${CARD} flex flex-wrap items-baseline gap-x-4 py-3`}>
+        <b className="font-semibold">No alerts</b>
+        {issues > 0 && <PanelLink href="/">{countOf(issues, "issue")} without an alert</PanelLink>}
+      </p>
+    );
   return (
     <ul aria-label="Alerts" className={`${CARD} divide-y divide-line`} {...listeners}>
       {ordered.map((alert) => (

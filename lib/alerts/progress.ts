@@ -68,10 +68,11 @@ export function progress(
   const known = new Set(alerts.map(({ id }) => id));
   const silenced = new Set(alerts.filter(({ scope }) => scope?.isSilenced).map(({ id }) => id));
   const added = observed.problems.filter(({ id }) => !known.has(id));
-  const seen = [...alerts, ...added.map((problem): StoredAlert => ({ ...problem, since: now, goneAt: null, told: {} }))]
-    .map((alert) => lookedAt(alert, problems.get(alert.id), observed, now))
-    // Its delay starts again when the worse alert ends, so that nodes returning one by one send no new message.
-    .map((alert, _, all) => (isSuperseded(alert, all) ? { ...alert, since: now } : alert));
+  const seen = [
+    ...alerts,
+    ...added.map((problem): StoredAlert => ({ ...problem, since: now, goneAt: null, told: {} })),
+  ].map((alert) => lookedAt(alert, problems.get(alert.id), observed, now));
+  const outageEndedAt = seen.find(({ cause }) => cause === "no_quorum")?.goneAt ?? 0;
   const results = channels.map((channel) => {
     const own = seen.filter(({ cause }) => channel.causes.includes(cause));
     const steps = own.map((alert): Step => {
@@ -79,6 +80,8 @@ export function progress(
       const due = eventFor(channel, alert, {
         isSeen: problems.has(alert.id),
         wasSilenced: silenced.has(alert.id),
+        // The delay starts again when the worse alert ends, so that nodes returning one by one send no new message.
+        delayedFrom: Math.max(alert.since, alert.cause === "one_failure_away" ? outageEndedAt : 0),
         now,
       });
       return { alert, due: !isMuted(alert) || (due === "ended" && channel.resolvesWhileSilenced) ? due : null };
@@ -93,7 +96,7 @@ export function progress(
   const news = results
     .flatMap((result) => result.news)
     .map((each) => (each.event === "ended" ? { ...each, successor: findSuccessor(each.alert.members, shown) } : each));
-  return { alerts: dropOld(after, alerts, now), news };
+  return { alerts: dropOld(after, now), news };
 }
 
 /** Resolves what these channels were told is firing, silenced or not. */
@@ -214,18 +217,26 @@ export function lookedAt(
   };
 }
 
+interface Sighting {
+  readonly isSeen: boolean;
+  readonly wasSilenced: boolean;
+  /** When the channel's delay began, epoch milliseconds. */
+  readonly delayedFrom: number;
+  readonly now: number;
+}
+
 /** What a channel must be told now. */
 function eventFor(
   { id, afterMs }: Channel,
-  { cause, since, goneAt, scope, growth = 0, told }: StoredAlert,
-  { isSeen, wasSilenced, now }: { readonly isSeen: boolean; readonly wasSilenced: boolean; readonly now: number },
+  { cause, goneAt, scope, growth = 0, told }: StoredAlert,
+  { isSeen, wasSilenced, delayedFrom, now }: Sighting,
 ): Step["due"] {
   const before = told[id] ?? UNTOLD;
   // A second holder may have done harm in a moment.
   const lastsMs = cause === "two_holders" ? 0 : afterMs;
   const mayFire = isSeen && !scope?.isSilenced;
   if (before.since === null && !mayFire) return null;
-  if (before.since === null) return now - since >= lastsMs ? "began" : "waiting";
+  if (before.since === null) return now - delayedFrom >= lastsMs ? "began" : "waiting";
   const hasGrown = growth > (before.growth ?? 0) && Math.abs(now - (before.at ?? 0)) >= GROWTH_EVERY_MS;
   if (mayFire && (wasSilenced || hasGrown)) return "began";
   return goneAt !== null && now - goneAt >= calmMs(afterMs, before.ends) ? "ended" : null;
@@ -238,18 +249,15 @@ function calmMs(afterMs: number, ends: number): number {
 
 /**
  * Keeps the open alerts and the recent ones. Those that were announced come first, since they delay repeated messages.
- * One that was never announced is dropped if another alert stood for it at its end.
- *
- * @param before the alerts of the previous evaluation
+ * One that was never announced is dropped if another alert continues with its locks.
  */
-function dropOld(alerts: readonly StoredAlert[], before: readonly StoredAlert[], now: number): StoredAlert[] {
+function dropOld(alerts: readonly StoredAlert[], now: number): StoredAlert[] {
   const wasTold = ({ told }: StoredAlert): boolean => Object.keys(told).length > 0;
-  const superseded = new Set(before.filter((alert) => isSuperseded(alert, before)).map(({ id }) => id));
   const continued = new Set(
     alerts.flatMap(({ goneAt, locks }) => (goneAt === null ? locks.map(({ resource }) => resource) : [])),
   );
-  const isReplaced = ({ id, goneAt, locks }: StoredAlert): boolean =>
-    goneAt === now && (superseded.has(id) || locks.some(({ resource }) => continued.has(resource)));
+  const isReplaced = ({ goneAt, locks }: StoredAlert): boolean =>
+    goneAt === now && locks.some(({ resource }) => continued.has(resource));
   const recent = alerts
     .filter((alert) => !isOpen(alert) && now - (alert.goneAt ?? 0) < KEPT_MS && (wasTold(alert) || !isReplaced(alert)))
     .sort((a, b) => Number(wasTold(b)) - Number(wasTold(a)) || (b.goneAt ?? 0) - (a.goneAt ?? 0));

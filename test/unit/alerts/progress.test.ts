@@ -115,7 +115,7 @@ test("an alert that returns lists its earlier occurrences for an hour, and at mo
   expect(alerts[0]?.occurrences).toHaveLength(10);
 });
 
-test("an outage that is too short for any message is listed as recent for an hour", () => {
+test("an outage that is too short for any message is listed for an hour, as is the warning before it", () => {
   const minor: Problem = { ...PROBLEM, id: "one_failure_away", cause: "one_failure_away" };
   let alerts: StoredAlert[] = [];
   const listAt = (seconds: number, problems: readonly Problem[]) => {
@@ -129,7 +129,10 @@ test("an outage that is too short for any message is listed as recent for an hou
   listAt(0, [minor]);
   listAt(5, [PROBLEM]);
   listAt(10, [PROBLEM]);
-  const recent = [{ id: "no_quorum", since: 5000, endedAt: 15_000, raisedAt: null }];
+  const recent = [
+    { id: "one_failure_away", since: 0, endedAt: 15_000, raisedAt: null },
+    { id: "no_quorum", since: 5000, endedAt: 15_000, raisedAt: null },
+  ];
   expect(listAt(15, [])).toMatchObject(recent);
   expect(listAt(3600, [])).toMatchObject(recent);
   expect(listAt(3620, [])).toEqual([]);
