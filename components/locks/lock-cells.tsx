@@ -4,14 +4,12 @@ import {
   describeHoldEnd,
   describeLibrary,
   describeRenewing,
+  findUnconfirmedValidity,
   formatDuration,
-  formatValidityNote,
   getHolderName,
   getLockPath,
   getSecondaryVerdict,
   type LockState,
-  noteFormerHolder,
-  noteUnextendable,
   readableKey,
   seenForMs,
 } from "@/lib/contract";
@@ -26,6 +24,7 @@ import { getHost } from "./holder-connection";
 import { describeWaiting, isFromTrace } from "./impact";
 import { type RowTimes, useSeenFor } from "./row-times";
 import { BarAt } from "./validity-bar";
+import { UnconfirmedValidity } from "./validity-note";
 import { isPossibleLock } from "./verdicts";
 
 // The parts of a row, for the table, the cards and the Overview. They have few elements and one timer, because scrolling renders many rows.
@@ -132,17 +131,8 @@ export const HolderName = memo(function HolderName({ lock }: Props): ReactNode {
 /** Validity left or, for a lock without a holder, the time until it is available. */
 export function HeldFor({ lock, times }: TimedProps) {
   const { verdict, heldForAtLeastMs, freeFromMs } = lock;
-  const unextendable = noteUnextendable(lock);
-  const note = unextendable ?? (heldForAtLeastMs === 0 ? noteFormerHolder(lock) : null);
-  if (note !== null)
-    return (
-      <span title={formatValidityNote(note)} className="block leading-[15px]">
-        <TimeLeft remainingMs={note.remainingMs} takenAt={lock.takenAt} over="elapsed" />{" "}
-        <span className="block whitespace-normal text-[11px] text-risk leading-3">
-          {unextendable ? "cannot be extended" : "old holder may rely on it"}
-        </span>
-      </span>
-    );
+  const unconfirmed = findUnconfirmedValidity(lock);
+  if (unconfirmed !== null) return <UnconfirmedValidity {...unconfirmed} takenAt={lock.takenAt} />;
   // Beside an issue, a countdown reads as the time until the issue ends.
   const renewing = lock.severity === null ? null : describeRenewing(lock);
   if (renewing !== null) return <span className="text-[13px]">{renewing}</span>;

@@ -14,3 +14,15 @@ export function ValiditySentence({ note: { before, remainingMs, after }, takenAt
     </>
   );
 }
+
+type CellProps = Pick<Props, "takenAt"> & { readonly remainingMs: number | null; readonly caption: string };
+
+/** The result of `findUnconfirmedValidity`, in a row of a list. */
+export function UnconfirmedValidity({ remainingMs, caption, takenAt }: CellProps): ReactNode {
+  return (
+    <span className="block leading-[15px]">
+      <TimeLeft remainingMs={remainingMs} takenAt={takenAt} never="no TTL" over="elapsed" />{" "}
+      <span className="block whitespace-normal text-[11px] text-risk leading-3">{caption}</span>
+    </span>
+  );
+}

@@ -1,4 +1,4 @@
-import { append, type ClusterNode } from "@/lib/contract";
+import { append, type ClusterNode, isRejection } from "@/lib/contract";
 
 /** Each text once, with the nodes that have it. */
 export function groupByFault(
@@ -19,17 +19,12 @@ export function shortenFault(fault: string): string {
   return sentence.replace(/: [^:]*$/, "").replace(/ \([A-Z_]+\)$/, "");
 }
 
-const NOT_REACHED =
-  /^(?:connection (?:refused|reset|closed|timed out)|no response|(?:host|network) unreachable|no such socket)/i;
-
 /** Whether the process of an embedded node has exited. */
 export function hasEnded({ state }: NonNullable<ClusterNode["process"]>): boolean {
   return state === "stopped" || state === "killed" || state === "dead";
 }
 
 /** False for a node that runs but rejects the console, as with an expired certificate or a changed password. */
-export function mayHaveStopped({ state, faults: [fault], shards, process }: ClusterNode): boolean {
-  if (state !== "down") return false;
-  if (process !== null && hasEnded(process)) return true;
-  return fault === undefined || shards !== undefined || NOT_REACHED.test(fault);
+export function mayHaveStopped(node: ClusterNode): boolean {
+  return node.state === "down" && ((node.process !== null && hasEnded(node.process)) || !isRejection(node));
 }

@@ -35,9 +35,8 @@ export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
   const stopped = down.filter(mayHaveStopped);
   const showsQuorum = clusterStatus(cluster).locking === "unknown" || down.length === 0;
   const losses = issues.filter(({ kind, nodes }) => kind === "lost" && nodes.some((id) => issue.nodes.includes(id)));
-  // Only the outage keeps a second client from these locks.
-  const isOutage = issue.trouble === "down" || nodes.some(isUnanswered);
-  const exposed = isOutage ? issues.filter(({ kind, counts }) => kind === "lost" && counts.possibly_held > 0) : [];
+  // Nodes that only reject the console keep no client out.
+  const exposed = issue.trouble === "down" || nodes.some(isUnanswered) ? issue.exposed : undefined;
   const affected = capitalize(describeAffected(issue));
   return (
     <article aria-label={issueTitle(issue)} className="wrap-anywhere grid grid-cols-1 gap-1.5 px-5 py-3.5">
@@ -47,7 +46,7 @@ export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
       {showsQuorum && <QuorumWords cluster={cluster} />}
       {down.length > 0 && (
         <p className="max-w-4xl">
-          {exposed.length === 0 && stopped.length > 0 && (
+          {exposed === undefined && stopped.length > 0 && (
             <b className="font-semibold">{adviseRestoring(stopped.length, assessAvailability(cluster))} </b>
           )}
           {!issue.isPaused && BEFORE_EMPTY_START}
@@ -55,10 +54,14 @@ export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
       )}
       <section aria-label="Affected locks" className="grid gap-1 empty:hidden">
         {issue.lostVotes && <LostVotes {...issue.lostVotes} />}
-        {exposed.length > 0 && <p className="text-bad">{BEFORE_EXPOSING}</p>}
-        {[...new Set([...exposed, ...losses])].map((loss) => (
-          <AffectedLocks key={loss.id} items={loss.items} locks={loss.locks} />
-        ))}
+        {exposed ? (
+          <>
+            <p className="text-bad">{BEFORE_EXPOSING}</p>
+            <AffectedLocks {...exposed}>Locks:</AffectedLocks>
+          </>
+        ) : (
+          losses.map((loss) => <AffectedLocks key={loss.id} items={loss.items} locks={loss.locks} />)
+        )}
         {losses.length === 0 && <EarlierLosses nodes={issue.nodes} />}
       </section>
       <Faults nodes={nodes} cluster={cluster} />

@@ -3,7 +3,7 @@ import { clusterStatus } from "../nodes/cluster-status";
 import { nameSubject } from "./issue-words";
 
 export const BEFORE_EXPOSING =
-  "Before you restore a node, check that the holders of these lost locks have stopped, or let their validity end. Otherwise a second client can acquire them.";
+  "Before you restore a node, check that the holders of these locks have stopped, or let their validity end. Otherwise a second client can acquire them.";
 
 /** What has happened to the nodes of an issue, and what that means for locking. */
 export function describeOutage(issue: Issue, cluster: Cluster): string {

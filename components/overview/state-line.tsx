@@ -46,7 +46,7 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   const affected = count(({ locks }) => locks);
   const unknown = count(({ counts }) => counts.possibly_held);
   const figures = [
-    affected > 0 && `${markLowerBound(countOf(affected, "lock"), list.total > list.causes.length)} with issues`,
+    affected > 0 && `${markLowerBound(countOf(affected, "lock"), list.total > list.causes.length)} affected`,
     waiting > 0 && `${waiting.toLocaleString("en-US")} waiting`,
     total && describeHeld(total, cluster),
     unknown > 0 && !mayHideLocks(cluster) && `${unknown.toLocaleString("en-US")} unknown`,

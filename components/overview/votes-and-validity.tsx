@@ -1,8 +1,9 @@
 import type { ReactNode } from "react";
-import type { FamilySummary } from "@/lib/contract";
+import { type FamilySummary, findUnconfirmedValidity } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { measurePips, Pips } from "../locks/pips";
 import { ValidityBar } from "../locks/validity-bar";
+import { UnconfirmedValidity } from "../locks/validity-note";
 import { TimeLeft } from "../ui/time-left";
 
 type Props = {
@@ -18,7 +19,8 @@ function measureVotes(nodeCount: number): number {
 
 /** A lock's votes, and the time for which its holder can rely on it. */
 export function VotesAndValidity({ lock, note = null }: Props): ReactNode {
-  const { verdict, heldForAtLeastMs: remainingMs, holderValidityMs, fullMs, takenAt } = lock;
+  const { verdict, heldForAtLeastMs: remainingMs, fullMs, takenAt } = lock;
+  const unconfirmed = findUnconfirmedValidity(lock);
   return (
     <span className="flex min-w-0 items-center gap-2.5 whitespace-nowrap tabular-nums">
       <span style={{ width: measureVotes(lock.nodes.length) }} className="flex shrink-0 max-[23rem]:w-auto!">
@@ -36,11 +38,8 @@ export function VotesAndValidity({ lock, note = null }: Props): ReactNode {
             {remainingMs !== null && <span className="text-mute"> left</span>}
           </span>
         </>
-      ) : verdict === "possibly_held" && holderValidityMs ? (
-        <span className="leading-[15px]">
-          <TimeLeft remainingMs={holderValidityMs} takenAt={takenAt} over="elapsed" />{" "}
-          <span className="block text-[11px] text-risk leading-3">cannot be extended</span>
-        </span>
+      ) : unconfirmed !== null ? (
+        <UnconfirmedValidity {...unconfirmed} takenAt={takenAt} />
       ) : (
         <span className="text-mute">{verdict === "possibly_held" ? "validity unknown" : "not held"}</span>
       )}

@@ -65,7 +65,7 @@ export function RemainingValidity({ reports }: { readonly reports: readonly Bulk
               before="for up to "
               remainingMs={oldHolderMayActForMs}
               takenAt={takenAt}
-              never="with no known end"
+              never="for an unknown time"
             />
           </b>
           .

@@ -50,7 +50,7 @@ function OldHolderValidity({ lock }: Props): ReactNode {
   return (
     <p className="font-semibold text-risk">
       The old holder may consider the lock valid{" "}
-      <TimeLeft before="for up to " remainingMs={oldHolderMayActForMs} takenAt={takenAt} never="with no known end" />.
+      <TimeLeft before="for up to " remainingMs={oldHolderMayActForMs} takenAt={takenAt} never="for an unknown time" />.
     </p>
   );
 }

@@ -2,10 +2,10 @@ import type { ReactNode } from "react";
 import {
   countOf,
   describeRenewing,
+  findUnconfirmedValidity,
   isAssumedHeld,
   type LockDetail,
   noteFormerHolder,
-  noteUnextendable,
 } from "@/lib/contract";
 import { driftMs } from "@/lib/engine/core";
 import { formatDuration, type Timed } from "@/lib/web";
@@ -24,7 +24,7 @@ const ABOUT_VALIDITY = "Validity is the TTL on the nodes, less a margin for cloc
 /** How long the lock is held at least. A key that looks like data has only a TTL. */
 export function ValidityTile({ lock }: Props): ReactNode {
   const { takenAt, nodes, votes, quorum, revoked, verdict } = lock;
-  const note = noteUnextendable(lock);
+  const note = findUnconfirmedValidity(lock);
   const ttlMs = lock.noExpiry ? null : Math.max(0, ...nodes.map(({ remainingMs }) => remainingMs ?? 0));
   const held = lock.looksLikeData ? ttlMs : note === null ? lock.heldForAtLeastMs : note.remainingMs;
   const isAvailable = freeForOthersMs(lock) === 0 && noteFormerHolder(lock) === null;
@@ -47,7 +47,7 @@ export function ValidityTile({ lock }: Props): ReactNode {
       }
     >
       {note !== null ? (
-        <span className="text-risk">cannot be extended</span>
+        <span className="text-risk">{note.caption}</span>
       ) : verdict !== "free" ? (
         <span>{place}</span>
       ) : (
@@ -115,7 +115,7 @@ function deadZone(lock: LockDetail): string | null {
   if (held === 0) return `Not held, but blocked${reason}.`;
   const after = `for ${formatDuration(free - held)} after validity ends`;
   // After one of its keys has expired, a node that does not answer may still complete the majority.
-  return silent.length > 0 ? `May still be held ${after}${reason}.` : `Blocked ${after}${reason}.`;
+  return silent.length > 0 ? `May stay blocked ${after}${reason}.` : `Blocked ${after}${reason}.`;
 }
 
 function describeDown(nodes: readonly string[]): string {

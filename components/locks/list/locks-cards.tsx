@@ -1,5 +1,5 @@
 import { memo, useRef } from "react";
-import { HeldFor, HolderName, ResourceLink, StatusDetails } from "../lock-cells";
+import { HeldFor, HolderName, ResourceLink, StatusDetails, summarizeHolder } from "../lock-cells";
 import { StatusLabel } from "../lock-status";
 import { LockPips } from "../pips";
 import { useRowTimes } from "../row-times";
@@ -56,9 +56,9 @@ const LockCard = memo(function LockCard({ lock, gone, isSelected, onToggle }: Ro
           <div className="flex h-8 items-center gap-x-3">
             <span className="wrap-anywhere line-clamp-2 min-w-0 grow text-mute">
               {Boolean(lock.waiting?.count) && (
-                <b className="font-semibold text-ink">{lock.waiting?.count.toLocaleString("en-US")} waiting · </b>
+                <b className="mr-1 font-semibold text-ink">{lock.waiting?.count.toLocaleString("en-US")} waiting </b>
               )}
-              <HolderName lock={lock} />
+              {Object.values(summarizeHolder(lock)).some(Boolean) && <HolderName lock={lock} />}
             </span>
             <StatusDetails lock={lock} />
             <RowActions lock={lock} />

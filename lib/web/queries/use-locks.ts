@@ -116,6 +116,7 @@ export function presetCounts({
   possible,
   noExpiry,
   problems,
+  leftovers = 0,
   freeWithIssues = 0,
 }: LockPage): Readonly<Record<Preset, number>> {
   const { free, ...others } = counts;
@@ -126,7 +127,7 @@ export function presetCounts({
     possible,
     problems: problems + freeWithIssues,
     "no-expiry": noExpiry,
-    leftover: counts.leftover,
+    leftover: leftovers,
   };
 }
 

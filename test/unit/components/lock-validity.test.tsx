@@ -40,7 +40,7 @@ describe("the two clocks of a lock", () => {
     const lock = lockView("held", specs, { heldForAtLeastMs: 4900, freeFromMs: 20_000 });
     const text = textOf(lockDetail(lock, { nextChance: { inMs: 20_000, text: "" } }));
     expect(text).not.toContain("Not held");
-    expect(text).toContain("May still be held for 15.1s after validity ends: 1 node is down or cannot be read");
+    expect(text).toContain("May stay blocked for 15.1s after validity ends: 1 node is down or cannot be read");
   });
 
   it("say that nobody holds a leftover, and why nobody can acquire it", () => {

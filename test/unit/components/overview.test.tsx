@@ -280,7 +280,7 @@ describe("the Overview", () => {
     const families = { now: [familyOf("order:*", { held: 2, unconfirmed: 1 })] };
     await open({ now: [first, { ...second, locks: 4, counts: { ...second.counts, possibly_held: 3 } }] }, { families });
     const state = screen.getByRole("region", { name: "State" });
-    await expect.poll(() => state.textContent).toContain("2 issues5 locks with issues · 1 held · 3 unknown");
+    await expect.poll(() => state.textContent).toContain("2 issues5 locks affected · 1 held · 3 unknown");
     expect((await screen.findByRole("row", { name: /order:/ })).textContent).toContain("1 held");
   });
 
@@ -514,9 +514,9 @@ describe("the Overview", () => {
 
   it("does not advise restoring nodes whose return would expose a lost lock", async () => {
     const outage = causeOf({ id: "n", kind: "nodes", trouble: "down", nodes: ["d", "e"], locks: 1 });
-    const lost: Issue = { ...first, kind: "lost", nodes: ["c"], counts: { ...first.counts, possibly_held: 1 } };
+    const exposed = { locks: 1, items: first.items };
     const nodes = clusterOf().nodes.map((node) => (node.id >= "d" ? { ...node, state: "down" as const } : node));
-    await open({ now: [outage, lost] }, { cluster: clusterOf({ nodes }) });
+    await open({ now: [{ ...outage, exposed }] }, { cluster: clusterOf({ nodes }) });
     const { textContent } = await screen.findByRole("region", { name: "Affected locks" });
     expect(textContent).toContain("Before you restore a node, check that the holders");
     expect(screen.getByRole("article").textContent).not.toMatch(/Restore the nodes|Restore at least/);
@@ -709,7 +709,7 @@ it("warns of the old holder after a revoked lock has left the list of issues", a
   const action = { id: "1", at: 0, action: "lock.revoked", actor: "ann", reason: null } as const;
   show(<FollowedList followed={[{ ...action, locks: 1, resource: "first", taken: 0, firstAfterMs: null }]} />);
   expect((await screen.findByText(/old holder may consider the lock valid/)).textContent).toContain(
-    "with no known end",
+    "for an unknown time",
   );
 });
 

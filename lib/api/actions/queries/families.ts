@@ -92,7 +92,7 @@ export async function readFamilies(
 
 function summarizeLock(lock: LockState): FamilySummary["oldest"] {
   const { resource, readAt, verdict, status, severity, heldForAtLeastMs, fullMs, nodes } = lock;
-  const { firstSeenAt, isAgeLowerBound, holderValidityMs } = lock;
+  const { firstSeenAt, isAgeLowerBound, holderValidityMs, formerHolder } = lock;
   return {
     resource,
     readAt,
@@ -103,6 +103,7 @@ function summarizeLock(lock: LockState): FamilySummary["oldest"] {
     severity,
     heldForAtLeastMs,
     holderValidityMs,
+    formerHolder,
     fullMs,
     nodes,
   };

@@ -124,6 +124,11 @@ export function getSecondaryVerdict({ status, verdict }: Shown): string | null {
   return isImplied ? null : LOCK_STATUS_LABELS[verdict];
 }
 
+/** Whether a row shows a status. One such as "no TTL (split)" shows two. */
+export function showsStatus(lock: Shown, status: LockStatusKind): boolean {
+  return lock.status === status || (lock.verdict === status && getSecondaryVerdict(lock) !== null);
+}
+
 /** For example "held", "stuck" or "no TTL (split)". */
 export function formatLockStatus(lock: Shown): string {
   const verdict = getSecondaryVerdict(lock);

@@ -45,8 +45,19 @@ export function describeHolder(hold: Pick<Hold, "client" | "label" | "fingerprin
   return escapeInvisible([fingerprint, label && `(${label})`, host].filter(Boolean).join(" ") || "unidentified");
 }
 
+type Validities = Pick<LockState, "verdict" | "heldForAtLeastMs" | "holderValidityMs" | "formerHolder">;
+
+/** The figure that every page shows as the validity where the keys do not give it; null where they do. */
+export function findUnconfirmedValidity(lock: Validities): { remainingMs: number | null; caption: string } | null {
+  const { heldForAtLeastMs, formerHolder } = lock;
+  const note = noteUnextendable(lock);
+  if (note !== null) return { remainingMs: note.remainingMs, caption: "cannot be extended" };
+  if (heldForAtLeastMs !== 0 || formerHolder === undefined || formerHolder.validityMs === 0) return null;
+  return { remainingMs: formerHolder.validityMs, caption: "old holder may rely on it" };
+}
+
 /** A hold that was seen with a quorum, while too few nodes respond to show it. */
-export function noteUnextendable({ verdict, holderValidityMs, formerHolder }: LockState): ValidityNote | null {
+export function noteUnextendable({ verdict, holderValidityMs, formerHolder }: Validities): ValidityNote | null {
   if (verdict !== "possibly_held" || !holderValidityMs || holderValidityMs === formerHolder?.validityMs) return null;
   return { before: "valid for ", remainingMs: holderValidityMs, after: ", cannot be extended" };
 }

@@ -26,7 +26,7 @@ const FLAGS: Readonly<Record<Preset, string>> = {
   possible: "is:possible",
   problems: "is:problem",
   "no-expiry": "no-expiry",
-  leftover: "verdict:leftover",
+  leftover: "is:leftover",
 };
 
 /** The exclusion that folds those keys. As part of the query, it also applies to an export and a bulk action. */

@@ -3,7 +3,7 @@ import type { Evidence } from "../../schemas/history/past";
 import type { LockState } from "../../schemas/locks/answers";
 import type { VERDICTS } from "../../schemas/locks/inputs";
 import { OWN_LIBRARY } from "../locks/library-name";
-import { getSecondaryVerdict } from "../locks/lock-status";
+import { showsStatus } from "../locks/lock-status";
 import { type HolderMarks, mayContainToken, readHolderText } from "./holder-search";
 import {
   createExcludedNameTest,
@@ -206,8 +206,7 @@ function stateTest(state: SearchedState): Test {
   if (state === "like_data") return (lock) => lock.isLikeData === true;
   if (state === "older_than_console") return (lock) => lock.isOlderThanConsole === true;
   if (state === "confirmed" || state === "possible") return (lock) => lock.certainty === state;
-  // A row such as "no TTL (split)" shows two statuses.
-  return (lock) => lock.status === state || (lock.verdict === state && getSecondaryVerdict(lock) !== null);
+  return (lock) => showsStatus(lock, state);
 }
 
 /** `host:db-1` and `process:42` are also common in the names of locks. */

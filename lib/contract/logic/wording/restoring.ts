@@ -5,6 +5,20 @@ import { countOf } from "../../helpers/words";
 export const BEFORE_EMPTY_START =
   "If a node has lost its keys, wait for the longest TTL before you start it. Otherwise it may grant a held lock to a second client, unless all clients use the restart guard.";
 
+const NOT_REACHED =
+  /^(?:connection (?:refused|reset|closed|timed out)|no response|(?:host|network) unreachable|no such socket)/i;
+
+interface Faulty {
+  readonly state: string;
+  readonly faults: readonly string[];
+  readonly shards?: unknown;
+}
+
+/** Whether a node is down for a reason that a start does not fix, such as an expired certificate or a wrong password. */
+export function isRejection({ state, faults: [fault], shards }: Faulty): boolean {
+  return state === "down" && fault !== undefined && shards === undefined && !NOT_REACHED.test(fault);
+}
+
 /** @param canLose the number of available nodes beyond the quorum; negative without a quorum */
 export function adviseRestoring(down: number, { n, canLose }: Readonly<Record<"n" | "canLose", number>>): string {
   if (canLose < 0 && -canLose < down) return `Restore at least ${countOf(-canLose, "node")}.`;

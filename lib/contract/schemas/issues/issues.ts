@@ -100,6 +100,16 @@ export const issueSchema = z
       .describe(
         "Number of further locks that the issue's nodes affect, and that belong to other issues; absent if none.",
       ),
+    exposed: z
+      .strictObject({
+        locks: z.number().int().positive().describe("Number of such locks."),
+        items: z.array(z.strictObject({ ...LOCK_IDS, resource: z.string() })).describe("The first of them, by name."),
+      })
+      .optional()
+      .describe(
+        "The locks that a second client can acquire when the issue's nodes return, while their holders may still " +
+          "rely on them; absent if none.",
+      ),
     lostVotes: z
       .strictObject({
         locks: z.number().int().positive().describe("Number of locks that lost a vote."),

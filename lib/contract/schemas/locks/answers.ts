@@ -308,6 +308,12 @@ export const lockListSchema = z
       .optional()
       .describe("Number of possible locks without a TTL, regardless of the filter."),
     problems: z.number().int().nonnegative().describe("Number of locks that need attention, regardless of the filter."),
+    leftovers: z
+      .number()
+      .int()
+      .nonnegative()
+      .optional()
+      .describe("Number of locks that match `is:leftover`, regardless of the filter."),
     likeData: z
       .number()
       .int()

@@ -26,6 +26,7 @@ const oldestLockSchema = lockSchema.pick({
   severity: true,
   heldForAtLeastMs: true,
   holderValidityMs: true,
+  formerHolder: true,
   fullMs: true,
   nodes: true,
 });

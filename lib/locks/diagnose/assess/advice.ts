@@ -35,7 +35,6 @@ import { offerRules } from "./offer-rules";
 import { adviseOnEndedHolds, countExpiries, hasEndedHolds, listApplicationSteps } from "./past-advice";
 import {
   describeRemoval,
-  describeRestoring,
   EXPIRES_SOON_MS,
   escapeClientText,
   explainFairQueue,
@@ -45,6 +44,7 @@ import {
   ONLY_IF_LOCK,
 } from "./phrases";
 import { forceExpire, investigate, none, type Plan, type Step, toAdvice, toStep, wait } from "./plan";
+import { describeRestoring } from "./restoring";
 import { type AdviceRow, type Situation, toSituation } from "./situation";
 import { describeAgeDoubt } from "./stated-age";
 import { adviseWithSteps, CHECK_NAME, describeNormalUse } from "./without-issue";

@@ -102,6 +102,9 @@ export function diagnose(
   assessment: Assessment,
   count: number = facts.waiting?.count ?? 0,
 ): Diagnosis {
+  // The advice is about keys that never expire, and a warning beside it tells of the loss.
+  const isLossMinor = assessment.issue?.kind === "no_expiry" && !isHeld(facts);
+  const rank = (condition: Condition): number => (isLossMinor && condition.kind === "lost" ? 2 : rankOf(condition));
   const conditions = listShownConditions(assessment)
     .filter(({ kind }) => assessment.issue !== null || !IN_KEY_FACTS.includes(kind))
     .sort((a, b) => rank(a) - rank(b));
@@ -122,7 +125,7 @@ export function diagnose(
 }
 
 /** The position of a condition in the diagnosis, lowest first. Equal ranks keep the order of the assessment. */
-function rank(condition: Condition): number {
+function rankOf(condition: Condition): number {
   if (condition.severity === null || condition.explainedBy !== null) return 3;
   // `followsNodes` marks the conditions that a node failure can cause.
   return findConditionRow(condition).followsNodes ? 2 : (RANKS[condition.kind] ?? 0);

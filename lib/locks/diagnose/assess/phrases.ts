@@ -2,24 +2,20 @@
 // locks does not say how many.
 
 import {
-  adviseRestoring,
-  BEFORE_EMPTY_START,
   countOf,
   describeClient,
   escapeInvisible,
   formatDuration,
   hostOf,
-  joinWithAnd,
   PURPOSES,
   readableKey,
 } from "@/lib/contract";
-import { quorumOf } from "@/lib/engine/core";
 import { findForceExpire, listForced } from "../../holds/forced-tokens";
-import { measureHolderValidityMs } from "../../holds/validity";
 import type { FairQueue } from "../waits/fair-queues";
 import { findRefusal } from "./actions";
 import type { LockFacts } from "./facts";
 import { formatCheck, investigate, type Plan, type Step } from "./plan";
+import { describeRestoring } from "./restoring";
 
 /** Waiting this long for a key to expire is quicker and safer than any action. */
 export const EXPIRES_SOON_MS = 10_000;
@@ -108,20 +104,6 @@ export function hasLastingKey({ nodes }: LockFacts): boolean {
   return nodes().some(
     ({ type, remainingMs }) => type !== null && (remainingMs === null || remainingMs > EXPIRES_SOON_MS),
   );
-}
-
-/** If a running node has lost the holder's key, only the outage may keep other clients out. */
-export function describeRestoring(facts: LockFacts): string {
-  const { nodes, nodeCount: n, holds, verdict } = facts;
-  const down = nodes().filter(({ reading }) => reading === "unknown").length;
-  const hold = holds.at(-1);
-  const isDoubtful = verdict.kind === "possibly_held" && hold?.record.kind === "hold" && hold.record.end === null;
-  const emptied = isDoubtful ? hold.departures.flatMap(({ node, at, endAt }) => (at < endAt ? node : [])) : [];
-  // An unreachable node counts with the key that it last had.
-  const kept = hold?.keys.filter(({ key }) => key?.fingerprint === hold.record.fingerprint).length ?? 0;
-  if (emptied.length > 0 && kept < quorumOf(n) && measureHolderValidityMs(facts) !== 0)
-    return `Its holder may still rely on it, but has lost its key on ${joinWithAnd(emptied.sort())}, so a second client may acquire it when the other nodes return. Let its validity end, or check that its work has stopped, and then restore the nodes.`;
-  return `${adviseRestoring(down, { n, canLose: n - down - quorumOf(n) })} ${BEFORE_EMPTY_START}`;
 }
 
 /**

@@ -9,6 +9,7 @@ import {
   type Advice,
   BULK_ITEMS_MAX,
   type Cluster,
+  compareNames,
   type Diagnosis,
   describeClient,
   EVIDENCE_KINDS,
@@ -44,6 +45,8 @@ interface Group
   readonly parts: Pick<RowGroup, "first" | "rows">[];
   /** The samples of its parts. What holds for all of these holds for all its locks. */
   readonly sample: LockRow[];
+  /** The locks that the return of its nodes would open to a second client. They may belong to other issues. */
+  exposed?: Pick<RowGroup, "rows" | "sample">[];
   /** Monotonic milliseconds. */
   since: number;
 }
@@ -118,6 +121,7 @@ export function listIssues(
     groups.set(group.key, group);
     group.parts.push({ first, rows });
     for (const lock of sample) group.sample.push(lock);
+    if (first.isExposed && failure) failure.exposed = [...(failure.exposed ?? []), { rows, sample }];
     // A group with lost holds names the nodes that lost their keys.
     if (issue.loss?.nodes.some((node) => !group.nodes.includes(node)))
       group.nodes = [...new Set([...group.nodes, ...issue.loss.nodes])].sort();
@@ -257,6 +261,7 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     locks: all.length,
     locksListedSeparately: group.locksListedSeparately,
     lostVotes: trouble === null ? undefined : issueContext.findLostVotes(group.nodes, itemsMax),
+    exposed: group.exposed && describeExposed(group.exposed),
     counts,
     names: trouble === null ? names : null,
     holder,
@@ -288,6 +293,15 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     sharesEvidence: isShared || undefined,
     freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
     items: first.map(({ resource, fingerprint }) => ({ ...lockIdsOf(resource), resource, fingerprint })),
+  };
+}
+
+function describeExposed(parts: NonNullable<Group["exposed"]>): Issue["exposed"] {
+  const samples = parts.flatMap(({ sample }) => sample);
+  const named = selectFirst(samples, NAMED_MAX, (a, b) => compareNames(a.resource, b.resource));
+  return {
+    locks: parts.reduce((sum, { rows }) => sum + rows.length, 0),
+    items: named.map(({ resource }) => ({ ...lockIdsOf(resource), resource })),
   };
 }
 

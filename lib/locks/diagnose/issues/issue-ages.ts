@@ -8,7 +8,7 @@ import type { LockRow } from "../rows/row";
 const INTERRUPTION_MS_MAX = 60_000;
 
 interface Dated extends Pick<Issue, "kind"> {
-  readonly sample: readonly Pick<LockRow, "firstSeenAt" | "assessment">[];
+  readonly sample: readonly Pick<LockRow, "firstSeenAt" | "assessment" | "verdict">[];
   since: number;
 }
 
@@ -38,7 +38,9 @@ export class IssueAges {
       const isNewlyAbandoned = isAbandoned && known?.isAbandoned === false;
       issue.since = Math.min(issue.since, continues && !isNewOutage && !isNewlyAbandoned ? since : now);
       this.#known.set(key, { kind: issue.kind, since: issue.since, seenAt: now, isAbandoned });
-      if (issue.kind === "no_quorum") this.#outageAt = now;
+      // One failed node can be enough to hide a split.
+      if (issue.kind === "no_quorum" || issue.sample.some(({ verdict }) => verdict === "possibly_held"))
+        this.#outageAt = now;
     }
     this.#updatedAt = now;
     for (const [key, { seenAt }] of this.#known)

@@ -13,6 +13,7 @@ import {
   type Reader,
   searchedTest,
   setBounded,
+  showsStatus,
   VERDICTS,
 } from "@/lib/contract";
 import { DueHeap } from "../../common/due-heap";
@@ -41,7 +42,7 @@ export interface Listing
 /** How many locks there are, whatever the filter. */
 type Counters = Pick<
   PageNow,
-  "counts" | "confirmedCounts" | "confirmed" | "possible" | "noExpiry" | "possibleNoExpiry" | "problems"
+  "counts" | "confirmedCounts" | "confirmed" | "possible" | "noExpiry" | "possibleNoExpiry" | "problems" | "leftovers"
 >;
 
 /**
@@ -66,6 +67,7 @@ export class LockRows {
   readonly #byCertainty = { confirmed: 0, possible: 0 };
   readonly #noExpiry = { confirmed: 0, possible: 0 };
   #problems = 0;
+  #leftovers = 0;
   #likeData = 0;
   #changes = 0;
   readonly #families: Families;
@@ -152,6 +154,7 @@ export class LockRows {
       noExpiry: this.#noExpiry.confirmed,
       possibleNoExpiry: this.#noExpiry.possible,
       problems: this.#problems,
+      leftovers: this.#leftovers,
     };
     for (const { verdict, noExpiry } of this.#listHidden(reader)) {
       counters.counts[verdict] -= 1;
@@ -235,6 +238,7 @@ export class LockRows {
     this.#byCertainty[certainty] += change;
     if (noExpiry) this.#noExpiry[certainty] += change;
     if (severity !== null) this.#problems += change;
+    if (showsStatus(row, "leftover")) this.#leftovers += change;
     if (row.isLikeData) this.#likeData += change;
   }
 }

@@ -26,6 +26,7 @@ import { isDataName } from "../assess/data-signs";
 import type { Assessment, LockFacts } from "../assess/facts";
 import { findHolderState } from "../assess/holder-state";
 import { hashLimits } from "../assess/limits";
+import { isExposedByRestoring } from "../assess/restoring";
 import { findLostVotes, type LostVotes } from "../issues/lost-votes";
 import { countWaiting } from "../lock-state";
 import { predatesConsole } from "./predates-console";
@@ -94,6 +95,8 @@ export class LockRow implements Searched<Moment>, Proof {
   readonly uneven: Period | null;
   /** The nodes from which a held lock's keys have gone, and how many more it can lose; null if none have gone. */
   readonly lostVotes: LostVotes | null;
+  /** Only an outage keeps a second client from it. */
+  readonly isExposed: boolean;
   /** Grows with every change that is sent to pages. */
   version = 0;
   /** False as soon as another row has taken its place. */
@@ -157,6 +160,7 @@ export class LockRow implements Searched<Moment>, Proof {
     this.claims = claims;
     this.uneven = uneven;
     this.lostVotes = findLostVotes(facts);
+    this.isExposed = proof.confirmedBy !== null && isExposedByRestoring(facts);
     this.at = context.now;
     this.#membership = encodeNodeStates(states, context);
     this.#owner = ownerIn(context, verdict.fingerprint);

@@ -15,7 +15,7 @@ export function encodeTraits(row: LockRow): string {
   const { issue, conditions } = row.assessment;
   const traits: unknown[] = [row.confirmedBy, row.verdict, row.votes, row.status, row.purpose, layout?.id];
   traits.push(row.renewals > 0, row.isKeyless, row.isTagged, row.hasActivity, lostVotes?.nodes, lostVotes?.spare);
-  traits.push(row.isOlderThanConsole, row.wasNotHeld);
+  traits.push(row.isOlderThanConsole, row.wasNotHeld, row.isExposed);
   for (const each of [client, issue?.loss?.client]) traits.push(each?.id, each?.status, each?.statusSince);
   for (const { kind, explainedBy } of conditions) traits.push(kind, explainedBy);
   if (row.confirmedBy === null)

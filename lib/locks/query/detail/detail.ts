@@ -1,4 +1,4 @@
-import type { HoldRecord, LockDetail, LockState } from "@/lib/contract";
+import { type HoldRecord, isRejection, type LockDetail, type LockState } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { boundValidityMs, mayMarkAsLock } from "../../diagnose/assess/actions";
 import { advise } from "../../diagnose/assess/advice";
@@ -7,6 +7,7 @@ import { findDataSign, warnOfData } from "../../diagnose/assess/data-signs";
 import { diagnose, warnOfRestarts } from "../../diagnose/assess/diagnose";
 import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
 import { findBaseline, hasBaseline } from "../../diagnose/assess/limits";
+import { escapeClientText } from "../../diagnose/assess/phrases";
 import { type AssessedLock, toLockState } from "../../diagnose/lock-state";
 import { readFairQueues } from "../../diagnose/waits/fair-queues";
 import { dateSharers } from "../../holds/sharers";
@@ -14,7 +15,7 @@ import { isLasting } from "../../holds/state";
 import { describeTimeline } from "../../holds/timeline";
 import { selectDeciding, toEpoch, type ViewContext } from "../../observe/context";
 import type { Sources } from "../../observe/sources";
-import { readTopology } from "../../observe/topology";
+import { readTopology, type Topology } from "../../observe/topology";
 import { listErrorRemedies } from "./error-remedies";
 import { describeSharing, hintsOf, warnOfUnreadKeys } from "./hints";
 import { areWritesRefused, nextChanceOf, obstaclesOf } from "./obstacles";
@@ -43,7 +44,13 @@ export async function detailOf(
     verdict.kind === "free" ? await readFairQueues(resource, { masters: keyless, layouts }, context.readAt) : [];
   const [fairQueue] = queues;
   const errorRemedies = verdict.kind === "free" ? listErrorRemedies(masters) : [];
-  const facts = { ...assessed.facts, fairQueue, areWritesRefused: areWritesRefused(topology), errorRemedies };
+  const facts = {
+    ...assessed.facts,
+    fairQueue,
+    areWritesRefused: areWritesRefused(topology),
+    errorRemedies,
+    rejection: findRejection(assessed.facts, topology),
+  };
   const assessment = fairQueue === undefined ? assessed.assessment : assess(facts);
   const lock = toLockState({ ...assessed, facts, assessment }, context);
   const looksLikeData = ![null, "hidden"].includes(findDataSign(facts));
@@ -94,6 +101,13 @@ export async function detailOf(
     waiters,
     ownedByConsole: ownedByConsole(lock.resource),
   };
+}
+
+function findRejection({ nodes }: LockFacts, { statuses }: Topology): string | undefined {
+  const unread = nodes().flatMap(({ node, reading }) => (reading === "unknown" && statuses.get(node)) || []);
+  const isRunning = unread.every((node) => (node.state === "down" ? isRejection(node) : node.refusesWrites));
+  const fault = isRunning ? unread[0]?.faults[0] : undefined;
+  return fault && escapeClientText(fault);
 }
 
 function listSharers(facts: LockFacts, context: ViewContext): LockDetail["sharers"] {

@@ -222,7 +222,7 @@ test("in an outage, restoring the nodes waits if a running node has lost the hol
   const [states, context] = [statesAt(1000, "A@1079000 A@1079000 - ? ?"), contextAt(1000, 3)];
   store.judge("r", states, context, true);
   const { facts, assessment } = store.inspector.inspect("r", context, states);
-  expect(advise(facts, assessment).nextStep).toMatch(/has lost its key on c, .* Let its validity end/);
+  expect(advise(facts, assessment).nextStep).toMatch(/^Before you restore a node, .* let its validity end/);
 });
 
 test.each([

@@ -209,3 +209,16 @@ test("an outage is dated from the loss of the quorum, not from the first failure
   });
   expect(dates).toEqual([0, 0, 2000, 2000]);
 });
+
+test("a split keeps its age while a failed node hides it", () => {
+  const ages = new IssueAges();
+  const update = (key: string, kind: "split" | "nodes", text: string, now: number) => {
+    const { assessment, verdict } = lock("r", text);
+    const issue = { kind, sample: [{ assessment, verdict, firstSeenAt: 0 }], since: now };
+    ages.update(new Map([[key, issue]]), now);
+    return issue.since;
+  };
+  update("split", "split", SPLIT, 5000);
+  for (const now of [10_000, 300_000]) update("nodes down", "nodes", "t@60000 t@60000 u@60000 u@60000 ?", now);
+  expect(update("split", "split", SPLIT, 301_000)).toBe(5000);
+});
