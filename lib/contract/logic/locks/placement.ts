@@ -29,9 +29,10 @@ export function isAssumedHeld({ verdict, certainty, margin, holder, layout, node
   if (owners !== undefined) return true;
   if (certainty === "possible" || verdict !== "held" || margin !== null) return false;
   if ((layout?.locksOn ?? "either") !== "either") return false;
-  return nodes.some(
-    ({ reading, fingerprint, notCounted }) =>
-      notCounted === undefined && (reading === "free" || (reading === "token" && fingerprint !== holder?.fingerprint)),
+  const counted = nodes.filter(({ notCounted }) => notCounted === undefined);
+  if (2 * counted.filter(({ reading }) => reading === "unknown").length >= counted.length) return true;
+  return counted.some(
+    ({ reading, fingerprint }) => reading === "free" || (reading === "token" && fingerprint !== holder?.fingerprint),
   );
 }
 

@@ -164,8 +164,12 @@ function claimOf(
   const quorum = quorumOf(states.length);
   const there = states.filter((state) => isThere(state, fingerprint, context));
   const recognition = there[0]?.key?.recognition ?? null;
-  // A constant value on several nodes may belong to a different holder on each.
-  const isOneHolder = recognition?.mayRepeat !== true || recognition.locksOn === "majority";
+  // A constant such as `1` on several nodes may belong to a different holder on each. `worker-7` names one.
+  const isNamedOnSeveral = there.length > 1 && there[0]?.key?.valueKind !== "other";
+  const isOneHolder =
+    recognition?.mayRepeat !== true ||
+    recognition.locksOn === "majority" ||
+    (recognition.locksOn !== "one_server" && isNamedOnSeveral);
   if (there.length >= quorum) return states.length > 1 && isOneHolder ? claim("majority") : known;
 
   const unread = states.filter(({ silent }) => silent !== null).length;

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import type { ViewContext } from "@/lib/locks/observe/context";
-import type { LocksOn } from "@/lib/masters/layouts";
+import type { LocksOn, ValueKind } from "@/lib/masters/layouts";
 import { contextAt, statesAt, viewOf } from "../diagnose/lock-store-rig";
 
 // What earlier readings prove of the client behind a key that is on too few nodes for a majority. Five nodes that others use, too.
@@ -14,11 +14,17 @@ beforeEach(() => {
 });
 
 /** Judges a reading a second after the last one. @param text as `statesAt` takes it */
-function read(text: string, locksOn: LocksOn = "majority", more: Partial<ViewContext> = {}, mayRepeat = false): string {
+function read(
+  text: string,
+  locksOn: LocksOn = "majority",
+  more: Partial<ViewContext> = {},
+  valueKind: ValueKind = "token",
+): string {
   now += 1000;
+  const mayRepeat = valueKind !== "token";
   const recognition = { id: "x", label: "x", confidence: "probable", holderLabel: null, locksOn, mayRepeat } as const;
   const states = statesAt(now, text).map((state) =>
-    state.key === null ? state : { ...state, key: { ...state.key, recognition } },
+    state.key === null ? state : { ...state, key: { ...state.key, recognition, valueKind } },
   );
   const context = { ...contextAt(now), ...more };
   store.judge("r", states, context, true);
@@ -72,9 +78,17 @@ describe("a token whose form does not say where its client locks", () => {
   });
 
   test("is held on its own where different clients write the same value", () => {
-    expect(read("t@9000 t@9000 - - -", "either", {}, true)).toBe("held 2 t");
-    read("t@9000 t@9000 t@9000 - -", "either", {}, true);
-    expect(read("t@9000 - - - -", "either", {}, true)).toBe("held 1 t");
+    expect(read("t@9000 t@9000 - - -", "either", {}, "other")).toBe("held 2 t");
+    read("t@9000 t@9000 t@9000 - -", "either", {}, "other");
+    expect(read("t@9000 - - - -", "either", {}, "other")).toBe("held 1 t");
+  });
+
+  test("needs a quorum if it names a holder, as worker-7 does, and several nodes had it", () => {
+    const readName = (text: string) => read(text, "either", {}, "identifier");
+    expect(readName("t@90000 t@90000 t@90000 t@90000 t@90000")).toBe("held 5 t");
+    expect(readName("t@90000 t@90000 ?t@90000 ?t@90000 ?t@90000")).toBe("possibly_held 2 t");
+    expect(readName("t@90000 t@90000 - - -")).toBe("leftover 2 t");
+    expect(readName("u@90000 - - - -")).toBe("held 1 u");
   });
 
   test("keeps its name beside another holder's on another server, whichever lasts longer", () => {
