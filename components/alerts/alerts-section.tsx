@@ -30,15 +30,19 @@ import { Silences } from "./silences";
 /** Alerts, silences, notification channels and recent deliveries. */
 export function AlertsSection() {
   const state = useAlerts();
+  const issues = useIssues().data?.total ?? 0;
   const blocked = useBlockedReason();
   return (
     <div className="grid gap-4">
-      <div className="flex items-center gap-1.5">
+      <div className="flex flex-wrap items-center gap-1.5">
         <h1 className="font-semibold text-[20px]">Alerts</h1>
         <Hint
           label="About alerts"
           text="Current alerts and those of the last hour: about the quorum, a quarantine, two holders, and critical locks that are stuck or have no TTL."
         />
+        {issues > 0 && state.data?.alerts.every(({ endedAt }) => endedAt !== null) && (
+          <PanelLink href="/">{countOf(issues, "issue")} without an alert</PanelLink>
+        )}
         <Button
           size="small"
           className="ml-auto"
@@ -76,14 +80,7 @@ function listRows(alerts: readonly Alert[]): Alert[] {
 
 function AlertRows({ alerts }: { readonly alerts: readonly Alert[] }): ReactNode {
   const { ordered, listeners } = useStableOrder(listRows(alerts));
-  const issues = useIssues().data?.total ?? 0;
-  if (alerts.length === 0)
-    return (
-      <p className={`${CARD} flex flex-wrap items-baseline gap-x-4 py-3`}>
-        <b className="font-semibold">No alerts</b>
-        {issues > 0 && <PanelLink href="/">{countOf(issues, "issue")} without an alert</PanelLink>}
-      </p>
-    );
+  if (alerts.length === 0) return <p className={`${CARD} py-3 font-semibold`}>No alerts</p>;
   return (
     <ul aria-label="Alerts" className={`${CARD} divide-y divide-line`} {...listeners}>
       {ordered.map((alert) => (

@@ -84,7 +84,11 @@ export function PipNames({ nodes, children }: NamesProps): ReactNode {
   );
 }
 
-export const LockPips = memo(function LockPips({ lock }: { readonly lock: LockState }) {
+export const LockPips = memo(function LockPips({
+  lock,
+}: {
+  readonly lock: Pick<LockState, "nodes" | "holder" | "votes">;
+}) {
   return <Pips readings={lock.nodes} holder={lock.holder?.fingerprint ?? null} votes={lock.votes} />;
 });
 

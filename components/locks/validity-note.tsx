@@ -21,7 +21,7 @@ type CellProps = Pick<Props, "takenAt"> & { readonly remainingMs: number | null;
 export function UnconfirmedValidity({ remainingMs, caption, takenAt }: CellProps): ReactNode {
   return (
     <span className="block leading-[15px]">
-      <TimeLeft remainingMs={remainingMs} takenAt={takenAt} never="no TTL" over="elapsed" />{" "}
+      <TimeLeft remainingMs={remainingMs} takenAt={takenAt} never="unlimited" over="elapsed" />{" "}
       <span className="block whitespace-normal text-[11px] text-risk leading-3">{caption}</span>
     </span>
   );

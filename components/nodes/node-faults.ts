@@ -3,10 +3,9 @@ import { append, type ClusterNode, isRejection } from "@/lib/contract";
 /** Each text once, with the nodes that have it. */
 export function groupByFault(
   nodes: readonly ClusterNode[],
-  listFaults: (node: ClusterNode) => readonly string[],
 ): readonly (readonly [fault: string, nodes: readonly ClusterNode[]])[] {
   const groups = new Map<string, ClusterNode[]>();
-  for (const node of nodes) for (const fault of listFaults(node)) append(groups, fault, node);
+  for (const node of nodes) for (const fault of node.faults) append(groups, fault, node);
   return [...groups];
 }
 

@@ -105,7 +105,7 @@ function NodeFaults({ nodes }: { readonly nodes: readonly ClusterNode[] }): Reac
     ({ process }) =>
       process === null || process.state === "dead" || (process.state === "running" && process.link === "open"),
   );
-  const faults = groupByFault(unexplained, (node) => node.faults);
+  const faults = groupByFault(unexplained);
   if (faults.length === 0) return null;
   return (
     <ul aria-label="Faults" className="grid gap-1.5">

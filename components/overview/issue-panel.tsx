@@ -267,7 +267,8 @@ function Figures({ issue, lock, list: { takenAt, readAt }, children }: FiguresPr
       )}
       {issue.past !== undefined && (
         <span className="text-mute">
-          <TimeLeft before="Clears in " remainingMs={issue.past.clearsInMs} takenAt={takenAt} /> unless it happens again
+          <TimeLeft before="This issue clears in " remainingMs={issue.past.clearsInMs} takenAt={takenAt} /> unless it
+          happens again
         </span>
       )}
     </div>

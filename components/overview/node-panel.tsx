@@ -9,7 +9,6 @@ import {
   groupedBy,
   type Issue,
   isServerEvent,
-  isUnanswered,
 } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { clusterStatus } from "../nodes/cluster-status";
@@ -35,8 +34,9 @@ export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
   const stopped = down.filter(mayHaveStopped);
   const showsQuorum = clusterStatus(cluster).locking === "unknown" || down.length === 0;
   const losses = issues.filter(({ kind, nodes }) => kind === "lost" && nodes.some((id) => issue.nodes.includes(id)));
-  // Nodes that only reject the console keep no client out.
-  const exposed = issue.trouble === "down" || nodes.some(isUnanswered) ? issue.exposed : undefined;
+  const { exposed } = issue;
+  const isNamed = ({ id }: Issue["items"][number]): boolean => exposed?.items.some((each) => each.id === id) === true;
+  const unnamed = losses.filter(({ items, locks }) => locks > items.length || !items.every(isNamed));
   const affected = capitalize(describeAffected(issue));
   return (
     <article aria-label={issueTitle(issue)} className="wrap-anywhere grid grid-cols-1 gap-1.5 px-5 py-3.5">
@@ -54,14 +54,15 @@ export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
       )}
       <section aria-label="Affected locks" className="grid gap-1 empty:hidden">
         {issue.lostVotes && <LostVotes {...issue.lostVotes} />}
-        {exposed ? (
+        {exposed && (
           <>
             <p className="text-bad">{BEFORE_EXPOSING}</p>
             <AffectedLocks {...exposed}>Locks:</AffectedLocks>
           </>
-        ) : (
-          losses.map((loss) => <AffectedLocks key={loss.id} items={loss.items} locks={loss.locks} />)
         )}
+        {unnamed.map((loss) => (
+          <AffectedLocks key={loss.id} items={loss.items} locks={loss.locks} />
+        ))}
         {losses.length === 0 && <EarlierLosses nodes={issue.nodes} />}
       </section>
       <Faults nodes={nodes} cluster={cluster} />

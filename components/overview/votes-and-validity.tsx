@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { type FamilySummary, findUnconfirmedValidity } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
-import { measurePips, Pips } from "../locks/pips";
+import { LockPips, measurePips } from "../locks/pips";
 import { ValidityBar } from "../locks/validity-bar";
 import { UnconfirmedValidity } from "../locks/validity-note";
 import { TimeLeft } from "../ui/time-left";
@@ -24,7 +24,7 @@ export function VotesAndValidity({ lock, note = null }: Props): ReactNode {
   return (
     <span className="flex min-w-0 items-center gap-2.5 whitespace-nowrap tabular-nums">
       <span style={{ width: measureVotes(lock.nodes.length) }} className="flex shrink-0 max-[23rem]:w-auto!">
-        <Pips readings={lock.nodes} holder={null} />
+        <LockPips lock={lock} />
       </span>
       {note !== null ? (
         <span>{note}</span>

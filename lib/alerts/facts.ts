@@ -20,6 +20,8 @@ export interface IssueFacts extends Pick<Issue, "id" | "kind" | "severity"> {
   readonly warnings?: number;
   /** No connection is known for any of the locks. */
   readonly lacksConnections?: boolean;
+  /** The return of its nodes would let a second client acquire some lock. */
+  readonly hasExposedLocks?: boolean;
   /** An outage keeps the console from checking it. */
   readonly isUnconfirmed?: boolean;
   /** Its own ID, where `id` is that of the alert that it continues. */

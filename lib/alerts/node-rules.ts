@@ -6,6 +6,7 @@ import {
   describeUnknownRoles,
   formatDuration,
   groupedBy,
+  SEE_EXPOSED_LOCKS,
 } from "@/lib/contract";
 import { type Before, type Facts, isAnswering, type Rule } from "./facts";
 import type { Problem } from "./state";
@@ -14,7 +15,7 @@ const PAGE = "/nodes";
 
 /** Too few nodes are available to any client. */
 export const noQuorum: Rule = {
-  find({ cluster, now }, { mutes }) {
+  find({ cluster, issues, now }, { mutes }) {
     const { canLose, available, n, quorum } = assessAvailability(cluster);
     const missing = missingIn(cluster);
     if (canLose >= 0 || missing.every(({ id }) => mutes.some(({ node, until }) => node === id && until > now)))
@@ -31,7 +32,7 @@ export const noQuorum: Rule = {
         nextStep:
           n === 1
             ? `Check the ${missing[0]?.shards ? "failed shard" : "server"} and the connection to it. The Nodes page shows the fault.`
-            : recoverySteps(missing),
+            : recoverySteps(missing, issues),
       }),
     ];
   },
@@ -48,7 +49,7 @@ export const oneFailureAway: Rule = {
       problemOf("one_failure_away", missing, {
         title: `One failure from losing quorum: ${available} of ${n} nodes available`,
         text: `If another node fails, clients cannot acquire locks. Unavailable nodes: ${namesOf(missing)}.${describeFaults(missing)}`,
-        nextStep: `${recoverySteps(missing)} Do not restart other nodes until then.`,
+        nextStep: `${recoverySteps(missing, facts.issues)} Do not restart other nodes until then.`,
       }),
     ];
   },
@@ -101,10 +102,10 @@ function describeFaults(nodes: readonly ClusterNode[]): string {
 }
 
 /** Never advises starting a node that responds: a restart can lose its locks. */
-function recoverySteps(nodes: readonly ClusterNode[]): string {
+function recoverySteps(nodes: readonly ClusterNode[], issues: Facts["issues"]): string {
   const down = nodes.filter(isDown);
   const responding = nodes.filter((node) => !isDown(node));
-  const steps: string[] = [];
+  const steps = issues.some(({ hasExposedLocks }) => hasExposedLocks) ? [SEE_EXPOSED_LOCKS] : [];
   if (down.length > 0)
     steps.push(`Start the nodes that are down, or restore the connection to them: ${namesOf(down)}.`);
   if (responding.length > 0)

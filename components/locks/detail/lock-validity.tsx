@@ -38,8 +38,14 @@ export function ValidityTile({ lock }: Props): ReactNode {
   const place = nodes.length === 1 ? `on ${nodes[0]?.node}` : `${votes} of ${nodes.length} nodes${needed}`;
   return (
     <Tile
-      label={lock.looksLikeData ? "TTL" : revoked ? "Blocked for" : "Validity"}
-      figure={held === 0 ? withoutValidity : <TimeLeft remainingMs={held} takenAt={takenAt} never="No TTL" over="0s" />}
+      label={lock.looksLikeData ? "TTL" : revoked && note === null ? "Blocked for" : "Validity"}
+      figure={
+        held === 0 ? (
+          withoutValidity
+        ) : (
+          <TimeLeft remainingMs={held} takenAt={takenAt} never={note === null ? "No TTL" : "Unlimited"} over="0s" />
+        )
+      }
       hint={
         lock.looksLikeData
           ? undefined

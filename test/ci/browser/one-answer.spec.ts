@@ -82,6 +82,8 @@ test("no page advises restoring nodes whose return would open a lock to a second
     await expect(main).toContainText("Before you restore a node");
     await expect(main).not.toContainText("Restore the nodes");
   }
+  await openPage(page, `${running.url}/alerts`);
+  await expect(page.getByRole("list", { name: "Alerts" })).toContainText("Before you restore a node");
 });
 
 test("a lock's page has the Overview's step for nodes that only reject the console", async ({ page }) => {

@@ -43,6 +43,19 @@ describe("the two clocks of a lock", () => {
     expect(text).toContain("May stay blocked for 15.1s after validity ends: 1 node is down or cannot be read");
   });
 
+  it("do not call a revoked lock blocked once too few nodes have its marker", () => {
+    const formerHolder = {
+      fingerprint: null,
+      client: null,
+      label: null,
+      end: "revoked",
+      lostBy: null,
+      validityMs: 20_000,
+    } as const;
+    const lock = lockView("leftover", [["8f3a91c2", 20_000], "-", "-"], { heldForAtLeastMs: 0, freeFromMs: 0 });
+    expect(textOf(lockDetail({ ...lock, revoked: true, formerHolder }))).toMatch(/^Validity20.*old holder may rely/);
+  });
+
   it("say that nobody holds a leftover, and why nobody can acquire it", () => {
     const lock = lockView("leftover", [["8f3a91c2", 20_000], ["8f3a91c2", 9000], "-", "-", "?"], {
       heldForAtLeastMs: 0,

@@ -482,7 +482,7 @@ describe("the Overview", () => {
     ];
     await open({ now });
     await expect.poll(() => screen.getByRole("list", { name: "Issues" }).textContent).toMatch(/9m.*second.*7m.*first/);
-    expect(screen.getByRole("article").textContent).toContain("Clears in 12m");
+    expect(screen.getByRole("article").textContent).toContain("This issue clears in 12m");
   });
 
   it.each([true, false])("names the lock that a faulty node lost; its own issue lasts: %s", async (isLasting) => {

@@ -92,7 +92,7 @@ export async function readFamilies(
 
 function summarizeLock(lock: LockState): FamilySummary["oldest"] {
   const { resource, readAt, verdict, status, severity, heldForAtLeastMs, fullMs, nodes } = lock;
-  const { firstSeenAt, isAgeLowerBound, holderValidityMs, formerHolder } = lock;
+  const { firstSeenAt, isAgeLowerBound, holderValidityMs, formerHolder, holder, votes } = lock;
   return {
     resource,
     readAt,
@@ -104,6 +104,8 @@ function summarizeLock(lock: LockState): FamilySummary["oldest"] {
     heldForAtLeastMs,
     holderValidityMs,
     formerHolder,
+    holder,
+    votes,
     fullMs,
     nodes,
   };

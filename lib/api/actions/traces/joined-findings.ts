@@ -6,14 +6,13 @@ import type { Join, JoinedClient } from "./join/join";
 import { findObstacles, isLeft } from "./join/obstacles";
 import type { JoinedHold, JudgedRound } from "./join/outcomes";
 import { findMedian, findTtlMs, listDone } from "./join/rounds";
+import { CLOCK_ERROR_MS } from "./join/timeline";
 import { formatMs, formatTtl, listDifferentTtls, measureDelays, measureKeptMs } from "./joined-rows";
 
 const FINDINGS_MAX = 3;
 const NAMED_MAX = 3;
 /** These cannot explain why a node runs only some of a client's commands. */
 const LOGIN_ERROR = /WRONGPASS|NOAUTH/;
-/** Two holds that overlap by less may only seem to, since the clocks are measured. */
-const CLOCK_ERROR_MS = 5;
 
 type Finding = JoinedTrace["findings"][number];
 type Rule = (client: JoinedClient, join: Join, rising: Rising) => string | null;

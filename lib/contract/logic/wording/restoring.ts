@@ -5,6 +5,9 @@ import { countOf } from "../../helpers/words";
 export const BEFORE_EMPTY_START =
   "If a node has lost its keys, wait for the longest TTL before you start it. Otherwise it may grant a held lock to a second client, unless all clients use the restart guard.";
 
+export const SEE_EXPOSED_LOCKS =
+  "Before you restore a node, open its issue on the Overview. It lists locks that a second client can then acquire.";
+
 const NOT_REACHED =
   /^(?:connection (?:refused|reset|closed|timed out)|no response|(?:host|network) unreachable|no such socket)/i;
 
@@ -14,7 +17,7 @@ interface Faulty {
   readonly shards?: unknown;
 }
 
-/** Whether a node is down for a reason that a start does not fix, such as an expired certificate or a wrong password. */
+/** Whether a node is down with a fault that has its own next step, such as an expired certificate or an unknown host. */
 export function isRejection({ state, faults: [fault], shards }: Faulty): boolean {
   return state === "down" && fault !== undefined && shards === undefined && !NOT_REACHED.test(fault);
 }

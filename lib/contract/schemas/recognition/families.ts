@@ -27,6 +27,8 @@ const oldestLockSchema = lockSchema.pick({
   heldForAtLeastMs: true,
   holderValidityMs: true,
   formerHolder: true,
+  holder: true,
+  votes: true,
   fullMs: true,
   nodes: true,
 });

@@ -44,7 +44,7 @@ import {
   ONLY_IF_LOCK,
 } from "./phrases";
 import { forceExpire, investigate, none, type Plan, type Step, toAdvice, toStep, wait } from "./plan";
-import { describeRestoring } from "./restoring";
+import { describeRestoring, warnOfRestoring } from "./restoring";
 import { type AdviceRow, type Situation, toSituation } from "./situation";
 import { describeAgeDoubt } from "./stated-age";
 import { adviseWithSteps, CHECK_NAME, describeNormalUse } from "./without-issue";
@@ -269,8 +269,10 @@ const WITHOUT_CONDITION: readonly AdviceRow[] = [
   { when: ({ conditions }) => hasUnexplained(conditions, "leftover"), advise: adviseOn("leftover") },
   {
     when: ({ facts }) => facts.isInOutage,
-    advise: () =>
-      wait("Too few nodes accept writes for the holder to renew or release the lock. Restore the nodes first."),
+    advise: ({ facts }) =>
+      wait(
+        `Too few nodes accept writes for the holder to renew or release the lock. ${warnOfRestoring(facts) ?? "Restore the nodes first."}`,
+      ),
   },
   {
     when: ({ facts }) => listApplicationSteps(facts).length > 0 && !isHolderUnreachable(facts),

@@ -125,9 +125,9 @@ export interface LockFacts extends MissedKeyFacts {
   readonly areWritesRefused?: boolean;
   /** What to do about the errors that are rising on the nodes. Only set for one lock's detail. */
   readonly errorRemedies?: readonly string[];
-  /** The fault and its next step, if every unreadable node rejects the console. Only set for one lock's detail. */
+  /** The fault and its next step, if each unreadable node has such a step. Only set for one lock's detail. */
   readonly rejection?: string | undefined;
-  /** The return of a node would let a second client acquire some lock. Only set for one lock's detail. */
+  /** The return of a node would let a second client acquire some lock. Only set for a detail or an issue. */
   readonly hasExposedLocks?: boolean;
   /** A force-expire failed to wake the lock's waiters, and none has acquired since. Only set for one lock's detail. */
   readonly hasSleepers?: boolean;

@@ -1,8 +1,7 @@
 // Decides what to do first about nodes that cannot be read. A lock's advice and the Overview's outage both use it.
 
-import { adviseRestoring, BEFORE_EMPTY_START } from "@/lib/contract";
+import { adviseRestoring, BEFORE_EMPTY_START, SEE_EXPOSED_LOCKS } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { measureHolderValidityMs } from "../../holds/validity";
 import type { LockFacts } from "./facts";
 
 /** Whether only an outage keeps a second client from a lock on which its holder may still rely. */
@@ -17,16 +16,20 @@ function hasTooFewKeys(facts: LockFacts): boolean {
   if (!hold.departures.some(({ at, endAt }) => at < endAt)) return false;
   // An unreachable node counts with the key that it last had.
   const kept = hold.keys.filter(({ key }) => key?.fingerprint === hold.record.fingerprint).length;
-  return kept < quorumOf(facts.nodeCount) && measureHolderValidityMs(facts) !== 0;
+  return kept < quorumOf(facts.nodeCount);
+}
+
+/** What to check before any node returns; null if no lock is known to be exposed by that. */
+export function warnOfRestoring(facts: LockFacts): string | null {
+  if (isExposedByRestoring(facts))
+    return "Before you restore a node, check that the holder has stopped, or let its validity end. Otherwise a second client can acquire the lock, since it has lost keys on running nodes.";
+  return facts.hasExposedLocks ? SEE_EXPOSED_LOCKS : null;
 }
 
 export function describeRestoring(facts: LockFacts): string {
-  if (facts.rejection !== undefined) return facts.rejection;
-  if (isExposedByRestoring(facts))
-    return "Before you restore a node, check that the holder has stopped, or let its validity end. Otherwise a second client can acquire the lock, since it has lost keys on running nodes.";
-  if (facts.hasExposedLocks)
-    return "Before you restore a node, open the nodes' issue on the Overview. It lists other locks that a second client can acquire when the nodes return.";
-  const n = facts.nodeCount;
+  const { rejection, nodeCount: n } = facts;
+  const warning = warnOfRestoring(facts);
+  if (warning !== null) return rejection === undefined ? warning : `${warning} ${rejection}`;
   const down = facts.nodes().filter(({ reading }) => reading === "unknown").length;
-  return `${adviseRestoring(down, { n, canLose: n - down - quorumOf(n) })} ${BEFORE_EMPTY_START}`;
+  return rejection ?? `${adviseRestoring(down, { n, canLose: n - down - quorumOf(n) })} ${BEFORE_EMPTY_START}`;
 }

@@ -57,6 +57,8 @@ export interface GroupedIssue extends Pick<Issue, "id" | "kind" | "severity"> {
   /** The number of locks that are only warnings. They are at the end of `locks`. */
   readonly warnings: number;
   readonly lacksConnections: boolean;
+  /** The return of its nodes would let a second client acquire some lock. */
+  readonly hasExposedLocks: boolean;
   /** An outage keeps the console from checking any of its locks. */
   readonly isUnconfirmed: boolean;
   /** @param itemsMax number of locks to name */
@@ -121,7 +123,9 @@ export function listIssues(
     groups.set(group.key, group);
     group.parts.push({ first, rows });
     for (const lock of sample) group.sample.push(lock);
-    if (first.isExposed && failure) failure.exposed = [...(failure.exposed ?? []), { rows, sample }];
+    for (const each of first.isExposed ? troubled : [])
+      if (first.states.some(({ node, silent }) => silent !== null && byNode.get(node) === each))
+        each.exposed = [...(each.exposed ?? []), { rows, sample }];
     // A group with lost holds names the nodes that lost their keys.
     if (issue.loss?.nodes.some((node) => !group.nodes.includes(node)))
       group.nodes = [...new Set([...group.nodes, ...issue.loss.nodes])].sort();
@@ -145,6 +149,7 @@ export function listIssues(
       severity: group.severity,
       locks,
       warnings: joinRows(group.parts.filter(({ first }) => first.severity === "warning")).length,
+      hasExposedLocks: group.exposed !== undefined,
       lacksConnections: group.sample.every(({ connection }) => connection === undefined),
       isUnconfirmed: group.trouble === null && group.sample.every(({ assessment }) => assessment.issue?.isUnconfirmed),
       describe: (itemsMax) => describeGroup(group, locks, itemsMax, issueContext),

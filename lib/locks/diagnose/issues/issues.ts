@@ -31,6 +31,7 @@ export class Issues {
     const nodes = cluster.nodes.map(({ id }) => id);
     // A free lock can have an issue because of its earlier holds, which no change of a key announces.
     store.freeLocks.assessAll(nodes, context);
+    const hasExposedLocks = store.rows.groups.hasExposed();
     const inspect = ({ resource, states }: LockRow, showsAddresses = false): [LockFacts, Assessment] => {
       // An issue is described on demand, when its lock may have left the list.
       const { facts, assessment } = store.inspector.inspect(
@@ -38,7 +39,7 @@ export class Issues {
         context,
         store.rows.all.get(resource)?.states ?? states,
       );
-      return [showsAddresses ? { ...facts, showsAddresses } : facts, assessment];
+      return [{ ...facts, hasExposedLocks, ...(showsAddresses && { showsAddresses }) }, assessment];
     };
     const group = (): GroupedIssue[] =>
       listIssues(store.rows.groups.list(), cluster, {

@@ -60,6 +60,11 @@ export class RowGroups {
     return [...this.#groups.values()];
   }
 
+  /** Whether the return of a node would let a second client acquire some lock. */
+  hasExposed(): boolean {
+    return this.list().some(({ first }) => first.isExposed);
+  }
+
   find(row: LockRow): RowGroup | undefined {
     return this.#blocks.get(row)?.group;
   }

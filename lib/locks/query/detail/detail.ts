@@ -1,4 +1,4 @@
-import { type HoldRecord, isRejection, type LockDetail, type LockState } from "@/lib/contract";
+import { BEFORE_EMPTY_START, type HoldRecord, isRejection, type LockDetail, type LockState } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { boundValidityMs, mayMarkAsLock } from "../../diagnose/assess/actions";
 import { advise } from "../../diagnose/assess/advice";
@@ -105,9 +105,12 @@ export async function detailOf(
 
 function findRejection({ nodes }: LockFacts, { statuses }: Topology): string | undefined {
   const unread = nodes().flatMap(({ node, reading }) => (reading === "unknown" && statuses.get(node)) || []);
-  const isRunning = unread.every((node) => (node.state === "down" ? isRejection(node) : node.refusesWrites));
-  const fault = isRunning ? unread[0]?.faults[0] : undefined;
-  return fault && escapeClientText(fault);
+  const hasOwnStep = unread.every((node) => (node.state === "down" ? isRejection(node) : node.refusesWrites));
+  const fault = unread[0]?.faults[0];
+  if (!hasOwnStep || fault === undefined) return undefined;
+  // A container that was stopped has no host name either.
+  const mayBeStarted = unread.some(({ state }) => state === "down");
+  return escapeClientText(fault) + (mayBeStarted ? ` ${BEFORE_EMPTY_START}` : "");
 }
 
 function listSharers(facts: LockFacts, context: ViewContext): LockDetail["sharers"] {

@@ -203,7 +203,7 @@ export class LockLookup {
     const facts = {
       ...this.#addHistory(assessed, holds, context, reader),
       hasSleepers,
-      hasExposedLocks: store.rows.groups.list().some(({ first }) => first.isExposed),
+      hasExposedLocks: store.rows.groups.hasExposed(),
       tracedMistakes,
       showsAddresses,
       holderName: shownHolder?.isValue ? shownHolder.label : null,

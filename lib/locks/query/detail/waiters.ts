@@ -16,7 +16,7 @@ export interface AwaitedLock {
   readonly holder: { readonly fingerprint: string } | null;
 }
 
-const NOT_VISIBLE = "Waiters unknown: no record of them was found in Redis.";
+const NOT_VISIBLE = "Waiters unknown: Redis has no record of waiting clients.";
 
 const REPORTED = "Reported by clients that use the redlock-console library; others may be waiting too.";
 const NONE_REPORTED = "No client has reported a wait, but unidentified clients may be waiting.";
