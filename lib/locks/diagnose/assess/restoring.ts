@@ -13,7 +13,8 @@ export function isExposedByRestoring(facts: LockFacts): boolean {
 function hasTooFewKeys(facts: LockFacts): boolean {
   const hold = facts.holds.at(-1);
   if (hold?.record.kind !== "hold" || hold.record.end !== null) return false;
-  if (!hold.departures.some(({ at, endAt }) => at < endAt)) return false;
+  // A holder that releases in an outage removes its keys from all running nodes.
+  if (facts.verdict.votes === 0 || !hold.departures.some(({ at, endAt }) => at < endAt)) return false;
   // An unreachable node counts with the key that it last had.
   const kept = hold.keys.filter(({ key }) => key?.fingerprint === hold.record.fingerprint).length;
   return kept < quorumOf(facts.nodeCount);

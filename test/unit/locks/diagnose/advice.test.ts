@@ -231,6 +231,7 @@ test.each([
     "?A@1080000 ?A@1080000 A@1080000 - -",
     "Restore the nodes, and keep the others running.",
   ],
+  ["A@1080000 A@1080000 A@1080000 A@1080000 ?", "- - ?A@1080000 ?A@1080000 ?", "Restore at least 1 node."],
   [onAll("A@1080000"), "?A@1080000 ?A@1080000 ?A@1080000 A@1080000 A@1080000", "Restore at least 1 node."],
 ])("in an outage, a lock's first step is that of the Overview: %s, then %s", (before, during, step) => {
   const store = newLockStore();
