@@ -164,8 +164,7 @@ function claimOf(
   const quorum = quorumOf(states.length);
   const there = states.filter((state) => isThere(state, fingerprint, context));
   const recognition = there[0]?.key?.recognition ?? null;
-  // A constant such as `1` on several nodes may belong to a different holder on each. `worker-7` names one.
-  const isNamedOnSeveral = there.length > 1 && there[0]?.key?.valueKind !== "other";
+  const isNamedOnSeveral = there.length > 1 && namesHolder(there[0]?.key ?? null, states);
   const isOneHolder =
     recognition?.mayRepeat !== true ||
     recognition.locksOn === "majority" ||
@@ -232,6 +231,18 @@ function countRenewal(
   const isRenewal = old?.key != null && earliestEnd(old.key) > now && isExtended(old, state);
   if (!isRenewal) return claim.renewedBeside === known ? claim : { ...claim, renewedBeside: known };
   return { ...claim, renewedBeside: { holder, count: (known?.count ?? 0) + 1, from: known?.from ?? now, until: now } };
+}
+
+/**
+ * Whether a value on several nodes is one holder's. `worker-7` names one, but each server's client may write the same
+ * `1`. A word such as `alice` is no such constant if another node has another word. Counters differ by design.
+ */
+function namesHolder(key: KeyState | null, states: readonly NodeKeyState[]): boolean {
+  if (key?.valueKind !== "other") return true;
+  if (key.recognition?.usage?.purpose === "shared") return false;
+  return states.some(
+    ({ key: other }) => other?.valueKind === "other" && (other.fingerprint ?? key.fingerprint) !== key.fingerprint,
+  );
 }
 
 /** Whether its client is running, and may have a quorum in another list of masters. */

@@ -83,6 +83,10 @@ describe("a token whose form does not say where its client locks", () => {
     expect(read("t@9000 - - - -", "either", {}, "other")).toBe("held 1 t");
   });
 
+  test("is split if it is a word on two nodes, beside another word on two", () => {
+    expect(read("alice@9000 alice@9000 - bob@9000 bob@9000", "either", {}, "other")).toBe("split 2 -");
+  });
+
   test("needs a quorum if it names a holder, as worker-7 does, and several nodes had it", () => {
     const readName = (text: string) => read(text, "either", {}, "identifier");
     expect(readName("t@90000 t@90000 t@90000 t@90000 t@90000")).toBe("held 5 t");
