@@ -88,7 +88,7 @@ export function FamilyRow({ family, list, missesLocks, lone, isExpanded, onToggl
           </span>
         )}
       </td>
-      {held === 0 && !lock && lastHeldAt !== null ? (
+      {held === 0 && !lock && lastHeldAt !== null && status !== "lost" ? (
         <td className="flex min-h-6 items-center gap-1 text-[13px] text-mute max-lg:col-span-full">
           last held <ClockTime at={lastHeldAt} />
         </td>

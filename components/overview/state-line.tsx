@@ -44,7 +44,8 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   const waiting = count((issue) => issue.waiting?.count ?? 0);
   // A node's failure can merge issues, but it does not lower the number of their locks, which Locks shows too.
   const affected = count(({ locks }) => locks);
-  const unknown = count(({ counts }) => counts.possibly_held);
+  // The lists call a lost lock "lost", whatever its verdict is.
+  const unknown = count(({ kind, counts }) => (kind === "lost" ? 0 : counts.possibly_held));
   const figures = [
     affected > 0 && `${markLowerBound(countOf(affected, "lock"), list.total > list.causes.length)} affected`,
     waiting > 0 && `${waiting.toLocaleString("en-US")} waiting`,

@@ -118,7 +118,9 @@ function serverSentences(events: readonly ServerEvent[], words: TimeFormatter): 
     const where = `on ${nodes.length === 1 ? "node" : "nodes"} ${listNames(nodes)}`;
     const when = `at ${words.time(kind === "eviction" ? last.until : last.at)}`;
     const isOnce = own.length === 1 && kind !== "eviction";
-    const what = `${own.length === 1 ? one : `${own.length} ${several}`} ${where} ${isOnce ? when : `(last ${when})`}`;
+    // One event covers the nodes that restarted together.
+    const count = kind === "restart" ? own.flatMap((event) => event.nodes).length : own.length;
+    const what = `${own.length === 1 ? one : `${count} ${several}`} ${where} ${isOnce ? when : `(last ${when})`}`;
     const lost = own.reduce((sum, event) => sum + event.lost, 0);
     if (lost === 0) return `${what}.`;
     const names = [...new Set(own.flatMap(({ holds }) => holds.map(({ resource }) => resource)))].slice(0, NAMED_MAX);

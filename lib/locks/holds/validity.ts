@@ -23,6 +23,8 @@ const FRESH_REPORT_MS = 3000;
 export interface LostHold {
   readonly record: HoldRecord;
   readonly loss: Loss;
+  /** When the console found the loss, which may be long after the hold was last seen. */
+  readonly noticedAt: number;
   /** When it stops being an issue. */
   readonly until: number;
   /** Until when its client counts as still believing that it holds the lock; null if no current report shows that. */
@@ -57,7 +59,8 @@ export function findLostHold(holds: readonly HoldState[], now: number): LostHold
     const isClaimed = claimedAt !== null && claimedAt >= noticedAt + UNAWARE_MS && now < claimedAt + FRESH_REPORT_MS;
     const claimedUntil = isClaimed ? claimedAt + FRESH_REPORT_MS : null;
     const until = Math.min(findValidUntil(record), Math.max(noticedAt + LOST_MS_MAX, claimedUntil ?? noticedAt));
-    if (end === "lost" && loss !== null && isConfirmed && until > now) return { record, loss, until, claimedUntil };
+    if (end === "lost" && loss !== null && isConfirmed && until > now)
+      return { record, loss, noticedAt, until, claimedUntil };
   }
   return null;
 }

@@ -119,8 +119,7 @@ export function presetCounts({
   leftovers = 0,
   freeWithIssues = 0,
 }: LockPage): Readonly<Record<Preset, number>> {
-  const { free, ...others } = counts;
-  const all = Object.values(others).reduce((sum, count) => sum + count, 0);
+  const all = Object.values(counts).reduce((sum, count) => sum + count, 0);
   return {
     all,
     confirmed,

@@ -65,6 +65,22 @@ test("a lost lock has one validity on all pages, and is no leftover", async ({ p
   await expect(page.getByRole("link", { name: /issues? without an alert/ })).toBeVisible();
 });
 
+test("the counts include a lost lock whose last key is on a node that is down", async ({ page }) => {
+  await write("job-gone", 3, "at_risk");
+  await Promise.all(group.servers.slice(0, 3).map((server) => server.kill()));
+  await untilStatus("job-gone", "possibly_held");
+  await Promise.all(group.servers.slice(0, 2).map((server) => server.restart()));
+  await untilStatus("job-gone", "lost");
+  await until(async () => (await running.cluster()).voting === 4, "four voting nodes", 30_000);
+
+  await openPage(page, `${running.url}/locks`);
+  await expect(page.getByRole("row", { name: /job-/ })).toHaveCount(1);
+  await expect(page.getByRole("group", { name: "Filter" }).getByRole("button")).toHaveText(["All 1", "With issues 1"]);
+  await openPage(page, running.url);
+  await expect(region(page, "State")).toContainText("1 lock affected");
+  await expect(region(page, "State")).not.toContainText("unknown");
+});
+
 test("no page advises restoring nodes whose return would open a lock to a second client", async ({ page }) => {
   await write("job-safe", 5, "held");
   await Promise.all(group.servers.slice(3).map((server) => server.kill()));

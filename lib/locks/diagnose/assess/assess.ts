@@ -214,7 +214,7 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
         ? summarizeHolder(findHolderState(facts), facts.purpose)
         : null,
     since:
-      lost?.record.seenAt ??
+      lost?.noticedAt ??
       (kind === "no_leader" ? facts.vacancy?.last.seenAt : null) ??
       Math.min(...(abandoned.length > 0 ? abandoned : raised).map(({ since }) => since)),
     isAbandoned: abandoned.length > 0,

@@ -234,10 +234,11 @@ export class LockRows {
     if (row.isKeyless) return;
     this.#counts[verdict] += change;
     if (certainty === "confirmed") this.#confirmedCounts[verdict] += change;
+    // A lost lock is free, but not keyless, while an unreachable node may still have its key.
+    if (severity !== null) this.#problems += change;
     if (verdict === "free") return;
     this.#byCertainty[certainty] += change;
     if (noExpiry) this.#noExpiry[certainty] += change;
-    if (severity !== null) this.#problems += change;
     if (showsStatus(row, "leftover")) this.#leftovers += change;
     if (row.isLikeData) this.#likeData += change;
   }
