@@ -38,10 +38,10 @@ describe("the list of locks", () => {
     expect((await screen.findByTitle(/^since 2025/)).textContent.trim()).toBe("–");
   });
 
-  it("does not call the list filtered when it contains a free lock", async () => {
+  it("counts a free lock that it lists", async () => {
     const free = lockView("free", ["-", "-", "-", "-", "?"], { resource: "orders:43" });
     open(list(lockList([held, free])));
-    expect(await screen.findByRole("button", { name: "All 1", pressed: true })).toBeTruthy();
+    expect(await screen.findByRole("button", { name: "All 2", pressed: true })).toBeTruthy();
   });
 
   it("offers the locks of the client that a search without a match names", async () => {
