@@ -6,8 +6,8 @@ import { SEED } from "@/test/support/seed";
 const TIMEOUT = { timeout: 4 * 3_600_000 };
 /** Of the confirmations. Some setups are exactly the cases of docs/limits.md. */
 const EXCEPTED_SHARE_MAX = 0.1;
-/** There are millions of pairs, which would take days. The whole step must end within its limit on two cores. */
-const PAIRS = 10_000;
+/** There are millions of pairs, which would take days. */
+const PAIRS = 30_000;
 
 test("removals are true with any single event, in every setup", TIMEOUT, async () => {
   await expectNoFindings(await checkSingleEvents(ALL_SETUPS), EXCEPTED_SHARE_MAX);
