@@ -116,6 +116,23 @@ test.for(Object.entries(KNOWN_RACES))("a removal is true if %s", async ([, race]
 });
 
 test.for([
+  { point: "a before finish", excepted: [] },
+  { point: "a finish change 1", excepted: ["excepted deletion: the same end, and acquired with the release"] },
+])(
+  "Finish deletes a successor with the same value and end only if it arrives with the deletion: $point",
+  async ({ point, excepted }) => {
+    const score = new Score();
+    const events = [
+      ["a confirmation change 1", "lost request"],
+      [point, "handover"],
+    ] as const;
+    await playScript({ ...USUAL, route: "console, then emergency", value: "worker", ttl: "fixed", events }, score);
+    await expectNoFindings(score, 1);
+    expect(Object.keys(score.counts).filter((name) => name.startsWith("excepted deletion"))).toEqual(excepted);
+  },
+);
+
+test.for([
   { event: "lost request", outcome: "none", finds: "none: a change got no reply" },
   { event: "lost reply", outcome: "none", finds: "none: a change got no reply" },
   { event: "cut", outcome: "expired", finds: "expired: a key remains" },

@@ -165,7 +165,9 @@ function findException(confirmation: Confirmation, previewed: TruePreview, key: 
     truth.wasVisible(key.node, key.createdAt - NOTICE_MS, key.createdAt + NOTICE_MS);
   if (previewed.shown.some((each) => hasSameEnd(each, key))) {
     if (!beganWatched) return "the same end, without a watch";
-    if (!isFinishing && beganAtRelease(world, action.lock, key)) return "the same end, and acquired with the release";
+    // Finish has readings of the old key, so only a handover that arrives with its deletion is hidden from it.
+    const isHidden = !isFinishing || action.changed.some((each) => each === key && each.changedAt === key.createdAt);
+    if (isHidden && beganAtRelease(world, action.lock, key)) return "the same end, and acquired with the release";
   }
   if (isFinishing && !beganWatched && mayPassAsRenewed(world, previewed, key))
     return "a similar end, on an unread node";
