@@ -16,6 +16,7 @@ export const RELEASES = [
   "83ed57fb",
   "374a28ec",
   "74fd6c20",
+  "82f954ae",
 ] as const;
 export type Release = (typeof RELEASES)[number];
 

@@ -29,6 +29,7 @@ const SAMPLES = [
   "83ed57fb",
   "374a28ec",
   "74fd6c20",
+  "82f954ae",
 ].flatMap((release) => ["sqlite", "postgres"].map((kind) => [release, kind]));
 
 /** PostgreSQL returns holds that were stored at the same time in any order. */
