@@ -5,6 +5,7 @@ import {
   type ClientFactory,
   Connection,
   type Reply,
+  readRunId,
   replyFromError,
   type Script,
   type ScriptInput,
@@ -23,18 +24,23 @@ const REFUSED_AGAIN_MS = 60_000;
 /** The errors for a command that is not allowed. They include OOM, which prevents queueing a script but not running it. */
 const NOT_ALLOWED = /permissions to run|unknown command|unsupported|not (?:supported|allowed|available)/i;
 
-/** `touched`: the key was written, and the script did not run. `refused`: it did not run, because the server allows no guard. */
-export type GuardedReply =
-  | Reply
-  | { readonly kind: "timeout" }
-  | { readonly kind: "touched" }
-  | { readonly kind: "refused" };
+/** `touched`: the key was written, and the script did not run. */
+export type GuardedReply = Reply | { readonly kind: "timeout" } | { readonly kind: "touched" };
+
+interface GuardedChange {
+  readonly script: Script;
+  readonly input: ScriptInput;
+  /** Whether the server with this run ID may be changed. */
+  isAccepted(runId: string | null): boolean;
+  isUntouched(): Promise<boolean>;
+}
 
 /** The guarded changes of one server. Each has a connection to itself, because a connection has only one WATCH. */
 export class KeyGuard {
   readonly #createClient: ClientFactory;
   /** Every connection, with the timer that closes it while it is idle. */
   readonly #connections = new Map<Connection, NodeJS.Timeout | null>();
+  readonly #runIds = new WeakMap<Connection, string | null>();
   readonly #waiting = new Set<() => void>();
   /** Why the last connection ended. */
   #failure = "closed";
@@ -45,14 +51,16 @@ export class KeyGuard {
     this.#createClient = createClient;
   }
 
-  /** Sends the script at most once. Only `timeout` and `lost` leave open whether it ran. */
+  /**
+   * Sends the script at most once. Only `timeout` and `lost` leave open whether it ran.
+   *
+   * @returns null if it did not run, because the server allows no guard, or no new connection reaches that server
+   */
   async run(
-    script: Script,
-    { keys, args }: ScriptInput,
-    isUntouched: () => Promise<boolean>,
+    { script, input: { keys, args }, isAccepted, isUntouched }: GuardedChange,
     { actionMs }: TimeLimits,
-  ): Promise<GuardedReply> {
-    if (performance.now() < this.#refusedUntil) return { kind: "refused" };
+  ): Promise<GuardedReply | null> {
+    if (performance.now() < this.#refusedUntil) return null;
     const connection = await this.#take(actionMs);
     if (connection === null) return { kind: "not_sent", reason: "too many changes are waiting for this node" };
     const prepare = async (command: string, ...words: readonly Argument[]): Promise<Reply> => {
@@ -62,8 +70,8 @@ export class KeyGuard {
     };
     let isReusable = false;
     try {
-      if ((await withinLimit(connection.whenOpen(), actionMs)) !== true && this.#connections.has(connection))
-        return { kind: "not_sent", reason: connection.reason };
+      const isOpen = (await withinLimit(connection.whenOpen(), actionMs)) === true;
+      if (!isOpen || !isAccepted(this.#runIds.get(connection) ?? null)) return null;
       const watched = await prepare("WATCH", ...keys);
       if (watched.kind !== "answer") return this.#judge(watched);
       const check = await withinLimit(isUntouched(), actionMs);
@@ -99,10 +107,10 @@ export class KeyGuard {
     await Promise.all([...this.#connections.keys()].map((connection) => this.#discard(connection)));
   }
 
-  #judge(reply: Reply): GuardedReply {
+  #judge(reply: Reply): Reply | null {
     if (reply.kind !== "error" || !NOT_ALLOWED.test(reply.reason)) return reply;
     if (isRefusal(reply)) this.#refusedUntil = performance.now() + REFUSED_AGAIN_MS;
-    return { kind: "refused" };
+    return null;
   }
 
   /** An idle connection or a new one; null if all of them stay in use for `limitMs`. */
@@ -134,7 +142,11 @@ export class KeyGuard {
       isLazy: true,
       silentAfterMs: () => IDLE_MS,
       // A server that turns the connection away says so here, and not in the reply to WATCH.
-      onConnect: (send) => send("PING"),
+      onConnect: async (send) => {
+        const reply = await send("INFO", "server");
+        this.#runIds.set(connection, reply.kind === "answer" ? readRunId(String(reply.value)) : null);
+        return reply;
+      },
       // It never reconnects, because the server would have forgotten the WATCH.
       onChange: () => {
         if (connection.isOpen) return;

@@ -22,11 +22,13 @@ import {
   withinLimit,
 } from "@/lib/engine/redis/node-api";
 import type { ReleaseRecipe } from "@/lib/masters/layouts";
+import { changeKey, findSender } from "./change-key";
 import { ClientAccess } from "./client-access";
 import { ClusterIds } from "./cluster/cluster-ids";
 import type { Member } from "./cluster/member";
 import { RedisCluster } from "./cluster/redis-cluster";
 import { limitToSlot } from "./cluster/release";
+import { REDIRECTION } from "./cluster/router";
 import { ShardFeed } from "./cluster/shard-feed";
 import { FailoverWatch } from "./failover-watch";
 import { finishRelease } from "./finish-release";
@@ -48,6 +50,7 @@ import type {
   WaiterAnswer,
 } from "./master";
 import { OwnConnections } from "./own-connections";
+import { ReadServer } from "./read-server";
 import { FieldReader } from "./reading/field-reader";
 import { IdleTimes } from "./reading/idle-times";
 import { KeyLosses } from "./reading/key-losses";
@@ -69,8 +72,15 @@ const VALUE_LIMIT_MS = 3000;
 /** The reply of PTTL for a key that does not exist. */
 const NO_KEY = -2;
 const ACROSS_SLOTS = "the keys of this lock are in different hash slots, so they cannot be compared atomically";
+const SLOT_MOVING = "the key's hash slot is moving to another server; try again afterward";
 
-function readChange(reply: Exclude<GuardedReply, { kind: "refused" }>): {
+/** One server that can have a key: the node's own, or a shard. */
+interface KeyServer {
+  readonly server: ReadServer;
+  readonly keyGuard: KeyGuard;
+}
+
+function readChange(reply: GuardedReply): {
   answer: ChangeAnswer;
   failed: readonly unknown[];
 } {
@@ -78,6 +88,8 @@ function readChange(reply: Exclude<GuardedReply, { kind: "refused" }>): {
   if (reply.kind === "timeout") return { answer: reply, failed: [] };
   if (reply.kind === "lost")
     return { answer: { kind: "unreachable", reason: reply.reason, isReplyLost: true }, failed: [] };
+  if (reply.kind === "error" && REDIRECTION.test(reply.reason))
+    return { answer: { kind: "error", reason: SLOT_MOVING }, failed: [] };
   if (reply.kind !== "answer") return { answer: faultOf(reply), failed: [] };
   const [code, ...failed] = [reply.value].flat();
   const kind = (["done", "changed", "gone"] as const)[Number(code)];
@@ -99,6 +111,7 @@ export class MasterNode extends VotingNode implements Master {
   readonly #idleTimes = new IdleTimes();
   readonly #losses: KeyLosses;
   readonly #failover: FailoverWatch;
+  readonly #server: ReadServer;
   readonly #keyGuard: KeyGuard;
   readonly #listeners = new Set<() => void>();
   /** One callback per open change feed. It reopens the feed on the shards once the node turns out to be a cluster. */
@@ -128,7 +141,11 @@ export class MasterNode extends VotingNode implements Master {
     const losses = new KeyLosses();
     const counters = new RisingCounters(own.errors);
     const order = new ReportOrder(counters);
-    super({ ...options, createClient, infoWatch: order }, losses);
+    const server = new ReadServer(order);
+    super({ ...options, createClient, infoWatch: server }, losses);
+    const { locks, reads, limits, health } = this;
+    server.attach({ locks, reads, limits, isBehindProxy: () => health.isBehindProxy });
+    this.#server = server;
     this.#order = order;
     this.#counters = counters;
     this.cliArguments = options.cliArguments ?? [];
@@ -332,7 +349,13 @@ export class MasterNode extends VotingNode implements Master {
     };
     const open = (): ChangeFeed =>
       this.#cluster === null
-        ? new Tracking({ createClient: this.#createClient, limits: this.limits, prefixes, listener: watched })
+        ? new Tracking({
+            createClient: this.#createClient,
+            limits: this.limits,
+            server: this.#server,
+            prefixes,
+            listener: watched,
+          })
         : new ShardFeed(this.#cluster.members, prefixes, {
             ...watched,
             changed: (resources) => listener.changed(resources),
@@ -380,16 +403,17 @@ export class MasterNode extends VotingNode implements Master {
       RELEASE_BY_RECIPE,
       recipeInput(scripted),
       isUntouched,
-      () => {
-        if (!isCluster) queueTtl = this.locks.send("PTTL", queueKey(resource));
+      (connection) => {
+        if (!isCluster) queueTtl = connection.send("PTTL", queueKey(resource));
       },
     );
     if (answer.kind !== "done") return answer;
     const done = scripted.steps.filter((_, index) => !failed.includes(index + 1));
+    const send = this.#cluster?.send ?? this.#sendToReadServer;
     const [wakeFailure] = await Promise.all([
       finishRelease(
         { missed: recipe.steps.filter((step) => !done.includes(step)), sharded: isCluster ? recipe.steps : [] },
-        { send: this.#route(this.locks).send, count: (audience) => this.waiters(audience) },
+        { send, count: (audience) => this.waiters(audience) },
         this.limits.actionMs,
       ),
       this.#grantIfQueued(resource, queueTtl),
@@ -432,44 +456,63 @@ export class MasterNode extends VotingNode implements Master {
   }
 
   async readExpiry(resource: string): Promise<number | null> {
-    const locks = this.#route(this.locks);
-    if (locks.isDown) return null;
-    const request = this.#runActionScript(locks.send, READ_EXPIRY, { keys: [keyArgument(resource)], args: [] });
-    const reply = await whileAnswering(locks, request, this.limits.actionMs);
+    const found = await this.#findServer(resource);
+    if (typeof found === "string") return null;
+    const serverId = await found.server.identify();
+    const connection = findSender(found.server.listRoutes(), serverId);
+    if (connection === undefined) return null;
+    const send = this.#cluster?.followRedirections(connection.send) ?? connection.send;
+    const request = this.#runActionScript(send, READ_EXPIRY, { keys: [keyArgument(resource)], args: [] });
+    const reply = await whileAnswering(connection, request, this.limits.actionMs);
     return reply.kind === "answer" && Number(reply.value) >= -1 ? Number(reply.value) : null;
   }
 
   /**
-   * Changes the lock of any client by a script that returns 0 done, 1 changed or 2 gone, and then the numbers of its failed steps. Unless it is
-   * guarded, it uses the connection of the votes, so that the change is executed after the requests made before it.
+   * Changes the lock of any client by a script that returns 0 done, 1 changed or 2 gone, and then the numbers of its
+   * failed steps.
    *
-   * @param afterSend called right after each time that the script is sent on that connection
+   * @param afterSend called right after each time that the script is sent without the guard
    */
   async #change(
     resource: string,
     script: Script,
     input: ScriptInput,
     isUntouched: (() => Promise<boolean>) | undefined,
-    afterSend?: () => void,
+    afterSend?: (connection: Connection) => void,
   ): Promise<{ answer: ChangeAnswer; failed: readonly unknown[] }> {
-    const server = this.#cluster === null ? this.#findOwnServer() : await this.#cluster.findServer(resource);
-    if (typeof server === "string") return { answer: { kind: "unreachable", reason: server }, failed: [] };
-    const guarded = isUntouched && (await server.keyGuard.run(script, input, isUntouched, this.limits));
-    if (guarded && guarded.kind !== "refused") return readChange(guarded);
-    if (isUntouched && !(await isUntouched())) return readChange({ kind: "touched" });
-    const send: Send = (...words) => {
-      const sent = server.send(...words);
-      afterSend?.();
-      return sent;
-    };
-    const request = this.#runActionScript(send, script, input);
-    return readChange(await whileAnswering(this.#route(this.locks), request, this.limits.actionMs));
+    const found = await this.#findServer(resource);
+    if (typeof found === "string") return readChange({ kind: "not_sent", reason: found });
+    const { server, keyGuard } = found;
+    const reply = await changeKey<Connection, GuardedReply>({
+      server: await server.identify(),
+      isUntouched,
+      listRoutes: () => server.listRoutes(),
+      sendGuarded: (isAccepted, isUntouched) => keyGuard.run({ script, input, isAccepted, isUntouched }, this.limits),
+      send: (connection) => {
+        const sendHere: Send = (...words) => {
+          const sent = connection.send(...words);
+          afterSend?.(connection);
+          return sent;
+        };
+        // A redirect leads to a server on which the key was not checked, which is safe only if the script identifies it.
+        const send = (isUntouched === undefined && this.#cluster?.followRedirections(sendHere)) || sendHere;
+        return whileAnswering(connection, this.#runActionScript(send, script, input), this.limits.actionMs);
+      },
+    });
+    return readChange(reply.kind === "no_route" ? { kind: "not_sent", reason: server.describeMissingRoute() } : reply);
   }
 
-  /** @returns why nothing can be sent, if the connection is down */
-  #findOwnServer(): { send: Send; keyGuard: KeyGuard } | string {
-    return this.locks.isDown ? this.locks.reason : { send: this.locks.send, keyGuard: this.#keyGuard };
+  /** @returns why nothing can be sent, if the server is down */
+  async #findServer(resource: string): Promise<KeyServer | string> {
+    if (this.#cluster !== null) return this.#cluster.findServer(resource);
+    return this.locks.isDown ? this.locks.reason : { server: this.#server, keyGuard: this.#keyGuard };
   }
+
+  readonly #sendToReadServer: Send = async (...words) => {
+    const serverId = await this.#server.identify();
+    const connection = findSender(this.#server.listRoutes(), serverId);
+    return connection?.send(...words) ?? { kind: "not_sent", reason: this.#server.describeMissingRoute() };
+  };
 
   /**
    * Runs a script that a server has rarely seen before. The first call on a connection sends the source, since the hash
@@ -533,8 +576,12 @@ export class MasterNode extends VotingNode implements Master {
   #listServers(shards: readonly Member[] | undefined = this.#cluster?.members.primaries): ServerAccess[] {
     const identify = (server: VotingNode): string => `${server.address} ${server.status().runId}`;
     const own = this.#own;
-    if (shards === undefined) return [{ id: identify(this), createClient: this.#createClient, reads: this.reads, own }];
-    return shards.map((shard) => ({ id: identify(shard), createClient: shard.createClient, reads: shard.reads, own }));
+    if (shards === undefined)
+      return [{ id: identify(this), createClient: this.#createClient, reads: this.reads, server: this.#server, own }];
+    return shards.map((shard) => {
+      const { createClient, reads, server } = shard;
+      return { id: identify(shard), createClient, reads, server, own };
+    });
   }
 
   drain(): Promise<DrainAnswer> {

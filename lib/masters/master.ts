@@ -225,10 +225,10 @@ export interface Master extends LockNode {
   /**
    * Releases a lock as its own client would, if it still is exactly what the recipe expects, in one atomic step. Then calls `grantNextWaiter`.
    *
-   * The change is sent at most once. If it was sent and no reply came, the answer is `timeout` or has `isReplyLost`.
+   * The change is sent at most once, and only to the server that `read` reaches. If it was sent and no reply came, the answer is `timeout` or has `isReplyLost`.
    *
    * @param isUntouched called once the server watches the key. If it returns false, or the key is written afterward, the
-   * answer is `changed`. Where WATCH, MULTI or EXEC is refused, it is called anew right before an unguarded change.
+   * answer is `changed`. Where WATCH is not possible, it is called anew right before an unguarded change.
    */
   releaseLock(recipe: ReleaseRecipe, isUntouched?: () => Promise<boolean>): Promise<ChangeAnswer>;
   /** Hands a free key to the first waiter for a fair lock, if there is one. To be called after a release that ignored the queue. */

@@ -3,7 +3,7 @@
 
 import { EXPIRY_TOLERANCE_MS } from "@/lib/masters";
 import type { KeyFate } from "../observe/mirror/continuity";
-import type { ValueScope } from "../recognize/value-scope";
+import { isProbablyUnique, type ValueScope } from "../recognize/value-scope";
 import { judgeSameHold } from "./same-hold";
 
 export const NO_TTL = -1;
@@ -79,8 +79,9 @@ export function decideKey(facts: KeyFacts): KeyDecision {
   const bySeenTime: KeyDecision = { kind: "expiry", expiries: times };
   if (record.kind === "unread")
     return mayHaveSeenTime && watch !== "renewed" && watch !== "rewritten" ? bySeenTime : NOT_SHOWN;
-  // A key that may have been gone between two writes can be a later hold's with the same end.
-  if (mayHaveSeenTime && (watch !== "rewritten" || scope === "unique")) return bySeenTime;
+  // A key that may have been gone between two writes can be a later hold's with the same end, if its value can repeat.
+  // The writes can also be those of another database, which tracking reports under the same name.
+  if (mayHaveSeenTime && (watch !== "rewritten" || isProbablyUnique(scope))) return bySeenTime;
 
   const hasTime = expiresAt !== null && expiresAt !== NO_TTL;
   if (hasTime && (isWatchedHold || isOneOf(expiresAt, quorum?.renewedTo ?? [], EXPIRY_SPREAD_MS)))

@@ -10,6 +10,7 @@ import {
   withNextStep,
 } from "@/lib/engine/redis/node-api";
 import { KeyGuard } from "../key-guard";
+import { ReadServer } from "../read-server";
 import { NoTouch } from "../reading/no-touch";
 import type { RisingCounters } from "../rising-counters";
 import type { MemberInfo } from "./topology";
@@ -24,6 +25,7 @@ export class Member extends VotingNode {
   readonly createClient: ClientFactory;
   readonly noTouch: NoTouch;
   readonly keyGuard: KeyGuard;
+  readonly server: ReadServer;
   readonly counters: RisingCounters;
   info: MemberInfo;
   /** A read that failed. The shard counts as unread until `retry` succeeds. */
@@ -41,7 +43,10 @@ export class Member extends VotingNode {
     // A member has no restart guard. Only a read-only console passes its guard on, which keeps the member from trying
     // scripts: its Redis user may lack the permission.
     const guard = seedGuard?.isReadOnly ? { guard: seedGuard } : {};
-    super({ id: nodeId(address), address, database: 0, createClient, infoWatch: counters, ...guard });
+    const server = new ReadServer(counters);
+    super({ id: nodeId(address), address, database: 0, createClient, infoWatch: server, ...guard });
+    server.attach({ locks: this.locks, reads: this.reads, limits: this.limits, isBehindProxy: () => false });
+    this.server = server;
     this.counters = counters;
     this.createClient = createClient;
     this.noTouch = new NoTouch(this.reads, () => this.status().version);

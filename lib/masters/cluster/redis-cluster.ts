@@ -11,7 +11,6 @@ import {
   withinLimit,
 } from "@/lib/engine/redis/node-api";
 import type { Bytes } from "@/lib/masters/layouts";
-import type { KeyGuard } from "../key-guard";
 import { createFailedScanner, type KeyScanner, ServerKeyScanner } from "../key-scanner";
 import type { WaiterAnswer } from "../master";
 import type { KeySizes } from "../reading/key-sizes";
@@ -90,15 +89,19 @@ export class RedisCluster {
   }
 
   /**
-   * Where to send a change of a key, or why nothing can be sent. Unlike ioredis's client, the shard's own connection
-   * tells a command that was not sent from one whose reply was lost.
+   * The shard that changes a key, or why nothing can be sent. Unlike ioredis's client, the shard's own connections
+   * tell a command that was not sent from one whose reply was lost.
    */
-  async findServer(resource: string): Promise<{ send: Send; keyGuard: KeyGuard } | string> {
+  async findServer(resource: string): Promise<Member | string> {
     await this.members.ready;
     const owner = this.findShard(resource);
     if (owner === undefined) return "no primary is known for the key's hash slot";
     if (owner.outage !== null) return `shard ${owner.address}: ${owner.outage}`;
-    return { send: this.#router.followRedirections(owner.locks.send), keyGuard: owner.keyGuard };
+    return owner;
+  }
+
+  followRedirections(send: Send): Send {
+    return this.#router.followRedirections(send);
   }
 
   /** The member that has a key now: the owner of its slot, or the one to which that redirects. */

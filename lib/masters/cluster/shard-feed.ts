@@ -80,9 +80,9 @@ export class ShardFeed implements ChangeFeed {
         this.#listener.lost(reason, true);
       },
     };
-    const { createClient, limits } = member;
+    const { createClient, limits, server } = member;
     const tracked: Tracked = {
-      feed: new Tracking({ createClient, limits, prefixes: this.#prefixes, listener }),
+      feed: new Tracking({ createClient, limits, server, prefixes: this.#prefixes, listener }),
       isArmed: false,
     };
     this.#shards.set(member, tracked);

@@ -7,6 +7,7 @@ import {
   type TimeLimits,
 } from "@/lib/engine/redis/node-api";
 import type { ChangeFeed, ChangeListener } from "../master";
+import { OTHER_SERVER, type ReadServer, requestRunId } from "../read-server";
 import { isRefusal } from "../refusal";
 import { switchToResp3 } from "./resp3";
 import { describeUnboundedBuffer, readBufferLimits } from "./tracking-buffer";
@@ -14,6 +15,7 @@ import { describeUnboundedBuffer, readBufferLimits } from "./tracking-buffer";
 export interface TrackingSetup {
   readonly createClient: ClientFactory;
   readonly limits: TimeLimits;
+  readonly server: Pick<ReadServer, "createCheck">;
   /** Changes of keys with these prefixes are reported; no prefix may begin with another. None: every key. */
   readonly prefixes: readonly string[];
   readonly listener: ChangeListener;
@@ -34,7 +36,7 @@ const BUFFER_CHECK_EVERY_MS = 60_000;
  * The changes on one master by `CLIENT TRACKING … BCAST`, on a connection of its own: over RESP3, or else over RESP2 with a redirect to itself.
  *
  * So there is no second connection that could be lost unnoticed, and the reply to a PING proves that all changes before it were received.
- * A lost connection is made again, and tracking is enabled again.
+ * A lost connection is made again, and tracking is enabled again. So is one to another server than the node reads.
  */
 export class Tracking implements ChangeFeed {
   readonly #setup: TrackingSetup;
@@ -42,6 +44,9 @@ export class Tracking implements ChangeFeed {
   /** Whether tracking is on, so that every change is reported to the listener. */
   #isArmed = false;
   #refusal: string | null = null;
+  /** Ends the connection unless it reaches the server that the node reads. @returns whether it does */
+  #checkServer: () => Promise<boolean> = async () => false;
+  #isOnOtherServer = false;
   #isClosed = false;
   #isSubscribed = false;
   /**
@@ -84,6 +89,7 @@ export class Tracking implements ChangeFeed {
       // A server that cannot save to disk refuses PING, but still reports changes.
       if (reply.kind !== "answer" && !(reply.kind === "error" && reply.reason.startsWith("MISCONF"))) return false;
     }
+    if (!(await this.#checkServer())) return false;
     await new Promise<void>((resolve) => {
       this.#queue.push(resolve);
       this.#drainQueue();
@@ -103,6 +109,7 @@ export class Tracking implements ChangeFeed {
    */
   async #arm(client: ReturnType<ClientFactory>, send: Send): Promise<Reply> {
     this.#refusal = null;
+    this.#isOnOtherServer = false;
     const isResp3 = await switchToResp3(client, send, (keys) => this.#received(keys));
     const id = isResp3 ? null : await send("client", "ID");
     if (id !== null && id.kind !== "answer") return this.#noteRefusal(id, "CLIENT ID");
@@ -110,7 +117,15 @@ export class Tracking implements ChangeFeed {
     const prefixes = this.#setup.prefixes.flatMap((prefix) => ["PREFIX", prefix]);
     const tracking = await send("client", "TRACKING", "ON", ...redirect, "BCAST", ...prefixes);
     if (tracking.kind !== "answer") return this.#noteRefusal(tracking, "CLIENT TRACKING");
-    const limits = await readBufferLimits(send);
+    const [limits, runId] = await Promise.all([readBufferLimits(send), requestRunId(send)]);
+    const isReadServer = this.#setup.server.createCheck(runId);
+    this.#checkServer = async () => {
+      if (await isReadServer()) return true;
+      this.#isOnOtherServer = true;
+      client.stream.destroy();
+      return false;
+    };
+    if (!(await this.#checkServer())) return { kind: "lost", reason: OTHER_SERVER };
     // RESP3 needs no subscription, but the server limits a subscriber's output buffer and does not close it as idle.
     const subscribed = await send("subscribe", CHANNEL);
     this.#isSubscribed = subscribed.kind === "answer";
@@ -149,7 +164,7 @@ export class Tracking implements ChangeFeed {
       this.#setup.listener.armed();
     } else if (!this.#connection.isOpen) {
       this.#isArmed = false;
-      this.#setup.listener.lost(this.#connection.reason, false);
+      this.#setup.listener.lost(this.#isOnOtherServer ? OTHER_SERVER : this.#connection.reason, false);
     }
   }
 

@@ -1,6 +1,8 @@
 // The one reader of MONITOR, for timed and continuous traces.
 
+import { readRunId } from "@/lib/engine/redis/node-api";
 import type { Master } from "../master";
+import { OTHER_SERVER } from "../read-server";
 import { type Call, CallReader } from "./calls";
 import { type MonitorLimits, type MonitorResult, monitor } from "./monitor";
 import type { MonitorLine } from "./monitor-lines";
@@ -34,8 +36,11 @@ export function readCalls(master: Master, server: ServerAccess, request: CallReq
   return withConnection(master, server.createClient, async (connection, socket) => {
     if (socket === null) return { kind: "unanswered", reason: connection.reason };
     const { listeners } = request;
-    const info = await connection.send("INFO", "server");
-    const isDragonfly = info.kind === "answer" && /^dragonfly_version:/m.test(String(info.value));
+    const reply = await connection.send("INFO", "server");
+    const info = reply.kind === "answer" ? String(reply.value) : "";
+    const isReadServer = server.server.createCheck(readRunId(info));
+    if (!(await isReadServer())) return { kind: "unanswered", reason: OTHER_SERVER };
+    const isDragonfly = /^dragonfly_version:/m.test(info);
     const passOn = (call: Call): void => {
       const ageMs = performance.now() - startedAt - calls.toOwnTime(call.serverAt);
       for (const listener of listeners) listener.called?.(call, ageMs);

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type ClientFactory, type Connection, withinLimit } from "@/lib/engine/redis/node-api";
 import type { Master } from "../master";
 import { CONNECTION_NAME, type OwnConnections } from "../own-connections";
+import type { ReadServer } from "../read-server";
 import { isRefusal } from "../refusal";
 import { ClientList } from "./client-list";
 import { checkMonitorBuffer } from "./monitor-buffer";
@@ -52,6 +53,7 @@ export interface ServerAccess {
   readonly id: string;
   readonly createClient: ClientFactory;
   readonly reads: Connection;
+  readonly server: Pick<ReadServer, "createCheck">;
   readonly own: OwnConnections;
 }
 

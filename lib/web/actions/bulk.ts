@@ -229,7 +229,7 @@ function reportDoubt(item: BulkItem, details: unknown): BulkReport | null {
   const reason =
     details.doubt === "working"
       ? "Skipped: its thread was last seen working under the lock. Check whether it makes progress."
-      : "Skipped: a client wrote to the key after the preview, or the console could not watch it. It cannot tell whether the lock has a new holder.";
+      : "Skipped: a client wrote to this name after the preview, perhaps in another database, or the console could not watch it. It cannot tell whether the lock has a new holder.";
   return {
     ...report(item, "changed", `${reason} Preview again to retry${item.oldKeysOnly ? "" : ", or to skip this check"}.`),
     isInDoubt: true,

@@ -101,6 +101,21 @@ const KNOWN_RACES: Record<string, Partial<Script> & Pick<Script, "events">> = {
       ["a preview expiry 2", "vacancy"],
     ],
   },
+  "the node's name leads new connections to another server": {
+    ttl: "none",
+    events: [["a before confirmation", "moved name"]],
+  },
+  "the connection for changes has reconnected to another server": {
+    ttl: "fixed",
+    events: [["a before confirmation", "moved name and reconnect"]],
+  },
+  "the server is at maxclients, and the lock has changed hands": {
+    ttl: "none",
+    events: [
+      ["a before confirmation", "maxclients"],
+      ["a confirmation expiry 1", "handover"],
+    ],
+  },
   "the connection closes after the deletion": {
     events: [["a confirmation change 1", "lost reply"]],
   },
@@ -131,6 +146,15 @@ test.for([
     expect(Object.keys(score.counts).filter((name) => name.startsWith("excepted deletion"))).toEqual(excepted);
   },
 );
+
+test("at maxclients, a key without a TTL is deleted unguarded, which misses only a handover after the last check", async () => {
+  const full = ["a before confirmation", "maxclients"] as const;
+  const raced = new Score();
+  const stuck = await playScript({ ...USUAL, ttl: "none", events: [full] }, new Score());
+  await playScript({ ...USUAL, ttl: "none", events: [full, ["a confirmation change 1", "handover"]] }, raced);
+  expect(stuck.format()).toContain("confirmation by console: expired");
+  expect(raced.counts["excepted deletion: no TTL, and a handover just before an unguarded change"]).toBe(1);
+});
 
 test.for([
   { event: "lost request", outcome: "none", finds: "none: a change got no reply" },

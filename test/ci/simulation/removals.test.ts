@@ -308,6 +308,12 @@ test.for(Object.entries(RARE_HISTORIES))("removals are true for %s", async ([, h
   expect(counts.confirmations).toBeGreaterThan(0);
 });
 
+test("a restored key that its holder renews with the shown keys is deleted only as an exception", async () => {
+  const { findings, counts } = await checkHistories([55000476]);
+  expect(findings).toEqual([]);
+  expect(counts["excepted deletion: a restored key that was renewed with the shown ones"]).toBe(1);
+});
+
 /** Each is a fault that the product once had, or a guard that is left out. The seed is one at which the checker finds it. */
 const MUTANTS: Record<string, Mutant & { readonly finds: string; readonly seed: number }> = {
   "the server does not enforce old keys only": {

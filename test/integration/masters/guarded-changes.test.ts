@@ -1,7 +1,5 @@
 // Changes of a key without a TTL that Redis guards with WATCH, and what a change answers when its reply is lost.
 
-import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import type { Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type ChangeAnswer, describeWriteRefusal, type MasterNode } from "@/lib/masters";
 import { GUARD_CONNECTIONS_MAX } from "@/lib/masters/key-guard";
@@ -96,27 +94,15 @@ test("a connection that ends after WATCH sends nothing, and is no refusal", asyn
   expect(await release(node, key, handOver(server, key))).toEqual({ kind: "changed" });
 });
 
-test("a server without room for another connection keeps the key", async () => {
+test("at maxclients, a new check decides, and the guard is back as soon as there is room", async () => {
   const own = await world.server();
   const node = await world.connected(own.url);
   const key = await lock(own);
   await own.client.config("SET", "maxclients", 1);
-  const sockets: Socket[] = [];
-  const noteSocket = (message: unknown) => void sockets.push((message as { socket: Socket }).socket);
-  subscribe("net.client.socket", noteSocket);
-  onTestFinished(() => void unsubscribe("net.client.socket", noteSocket));
-  // If the server closed the connection between two writes of the greeting, EPIPE would replace its error message.
-  own.pause();
-  await own.untilPaused();
-  const answer = release(node, key, untouched);
-  await until(
-    () => sockets.some((socket) => socket.remotePort === own.port && socket.bytesWritten > 0),
-    "the greeting",
-  );
-  own.resume();
-  expect(await answer).toEqual({ kind: "unreachable", reason: expect.stringMatching(/clients/) });
+  expect(await release(node, key, async () => false)).toEqual({ kind: "changed" });
+  expect(await release(node, key, untouched)).toEqual({ kind: "done" });
   await own.client.config("SET", "maxclients", 100);
-  expect(await release(node, key, handOver(own, key))).toEqual({ kind: "changed" });
+  expect(await release(node, await lock(own, key), handOver(own, key))).toEqual({ kind: "changed" });
 });
 
 describe.each(["WATCH", "MULTI", "EXEC"])("without %s", (command) => {
@@ -206,7 +192,13 @@ test("in a Redis Cluster, the key's shard guards it, and a redirect keeps it", a
 
   const migrate = async (): Promise<boolean> => Boolean(await cluster.migrate(key, 2, 1));
   for (const check of [migrate, untouched])
-    expect(await release(node, key, check)).toMatchObject({ kind: "error", reason: expect.stringContaining("ASK") });
+    expect(await release(node, key, check)).toMatchObject({
+      kind: "error",
+      reason: expect.stringContaining("slot is moving"),
+    });
+  await shard.client.config("SET", "maxclients", 1);
+  expect(await release(node, key, untouched)).toMatchObject({ reason: expect.stringContaining("slot is moving") });
+  await shard.client.config("SET", "maxclients", 100);
   expect(await cluster.client.get(key)).toBe("locked");
   expect(await release(node, key)).toEqual({ kind: "done" });
 });

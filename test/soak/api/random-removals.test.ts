@@ -57,7 +57,7 @@ class History {
   #holder: { readonly hold: number; readonly value: string; readonly isAlive: boolean } | null = null;
   #holds = 0;
   #writes = 0;
-  /** The number of holds that had begun at each force-expire that deleted a key. */
+  /** For each force-expire that deleted a key, the number of holds that had begun at its preview. */
   readonly #forceExpires: number[] = [];
 
   constructor(
@@ -142,6 +142,7 @@ class History {
   /** Previews and confirms, and compares the deleted keys with the truth. */
   async #operate(target: Target): Promise<ForceExpireAnswer | null> {
     const previewed = await this.#readKeys();
+    const holdsAtPreview = this.#holds;
     const preview = await this.#send({ ...target, dryRun: true });
     if (preview?.situation === undefined || preview.outcome === "none") return null;
     const shown = previewed.filter(({ node }) =>
@@ -169,7 +170,7 @@ class History {
     if (deleted.length === 0) return answer;
     this.counts[target.oldKeysOnly ? "finishes" : "deletions"] += 1;
     if (successors.length > 0) this.counts.successors += 1;
-    if (!target.oldKeysOnly) this.#forceExpires.push(this.#holds);
+    if (!target.oldKeysOnly) this.#forceExpires.push(holdsAtPreview);
     await this.nodes.on(deleted.map(({ node }) => node).join(""), (client) => client.del(`ledger:${this.name}`));
     await this.#acquire();
     return answer;

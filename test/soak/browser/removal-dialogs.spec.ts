@@ -104,7 +104,7 @@ test("after a node returns, the default deletes the old key and spares the succe
 
   dialog = await openDialog(page, "payouts:3", "Finish force-expire…");
   await expect(firstLine(dialog)).toHaveText(
-    /^Node e still has the key that was force-expired .*new holder, which keeps it/,
+    /^Node e still has a key with this value from before the force-expire .*new holder, which keeps it/,
   );
   await expect(dialog).toContainText("Deletes the old key on e");
   await expectNoViolations(page);

@@ -78,6 +78,11 @@ export class Link extends EmbeddedLink {
     return this.#pendingReset !== null;
   }
 
+  /** New connections reach another server, while the open ones stay, as when a name has moved. */
+  redirect(port: number): void {
+    this.target = port;
+  }
+
   /** Another server takes over the address, as after a failover. */
   retarget(port: number): void {
     this.target = port;

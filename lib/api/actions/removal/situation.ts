@@ -224,14 +224,16 @@ function oldKeys(subject: Subject): SituationStatement | null {
   const { oldKeys: keys, mayProtectWork, ages } = subject;
   if (keys.length === 0) return null;
   const where =
-    keys.length === 1 ? `Node ${keys[0]?.node} still has` : `Nodes ${joinWithAnd(listNames(keys))} still have`;
+    keys.length === 1
+      ? `Node ${keys[0]?.node} still has a key`
+      : `Nodes ${joinWithAnd(listNames(keys))} still have keys`;
   const ago = formatElapsed(ages.now - Math.max(...keys.map(({ unfinished }) => unfinished?.at ?? ages.now)));
   return {
     kind: "old_keys",
     tone: mayProtectWork ? "warning" : "neutral",
-    fact: `${where} the key that was force-expired ${ago}.`,
+    fact: `${where} with this value from before the force-expire ${ago}.`,
     check: describeOldKeysEffect(subject),
-    label: "old key of a force-expire",
+    label: "key from before a force-expire",
   };
 }
 

@@ -21,8 +21,9 @@ const ENDED = "The previewed hold has ended, and the lock was acquired again. No
 const NOT_SHOWN =
   "The keys of the preview are gone, or their nodes cannot be read. Other nodes have the same value, which may be another hold. Nothing was changed.";
 const UNCLEAR =
-  "The key has the same value, but the console cannot tell whether it is the previewed hold or a later one. Nothing was changed. " +
-  'Preview it again. Expiry "any" skips this check, and can remove a new holder\'s lock.';
+  "The key has the same value, but the console cannot tell whether it is the previewed hold or a later one. Nothing was changed.";
+const OTHER_DATABASES = "A write to this name in another database of the server has the same effect.";
+const PREVIEW_AGAIN = 'Preview it again. Expiry "any" skips this check, and can remove a new holder\'s lock.';
 const NEEDS_CONSOLE =
   "The key has no TTL and a value that can repeat, so only the console that made the preview can tell whether it is the same hold. " +
   "Nothing was changed. Pass --url, or leave out --hold and --yes to confirm a new preview.";
@@ -106,7 +107,9 @@ function requirePreviewedHold({ holdId }: RemovalRequest, target: AgedTarget, ke
   if (shown.every(({ watch }) => watch === "ended")) throw createEndedError(target);
   if (shown.length - kept.length >= Math.min(quorumOf(target.nodes.length), shown.length)) return;
   const needsConsole = kept.every(({ watch, expiresAt }) => watch === "other_process" && expiresAt === NO_TTL);
-  throw new AppError("lock_changed", needsConsole ? NEEDS_CONSOLE : UNCLEAR, { details: { doubt: "later_hold" } });
+  const wasWritten = kept.some(({ watch }) => watch === "renewed" || watch === "rewritten");
+  const unclear = [UNCLEAR, wasWritten && OTHER_DATABASES, PREVIEW_AGAIN].filter(Boolean).join(" ");
+  throw new AppError("lock_changed", needsConsole ? NEEDS_CONSOLE : unclear, { details: { doubt: "later_hold" } });
 }
 
 function isUnclear({ node, decision }: CheckedKey): boolean {

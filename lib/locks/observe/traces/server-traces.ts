@@ -103,7 +103,9 @@ export class ServerTraces {
     const master = this.#masters.find(({ id }) => id === node);
     await Promise.all([master?.readExpiry?.(resource), master?.readExpiry?.(resource)]);
     while (keys.readUntil < now && clock.now() - now < CATCH_UP_MS_MAX) await sleep(clock, CATCH_UP_STEP_MS);
-    return keys.readUntil >= now;
+    // The node may read another server by now.
+    this.update();
+    return keys.readUntil >= now && this.findKey(node, resource)?.keys === keys;
   }
 
   /** What an unbroken trace shows about a key from some time until its fresh reading; null without such a trace. */

@@ -2,6 +2,8 @@
 
 import { sleep } from "@/lib/engine/core";
 import type { ChangeAnswer, Master } from "@/lib/masters";
+import { changeKey, findSender } from "@/lib/masters/change-key";
+import type { Route } from "@/lib/masters/read-server";
 import type { SimulatedMaster } from "../simulated-master";
 import { readTrueKey, type TrueKey } from "./truth";
 import type { World } from "./world";
@@ -17,18 +19,32 @@ export type Failure = "refused" | "closed" | "timeout";
 /** Takes a request to a node, which executes it with `run`. Resolves when the reply is back, or has failed. */
 export type Network = (master: SimulatedMaster, kind: RequestKind, run: () => void) => Promise<Failure | null>;
 
+/** Where a node's new connections lead. The connections for reading and tracking stay with its server. */
+export interface Routing {
+  /** The node's name leads to this server, on which a live holder has the same key. */
+  readonly movedTo?: SimulatedMaster;
+  /** The connection for changes was replaced after the name had moved. */
+  readonly hasReconnected?: boolean;
+  /** The server has reached `maxclients`. */
+  readonly isFull?: boolean;
+}
+
 /** What the requests of one action did. */
 export interface KeyLog {
   /** The keys whose value it read. A reading of the expiry alone does not say whose key it is. */
   readonly read: TrueKey[];
   readonly changed: (TrueKey & { readonly changedAt: number })[];
+  /** The changes that it sent without `WATCH`, although only a watch identifies their key. */
+  readonly unguarded: { readonly node: string; readonly sentAt: number }[];
+  /** The keys that it changed on a server that it had not read. */
+  readonly misdirected: TrueKey[];
   /** The nodes on which a request failed, and those that were sent a change and did not reply. */
   readonly failed: string[];
   readonly unanswered: string[];
 }
 
 export function createKeyLog(): KeyLog {
-  return { read: [], changed: [], failed: [], unanswered: [] };
+  return { read: [], changed: [], unguarded: [], misdirected: [], failed: [], unanswered: [] };
 }
 
 /** Requests other than readings take a moment to arrive, so that a lock can change during an action. */
@@ -46,7 +62,7 @@ interface Change {
   readonly value: unknown;
   readonly expiresAt: readonly number[] | undefined;
   readonly isUntouched: (() => Promise<boolean>) | undefined;
-  readonly apply: () => void;
+  readonly apply: (server: SimulatedMaster) => void;
 }
 
 export function connect(world: World, master: SimulatedMaster, network: Network, log: KeyLog): Master {
@@ -62,13 +78,19 @@ export function connect(world: World, master: SimulatedMaster, network: Network,
     return failure ?? { reply: reply as Reply };
   }
 
-  function compareAndChange({ lock, value, expiresAt, apply }: Change): ChangeAnswer {
-    const key = readTrueKey(master, lock);
+  function listRoutes(): Route<SimulatedMaster>[] {
+    const { movedTo = master, hasReconnected } = world.findRouting(master);
+    return [hasReconnected ? movedTo : master, master].map((sender) => ({ serverId: identify(sender), sender }));
+  }
+
+  function compareAndChange(server: SimulatedMaster, { lock, value, expiresAt, apply }: Change): ChangeAnswer {
+    const key = readTrueKey(server, lock);
     if (key === null) return { kind: "gone" };
     if (key.value !== value || expiresAt?.some((time) => Math.abs(time - toNodeTime(key)) <= 1) === false)
       return { kind: "changed" };
-    log.changed.push({ ...key, changedAt: world.now });
-    apply();
+    if (server === master) log.changed.push({ ...key, changedAt: world.now });
+    else log.misdirected.push(key);
+    apply(server);
     return { kind: "done" };
   }
 
@@ -83,23 +105,46 @@ export function connect(world: World, master: SimulatedMaster, network: Network,
   }
 
   async function change(wanted: Change): Promise<ChangeAnswer> {
-    const { lock, isUntouched } = wanted;
-    if (isUntouched === undefined) return sendChange(() => compareAndChange(wanted));
+    const answer = await changeKey<SimulatedMaster, ChangeAnswer>({
+      server: identify(master),
+      isUntouched: wanted.isUntouched,
+      listRoutes,
+      async sendGuarded(isAccepted, isUntouched) {
+        const { movedTo: server = master, isFull } = world.findRouting(master);
+        return isFull || !isAccepted(server.runId) ? null : changeGuarded(server, wanted, isUntouched);
+      },
+      send(server) {
+        if (wanted.isUntouched !== undefined) log.unguarded.push({ node: master.id, sentAt: world.now });
+        return sendChange(() => compareAndChange(server, wanted));
+      },
+    });
+    if (answer.kind === "touched") return { kind: "changed" };
+    return answer.kind === "no_route" ? DOWN : answer;
+  }
+
+  async function changeGuarded(
+    server: SimulatedMaster,
+    wanted: Change,
+    isUntouched: () => Promise<boolean>,
+  ): Promise<ChangeAnswer> {
+    const { lock } = wanted;
     // Each write makes a new object. The count notices a key that came and went.
-    const countWrites = () => world.truth.writes.get(lock)?.filter(({ node }) => node === master.id).length;
+    const countWrites = () => world.truth.writes.get(lock)?.filter(({ node }) => node === server.id).length;
     const watch = await request("watch", () => ({
-      key: master.getKey(lock),
+      key: server.getKey(lock),
       writes: countWrites(),
-      stoppedAt: master.stoppedAt,
+      stoppedAt: server.stoppedAt,
     }));
     if (typeof watch === "string") return DOWN;
     if (!(await isUntouched())) return { kind: "changed" };
     const { key, writes, stoppedAt } = watch.reply;
-    const isConnected = (): boolean => master.stoppedAt === stoppedAt;
+    const isConnected = (): boolean => server.stoppedAt === stoppedAt;
     if (typeof (await request("multi", () => null)) === "string" || !isConnected()) return DOWN;
     return sendChange(() => {
       if (!isConnected()) return DOWN;
-      return master.getKey(lock) === key && countWrites() === writes ? compareAndChange(wanted) : { kind: "changed" };
+      return server.getKey(lock) === key && countWrites() === writes
+        ? compareAndChange(server, wanted)
+        : { kind: "changed" };
     });
   }
 
@@ -114,16 +159,27 @@ export function connect(world: World, master: SimulatedMaster, network: Network,
       return sent.reply.answer;
     },
     async readExpiry(lock) {
-      const sent = await request("expiry", () => readTrueKey(master, lock));
+      const server = findSender(listRoutes(), identify(master));
+      const sent = await request("expiry", () => (server === undefined ? null : readTrueKey(server, lock)));
       return typeof sent === "string" ? null : sent.reply && toNodeTime(sent.reply);
     },
     releaseLock: ({ key: lock, expects: [expected], expiresAt }, isUntouched?: Change["isUntouched"]) =>
-      change({ lock, value: expected?.value, expiresAt, isUntouched, apply: () => master.delete(lock, "deletion") }),
+      change({
+        lock,
+        value: expected?.value,
+        expiresAt,
+        isUntouched,
+        apply: (server) => server.delete(lock, "deletion"),
+      }),
     compareAndSwap(lock, seen, replacement, expiresAt, isUntouched?: Change["isUntouched"]) {
-      const apply = () => master.set(lock, replacement.toString(), master.remainingMs(lock));
+      const apply = (server: SimulatedMaster) => server.set(lock, replacement.toString(), server.remainingMs(lock));
       return change({ lock, value: seen.toString(), expiresAt, isUntouched, apply });
     },
   } satisfies Partial<Master>);
+}
+
+function identify({ runId }: SimulatedMaster) {
+  return { runId };
 }
 
 /** The masters as a further process has them, with its own channel for the replies of clients. */

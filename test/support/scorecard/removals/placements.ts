@@ -56,6 +56,8 @@ function listEvents({ nodeCount, ttl, start }: Setup, { kind, step, node }: Poin
   // On one node, the waiter takes the place of a contender.
   const ofNode: ScriptEvent[] = ["cut", "short cut", "empty restart"];
   if (nodeCount > 1) ofNode.push("restart and contender");
+  // These last, so placing them at a later request would only repeat a script.
+  if (kind === "pause") ofNode.push("moved name", "moved name and reconnect", "maxclients");
   if (kind === "pause") return node === "a" ? [...ofLock, ...ofNode] : ofNode;
   const isReading = kind === "read" || kind === "expiry";
   const ofRequest: ScriptEvent[] = isReading ? ["vacancy", "failed reading"] : ["lost reply"];

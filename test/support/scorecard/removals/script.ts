@@ -44,7 +44,18 @@ export interface Setup extends Omit<LockSetup, "name"> {
 }
 
 /** These happen before a request or in a pause, and some also between a request and its reply. */
-export type NodeEvent = "handover" | "renewal" | "empty restart" | "restart and contender" | "cut" | "short cut";
+export type NodeEvent =
+  | "handover"
+  | "renewal"
+  | "empty restart"
+  | "restart and contender"
+  | "cut"
+  | "short cut"
+  /** New connections reach another server from now on. In the second event, the one for changes is among them. */
+  | "moved name"
+  | "moved name and reconnect"
+  /** The server accepts no new connection from now on. */
+  | "maxclients";
 export type RequestEvent =
   /** The holder releases before the request, and the next one acquires after it. */
   | "vacancy"
@@ -266,6 +277,9 @@ class Player {
       this.#acquire();
     } else if (event === "renewal") this.#renew();
     else if (event === "cut") this.#reconnections.push(world.cut(master));
+    else if (event === "moved name" || event === "moved name and reconnect")
+      world.moveName(master, event !== "moved name");
+    else if (event === "maxclients") world.fill(master);
     else if (event === "short cut") world.cut(master)();
     else if (event === "second confirmation" || event === "overtaking confirmation") this.#confirmAgain();
     else if (event === "empty restart" || event === "restart and contender") {

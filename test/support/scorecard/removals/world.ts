@@ -3,10 +3,10 @@
 import { append } from "@/lib/contract";
 import { sleep } from "@/lib/engine/core";
 import type { Inventory } from "@/lib/locks";
-import type { SimulatedMaster } from "../simulated-master";
+import { SimulatedMaster } from "../simulated-master";
 import { Simulation } from "../simulation";
 import type { LockOptions, Worker } from "../worker";
-import { connectProcess } from "./connection";
+import { connectProcess, type Routing } from "./connection";
 import { type Application, type History, LENGTH, type LockSetup, type Step } from "./history";
 import { readTrueKey, type TrueHolder, type TrueKey, Truth } from "./truth";
 
@@ -39,6 +39,7 @@ export class World {
   #isConsoleBusy = false;
   readonly #failing = new Set<string>();
   readonly #workers: Worker[] = [];
+  readonly #routings = new Map<string, Routing>();
   /** The nodes that applications cannot reach. */
   #partitioned = "";
 
@@ -121,6 +122,26 @@ export class World {
       master.setCutOff(false);
       gap.until = this.now + RECOVERY_MS;
     };
+  }
+
+  findRouting({ id }: SimulatedMaster): Routing {
+    return this.#routings.get(id) ?? {};
+  }
+
+  /** New connections to a node reach another server, where live holders have keys with the same values and ends. */
+  moveName(master: SimulatedMaster, hasReconnected: boolean): void {
+    const setup = { clock: this.simulation.clock, hasRunId: true, clockOffsetMs: () => 0, onDelete: () => undefined };
+    const movedTo = new SimulatedMaster(`other-${master.id}`, setup);
+    for (const { name } of this.history.locks) {
+      const value = master.getString(name);
+      if (value !== null) movedTo.set(name, value, master.remainingMs(name));
+    }
+    this.#routings.set(master.id, { ...this.findRouting(master), movedTo, hasReconnected });
+  }
+
+  /** The server accepts no new connection. */
+  fill(master: SimulatedMaster): void {
+    this.#routings.set(master.id, { ...this.findRouting(master), isFull: true });
   }
 
   /** The node is back at once. */
@@ -222,7 +243,14 @@ export class World {
     if (isRestart)
       this.simulation.startNodes(nodes, { isEmpty: fault === "empty", isFromSnapshot: fault === "snapshot" });
     else setCut(false);
+    if (fault === "snapshot") this.#noteRestored(masters);
     for (const node of nodes) this.#failing.delete(node);
+  }
+
+  #noteRestored(masters: readonly SimulatedMaster[]): void {
+    for (const { name } of this.history.locks)
+      for (const key of masters.flatMap((master) => readTrueKey(master, name) ?? []))
+        this.truth.restored.add(`${name} ${key.node} ${key.hold}`);
   }
 
   #partition(nodes: string, isCut: boolean): void {

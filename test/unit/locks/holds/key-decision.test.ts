@@ -120,9 +120,10 @@ describe("in every combination of inputs", () => {
         if (request === "finish" || expiresAt === null || !listRecorded(facts).includes(expiresAt)) return false;
         if (watch === "none") return !hasLaterHold;
         if (request === "unpreviewed") return false;
-        return (
-          watch === "unchanged" || (expiresAt !== NO_TTL && !["ended", "rewritten"].includes(watch) && !hasLaterHold)
-        );
+        // Writes in another database look like a release and an acquire.
+        const mayHaveEnded =
+          watch === "ended" || (watch === "rewritten" && ["reusable", "constant"].includes(facts.scope));
+        return watch === "unchanged" || (expiresAt !== NO_TTL && !mayHaveEnded && !hasLaterHold);
       },
       (decision, { expiresAt }) => changes(decision, expiresAt as number),
     );
@@ -131,7 +132,10 @@ describe("in every combination of inputs", () => {
   test("a value that can repeat stays if it may have been gone in between, also with the same end", () => {
     expectAlways(
       (facts) =>
-        isConfirmation(facts) && facts.watch === "rewritten" && facts.scope !== "unique" && facts.quorum === null,
+        isConfirmation(facts) &&
+        facts.watch === "rewritten" &&
+        ["reusable", "constant"].includes(facts.scope) &&
+        facts.quorum === null,
       stays,
     );
   });
