@@ -123,7 +123,7 @@ async function reconnect({ server, other }: Setup, purpose: "changes" | "reading
   const [master] = (await getCluster()).masters;
   const connection = Reflect.get(master as object, purpose === "changes" ? "locks" : "reads");
   const { epoch } = connection;
-  if (purpose === "tracking") await server.client.client("KILL", "TYPE", "pubsub");
+  if (purpose === "tracking") await server.client.call("CLIENT", "KILL", "TYPE", "pubsub");
   else await server.client.client("KILL", "ID", (await connection.send("CLIENT", "ID")).value);
   await until(async () => {
     if (purpose !== "tracking") return connection.isOpen && connection.epoch !== epoch;
