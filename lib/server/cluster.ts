@@ -5,7 +5,7 @@ import { type ClusterServices, type ConsoleServices, Holdings } from "@/lib/api/
 import { type Cluster, CONSOLE_CLIENT_NAME, messageOf } from "@/lib/contract";
 import { EMBEDDED_CLUSTER, Notes } from "@/lib/database";
 import { type EmbeddedCluster, startEmbeddedCluster } from "@/lib/embedded";
-import { type Clock, type Clocks, type EngineOptions, TTL_MS_MAX, waitAtMost } from "@/lib/engine/core";
+import { type Clock, type Clocks, type EngineOptions, linkSignals, TTL_MS_MAX, waitAtMost } from "@/lib/engine/core";
 import { EngineIdentity, type Guard, systemRandom } from "@/lib/engine/redis";
 import { HoldRecorder } from "@/lib/history";
 import { Demonstration, DemonstrationRoster } from "@/lib/lab";
@@ -127,7 +127,7 @@ export function openCluster(
   });
   const patterns = { patternsSet: config.keyPatterns, patternsRead: patternsRead(config) };
   const removal = new AbortController();
-  const stopping = AbortSignal.any([console.stopping, removal.signal]);
+  const stopping = linkSignals([console.stopping, removal.signal]).signal;
   storedRules.follow(stopping);
   let measuring: Measuring | null = null;
   const begin = async (): Promise<void> => {

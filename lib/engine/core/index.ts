@@ -32,6 +32,7 @@ export type { RedlockEvents, RedlockWarning } from "./events";
 export type { KeepAlive, KeepAliveOptions } from "./extension";
 export type * from "./identity";
 export type { Inspection, LockHolder } from "./inspect";
+export { linkSignals, withLinkedSignal } from "./linked-signal";
 export type { LockSignal, LockTransfer } from "./lock";
 export { Lock } from "./lock";
 export { nearestName } from "./near-names";

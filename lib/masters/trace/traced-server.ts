@@ -1,6 +1,7 @@
 // What identifying holders needs of one server: a continuous trace within a budget, and its list of clients.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { linkSignals } from "@/lib/engine/core";
 import { type ClientFactory, type Connection, withinLimit } from "@/lib/engine/redis/node-api";
 import type { Master } from "../master";
 import { CONNECTION_NAME, type OwnConnections } from "../own-connections";
@@ -110,10 +111,11 @@ async function watch(
     if (latest?.risk && !latest.isUnanswered) unsafe.abort(latest.risk);
   }, BUFFER_CHECK_EVERY_MS).unref();
   let [excessBytes, countedAt] = [0, performance.now()];
+  const linked = linkSignals([signal, unsafe.signal]);
   const result = await readCalls(master, access, {
     durationMs: Number.POSITIVE_INFINITY,
     maxBytes: Number.POSITIVE_INFINITY,
-    signal: AbortSignal.any([signal, unsafe.signal]),
+    signal: linked.signal,
     maySubscribe: true,
     listeners: [listener],
     async prepare({ names }) {
@@ -128,7 +130,10 @@ async function watch(
       countedAt = now;
       return excessBytes > BURST_BYTES;
     },
-  }).finally(() => clearInterval(timer));
+  }).finally(() => {
+    clearInterval(timer);
+    linked.unlink();
+  });
   if (unsafe.signal.aborted) return { kind: "refused", reason: String(unsafe.signal.reason) };
   if (result.kind === "unanswered") return { kind: "paused", reason: `MONITOR did not start (${result.reason})` };
   if (result.kind !== "ended")

@@ -1,5 +1,5 @@
 import { countDrops, STREAM_PING_MS } from "@/lib/contract";
-import { type Clocks, repeat } from "@/lib/engine/core";
+import { type Clocks, linkSignals, repeat } from "@/lib/engine/core";
 import { log } from "../telemetry/log";
 import type { StreamSlot } from "./quota";
 
@@ -59,7 +59,7 @@ export function serverSentEvents(
   { slot, leaving, newId, clock, wallClock }: StreamSource,
   begin: (writer: EventWriter) => Promise<void>,
 ): Response {
-  const gone = AbortSignal.any([...leaving]);
+  const { signal: gone, unlink } = linkSignals(leaving);
   const listeners = new Set<() => void>();
   let isEnded = false;
   let controller: ReadableStreamDefaultController<Uint8Array>;
@@ -70,7 +70,7 @@ export function serverSentEvents(
   };
   const close = (): void => {
     stopWriting();
-    gone.removeEventListener("abort", close);
+    unlink();
     slot.release();
     closeQuietly(controller);
   };

@@ -1,5 +1,6 @@
 import type { Calls as ClusterCalls } from "@/lib/api/actions";
 import { type Credentials, type ErrorBody, formatRequest, type LoginWays, type Me } from "@/lib/contract";
+import { withLinkedSignal } from "@/lib/engine/core";
 import { addressOf, withCluster } from "./address";
 import { ApiError, knownCode } from "./api-error";
 import { keys } from "./keys";
@@ -83,14 +84,16 @@ async function request(
   }: Options & { readonly method?: string; readonly body?: unknown } = {},
 ): Promise<unknown> {
   const timeout = AbortSignal.timeout(TIMEOUT_MS + extraTimeoutMs);
-  const response = await send(path, {
-    method,
-    cache: "no-store",
-    keepalive,
-    signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
-    ...(body === undefined ? {} : { body: JSON.stringify(body), headers: { "content-type": "application/json" } }),
+  const { response, answer } = await withLinkedSignal(signal ? [signal, timeout] : [timeout], async (either) => {
+    const response = await send(path, {
+      method,
+      cache: "no-store",
+      keepalive,
+      signal: either,
+      ...(body === undefined ? {} : { body: JSON.stringify(body), headers: { "content-type": "application/json" } }),
+    });
+    return { response, answer: await parse(response, timeout) };
   });
-  const answer = await parse(response, timeout);
   // A refused login says nothing about the session of the page.
   if (path !== keys.session) noteSession(response.status === 401);
   if (response.ok && "data" in answer) return answer.data;

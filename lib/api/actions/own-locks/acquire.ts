@@ -1,6 +1,6 @@
 import * as z from "zod";
 import { AppError, endpoint, formatDuration, type Input, LOCK_IDS, lockIdsOf } from "@/lib/contract";
-import { type AcquireOutcome, type Lock, quorumOf, type RedlockEngine } from "@/lib/engine/core";
+import { type AcquireOutcome, type Lock, quorumOf, type RedlockEngine, withLinkedSignal } from "@/lib/engine/core";
 import { fingerprintOf, systemClock } from "@/lib/engine/redis";
 import { readTopology } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
@@ -149,16 +149,11 @@ function tryAcquire(
   signal: AbortSignal,
 ) {
   const { resources, ttlMs, waitMs, fencing } = body;
-  const waiting = waitMs === 0 ? signal : AbortSignal.any([signal, stopping]);
   // The caller has the token, so without keep-alive the lock is meant to outlive this process.
   const intent = body.keepAlive ? undefined : "expire";
-  return engine.tryAcquire(resources, ttlMs, {
-    waitMs,
-    fencing,
-    intent,
-    label: body.note || undefined,
-    signal: waiting,
-  });
+  return withLinkedSignal(waitMs === 0 ? [signal] : [signal, stopping], (waiting) =>
+    engine.tryAcquire(resources, ttlMs, { waitMs, fencing, intent, label: body.note || undefined, signal: waiting }),
+  );
 }
 
 /** Releases a lock whose client will not get its token. */

@@ -1,4 +1,5 @@
 import { endpoint, groupedBy, keySearchQuerySchema, keySearchSchema, mayChange } from "@/lib/contract";
+import { withLinkedSignal } from "@/lib/engine/core";
 import { searchKeys } from "@/lib/locks";
 import { createConcurrencyLimit } from "../concurrency-limit";
 import type { ActionContext } from "../context";
@@ -14,13 +15,15 @@ export const findKeys = endpoint("GET /keys", {
   answer: keySearchSchema,
   async run({ query, signal }, { console, cluster, caller: { person } }: ActionContext) {
     const result = await limitSearches(console, () =>
-      searchKeys(cluster.masters, {
-        ...query,
-        signal: AbortSignal.any([signal, console.stopping]),
-        // Another database may belong to a cluster that this user may not use.
-        mayReadOtherDatabases: person.clusters === null,
-        isPermitted: (resource) => mayChange(person, resource),
-      }),
+      withLinkedSignal([signal, console.stopping], (searching) =>
+        searchKeys(cluster.masters, {
+          ...query,
+          signal: searching,
+          // Another database may belong to a cluster that this user may not use.
+          mayReadOtherDatabases: person.clusters === null,
+          isPermitted: (resource) => mayChange(person, resource),
+        }),
+      ),
     );
     const { connections } = console;
     const elsewhere = result.keys.filter(({ howToOpen }) => howToOpen !== null);

@@ -11,6 +11,7 @@ import {
   mayChange,
   refusedField,
 } from "@/lib/contract";
+import { withLinkedSignal } from "@/lib/engine/core";
 import type { ActionContext } from "../context";
 import {
   dryRunSchema,
@@ -185,8 +186,9 @@ async function actOnEach<Answer extends Changed>(
   checkSize(body.items, context);
   const stopped = new AbortController();
   underWay.set(stopped, { id, masters });
-  const input = { body: { ...body, items }, signal: AbortSignal.any([signal, stopped.signal]) };
-  const done = await actOnPermitted(input, context, verb).finally(() => underWay.delete(stopped));
+  const done = await withLinkedSignal([signal, stopped.signal], (acting) =>
+    actOnPermitted({ body: { ...body, items }, signal: acting }, context, verb),
+  ).finally(() => underWay.delete(stopped));
   const error = { code: "forbidden", message: "You do not have permission to change this lock." };
   const results = new Map(items.map((item, index) => [item, done.items[index]]));
   return { items: body.items.map((item) => results.get(item) ?? { resource: item.resource, answer: null, error }) };

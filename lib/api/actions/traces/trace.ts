@@ -20,6 +20,7 @@ import {
   toConclusion,
   traceSchema,
 } from "@/lib/contract";
+import { withLinkedSignal } from "@/lib/engine/core";
 import { concealName } from "@/lib/locks";
 import type { Master, TracedKey } from "@/lib/masters";
 import { adviseOnField } from "@/lib/masters/layouts";
@@ -226,7 +227,6 @@ async function runTrace(
   const intent = { action: "lock.traced", target, details: { durationMs: limits.durationMs } } as const;
   const { traced, findings } = await asRunningTrace(context, resource, (running) =>
     recorded(context, intent, async () => {
-      const signal = AbortSignal.any([limits.signal, context.console.stopping, running.stop.signal]);
       const onStart: Limits["onStart"] = (master, read) => {
         running.progress.set(master, { startedAt: Math.round(wallClock()), read });
       };
@@ -234,7 +234,9 @@ async function runTrace(
       const readClients = () => inventory.clients.readIndexes().then(() => inventory.clients.catchUp());
       const plan = await makePlan();
       const clientsRead = resource !== null && context.caller.isDirect === true ? readClients() : null;
-      const all = await traceNodes(plan.targets, plan.areAllTraced, { ...limits, signal, onStart }, inventory);
+      const all = await withLinkedSignal([limits.signal, context.console.stopping, running.stop.signal], (signal) =>
+        traceNodes(plan.targets, plan.areAllTraced, { ...limits, signal, onStart }, inventory),
+      );
       await clientsRead;
       const progress = [...running.progress].find(([{ id }]) => id === all.node)?.[1];
       const startedAt = progress?.startedAt ?? Math.round(wallClock() - all.elapsedMs);

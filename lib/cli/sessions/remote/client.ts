@@ -10,6 +10,7 @@ import {
   type StreamEvents,
   setBounded,
 } from "@/lib/contract";
+import { linkSignals } from "@/lib/engine/core";
 import { createOutboundFetch } from "@/lib/server";
 import { ConsoleError, explainOtherResponse, explainRefusal, explainTransportError } from "./failures";
 import { addGaps } from "./older-console";
@@ -66,7 +67,7 @@ export class ConsoleClient {
     const { waitMs = 0, durationMs = 0, items = [], dryRun = false } = (sent.body ?? {}) as BodyFacts;
     const isChange = !name.startsWith("GET ") && !READS_BY_POST.includes(name) && !dryRun;
     const workMs = waitMs + durationMs + BULK_ITEM_MS * items.length;
-    const deadline = startDeadline((isChange ? CHANGE_TIMEOUT_MS : READ_TIMEOUT_MS) + workMs);
+    const deadline = startDeadline((isChange ? CHANGE_TIMEOUT_MS : READ_TIMEOUT_MS) + workMs, this.#interrupt);
     let isRefused = false;
     try {
       const response = await this.#send(name, sent, deadline.signal);
@@ -84,13 +85,21 @@ export class ConsoleClient {
       if (this.#hasChanged) throw new ConsoleError("unknown", `${message} This command's earlier changes remain.`);
       throw error;
     } finally {
-      clearTimeout(deadline.timer);
+      deadline.end();
     }
   }
 
   /** The events of `GET /events`. The stream only ends with an error, also when the command is interrupted. */
   async *readEvents(query: object): AsyncGenerator<NamedEvent<StreamEvents>> {
-    const deadline = startDeadline(SILENT_MS_MAX);
+    const deadline = startDeadline(SILENT_MS_MAX, this.#interrupt);
+    try {
+      yield* this.#readStream(query, deadline);
+    } finally {
+      deadline.end();
+    }
+  }
+
+  async *#readStream(query: object, deadline: Deadline): AsyncGenerator<NamedEvent<StreamEvents>> {
     const response = await this.#send("GET /events", { query }, deadline.signal);
     if (!response.headers.get("content-type")?.startsWith("text/event-stream")) {
       const envelope = await this.#readEnvelope(response);
@@ -103,15 +112,13 @@ export class ConsoleClient {
     const decoder = new TextDecoder();
     try {
       for await (const chunk of response.body as ReadableStream<Uint8Array>) {
-        deadline.timer.refresh();
+        deadline.restart();
         parser.feed(decoder.decode(chunk, { stream: true }));
         for (const { event, data } of received.splice(0))
           yield { name: event, data: addGaps(JSON.parse(data)) } as NamedEvent<StreamEvents>;
       }
     } catch (error) {
       throw explainTransportError(error, this.#url);
-    } finally {
-      clearTimeout(deadline.timer);
     }
     throw new ConsoleError("unknown", `${this.#url} ended the stream.`);
   }
@@ -121,7 +128,7 @@ export class ConsoleClient {
     this.#cookies.clear();
   }
 
-  async #send(name: string, { params, query, body }: Sent, deadline: AbortSignal): Promise<Response> {
+  async #send(name: string, { params, query, body }: Sent, signal: AbortSignal): Promise<Response> {
     const { method, path } = formatRequest(name, params ?? {}, query);
     const response = await this.#fetch(this.#url + path, {
       method,
@@ -132,7 +139,7 @@ export class ConsoleClient {
       },
       body: JSON.stringify(body),
       redirect: "manual",
-      signal: AbortSignal.any([deadline, this.#interrupt]),
+      signal,
     }).catch((error: unknown) => Promise.reject(explainTransportError(error, this.#url)));
     for (const line of response.headers.getSetCookie()) {
       const [, cookie = "", value] = /^([^=;]+)=([^;]*)/.exec(line) ?? [];
@@ -153,9 +160,23 @@ export class ConsoleClient {
   }
 }
 
-/** Unlike `AbortSignal.timeout`, it can be restarted, and Node.js 20 does not collect it inside `AbortSignal.any`. */
-function startDeadline(ms: number): { readonly signal: AbortSignal; readonly timer: NodeJS.Timeout } {
+interface Deadline {
+  /** Aborts when the time is over, or the command is interrupted. */
+  readonly signal: AbortSignal;
+  restart(): void;
+  end(): void;
+}
+
+function startDeadline(ms: number, interrupt: AbortSignal): Deadline {
   const controller = new AbortController();
   const timer = setTimeout(() => controller.abort(new DOMException("Timed out", "TimeoutError")), ms).unref();
-  return { signal: controller.signal, timer };
+  const { signal, unlink } = linkSignals([controller.signal, interrupt]);
+  return {
+    signal,
+    restart: () => void timer.refresh(),
+    end() {
+      clearTimeout(timer);
+      unlink();
+    },
+  };
 }
