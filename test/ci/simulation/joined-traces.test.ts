@@ -104,3 +104,20 @@ describe.each(REDLOCK_LIBRARIES.flatMap((library) => [library, `${library}-one-d
     );
   });
 });
+
+test("a finding names no error code that may be a key's name", () => {
+  const recording = readRedlockRecording(`${REDLOCK_RECORDINGS}/redsync.json.br`);
+  const join = replayJoined(recording);
+  const node = join.nodes[0]?.node ?? "";
+  for (const { rounds } of join.clients)
+    for (const { commands } of rounds) (commands as Map<string, unknown>).delete(node);
+  const rising = ["otp_4821", "NOPERM"].map((code) => ({
+    node,
+    counter: `errorstat_${code}`,
+    count: 4,
+    withinMs: 5000,
+  }));
+  const text = JSON.stringify(listFindings(join, rising));
+  expect(text).toContain(`NOPERM and Other errors are rising on ${node}`);
+  expect(text).not.toContain("otp_4821");
+});

@@ -1,6 +1,14 @@
 // The sentences before the table. Each states what was seen, and healthy contention gets none of them.
 
-import { capitalize, countOf, groupedBy, type JoinedTrace, joinWithAnd, type Rising } from "@/lib/contract";
+import {
+  capitalize,
+  countOf,
+  groupedBy,
+  hideUnknownCodes,
+  type JoinedTrace,
+  joinWithAnd,
+  type Rising,
+} from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { Join, JoinedClient } from "./join/join";
 import { findObstacles, isLeft } from "./join/obstacles";
@@ -218,10 +226,13 @@ function setsDifferentTtls(client: JoinedClient, join: Join): string | null {
   return `${client.label} sets different TTLs: ${parts.join(", and ")}.`;
 }
 
-/** MONITOR omits what Redis rejects, so a node's errors may explain why it ran nothing. */
+/**
+ * MONITOR omits what Redis rejects, so a node's errors may explain why it ran nothing. Findings are kept for other
+ * readers of the lock, so they have no error code that may be a key's name.
+ */
 function describeErrors(nodes: readonly string[], rising: Rising): string {
   const errors = rising.filter(({ node, counter }) => nodes.includes(node) && counter.startsWith("errorstat_"));
-  const codes = [...new Set(errors.map(({ counter }) => counter.replace("errorstat_", "")))];
+  const codes = [...new Set(hideUnknownCodes(errors).map(({ counter }) => counter.replace("errorstat_", "")))];
   const where = [...new Set(errors.map(({ node }) => node))];
   return codes.length === 0
     ? ""

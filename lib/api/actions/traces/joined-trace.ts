@@ -1,6 +1,6 @@
 // Joins the nodes of a trace, and turns the result into an answer.
 
-import { clusterFor, countOf, type JoinedTrace, listRising } from "@/lib/contract";
+import { countOf, type JoinedTrace, listRising } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { parseToken } from "@/lib/engine/redis";
 import { type Master, type NodeCommands, SATURATED_SHARE, type TracedKey, unescapeBytes } from "@/lib/masters";
@@ -47,7 +47,7 @@ interface AnswerSetup {
   readonly notes: readonly string[];
 }
 
-export function toJoinedTrace({ cluster, caller }: ActionContext, join: Join, setup: AnswerSetup): JoinedTrace {
+export function toJoinedTrace({ cluster }: ActionContext, join: Join, setup: AnswerSetup): JoinedTrace {
   const { resource, showsValues, letters } = setup;
   const epochOffsetMs = cluster.wallClock() - performance.now();
   const listed = join.clients.toSorted((a, b) => b.rounds.length - a.rounds.length).slice(0, CLIENTS_MAX);
@@ -90,7 +90,7 @@ export function toJoinedTrace({ cluster, caller }: ActionContext, join: Join, se
       node,
       traced: isTracedThroughout ? "throughout" : period === null ? "no" : "partly",
     })),
-    findings: listFindings(join, listRising(clusterFor(caller.person, cluster.status()).nodes)),
+    findings: listFindings(join, listRising(cluster.status().nodes)),
     summary: summarize(join),
     clients,
     notes: notes.filter((note) => note !== false),

@@ -62,7 +62,7 @@ const ERROR_MEANINGS: ReadonlyMap<string, string> = new Map(
   }),
 );
 
-/** A script's error has its first word as its code, which can be a key's name. This sums all unknown codes of one node. */
+/** A script's error has its first word as its code, which can be a key's name. This sums all unknown codes into one. */
 export function hideUnknownCodes(rising: Rising): Rising {
   const unknown = rising.filter(
     ({ counter }) => counter.startsWith(ERROR_PREFIX) && !ERROR_MEANINGS.has(counter.slice(ERROR_PREFIX.length)),
