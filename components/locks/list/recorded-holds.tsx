@@ -1,13 +1,13 @@
 import { type ReactNode, useState } from "react";
 import {
   atLeast,
-  describeHoldEnd,
   getLockPath,
   groupedBy,
   type HolderSearch,
   isLengthLowerBound,
   type ListFilter,
   readableKey,
+  summarizeHoldEnd,
 } from "@/lib/contract";
 import { formatDuration, formatMoment, formatRange, useHolderSearch, useZone } from "@/lib/web";
 import { getLockPathAt } from "../../history/use-range";
@@ -83,7 +83,7 @@ export function RecordedHolds({ found }: { readonly found: HolderSearch }): Reac
                   <p key={hold.startedAt} className="text-[13px] text-mute">
                     {toTime(hold.startedAt)} · held{" "}
                     {atLeast(formatDuration((hold.endedAt ?? readAt) - hold.startedAt), isLengthLowerBound(hold))} ·{" "}
-                    {describeHoldEnd(hold)}
+                    {summarizeHoldEnd(hold)}
                     {hold.fingerprint !== null && ` · holder ${hold.fingerprint}`}
                   </p>
                 ))}

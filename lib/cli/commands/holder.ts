@@ -1,5 +1,5 @@
 import { text } from "node:stream/consumers";
-import { describeHoldEnd, formatLockStatus } from "@/lib/contract";
+import { formatLockStatus, summarizeHoldEnd } from "@/lib/contract";
 import { type Command, EXIT, UsageError } from "../command";
 import { formatMoment, plain, printTable } from "../output/text";
 import { formatName } from "../resource";
@@ -26,7 +26,7 @@ export const holder: Command = {
       ]),
       ...found.holds.map((hold) => [
         formatName(hold.resource),
-        describeHoldEnd(hold),
+        summarizeHoldEnd(hold),
         hold.fingerprint ?? "-",
         `${hold.isStartExact ? "" : "before "}${formatMoment(hold.startedAt)}`,
         hold.endedAt === null || hold.end === "unknown" ? "-" : formatMoment(hold.endedAt),

@@ -6,6 +6,7 @@ import { afterEach, expect, it, vi } from "vitest";
 import { EventFilterBar } from "@/components/history/event-filter-bar";
 import { useGroupsOfCluster } from "@/components/layout/use-palette-groups";
 import { LocksSection } from "@/components/locks/list/locks-section";
+import { RecordedHolds } from "@/components/locks/list/recorded-holds";
 import { createHold, findNameStart, mayContainToken, toApiHold } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, HELD_SPECS, lockList, lockView } from "../../support/fakes/view-fixtures";
@@ -56,6 +57,17 @@ it.each([UUID, `holder:${UUID}`])("typing %s lists its holds, and keeps it out o
   await screen.findByText("Holds found: 1 present, 1 recorded", {}, SLOW);
   expect(box.value).toBe(text);
   expect(exposed.join()).not.toContain(UUID.slice(0, 9));
+});
+
+it("a found hold is called released only if its client would have reported a deletion", () => {
+  const client = { id: "0a1b2c3d4e5f", name: "billing", host: "host-1", pid: 7 };
+  const ended = { ...PAST, end: "released", endedAt: 501 } as const;
+  const holds = [ended, { ...ended, id: "own", resource: "own", client }];
+  show(<RecordedHolds found={{ readAt: 1000, locks: [], holds, complete: true, notes: [] } as never} />);
+  expect(screen.getAllByRole("listitem").map(({ textContent }) => textContent)).toEqual([
+    expect.stringContaining("500ms · ended ·"),
+    expect.stringContaining("500ms · released ·"),
+  ]);
 });
 
 it("a UUID in a lock's name becomes an ordinary search", SLOW, async () => {

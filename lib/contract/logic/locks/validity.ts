@@ -25,16 +25,32 @@ export function formatValidityNote({ before, remainingMs, after }: ValidityNote)
 type Ending = Pick<Hold, "end" | "lostBy"> &
   Partial<Pick<Hold, "mayBeLostBy">> & { readonly overwrite?: Hold["overwrite"] | null };
 
-/** For example "expired", "lost in a flush" or "released or evicted". */
-export function describeHoldEnd(hold: Ending & Pick<Hold, "conclusions" | "isEstimated">): string {
+/** For example "expired", "lost in a flush" or "released or evicted". @param released the word for a release */
+export function describeHoldEnd(
+  hold: Ending & Pick<Hold, "conclusions" | "isEstimated">,
+  released: string = "released",
+): string {
   const { end, lostBy, mayBeLostBy, conclusions } = hold;
   if (end === null) return "still held";
   if (hold.overwrite) return hold.overwrite;
-  if (hold.isEstimated) return "released (estimated)";
+  if (hold.isEstimated) return `${released} (estimated)`;
   if (lostBy) return LOSS_LABELS[lostBy];
   if (conclusions?.some(({ kind }) => kind === "unchecked_delete")) return `probably ${LOSS_LABELS.deletion}`;
   if (mayBeLostBy) return `released or ${LOSS_LABELS[mayBeLostBy]}`;
+  if (end === "released") return released;
   return end === "unknown" ? "end unknown" : end.replace("_", "-");
+}
+
+/** A release and another client's deletion look the same. Only a client of this engine would report the difference. */
+export function isReleaseUnconfirmed(
+  hold: Pick<Hold, "end" | "mayBeLostBy"> & { readonly client: object | null },
+): boolean {
+  return hold.end === "released" && hold.client === null && !hold.mayBeLostBy;
+}
+
+/** As `describeHoldEnd`, but "ended" for a release that may have been another client's deletion. */
+export function summarizeHoldEnd(hold: Hold): string {
+  return describeHoldEnd(hold, isReleaseUnconfirmed(hold) ? "ended" : "released");
 }
 
 /** The process if it is known, otherwise the holder ID. */

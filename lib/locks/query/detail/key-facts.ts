@@ -14,6 +14,7 @@ import {
   escapeInvisible,
   formatDuration,
   type HolderConnection,
+  isReleaseUnconfirmed,
   type KeyFact,
   type KeyFacts,
   type LockDetail,
@@ -292,8 +293,7 @@ function describePreviousHold({ recentHolds, readAt, isSampled }: LockFacts): Ke
   const tile = { durationMs: Math.round(durationMs), precision, endedAt, caption } as const;
   const when = ended.at(-2)?.overwrite ? `${length} after its last write` : `after ${length}`;
   const end = `${capitalize(describeHoldEnd(hold))} ${when}${seen || ","} ${ago}`;
-  // A release and another client's deletion look the same. Only a client of this engine would report the difference.
-  if (hold.end === "released" && hold.client === null && hold.mayBeLostBy === null)
+  if (isReleaseUnconfirmed(hold))
     return known(`${end}, or deleted or overwritten by another client`, { ...tile, caption: "ended" });
   if (hold.end !== "expired") return known(end, tile);
   return known(
