@@ -37,6 +37,8 @@ interface NodeKey {
   /** The time of the first of them. */
   firstAt: number;
   isReading: boolean;
+  /** The last reading failed, so the key is unknown until it is read after the next message. */
+  hasFailed: boolean;
   lastAt: number;
   /** The time of the message before the last one. */
   earlierAt: number;
@@ -52,7 +54,7 @@ export class QuorumReader {
   #hold: OpenHold | null = null;
   /** The holds that have ended since `takeSpans`. */
   readonly #spans: Span[] = [];
-  /** The periods in which a node had a key that no reading found. */
+  /** The periods in which a node had a key that no reading found, or could not be read. */
   #missed: (Span & { readonly node: NodeKey })[] = [];
 
   constructor(setup: QuorumReaderSetup, now: number) {
@@ -67,6 +69,7 @@ export class QuorumReader {
       unread: 0,
       firstAt: never,
       isReading: false,
+      hasFailed: false,
       lastAt: never,
       earlierAt: never,
     });
@@ -101,7 +104,7 @@ export class QuorumReader {
   noteMessage(index: number, now: number): void {
     const node = this.#nodes[index];
     if (node === undefined || this.until <= now) return;
-    if (node.unread === 0) node.firstAt = now;
+    if (node.unread === 0 && !node.hasFailed) node.firstAt = now;
     node.unread += 1;
     node.earlierAt = node.lastAt;
     node.lastAt = now;
@@ -122,9 +125,17 @@ export class QuorumReader {
         return;
       }
       const { unread, firstAt } = node;
-      Object.assign(node, { unread: 0, isReading: true });
-      void reading.then((key) => this.#noteReading(node, key ?? null, unread, firstAt));
+      Object.assign(node, { unread: 0, isReading: true, hasFailed: false });
+      void reading.then((key) =>
+        key === undefined ? this.#noteFailure(node, firstAt) : this.#noteReading(node, key, unread, firstAt),
+      );
     }
+  }
+
+  #noteFailure(node: NodeKey, changedAt: number): void {
+    this.#missed.push({ node, startedAt: changedAt, endedAt: node.lastAt });
+    Object.assign(node, { firstAt: changedAt, isReading: false, hasFailed: true });
+    if (this.until === Number.POSITIVE_INFINITY) this.#readChanged();
   }
 
   #noteReading(node: NodeKey, key: KeyState | null, messages: number, changedAt: number): void {
@@ -190,8 +201,8 @@ function overlaps(one: Span, other: Span): boolean {
   return one.startedAt <= other.endedAt && other.startedAt <= one.endedAt;
 }
 
-function isPending({ unread, isReading }: NodeKey): boolean {
-  return unread > 0 || isReading;
+function isPending({ unread, isReading, hasFailed }: NodeKey): boolean {
+  return unread > 0 || isReading || hasFailed;
 }
 
 /** A holder that writes another value to each node has a `group`. */
