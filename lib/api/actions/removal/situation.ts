@@ -272,10 +272,11 @@ function unknown(subject: Subject): SituationStatement | null {
   };
 }
 
-/** The keys with which another token holds the lock; empty if none does, or if that is only assumed. */
+/** The keys with which another token holds the lock on a quorum; empty if none does, or if that is only assumed. */
 function listOtherHolderKeys({ lock, nodes }: Subject): SituationFacts["nodes"] {
-  if ((lock.verdict !== "held" && lock.verdict !== "at_risk") || isAssumedHeld(lock)) return [];
-  return nodes.filter(({ hasTarget, fingerprint }) => !hasTarget && fingerprint === lock.holder?.fingerprint);
+  if ((lock.verdict !== "held" && lock.verdict !== "at_risk") || lock.revoked || isAssumedHeld(lock)) return [];
+  const keys = nodes.filter(({ hasTarget, fingerprint }) => !hasTarget && fingerprint === lock.holder?.fingerprint);
+  return keys.length >= quorumOf(nodes.length) ? keys : [];
 }
 
 function describeWorker({ lock, isListedHolder, isMarker }: Subject): string {

@@ -172,14 +172,15 @@ test("a lock names the nodes that a force-expire missed until they are back", as
   expect(whenBack).toMatchObject({ unfinishedWarning: undefined, missedKeys: { nodes: [missed?.id] } });
 });
 
-test.each([VALUES[0][0], "locked"])(
-  "a worker with the value %s beside a marker is not called revoked",
-  async (value) => {
+// The second name does not suggest a lock.
+test.each([LOCK, "report"].flatMap((name) => [VALUES[0][0], "locked"].map((value) => [name, value] as const)))(
+  "on %s, a worker with the value %s beside a marker is not called revoked, and neither is called the holder",
+  async (name, value) => {
     const masters = fakeMasters(3);
     const [marked, lost, read] = masters as [FakeMaster, FakeMaster, FakeMaster];
     const marker = revokedValue("0".repeat(40));
-    marked.put(LOCK, marker, 2 * TTL_MS);
-    for (const master of [lost, read]) master.put(LOCK, value, TTL_MS);
+    marked.put(name, marker, 2 * TTL_MS);
+    for (const master of [lost, read]) master.put(name, value, TTL_MS);
     lost.fault = { kind: "unreachable", reason: "connection refused" };
     for (const isShared of [false, true]) {
       const base = contextOver(masters);
@@ -187,14 +188,14 @@ test.each([VALUES[0][0], "locked"])(
       const context = { ...base, cluster: { ...base.cluster, inventory } };
       const preview = async (token: string) => {
         const body = { fingerprint: fingerprintOf(token), reason: "ended", dryRun: true } as never;
-        return JSON.stringify((await forceExpire.run(inputOf({ resource: LOCK }, body), context)).situation);
+        return JSON.stringify((await forceExpire.run(inputOf({ resource: name }, body), context)).situation);
       };
-      const { revoked } = await inventory.lookup.detail(LOCK);
+      const { revoked } = await inventory.lookup.detail(name);
       const [ofWorker, ofMarker] = [await preview(value), await preview(marker)];
       await inventory.stop();
       expect(revoked).toBe(false);
       expect(ofWorker).not.toContain("revoked");
-      expect(ofWorker + ofMarker).not.toContain("Another token holds");
+      expect(ofWorker + ofMarker).not.toMatch(/Another token holds|"role":"holder"/);
     }
   },
 );
