@@ -25,7 +25,7 @@ import { findEarliestEnd, findFate } from "./fates";
 import { isHeld, type NodeKeys, type Observation, type Reading } from "./observation";
 import { hasOtherTtl, judgeOverwrite } from "./overwrite";
 import { proveActivity, proveByReading, proveByRelease } from "./proven-span";
-import { advanceRenewals, isEarly, resumeRenewals } from "./renewal-times";
+import { advanceRenewals, isOnSchedule, resumeRenewals } from "./renewal-times";
 import { isProbablySameHold } from "./same-hold";
 import { dateSharers, hasSharerOf } from "./sharers";
 import {
@@ -340,9 +340,7 @@ function followExpiry(hold: HoldDraft, seen: Reading): void {
   if (isRenewal) {
     record.renewals += 1;
     hold.isRenewalUndated = seen.isAfterGap === true;
-    // Polling misses writes, and a trace would have shown an acquire.
-    const mayBeAcquire = seen.scope === "constant" && seen.fate === "renewed" && !seen.isPolled;
-    hold.mayBeReacquired = mayBeAcquire && isEarly(hold.renewalTimes, measureExpiryShiftMs(hold, seen));
+    hold.mayBeReacquired = seen.scope === "constant" && !isSeenRenewal(hold, seen);
     doubtClosedConnection(hold, seen.writtenAt);
     if (seen.isPolled && seen.fate === "renewed" && seen.scope === "constant") hold.resetAt = seen.writtenAt;
   }
@@ -373,6 +371,16 @@ function followExpiry(hold: HoldDraft, seen: Reading): void {
   hold.fullMs = remainingMs === null ? null : Math.max(hold.fullMs ?? 0, remainingMs);
 }
 
+/**
+ * Whether a constant's new TTL was seen to be a renewal: a trace shows it, or tracking reported one write when a renewal
+ * was due. Polling and gaps hide a release and an acquire, and tracking can report both as one write.
+ */
+function isSeenRenewal(hold: HoldState, seen: Reading): boolean {
+  if (seen.fate === "kept") return true;
+  if (seen.fate !== "renewed" || seen.isPolled) return false;
+  return isOnSchedule([...(hold.renewalTimes?.intervalsMs ?? NONE), measureExpiryShiftMs(hold, seen)]);
+}
+
 /** Continues a hold that was not observed for a while, as after an outage or a restart of the console. */
 function resume(hold: HoldDraft, seen: Reading): void {
   const { record } = hold;
@@ -384,6 +392,8 @@ function resume(hold: HoldDraft, seen: Reading): void {
     record.expiresAt = seen.expiresAt;
     doubtClosedConnection(hold, seen.at);
   }
+  // A constant may have changed hands meanwhile, or with the last write that the record has.
+  if (seen.scope === "constant") hold.mayBeReacquired ||= !isOnSchedule(hold.renewalTimes?.intervalsMs ?? NONE);
   // A jump of the TTL is recorded even if it was found after a gap. Its TTL is then only a lower bound.
   const { fromMs, isTtlLowerBound } = record.renewedAt.at(-1) ?? {};
   const isUndatedJump = fromMs !== undefined && isTtlLowerBound === true;

@@ -165,16 +165,22 @@ export function findRenewalTiming(hold: HoldRecord): RenewalTiming | null {
   const intervalsMs = listIntervals(hold).toSorted((a, b) => a - b);
   // Without a measured interval, as after renewals in quick succession, the average over the hold is used.
   const longestMs = intervalsMs.at(-1) ?? (lastAt - firstSeenAt) / renewals;
-  const lateAt = lastAt + longestMs + Math.max(LATE_MS_MIN, LATE_SHARE * longestMs);
+  const lateAt = lastAt + findLateMs(longestMs);
   return { lastAt, everyMs: intervalsMs[intervalsMs.length >> 1] ?? null, lateAt };
 }
 
-/** Whether a write, `intervalMs` after the last of several regular renewals, came clearly before the next was due. */
-export function isEarly(times: RenewalTimes | null, intervalMs: number): boolean {
-  const intervalsMs = times?.intervalsMs ?? NONE;
-  const [shortestMs, longestMs] = [Math.min(...intervalsMs), Math.max(...intervalsMs)];
+/** Whether the last of these intervals fits the earlier ones: it is neither clearly shorter, nor late. */
+export function isOnSchedule(intervalsMs: readonly number[]): boolean {
+  const [earlierMs, lastMs] = [intervalsMs.slice(0, -1), intervalsMs.at(-1) ?? 0];
+  const [shortestMs, longestMs] = [Math.min(...earlierMs), Math.max(...earlierMs)];
   // The more the intervals differ, the earlier a renewal may come.
-  return intervalsMs.length >= INTERVALS_MIN && intervalMs < EARLY_SHARE * shortestMs - (longestMs - shortestMs);
+  const earliestMs = EARLY_SHARE * shortestMs - (longestMs - shortestMs);
+  return intervalsMs.length >= INTERVALS_MIN && lastMs >= earliestMs && lastMs < findLateMs(longestMs);
+}
+
+/** The time after a renewal at which the next one is late. */
+function findLateMs(longestMs: number): number {
+  return longestMs + Math.max(LATE_MS_MIN, LATE_SHARE * longestMs);
 }
 
 /** How often locks are renewed, and which of them no longer are. */

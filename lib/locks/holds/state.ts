@@ -82,7 +82,7 @@ export interface HoldDraft {
   expiryMovedAt: number | null;
   /** The last renewal was found after a gap, or on too few nodes, so it has no recorded time. */
   isRenewalUndated: boolean;
-  /** The last write was early for a renewal, or made new keys. It may be an acquire, so no renewal is expected. */
+  /** The last write was not seen to be a renewal. It may be an acquire, so no renewal is expected. */
   mayBeReacquired: boolean;
   findHolder: Reading["findHolder"];
   /** Its token identifies this holder, so a later write of the same value is this holder's. */

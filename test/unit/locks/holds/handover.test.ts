@@ -36,6 +36,7 @@ test.each([
   ["tracked", 60],
   ["polled", 10],
   ["polled", 25],
+  ["polled", 30],
 ])("on %s nodes, no renewal is expected of a successor with a TTL of %is", async (watch, ttl) => {
   const states = await play(watch === "polled", (holder, simulation) => {
     holder.release(LOCK);
@@ -44,6 +45,68 @@ test.each([
   expect(states).not.toMatch(/stuck|stopped|late/);
 });
 
-test.each(["tracked", "polled"])("on %s nodes, a holder that stops renewing is found", async (watch) => {
-  expect(await play(watch === "polled", (holder) => holder.pause())).toMatch(/stuck stopped$/);
+/** A successor that never renews takes the lock in the same moment in which its key is deleted. */
+function takeOver(holder: Worker, simulation: Simulation): void {
+  holder.kill();
+  simulation.onNodes("abc", (node) => node.delete(LOCK));
+  simulation.worker("second").acquire(LOCK, { ttl: 30, value: "locked" });
+}
+
+test("no renewal is expected of a successor that takes over when a renewal is overdue", async () => {
+  const states = await play(false, (holder, simulation) => {
+    holder.pause();
+    simulation.at(53, () => takeOver(holder, simulation));
+  });
+  expect(states).not.toMatch(/stuck|stopped|late/);
+});
+
+test("no renewal is expected of a successor that takes over while the console is cut off", async () => {
+  const states = await play(false, (holder, simulation) => {
+    simulation.onNodes("abc", (node) => node.setCutOff(true));
+    simulation.at(47.9, () => takeOver(holder, simulation));
+    simulation.at(49, () => simulation.onNodes("abc", (node) => node.setCutOff(false)));
+  });
+  expect(states).not.toMatch(/stuck|stopped|late/);
+});
+
+test.each([9, 15, 45, 47.9])(
+  "no renewal is expected of a successor that takes over at %ss while the console is stopped",
+  async (time) => {
+    const simulation = new Simulation({ nodeCount: 3, library: "unidentified", rules: { [LOCK]: 3600 } });
+    await simulation.startConsole();
+    await simulation.advanceTo(0);
+    const holder = simulation.worker("first").acquire(LOCK, { ttl: 30, renewEvery: 6, value: "locked" });
+    await simulation.advanceTo(time - 0.5);
+    simulation.stopConsole();
+    await simulation.advanceTo(time);
+    takeOver(holder, simulation);
+    const inventory = await simulation.startConsole();
+    await simulation.advanceTo(time + 21);
+    const { holderState } = await simulation.clock.until(inventory.lookup.detail(LOCK));
+    inventory.stop();
+    expect(holderState?.renewal).toBe("ttl_reset");
+  },
+);
+
+test("on tracked nodes, a holder that stops renewing is found", async () => {
+  expect(await play(false, (holder) => holder.pause())).toMatch(/stuck stopped$/);
+});
+
+test("a holder that stopped renewing is also found by the next console", async () => {
+  const simulation = new Simulation({ nodeCount: 3, library: "unidentified", rules: { [LOCK]: 3600 } });
+  await simulation.startConsole();
+  await simulation.advanceTo(0);
+  const holder = simulation.worker("first").acquire(LOCK, { ttl: 30, renewEvery: 6, value: "locked" });
+  await simulation.advanceTo(45);
+  holder.kill();
+  simulation.stopConsole();
+  const inventory = await simulation.startConsole();
+  await simulation.advanceTo(66);
+  const { holderState } = await simulation.clock.until(inventory.lookup.detail(LOCK));
+  inventory.stop();
+  expect(holderState?.renewal).toBe("stopped");
+});
+
+test("on polled nodes, where no renewal can be told from a new hold, none is called late", async () => {
+  expect(await play(true, (holder) => holder.pause())).toBe("held ttl_reset,held ttl_reset");
 });
