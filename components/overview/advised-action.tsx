@@ -39,8 +39,14 @@ export function AdvisedAction({ issue, lock }: Props): ReactNode {
   const groupKind = ADVISED_ACTIONS[advice?.action ?? "none"];
   // An action covers one connection's locks. Above the limit it would use the issue's search, which also finds those of others.
   const spansConnections = isAboutConnections(issue) && (issue.connection === undefined || locks > BULK_ITEMS_MAX);
+  // Some locks with old keys may have new holders, unless the advice is to force-expire all of them.
+  const mayHaveNewHolders =
+    issue.forceExpireUnfinished === true && groupKind === undefined && issue.counts.leftover < locks;
   const isForAll =
-    locks > 1 && !spansConnections && (sharesEvidence === true || (groupKind !== undefined && !getAdvisedLock(issue)));
+    locks > 1 &&
+    !spansConnections &&
+    !mayHaveNewHolders &&
+    (sharesEvidence === true || (groupKind !== undefined && !getAdvisedLock(issue)));
   const advised = isForAll ? groupKind : ADVISED_ACTIONS[lock.advice.action];
   const named = lock.advice.buttons?.find((button) => button === "force_expire" || button === "request_release");
   const kind = advised ?? ADVISED_ACTIONS[named ?? "none"];

@@ -44,8 +44,7 @@ export function getIssueLook(issue: Issue): KindLook & { readonly color: string 
   const color = SEVERITY_COLORS[severity].text;
   if (kind === "client" && client !== undefined)
     return { word: `holder ${client.status}`, icon: STATUS_LOOKS[client.status].icon, color };
-  if (kind === "leftover" && issue.forceExpireUnfinished && issue.counts.held + issue.counts.at_risk > 0)
-    return { word: "unfinished", icon, color };
+  if (kind === "leftover" && issue.forceExpireUnfinished) return { word: "unfinished", icon, color };
   if (holderState === "disconnected" || (holderState === "unresponsive" && kind !== "no_expiry" && !issue.blocking))
     return { word: HOLDER_STATE_LABELS[holderState], icon: holderState === "disconnected" ? Unplug : icon, color };
   return { word: unconfirmed ? "possible outage" : word, icon, color };
@@ -226,9 +225,10 @@ export function describeHeadline(issue: Issue): string {
   if (issue.statuses !== undefined)
     return `${subject}: ${issue.statuses.map(({ status, locks }) => `${locks.toLocaleString("en-US")} ${LOCK_STATUS_LABELS[status]}`).join(", ")}`;
   if (kind === "leftover" && issue.forceExpireUnfinished) {
-    const stillHeld = issue.counts.held + issue.counts.at_risk;
-    if (stillHeld > 0)
-      return `${subject} ${isMany ? "have" : "has"} an unfinished force-expire, and ${describeStillHeld(stillHeld, locks)}`;
+    // With other advice, the holder may be a new one.
+    const stillHeld = issue.advice?.action === "force_expire" ? issue.counts.held + issue.counts.at_risk : 0;
+    const unfinished = `${subject} ${isMany ? "have" : "has"} an unfinished force-expire`;
+    return stillHeld > 0 ? `${unfinished}, and ${describeStillHeld(stillHeld, locks)}` : unfinished;
   }
   const isGuess = kind === "two_holders" && issue.severity === "warning";
   const predicate = PREDICATES[suspect ? "suspect" : blocking ? "blocking" : isGuess ? "may_have_two" : kind];

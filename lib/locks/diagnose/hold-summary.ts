@@ -1,7 +1,7 @@
 import { PURPOSES } from "@/lib/contract";
 import type { Assessed } from "../holds/observation";
 import { findConditionRow, listEvidenceKinds } from "./assess/assess";
-import { type Assessment, hasUnexplained, type LockFacts } from "./assess/facts";
+import { type Condition, hasUnexplained, isAboutEarlierToken, type LockFacts } from "./assess/facts";
 import type { LockRow } from "./rows/row";
 
 /** What an assessment adds to the lock's current hold. */
@@ -9,9 +9,11 @@ export function summarizeForHold(facts: LockFacts, { assessment, observedBy, hol
   const { now, holder, isInOutage, verdict } = facts;
   const { issue, status, conditions } = assessment;
   const { holderLabel, holderProcess = holderLabel } = facts.layout ?? {};
-  const isOwn = (condition: Assessment["conditions"][number]): boolean => {
+  const concernsHold = (condition: Condition): boolean =>
+    condition.severity !== null && condition.explainedBy === null && !isAboutEarlierToken(condition, facts);
+  const isOwn = (condition: Condition): boolean => {
     const { followsNodes, appliesWhileFree } = findConditionRow(condition);
-    return condition.severity !== null && condition.explainedBy === null && !followsNodes && !appliesWhileFree;
+    return concernsHold(condition) && !followsNodes && !appliesWhileFree;
   };
   return {
     kind: "assessment",
@@ -27,12 +29,15 @@ export function summarizeForHold(facts: LockFacts, { assessment, observedBy, hol
     label: holderProcess || null,
     holderName,
     isHolderAbsent: hasUnexplained(conditions, "holder_disconnected"),
-    condition: issue && {
-      evidence: listEvidenceKinds(assessment, verdict.votes),
-      verdict: verdict.kind,
-      status,
-      severity: issue.severity,
-    },
+    condition:
+      issue === null || !conditions.some(concernsHold)
+        ? null
+        : {
+            evidence: listEvidenceKinds(assessment, verdict.votes),
+            verdict: verdict.kind,
+            status,
+            severity: issue.severity,
+          },
     isNotable: issue !== null && conditions.some(isOwn),
   };
 }

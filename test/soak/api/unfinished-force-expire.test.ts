@@ -69,7 +69,7 @@ test("keys that return under a new holder are named, and force-expiring their to
   await forceExpire("invoice:5", [4]);
   expect(await run(["why", "invoice:5"], [4])).toContain("A key may remain on n4");
   await set("invoice:5", [0, 1, 2, 3], next);
-  expect(await run(["show", "invoice:5"])).toContain(`The force-expired token ${fingerprintOf(TOKEN)} remains on n4.`);
+  expect(await run(["show", "invoice:5"])).toContain("A force-expire missed n4, and the old key is still there.");
   await forceExpire("invoice:5", []);
   const values = await Promise.all(masters.servers.map(({ client }) => client.get("invoice:5")));
   expect(values).toEqual([next, next, next, next, null]);

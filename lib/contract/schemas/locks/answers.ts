@@ -433,7 +433,7 @@ export const lockDetailSchema = lockSchema
     unfinishedWarning: z
       .string()
       .optional()
-      .describe("Names the nodes that a force-expire missed, while they cannot be read and its key may remain."),
+      .describe("Names the nodes that a force-expire missed, while its key remains or may remain there."),
     restartWarning: z
       .string()
       .optional()

@@ -101,7 +101,7 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
       since,
     };
   });
-  conditions.sort((a, b) => rank(a) - rank(b));
+  conditions.sort((a, b) => rank(a, facts) - rank(b, facts));
   const { until = NEVER, claimedUntil } = facts.lost ?? {};
   return { conditions, reassessAt: Math.min(facts.now + dueInMs, until, claimedUntil ?? NEVER) };
 }
@@ -137,11 +137,12 @@ function limitRating(rating: Rating, { confirmedBy }: LockFacts): Rating {
 }
 
 /**
- * Sorts an unfinished force-expire and the critical conditions first. An issue has the kind of its first condition, and
- * only the kinds of critical conditions alert.
+ * Sorts an unfinished force-expire first if the lock has only its keys, and then the critical conditions. An issue has
+ * the kind of its first condition, and only the kinds of critical conditions alert.
  */
-function rank({ kind, severity }: Condition): number {
-  return kind === "force_expire_unfinished" || severity === "critical" ? 0 : 1;
+function rank({ kind, severity }: Condition, { isForceExpireUnfinished }: LockFacts): number {
+  if (kind === "force_expire_unfinished" && isForceExpireUnfinished) return 0;
+  return severity === "critical" ? 1 : 2;
 }
 
 const EXPLAINS: Readonly<Record<Exclude<Explanation, "purpose">, (facts: LockFacts) => boolean>> = {
@@ -262,6 +263,8 @@ function findGroupKey(
     return severity === "critical" ? `client\0${holder?.client.id}` : `service\0${holder?.client.name}`;
   // Holders of one family that hang together have one cause, whatever their process.
   if ((kind === "stuck" || kind === "no_expiry") && !isForceExpireUnfinished) return `${kind}\0${family}\0`;
+  // Later holders come and go beside the old keys.
+  if (kind === "leftover" && isForceExpireUnfinished) return `unfinished ${kind}\0${family}\0`;
   const named = verdict.fingerprint === null ? null : layout;
   const { holderLabel, unmaskedLabel = holderLabel, holderProcess = unmaskedLabel } = named ?? {};
   // A TTL or a missing key is a matter of the code or the nodes, not of one client.

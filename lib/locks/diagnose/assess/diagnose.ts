@@ -16,6 +16,7 @@ import {
   type Assessment,
   type Condition,
   type ConditionKind,
+  isAboutEarlierToken,
   isHeld,
   type LockFacts,
   measureValueAgeMs,
@@ -40,7 +41,9 @@ type Statement = readonly [main: string, ...support: (string | null)[]];
  */
 const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: string | null) => Statement>> = {
   force_expire_unfinished: (facts) => [
-    isHeld(facts) ? "A force-expired token still holds the lock" : "A force-expired token remains on some nodes",
+    facts.isForceExpireUnfinished && isHeld(facts)
+      ? "A force-expired token still holds the lock"
+      : "A force-expired token remains on some nodes",
   ],
   two_holders: ({ rivals }, evidence) => [`Two clients ${rivals?.second.client ? "" : "may "}hold it`, evidence],
   lost: (facts, evidence) => [
@@ -104,7 +107,8 @@ export function diagnose(
 ): Diagnosis {
   // The advice is about keys that never expire, and a warning beside it tells of the loss.
   const isLossMinor = assessment.issue?.kind === "no_expiry" && !isHeld(facts);
-  const rank = (condition: Condition): number => (isLossMinor && condition.kind === "lost" ? 2 : rankOf(condition));
+  const rank = (condition: Condition): number =>
+    (isLossMinor && condition.kind === "lost") || isAboutEarlierToken(condition, facts) ? 2 : rankOf(condition);
   const conditions = listShownConditions(assessment)
     .filter(({ kind }) => assessment.issue !== null || !IN_KEY_FACTS.includes(kind))
     .sort((a, b) => rank(a) - rank(b));

@@ -278,3 +278,8 @@ export function wasTraced({ trace, tracedAt, hold, now }: LockFacts): boolean {
 export function isHolderUnreachable({ holder }: Pick<LockFacts, "holder">): boolean {
   return holder?.client.status === "disconnected" || holder?.client.status === "unresponsive";
 }
+
+/** Whether a condition is about the keys of a force-expired token, while the lock also has other keys. */
+export function isAboutEarlierToken({ kind }: Pick<Condition, "kind">, facts: LockFacts): boolean {
+  return kind === "force_expire_unfinished" && !facts.isForceExpireUnfinished;
+}

@@ -100,11 +100,17 @@ export function escapeClientText(text: string): string {
   return escapeInvisible(text).replaceAll("`", "'");
 }
 
-export function hasLastingKey({ nodes }: LockFacts): boolean {
+export function hasLastingKey({ nodes }: Pick<LockFacts, "nodes">): boolean {
   return nodes().some(
     ({ type, remainingMs }) => type !== null && (remainingMs === null || remainingMs > EXPIRES_SOON_MS),
   );
 }
+
+/** Advice for a force-expired token beside another client's keys. */
+export const LEAVE_NEW_HOLDER: Plan = investigate(
+  "Some nodes still have a token that was force-expired.",
+  "Leave the current holder alone. Finish the force-expire, or wait for the old token to expire.",
+);
 
 /**
  * Advice for a condition that the nodes cause, not the holder. It names the first cause that applies: unreadable nodes,
@@ -137,10 +143,7 @@ export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): Plan {
         fingerprint && fingerprint !== facts.verdict.fingerprint && findForceExpire(forced, fingerprint),
     )
   )
-    return investigate(
-      "Some nodes still have a token that was force-expired.",
-      "Leave the current holder alone. Finish the force-expire, or wait for the old token to expire.",
-    );
+    return LEAVE_NEW_HOLDER;
   return investigate(
     "The nodes do not all report the same key and TTL.",
     "Check the nodes and the client's connections.",

@@ -223,7 +223,9 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
   const { now, adviseLock } = issueContext;
   // `client` is set if all locks have the same known client, and `service` if a `client` issue covers several.
   const clients = new Map<string | undefined, LockRow["client"]>();
-  for (const each of trouble === null ? locks.map(findClient) : []) clients.set(each?.id, each);
+  // The holder beside a force-expired token may be a later one, which is not at fault.
+  const namesHolder = trouble === null && !(kind === "leftover" && group.forceExpireUnfinished);
+  for (const each of namesHolder ? locks.map(findClient) : []) clients.set(each?.id, each);
   const [firstClient] = clients.values();
   const client = (clients.size === 1 && firstClient) || undefined;
   const service =
@@ -246,8 +248,8 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
   );
   const statuses = kind === "stuck" ? countStatuses(group.parts) : [];
   const names = pattern === null ? listNames(locks) : locks.length === 1 ? (locks[0]?.resource ?? pattern) : pattern;
-  const holder = client ? describeClient(client) : pattern === null ? null : findProcess(locks);
-  const connection = trouble === null ? findCommonConnection(locks) : undefined;
+  const holder = client ? describeClient(client) : pattern === null || !namesHolder ? null : findProcess(locks);
+  const connection = namesHolder ? findCommonConnection(locks) : undefined;
   const isClosed =
     connection !== undefined &&
     locks.every(({ assessment }) => hasUnexplained(assessment.conditions, "connection_closed"));
@@ -435,13 +437,15 @@ function listNames(locks: readonly LockRow[]): string {
   return (names.length > NAMES_MAX ? [...names.slice(0, NAMES_MAX), "…"] : names).join(", ");
 }
 
-function describeSearch({ kind, pattern }: Group, counts: Issue["counts"]): string {
+function describeSearch({ kind, pattern, forceExpireUnfinished }: Group, counts: Issue["counts"]): string {
   if (kind === "deadlock") return "evidence:deadlock";
   if (kind === "lost") return "evidence:lost";
   if (pattern === null) return kind === "stuck" ? "evidence:connection_closed" : "is:problem";
   const name = quote(pattern.replace(/\*.*/s, ""));
   const verdicts = `verdict:${VERDICTS.filter((verdict) => counts[verdict] > 0).join()}`;
-  const flag = { split: verdicts, leftover: verdicts, no_expiry: "is:problem no-expiry" }[kind as string];
+  // The verdict of a lock with old keys changes with each hold.
+  const leftover = forceExpireUnfinished && counts.held + counts.at_risk > 0 ? "is:problem" : verdicts;
+  const flag = { split: verdicts, leftover, no_expiry: "is:problem no-expiry" }[kind as string];
   return `${flag ?? "is:problem"}${name === '""' ? "" : ` ${name}`}`;
 }
 

@@ -17,7 +17,7 @@ import { selectDeciding, toEpoch, type ViewContext } from "../../observe/context
 import type { Sources } from "../../observe/sources";
 import { readTopology, type Topology } from "../../observe/topology";
 import { listErrorRemedies } from "./error-remedies";
-import { describeSharing, hintsOf, warnOfUnreadKeys } from "./hints";
+import { describeSharing, hintsOf, warnOfMissedKeys } from "./hints";
 import { areWritesRefused, nextChanceOf, obstaclesOf } from "./obstacles";
 import { describeQueued, type EarlyWaiters, reuseWaiters, waitersOf } from "./waiters";
 import { findWatchedSince } from "./watched-since";
@@ -69,7 +69,7 @@ export async function detailOf(
         ? { headline: null, facts: [] }
         : diagnose(facts, assessment, Math.max(queued, facts.waiting?.count ?? 0)),
     restartWarning: lock.certainty === "confirmed" ? warnOfRestarts(facts) : undefined,
-    unfinishedWarning: warnOfUnreadKeys(facts),
+    unfinishedWarning: warnOfMissedKeys(facts),
     looksLikeData: looksLikeData || undefined,
     mayMarkAsLock: mayMarkAsLock(facts) || undefined,
     dataWarning: warnOfData(facts),

@@ -60,22 +60,25 @@ export function describeSharing(facts: LockFacts): string[] {
   return hints;
 }
 
-/** Hints about the keys on nodes that a force-expire has missed, unless they are the lock's issue. */
-export function describeMissedKeys({ missedKeys, unclearKeys, forceExpireUnfinished }: LockDetail): string[] {
-  const hints: string[] = [];
-  if (missedKeys !== undefined && !forceExpireUnfinished)
-    hints.push(`The force-expired token ${missedKeys.fingerprint} remains on ${missedKeys.nodes.join(", ")}.`);
-  if (unclearKeys !== undefined)
-    hints.push(
-      `A force-expire missed ${unclearKeys.nodes.join(", ")}. The same value is there now, but the console cannot tell an old key from a new holder's.`,
-    );
-  return hints;
+/** A hint about the keys on nodes that a force-expire has missed, if they may be a new holder's. */
+export function describeUnclearKeys({ unclearKeys }: LockDetail): string[] {
+  if (unclearKeys === undefined) return [];
+  return [
+    `A force-expire missed ${unclearKeys.nodes.join(", ")}. The same value is there now, but the console cannot tell an old key from a new holder's.`,
+  ];
 }
 
-/** What a force-expire has left on nodes that still cannot be read. */
-export function warnOfUnreadKeys({ unreadKeys }: LockFacts): string | undefined {
-  if (unreadKeys === undefined) return undefined;
-  const { nodes } = unreadKeys;
-  const when = nodes.length === 1 ? "that node is" : "those nodes are";
-  return `A force-expire missed ${joinWithAnd(nodes)}, so the old key may remain there. It can be finished when ${when} back.`;
+/** What a force-expire has left, and may have left on nodes that still cannot be read. */
+export function warnOfMissedKeys({ missedKeys, unreadKeys }: LockFacts): string | undefined {
+  const sentences: string[] = [];
+  if (missedKeys !== undefined)
+    sentences.push(`A force-expire missed ${joinWithAnd(missedKeys.nodes)}, and the old key is still there.`);
+  if (unreadKeys !== undefined) {
+    const { nodes } = unreadKeys;
+    const when = nodes.length === 1 ? "that node is" : "those nodes are";
+    sentences.push(
+      `A force-expire missed ${joinWithAnd(nodes)}, so the old key may remain there. It can be finished when ${when} back.`,
+    );
+  }
+  return sentences.join(" ") || undefined;
 }

@@ -35,7 +35,7 @@ import type { KnownNames } from "../known-names";
 import type { PossibleLocks } from "../review/review";
 import { describeAlsoHeld } from "./also-held";
 import { type DetailSources, detailOf } from "./detail";
-import { describeMissedKeys } from "./hints";
+import { describeUnclearKeys } from "./hints";
 import { describeKeyFacts, HIDDEN_FACTS } from "./key-facts";
 import type { OpenedKeys, SampledKeyFacts } from "./opened-keys";
 import { findSameValue, hasHolderValue, listOwnLocks, type RelatedKeys } from "./related-keys";
@@ -218,7 +218,7 @@ export class LockLookup {
       refusals: facts.refusals
         ? { count: facts.refusals.count, hosts: showsAddresses ? [...facts.refusals.hosts] : [] }
         : undefined,
-      hints: [...detail.hints, ...describeMissedKeys(detail)],
+      hints: [...detail.hints, ...describeUnclearKeys(detail)],
       blocking: buildBlockingTree(lock, store.rows.all, clients),
       identityNote: notes.join(" ") || null,
       waiters: addTracedWaiters(

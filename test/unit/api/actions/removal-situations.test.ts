@@ -157,7 +157,7 @@ test("a key that was written again on a missed node is not taken for the old one
   expect(missedKeys).toBeUndefined();
 });
 
-test("a lock names the nodes that a force-expire missed until they are back", async () => {
+test("a lock names the nodes that a force-expire missed until its key is gone", async () => {
   const world = await startWorld([0, 1, 2, 3, 4]);
   const [value] = VALUES[3];
   await world.write(value, TTL_MS);
@@ -169,7 +169,8 @@ test("a lock names the nodes that a force-expire missed until they are back", as
   await world.stop();
   expect(whileDown).toMatchObject({ verdict: "free", missedKeys: undefined });
   expect(whileDown.unfinishedWarning).toContain(`A force-expire missed ${missed?.id},`);
-  expect(whenBack).toMatchObject({ unfinishedWarning: undefined, missedKeys: { nodes: [missed?.id] } });
+  expect(whenBack.missedKeys?.nodes).toEqual([missed?.id]);
+  expect(whenBack.unfinishedWarning).toBe(`A force-expire missed ${missed?.id}, and the old key is still there.`);
 });
 
 // The second name does not suggest a lock.

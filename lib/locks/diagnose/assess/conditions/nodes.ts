@@ -12,7 +12,14 @@ import { measureHolderValidityMs } from "../../../holds/validity";
 import { hasUnexplained, isHeld, type LockFacts } from "../facts";
 import { RECHECK_MS_MIN, UNEVEN_MS } from "../limits";
 import { measureAttemptsLeftMs } from "../minorities";
-import { adviseOnNodes, describeRemoval, hasLastingKey, isStoppedOrFenced, nameHolder } from "../phrases";
+import {
+  adviseOnNodes,
+  describeRemoval,
+  hasLastingKey,
+  isStoppedOrFenced,
+  LEAVE_NEW_HOLDER,
+  nameHolder,
+} from "../phrases";
 import { forceExpire, investigate, none, type Plan } from "../plan";
 import type { ConditionRow } from "./row";
 
@@ -24,10 +31,11 @@ const RACE_WINNER_MS = 10_000;
 export const FORCE_EXPIRE_UNFINISHED: ConditionRow = {
   kind: "force_expire_unfinished",
   summary: "A force-expired token remains on some nodes.",
-  detect: (facts) => facts.isForceExpireUnfinished && facts.areRulesLoaded && hasLastingKey(facts),
+  detect: (facts) => facts.areRulesLoaded && hasLastingOldKey(facts),
   rating: { status: null, severity: "warning" },
   issue: "leftover",
   advice(facts) {
+    if (!facts.isForceExpireUnfinished) return LEAVE_NEW_HOLDER;
     const removal = describeRemoval(facts, isStoppedOrFenced(nameHolder(facts)));
     return forceExpire(
       isHeld(facts)
@@ -139,6 +147,14 @@ export const UNEVEN_EXPIRY: ConditionRow = {
   },
   advice: (facts) => adviseOnNodes(facts, true),
 };
+
+/** Whether a force-expired token has a key that will not expire soon, whatever other keys the lock has. */
+function hasLastingOldKey(facts: LockFacts): boolean {
+  const { isForceExpireUnfinished, missedKeys, nodes } = facts;
+  if (isForceExpireUnfinished) return hasLastingKey(facts);
+  if (missedKeys?.isToken !== true) return false;
+  return hasLastingKey({ nodes: () => nodes().filter(({ node }) => missedKeys.nodes.includes(node)) });
+}
 
 /** For how much longer a bare quorum may be the result of a race; 0 if it cannot be, as while a node is down. */
 function measureRaceLeftMs({ nodes, isInOutage, hold, heldMs, verdict, measureAgeMs }: LockFacts): number {

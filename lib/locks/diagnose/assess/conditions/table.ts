@@ -17,7 +17,6 @@ import { ACCESSED, CLIENTS_REFUSED, DEADLOCK, QUEUE_STALLED } from "./waiters";
 
 /** Worst first. A row can depend on those before it. */
 export const CONDITIONS: readonly ConditionRow[] = [
-  FORCE_EXPIRE_UNFINISHED,
   TWO_HOLDERS,
   TOKEN_RETURNED,
   NO_EXPIRY,
@@ -41,6 +40,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   LONG_EXPIRY,
   ABOVE_MAX_TTL,
   EXPIRING,
+  FORCE_EXPIRE_UNFINISHED,
   POSSIBLY_HELD,
   AT_RISK,
   UNEVEN_EXPIRY,
