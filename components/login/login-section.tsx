@@ -8,6 +8,8 @@ import { LoginWays } from "./login-ways";
 /** What went wrong with single sign-on, and what to do about it. */
 const PROBLEMS: Readonly<Record<LoginProblem, string>> = {
   unreachable: "The identity provider is not responding. Try again in a minute.",
+  certificate:
+    "This console does not trust the identity provider's certificate. Ask an administrator to check the console log, and for a private CA to set NODE_EXTRA_CA_CERTS.",
   clock:
     "Clock skew between this console and the identity provider is too large. Ask an administrator to synchronize the clocks.",
   client_refused:

@@ -30,6 +30,8 @@ export async function describeFailure(
   let detail = details.filter(Boolean).join(": ");
   for (const secret of secrets) if (secret) detail = detail.replaceAll(secret, "[redacted]");
   const cause = `${step} failed${status}: ${detail}`.replace(/\s+/g, " ").slice(0, CAUSE_MAX);
+  if (isCertificateRefused(error))
+    return { problem: "certificate", cause: `${cause}. For a private CA, set NODE_EXTRA_CA_CERTS to its PEM file.` };
   if (isUnreachable(error) || (response?.status ?? 0) >= 500) return { problem: "unreachable", cause };
   if (step === "Discovery") return { problem: "failed", cause: `${cause}. Check REDLOCK_OIDC_ISSUER.` };
   return { problem: step === "Authorization" ? classify(error, reported?.error) : "failed", cause };
@@ -41,6 +43,11 @@ function classify(error: unknown, code: string | undefined): LoginProblem {
   if (code === "invalid_client" || code === "unauthorized_client") return "client_refused";
   if (error instanceof oidc.WWWAuthenticateChallengeError) return "client_refused";
   return error instanceof oidc.ClientError && error.code === "OAUTH_JWT_TIMESTAMP_CHECK_FAILED" ? "clock" : "failed";
+}
+
+function isCertificateRefused(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return /CERT|UNABLE_TO_VERIFY/.test((error as NodeJS.ErrnoException).code ?? "") || isCertificateRefused(error.cause);
 }
 
 function isUnreachable(error: unknown): boolean {

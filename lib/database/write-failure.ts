@@ -97,7 +97,7 @@ function sentenceOf(code: string, path: string): string {
       return `The folder ${folder} is missing. Restore it or remount its disk; the console retries automatically.`;
     case "EACCES":
     case "EPERM":
-      return `Permission denied for ${path}. Grant the console's user write access; the console retries automatically.`;
+      return `Permission denied for ${path}. Grant the user with the ID ${process.geteuid?.()} write access to it and its folder; the console retries automatically.`;
     default:
       return `${path} cannot be accessed (${code}). Check the disk; the console retries automatically.`;
   }

@@ -1,6 +1,11 @@
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
 import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type Identity, Provider } from "@/lib/access/oidc";
 import type { LoginFailure } from "@/lib/access/oidc-failure";
+import { Authority } from "../../support/servers/certificates";
 import { answerProvider, CLIENT, startProvider } from "../../support/servers/oidc-provider";
 
 const RETURN_TO = "http://127.0.0.1:3000/login/oidc";
@@ -36,6 +41,20 @@ describe("single sign-on", () => {
     { problem: "failed", login: () => logIn(providerAt(`${right.issuer}/elsewhere`), "ann") },
   ])("tells the problem $problem from others", async ({ problem, login }) => {
     expect(await login()).toMatchObject({ problem });
+  });
+
+  test("names NODE_EXTRA_CA_CERTS for a provider with a private CA", async () => {
+    const authority = new Authority();
+    const { cert, key } = authority.issue("provider");
+    const server = createServer({ cert: readFileSync(cert), key: readFileSync(key) });
+    authority.remove();
+    onTestFinished(() => void server.close());
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const issuer = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    expect(await logIn(providerAt(issuer), "ann")).toEqual({
+      problem: "certificate",
+      cause: expect.stringContaining("set NODE_EXTRA_CA_CERTS"),
+    });
   });
 
   test("names the clock when that of the console is an hour ahead of the provider's", async () => {

@@ -23,3 +23,8 @@ it.each([
   expect(line).toContain("disk I/O error");
   expect(line.includes("    at ")).toBe(hasStack);
 });
+
+it("a permission error names the ID of the user who needs access", () => {
+  const denied = Object.assign(new Error("permission denied"), { code: "EACCES" });
+  expect(WriteFailure.of({ kind: "file", path: "/data/db" }, denied).message).toContain(`ID ${process.geteuid?.()} `);
+});

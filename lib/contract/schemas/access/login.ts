@@ -3,6 +3,7 @@ import * as z from "zod";
 /** Why single sign-on did not succeed. */
 export type LoginProblem =
   | "unreachable"
+  | "certificate"
   | "clock"
   | "client_refused"
   | "cancelled"
