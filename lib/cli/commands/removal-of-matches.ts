@@ -76,6 +76,8 @@ export const MATCHES_OPTIONS = {
 const SINGLE_OPTIONS = ["holder", "hold", "exact", "emergency", "old-keys-only", "only-nodes"];
 
 const NAMES_MAX = 200;
+/** A longer preview ID is hard to copy. It grows with each hold whose value may repeat. */
+const SHORT_PREVIEW_ID_LENGTH = 200;
 const DONE = { "force-expire": "force-expired", revoke: "revoked" } as const;
 
 /** Force-expires or revokes the holds that match a search, after a preview whose count is confirmed. */
@@ -174,6 +176,18 @@ function printNextCommand(
   { values, output }: Arguments,
   session: Session,
 ): void {
+  const formatCommand = (confirmation: Values): string => {
+    const options: Values = { ...values, reason: values.reason ?? "confirmed after a dry run", ...confirmation };
+    const words = [...Object.keys(MATCHES_OPTIONS), "expiry", "reason", "yes"].flatMap((name): CommandWord[] => {
+      const value = options[name];
+      return typeof value === "string" ? [[`--${name}`, value]] : value ? [`--${name}`] : [];
+    });
+    return session.formatCommand([verb, ...words]);
+  };
+  if (previewId.length > SHORT_PREVIEW_ID_LENGTH) {
+    const interactive = formatCommand({ count: undefined, preview: undefined, yes: undefined });
+    output.note(`To preview again and confirm in a terminal, run: ${interactive}`);
+  }
   const isChecked = ({ holdId = "" }: Target): boolean =>
     !holdId.includes("never") || (session.direct === null && parseHoldId(holdId).isWatched);
   const unchecked = targets.filter((target) => !mayRepeat(target) || !isChecked(target));
@@ -181,18 +195,8 @@ function printNextCommand(
     output.note(
       `Warning: for ${countOf(unchecked.length, "hold")}, the command below compares only the value. If the holder acquires again with the same value, it removes that later hold.`,
     );
-  const options: Values = {
-    ...values,
-    count: String(targets.length),
-    preview: previewId,
-    reason: values.reason ?? "confirmed after a dry run",
-    yes: true,
-  };
-  const words = [...Object.keys(MATCHES_OPTIONS), "expiry", "reason", "yes"].flatMap((name): CommandWord[] => {
-    const value = options[name];
-    return typeof value === "string" ? [[`--${name}`, value]] : value ? [`--${name}`] : [];
-  });
-  output.note(`To confirm this preview, run: ${session.formatCommand([verb, ...words])}`);
+  const unattended = formatCommand({ count: String(targets.length), preview: previewId, yes: true });
+  output.note(`To confirm this preview, run: ${unattended}`);
 }
 
 function createSender(verb: RemovalVerb, { output, signal }: Arguments, session: Session): SendBulk<Result> {

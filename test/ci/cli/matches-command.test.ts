@@ -87,6 +87,18 @@ test.each(
   expect(await exists(later)).toBe(false);
 });
 
+test("a dry run with a long preview ID first offers a short command that asks for confirmation", async () => {
+  await cli.run(["rules", "add", "lock:many:*"]);
+  for (let id = 0; id < 100; id += 1) await set(`lock:many:${id}`, "locked");
+  const words = ["force-expire", "--search", "lock:many:*", "--include", "held", "--reason", "test"];
+  const { err } = await cli.run([...words, "--dry-run", "--yes", "--count", "100"]);
+  const [interactive, unattended = ""] = Array.from(err.matchAll(/run: .*? (force-expire .*)/g), ([, line]) => line);
+  expect(interactive?.replaceAll("'", "")).toContain(words.join(" "));
+  expect(interactive).not.toMatch(/--(yes|count|preview|dry-run)/);
+  expect((await cli.run(unattended.replaceAll("'", "").split(" "))).code).toBe(0);
+  expect(await cli.servers[0]?.client.keys("lock:many:*")).toEqual([]);
+});
+
 test("keys without a TTL that nothing watches go only with --expiry any, which the preview names", async () => {
   await cli.run(["rules", "add", "job_lock:*"]);
   await Promise.all(cli.servers.map(({ client }) => client.mset("job_lock:1", "locked", "job_lock:2", "locked")));
