@@ -14,7 +14,9 @@ export function plain(text: string): string {
 /** Lines with aligned columns. */
 export function table(rows: readonly (readonly string[])[]): readonly string[] {
   const shown = rows.map((row) => row.map(plain));
-  const widths = (shown[0] ?? []).map((_, column) => Math.max(...shown.map((row) => row[column]?.length ?? 0)));
+  // A long list has more rows than `Math.max` takes arguments.
+  const widthOf = (column: number): number => shown.reduce((most, row) => Math.max(most, row[column]?.length ?? 0), 0);
+  const widths = (shown[0] ?? []).map((_, column) => widthOf(column));
   return alignCells(shown, widths);
 }
 
