@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { createServer, get } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { readEnvironment } from "@/lib/config";
@@ -18,6 +18,7 @@ import { findCliProgram } from "@/lib/setup/launcher/program.mjs";
 import { copyManuals } from "@/lib/setup/package/manuals.mjs";
 import { environmentIn, instructionsIn } from "../../support/console/containerfile";
 import { KUBERNETES } from "../../support/console/deployed";
+import { readSnippet } from "../../support/manual-snippet";
 
 const FOLDER = "lib/server/deploy";
 const read = (name: string) => readFileSync(join(FOLDER, name), "utf8");
@@ -118,11 +119,21 @@ test("the manual's `docker run` and compose.yaml create the same container, whic
 test("the pod reads the Secret that the manual creates and replaces, and the manifest cannot overwrite it", () => {
   const { name } = KUBERNETES.Deployment.spec.template.spec.containers[0].envFrom[0].secretRef;
   const create = `kubectl create secret generic ${name} --from-env-file ~/redlock-console.env`;
-  expect(readFileSync("docs/deployment.md", "utf8").match(/kubectl create secret.*/g)).toEqual([
-    create,
-    `${create} --dry-run=client -o yaml | kubectl replace -f -`,
-  ]);
+  expect(
+    readFileSync("docs/deployment.md", "utf8")
+      .match(/^ *kubectl create secret.*/gm)
+      ?.map((line) => line.trim()),
+  ).toEqual([create, `${create} --dry-run=client -o yaml | kubectl replace -f -`]);
   expect(KUBERNETES.Secret).toBeUndefined();
+});
+
+test("the manual mounts the file of single sign-on from the Secret that it creates", () => {
+  const { volumeMounts, volumes } = parse(readSnippet("deployment", "volumeMounts").replace(/^-/gm, "  -"));
+  const [, path = ""] = /SECRET_FILE=(.*)/.exec(readSnippet("access", "REDLOCK_OIDC_ISSUER")) ?? [];
+  expect(volumeMounts).toMatchObject([{ name: volumes[0].name, mountPath: dirname(path) }]);
+  expect(readFileSync("docs/deployment.md", "utf8")).toContain(
+    `create secret generic ${volumes[0].secret.secretName} --from-file ${basename(path)}=`,
+  );
 });
 
 test("the pod for restoring has the console's image, user and volumes, and valid settings", () => {
