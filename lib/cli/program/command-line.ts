@@ -68,10 +68,12 @@ async function dispatch(args: readonly string[], host: Host): Promise<number> {
       return EXIT.done;
     case "serve": {
       setFlags(request.settings);
+      const { logConsoleOutput, serve } = await import("@/lib/server/http");
+      // In a checkout, npm and the build print plain text anyway.
+      if (host.installed && readSettings().config.logFormat === "json") logConsoleOutput();
       const config = checkSettings();
       if (config === null) return EXIT.startFailed;
       warnOfOpenAccess(config);
-      const { serve } = await import("@/lib/server/http");
       return serve(config, host);
     }
     case "command": {
@@ -136,7 +138,7 @@ function checkSettings(): Config | null {
 }
 
 function warn(warning: string): void {
-  console.error(`Warning: ${plain(warning)}`);
+  console.warn(`Warning: ${plain(warning)}`);
 }
 
 function warnOfOpenAccess({ hasLogin, isPublicUrlSet, publicUrl, allowedHosts }: Config): void {

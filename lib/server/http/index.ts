@@ -1,1 +1,2 @@
+export { logConsoleOutput } from "../telemetry/console-output";
 export { type Host, serve } from "./serve";

@@ -2,7 +2,7 @@
 // of its own, which waits for open event streams. Next calls instrumentation.ts, which starts the runtime and puts its handle on globalThis.
 
 import { createServer, type Server, type ServerResponse } from "node:http";
-import { type Config, consoleUrl } from "@/lib/config";
+import { type Config, consoleUrl, isInImage } from "@/lib/config";
 import { addBasePath, refuseOwnPath, removeBasePath } from "./base-path";
 import { redirectToCluster } from "./cluster-pages";
 import { getConsoleHandle, noteOwnServer } from "./console-handle";
@@ -109,11 +109,18 @@ async function startServer(settings: Config, { root, dev }: Host, command: Start
     });
     await ready;
     await getConsoleHandle()?.ready;
-    if (!end.hasBegun()) console.log(`Redlock Console: ${consoleUrl({ host, port: actualPort })}${basePath}`);
+    if (!end.hasBegun()) printAddress(consoleUrl({ host, port: actualPort }) + basePath);
   } catch (error) {
     printError(error);
     await end.stop(1);
   }
+}
+
+/** Scripts read the address from standard output. In a container, that stream is a part of the log. */
+function printAddress(url: string): void {
+  const line = `Redlock Console: ${url}`;
+  if (isInImage()) console.log(line);
+  else process.stdout.write(`${line}\n`);
 }
 
 async function prepareNext(

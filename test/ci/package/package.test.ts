@@ -115,6 +115,20 @@ describe("the console from its package", () => {
       expect(await second.closed).toEqual([0, null]);
     });
 
+    test.for([
+      ["with a warning", { REDLOCK_ALLOW_INSECURE: "1", REDLOCK_PUBLIC_URL: "https://locks.example.com" }, "warn"],
+      ["that is refused", {}, "error"],
+    ] as const)("logs only JSON at a start %s", async ([, settings, level], { onTestFinished }) => {
+      const { servers, stop } = await startRedisServers(1);
+      onTestFinished(stop);
+      const nodes = { REDLOCK_NODES: String(servers[0]?.url) };
+      const { output } = await startDeployed(command(), createVolume(), { ...nodes, ...settings });
+      const lines = output.trim().split("\n");
+      expect(lines.map((line) => JSON.parse(line))).toContainEqual(
+        expect.objectContaining({ level, message: expect.stringContaining("no login") }),
+      );
+    });
+
     test("has a login with the manual's `docker run` line", async ({ onTestFinished }) => {
       const { servers, stop } = await startRedisServers(1);
       onTestFinished(stop);
