@@ -19,6 +19,7 @@ import { plain } from "../output/text";
 import { isRead } from "../sessions/other-clusters";
 import { ConsoleError } from "../sessions/remote/failures";
 import { REMOTE_FLAGS, selectConsole } from "../sessions/select-console";
+import { guardContainerMemory } from "./container-memory";
 import { systemDataFolder } from "./data-folder";
 import { checkDataFolderLinks } from "./data-folder-links";
 import { parseArguments } from "./parser";
@@ -104,6 +105,8 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
   }
   const found = { words, values, rest, output: outputOf(values.json === true), signal: stop.signal };
   if ("runLocally" in command) return command.runLocally(found);
+  // `run` needs little memory itself, and must outlive its program.
+  if (name !== "run") guardContainerMemory();
   if (url === null) return runDirectly(command, found, name);
   const { openRemoteSession } = await import("../sessions/remote/session");
   return command.run(found, await openRemoteSession(url, command, found, name));

@@ -53,7 +53,8 @@ spec:
             - secretRef:
                 name: redlock-console
           env:
-            # The console lists only as many locks as fit in its heap. Keep the heap at about two thirds of the memory limit.
+            # The console lists only as many locks as fit in its heap. Keep the memory limit at least 300Mi above the heap,
+            # which leaves room for one command through `kubectl exec`.
             - name: NODE_OPTIONS
               value: --max-old-space-size=1024
           # A large incident needs most of a core: see docs/limits.md. There is no CPU limit, because throttling delays votes.
