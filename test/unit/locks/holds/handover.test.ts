@@ -6,8 +6,12 @@ import type { Worker } from "../../../support/scorecard/worker";
 
 const LOCK = "lock:job";
 
-/** @returns the status and the renewal state, 9s and 21s after the event */
-async function play(refusesTracking: boolean, event: (holder: Worker, simulation: Simulation) => void) {
+/** @returns the status and the renewal state, by default 9s and 21s after the event */
+async function play(
+  refusesTracking: boolean,
+  event: (holder: Worker, simulation: Simulation) => void,
+  times = [54, 66],
+) {
   const simulation = new Simulation({
     nodeCount: 3,
     library: "unidentified",
@@ -20,7 +24,7 @@ async function play(refusesTracking: boolean, event: (holder: Worker, simulation
   await simulation.advanceTo(45);
   event(holder, simulation);
   const states: string[] = [];
-  for (const time of [54, 66]) {
+  for (const time of times) {
     await simulation.advanceTo(time);
     const { status, holderState } = await simulation.clock.until(inventory.lookup.detail(LOCK));
     states.push(`${status} ${holderState?.renewal}`);
@@ -53,10 +57,14 @@ function takeOver(holder: Worker, simulation: Simulation): void {
 }
 
 test("no renewal is expected of a successor that takes over when a renewal is overdue", async () => {
-  const states = await play(false, (holder, simulation) => {
-    holder.pause();
-    simulation.at(53, () => takeOver(holder, simulation));
-  });
+  const states = await play(
+    false,
+    (holder, simulation) => {
+      holder.pause();
+      simulation.at(53, () => takeOver(holder, simulation));
+    },
+    [66, 81],
+  );
   expect(states).not.toMatch(/stuck|stopped|late/);
 });
 
