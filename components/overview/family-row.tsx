@@ -81,7 +81,7 @@ export function FamilyRow({ family, list, missesLocks, lone, isExpanded, onToggl
         {typicalMs === null || purpose === "leader" ? (
           NO_FIGURE
         ) : (
-          <span title={estimated ? "Includes short holds, whose times are estimated" : undefined} className="relative">
+          <span title={estimated ? "Includes holds whose times are estimated" : undefined} className="relative">
             {estimated && "~"}
             {formatDuration(typicalMs)}
             <span className="text-mute lg:hidden"> each</span>

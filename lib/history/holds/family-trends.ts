@@ -170,7 +170,7 @@ export class FamilyTrends {
           latest.holds > 0 && observedMs > MINUTE_MS ? MINUTE_MS * Math.round(observedMs / MINUTE_MS) : undefined,
         minutes: observed.map(({ at, ms }) => (ms === 0 || at + MINUTE_MS <= from ? null : toRate(countIn(at), ms))),
         partial: own.at(-1)?.figures.isPartial === true,
-        estimated: latest.inferred + all.inferred > 0,
+        estimated: latest.inferred + all.inferred > 0 || Boolean(latest.isAssumed ?? all.isAssumed),
         typicalMs: findHoldMs(latest).p50 ?? findHoldMs(all).p50,
         lastHeldAt: Math.max(latest.busyUntil, all.busyUntil) || null,
       };

@@ -24,6 +24,8 @@ export const figuresSchema = z.object({
   inferred: number.default(0),
   /** Short holds may be missing, as in everything that earlier versions stored. */
   isPartial: z.boolean().default(true),
+  /** Some of `holds` had keys of several owners, and may have been attempts. */
+  isAssumed: z.literal(true).optional(),
   /** Holds that were read, but are not stored one by one. */
   skipped: number,
   /** The total time that clients waited; null where waiters are unknown. */
@@ -114,6 +116,7 @@ export function addFigures(figures: Figures, other: Figures, examplesMax: number
   for (const name of ["holds", "expired", "inferred", "skipped", "heldMs"] as const) figures[name] += other[name];
   figures.busyUntil = Math.max(figures.busyUntil, other.busyUntil);
   figures.isPartial ||= other.isPartial;
+  if (other.isAssumed) figures.isAssumed = true;
   if (other.waitMs !== null) figures.waitMs = (figures.waitMs ?? 0) + other.waitMs;
   for (const [range, count] of listDurations(other)) figures.durations[range] = (figures.durations[range] ?? 0) + count;
   for (const [ttlMs, count] of other.ttls) addCount(figures.ttls, ttlMs, count);

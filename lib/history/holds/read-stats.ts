@@ -127,7 +127,7 @@ function summarize(
     holds: sum.holds,
     expired: sum.expired,
     holdMs: findHoldMs(sum),
-    estimated: sum.inferred > 0 || sum.isPartial,
+    estimated: sum.inferred > 0 || sum.isPartial || sum.isAssumed === true,
     partial: sum.isPartial,
     ...measureBusiest(byStep, observed, now - sum.busyUntil),
     ttlMs: sum.ttls[0]?.[0] ?? null,
@@ -174,6 +174,8 @@ function describeCoverage(steps: readonly Slice[], rangeMs: number): Pick<Stats,
     "Only confirmed locks are recorded.",
     all.some(({ inferred }) => inferred > 0) &&
       "Short holds are estimated from the servers' change notifications. They have no holder, and are listed only for families with up to 30 a minute.",
+    all.some(({ isAssumed }) => isAssumed) &&
+      "The holds of a Redisson RedLock are estimated: attempts that split the nodes, or that timed out, can count too.",
     isPartial && "Short holds could not always be counted. Figures marked partial leave them out.",
     unobservedMs >= UNOBSERVED_MS_MIN &&
       `No observations are on record for ${formatDuration(unobservedMs)} of this range.`,

@@ -85,10 +85,11 @@ export class HoldRecorder {
     };
     Object.assign(sliceAt(now), coverage);
     for (const [pattern, ms] of waitedMs) figuresAt(now, pattern).waitMs = Math.round(ms);
-    for (const { hold, isStored, areWaitersKnown } of ended) {
+    for (const { hold, isStored, areWaitersKnown, isAssumed } of ended) {
       const figures = figuresAt(hold.seenAt, hold.pattern);
       addHold(figures, hold, isStored);
       if (areWaitersKnown) figures.waitMs ??= 0;
+      if (isAssumed) figures.isAssumed = true;
     }
     for (const hold of inferred) addInferredHold(figuresAt(hold.endedAt, hold.pattern), hold);
     for (const { figures } of slices.values()) for (const [pattern, each] of figures) this.totals.add(pattern, each);

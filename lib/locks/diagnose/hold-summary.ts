@@ -1,7 +1,7 @@
 import { PURPOSES } from "@/lib/contract";
 import type { Assessed } from "../holds/observation";
 import { findConditionRow, listEvidenceKinds } from "./assess/assess";
-import { type Condition, hasUnexplained, isAboutEarlierToken, type LockFacts } from "./assess/facts";
+import { type Condition, hasUnexplained, isAboutEarlierToken, isHeld, type LockFacts } from "./assess/facts";
 import type { LockRow } from "./rows/row";
 
 /** What an assessment adds to the lock's current hold. */
@@ -9,6 +9,8 @@ export function summarizeForHold(facts: LockFacts, { assessment, observedBy, hol
   const { now, holder, isInOutage, verdict } = facts;
   const { issue, status, conditions } = assessment;
   const { holderLabel, holderProcess = holderLabel } = facts.layout ?? {};
+  // Without a quorum, the keys of a thread may be those of the next holder, or of a waiter.
+  const mayNameOther = facts.layout?.group !== undefined && !isHeld(facts);
   const concernsHold = (condition: Condition): boolean =>
     condition.severity !== null && condition.explainedBy === null && !isAboutEarlierToken(condition, facts);
   const isOwn = (condition: Condition): boolean => {
@@ -26,7 +28,7 @@ export function summarizeForHold(facts: LockFacts, { assessment, observedBy, hol
     isOverdue: hasUnexplained(conditions, "held_long"),
     observedBy,
     isConfirmed: facts.certainty === "confirmed",
-    label: holderProcess || null,
+    label: mayNameOther ? null : holderProcess || null,
     holderName,
     isHolderAbsent: hasUnexplained(conditions, "holder_disconnected"),
     condition:

@@ -20,7 +20,7 @@ import { findRestartDoubts } from "../holds/restart-doubt";
 import { findLostHold } from "../holds/validity";
 import { claimsAfter, isRenewedOnMinority, type LockKnowledge, type PlacementClaim } from "../holds/verdict/claims";
 import { type Period, spreadOf, unevenPeriod } from "../holds/verdict/compare";
-import { listDoubtfulOwners } from "../holds/verdict/owners";
+import { listDoubtfulOwners, measureOwnerDoubtMs } from "../holds/verdict/owners";
 import type { Placements } from "../holds/verdict/placements";
 import {
   completeReading,
@@ -253,13 +253,18 @@ export class LockInspector {
       { resource, verdict, states, listed: before?.states ?? [], knownTtlMs, readings: nodes, isExplained },
       context,
     );
+    const mayHaveOwners = recognition?.group !== undefined && verdict.margin !== null && isHeld({ verdict });
+    const owners = mayHaveOwners ? listDoubtfulOwners(resource, states, fingerprint, context) : undefined;
+    const ownerDoubtMs = mayHaveOwners ? measureOwnerDoubtMs(resource, states, fingerprint, context) : 0;
+    // The layout names the owner on the first node, who may be another client with the same thread number.
+    const mayNameOther = (owners !== undefined || ownerDoubtMs > 0) && recognition?.sharers === undefined;
     const facts: LockFacts = {
       resource,
       now,
       verdict,
       certainty: proof.confirmedBy === null ? "possible" : "confirmed",
       confirmedBy: proof.confirmedBy,
-      layout: recognition,
+      layout: recognition && mayNameOther ? { ...recognition, holderLabel: null, holderProcess: null } : recognition,
       key: selectKey(states, fingerprint, now),
       isRevoked,
       nodeCount: states.length,
@@ -296,10 +301,8 @@ export class LockInspector {
         (holder?.validUntil !== undefined && known.claims.every(({ kind }) => kind !== "majority")),
       measureAgeMs: (token) => measureTokenAgeMs(resource, states, token, context),
       claims: known.claims,
-      owners:
-        recognition?.group === undefined || verdict.margin === null || !isHeld({ verdict })
-          ? undefined
-          : listDoubtfulOwners(resource, states, fingerprint, context),
+      owners,
+      ownerDoubtMs,
       hasRival: known.claims.some(({ kind }) => kind === "rival"),
       series: rule?.kind === "not_locks" ? null : this.#parts.holds.series.find(resource),
       waiting: combineWaiting(waiting, traced && findTracedWaiting(traced)),

@@ -155,6 +155,9 @@ export class LockStore {
     // An overlap that comes only from `recallRenewedOverlap` already has its incident.
     const rivals = facts.rivals && this.inspector.findMasterListOverlap(resource, claims, context);
     if (rivals && facts.certainty === "confirmed") this.#pendingOverlaps.set(resource, rivals);
+    const { group } = counted.recognition ?? {};
+    if (group !== undefined && verdict.quorum > 1 && verdict.votes >= verdict.quorum)
+      this.holds.attempts.noteMajority(resource, group);
     this.#placements.observe(facts.hold.family, before, row);
     const isSame = before !== undefined && !hasOtherCountdown(before.states, states) && row.isShownLike(before);
     this.rows.put(row, !isSame);

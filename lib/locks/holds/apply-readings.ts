@@ -164,6 +164,7 @@ export function applyReading(hold: HoldDraft, seen: Reading, disruptions: readon
     Object.assign(record, { startedAt: Math.max(record.startedAt, Math.round(seen.writtenAt)), firstSeenAt: at });
   if (hasQuorum && record.kind === "keys") record.kind = "hold";
   hold.releasesByTtl ||= seen.releasesByTtl === true;
+  hold.isAssumed ||= seen.hasSeveralOwners === true;
   if (hasQuorum) hold.quorum = seen.quorum;
   if (record.end === null && hasQuorum && seen.sharers)
     record.sharers = dateSharers(seen.sharers, record.sharers, at).map(({ fingerprint, at }) => ({ fingerprint, at }));

@@ -56,6 +56,17 @@ export class Attempts {
   /** By token and name, those that had a majority only with the keys of an earlier attempt. */
   readonly #refused = new RecentMap<true>(NAMES_MAX);
 
+  /** By `group` and name, the tokens with another owner on each node that have had a majority. */
+  readonly #majorities = new RecentMap<true>(NAMES_MAX);
+
+  noteMajority(resource: string, group: string): void {
+    this.#majorities.set(`${group} ${resource}`, true);
+  }
+
+  hadMajority(resource: string, group: string | undefined): boolean {
+    return group !== undefined && this.#majorities.get(`${group} ${resource}`) === true;
+  }
+
   noteJointWrite(resource: string, one: string, other: string, now: number): void {
     const periods = this.#joint.get(resource) ?? [];
     const last = periods.at(-1);

@@ -40,6 +40,7 @@ export function copyState(hold: HoldState): HoldDraft {
     isConfirmed: hold.isConfirmed,
     isNotable: hold.isNotable,
     isCounted: hold.isCounted,
+    isAssumed: hold.isAssumed,
     areWaitersKnown: hold.areWaitersKnown,
     watched: hold.watched,
   };

@@ -129,6 +129,7 @@ export class HoldLedger {
       hold: shiftHold(toRecord(entry.hold), epochOffsetMs),
       isStored: this.#isStored(entry),
       areWaitersKnown: entry.hold.areWaitersKnown,
+      isAssumed: entry.hold.isAssumed,
     }));
     const waitedMs = this.#waitedMs;
     this.#changed.clear();

@@ -120,6 +120,8 @@ export interface Reading {
   readonly releasesByTtl?: boolean;
   /** Its client asks the nodes in turn with a short TTL, and sets the whole TTL once it has a quorum. */
   readonly setsTtlLast?: boolean;
+  /** The token's keys differ in their owners, as those of a Redisson RedLock do. */
+  readonly hasSeveralOwners?: boolean;
   /** The holders of a shared lock, such as the readers of a read-write lock. */
   readonly sharers?: Recognition["sharers"];
   /**
@@ -231,6 +233,7 @@ export function toReading(
     isCounted: traced?.isCounted,
     releasesByTtl: recognition?.releasesByTtl === true,
     setsTtlLast: recognition?.group !== undefined && verdict.votes > 1,
+    hasSeveralOwners: keys.some(({ ownFingerprint }) => ownFingerprint !== keys[0]?.ownFingerprint),
     sharers: recognition?.sharers,
     findHolder: states.some(({ key }) => key?.clientTag) ? bindHolder(context, fingerprint, states) : null,
   };

@@ -88,6 +88,8 @@ export interface HoldDraft {
   /** Its token identifies this holder, so a later write of the same value is this holder's. */
   namesHolder: boolean;
   releasesByTtl: boolean;
+  /** Its keys had several owners, which were taken for one holder by their thread. */
+  isAssumed: boolean;
   isConfirmed: boolean;
   isNotable: boolean;
   /** It has ended and was passed on to the statistics and baselines, or must not be passed on. */
@@ -132,6 +134,7 @@ export function createState(record: HoldRecord): HoldDraft {
     findHolder: null,
     namesHolder: record.client !== null,
     releasesByTtl: false,
+    isAssumed: false,
     isConfirmed: false,
     isNotable: false,
     isCounted: false,

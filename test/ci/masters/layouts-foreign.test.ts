@@ -41,7 +41,8 @@ test("a Redisson RedLock is one held lock though each server knows another clien
     verdict: "held",
     votes: 3,
     layout: { id: "redisson-lock", confidence: "certain" },
-    holder: { label: "client 6f0829e0, thread 42", shortLabel: "client 6f0829e0" },
+    // Keys this new may include a waiter's.
+    holder: { label: null, shortLabel: null },
     waiters: { visible: true, count: 1, atMost: false, order: null },
     nodes: [{ type: "hash" }, { type: "hash" }, { type: "hash" }],
   });

@@ -16,6 +16,10 @@ const SETTLES = 40;
 export interface RedlockReplay {
   /** The holds that the statistics count. */
   readonly holds: number;
+  /** The statistics mark that count as an estimate. */
+  readonly isEstimated: boolean;
+  /** The holds that were read and not inferred. Times are milliseconds from the start of the recording. */
+  readonly recorded: readonly { readonly from: number; readonly until: number; readonly label: string | null }[];
   /** Each issue about the lock, as its kind and its first time in seconds. An outage of the nodes is none. */
   readonly issues: readonly string[];
   readonly incidents: readonly DoubleHolder[];
@@ -33,10 +37,16 @@ export async function replayRedlock(recording: RedlockRecording, isPageOpen: boo
   scheduleWrites(simulation, recording);
   const inventory = await simulation.startConsole();
   const issues = new Map<string, number>();
-  let holds = 0;
+  const recorded: RedlockReplay["recorded"][number][] = [];
+  let inferredCount = 0;
+  let isAssumed = false;
   const countHolds = (isLast: boolean): void => {
     const { ended, inferred } = inventory.record.takeHolds(isLast);
-    holds += ended.filter(({ hold }) => hold.kind === "hold").length + inferred.length;
+    const start = simulation.wallClock() - Math.round(1000 * simulation.now);
+    for (const { kind, startedAt, seenAt, label } of ended.map(({ hold }) => hold))
+      if (kind === "hold") recorded.push({ from: startedAt - start, until: seenAt - start, label });
+    inferredCount += inferred.length;
+    isAssumed ||= ended.some((each) => each.isAssumed);
   };
   try {
     const length = (recording.until - recording.from) / 1000;
@@ -52,7 +62,9 @@ export async function replayRedlock(recording: RedlockRecording, isPageOpen: boo
   }
   countHolds(true);
   return {
-    holds,
+    holds: recorded.length + inferredCount,
+    isEstimated: isAssumed || inferredCount > 0,
+    recorded,
     issues: [...issues].map(([kind, at]) => `${kind} at ${at}s`),
     incidents: simulation.incidents.list(),
   };

@@ -83,6 +83,19 @@ async function startConsole() {
   return { store, learned, findFamily, recorder, read, play };
 }
 
+test("holds whose keys had several owners make their family's figures an estimate", async () => {
+  const { recorder, play } = await startConsole();
+  const ended = ["redlock", "plain"].map((name) => ({
+    hold: hold(name, 0, 500),
+    isStored: true,
+    areWaitersKnown: false,
+    isAssumed: name === "redlock",
+  }));
+  recorder.add({ ...report([], START), ended }, START + 500, { observedMs: 500, polledMs: 0 });
+  const estimated = (await play(1, [])).map(({ pattern, estimated }) => [pattern, estimated]);
+  expect(Object.fromEntries(estimated)).toEqual({ redlock: true, plain: false });
+});
+
 describe("the busiest lock's share", () => {
   const others = repeat(3000, (index) => hold(`sku:${index + 2}`, 10 * index, 150 + (index % 50)));
   test.each([

@@ -298,6 +298,8 @@ export interface HoldChanges {
     readonly hold: HoldRecord;
     readonly isStored: boolean;
     readonly areWaitersKnown: boolean;
+    /** Its keys had several owners, so it may have been a split vote, or an attempt that its client gave up. */
+    readonly isAssumed?: boolean;
   }[];
   /** The recorded holds that were seen to begin. */
   readonly started?: readonly { readonly pattern: string; readonly at: number }[];

@@ -279,7 +279,7 @@ const patternStatsSchema = z
     holdMs: holdMsSchema,
     estimated: z
       .boolean()
-      .describe("The figures include short holds that were inferred from tracking messages, or are partial."),
+      .describe("The figures include inferred short holds or a Redisson RedLock's holds, or are partial."),
     partial: z
       .boolean()
       .describe(

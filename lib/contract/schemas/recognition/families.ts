@@ -77,7 +77,7 @@ const familySummarySchema = z
     typicalMs: count
       .nullable()
       .describe("Median length of normal holds, or of recent holds until those are known (ms); null if unknown."),
-    estimated: z.boolean().describe("The figures include short holds that were inferred from tracking messages."),
+    estimated: z.boolean().describe("The figures include inferred short holds or a Redisson RedLock's holds."),
     lastHeldAt: epochMs
       .nullable()
       .describe(

@@ -69,7 +69,7 @@ export function assess(facts: LockFacts): Assessment {
 function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reassessAt"> {
   const found: Pick<Condition, "kind" | "explainedBy">[] = [];
   const unconfirmed = new Map<Condition["kind"], Condition>();
-  let dueInMs = NEVER;
+  let dueInMs = facts.ownerDoubtMs || NEVER;
   for (const row of CONDITIONS) {
     if (facts.verdict.kind === "free" && row.appliesWhileFree !== true) continue;
     // A number is the time in milliseconds until the condition applies.

@@ -123,6 +123,8 @@ export interface LockFacts extends MissedKeyFacts {
   readonly fairQueue?: FairQueue | undefined;
   /** So many nodes refuse every client's writes that no quorum is left. Only set for one lock's detail. */
   readonly areWritesRefused?: boolean;
+  /** The result of `measureOwnerDoubtMs`. The holder is not named until that time has passed. */
+  readonly ownerDoubtMs?: number;
   /** What to do about the errors that are rising on the nodes. Only set for one lock's detail. */
   readonly errorRemedies?: readonly string[];
   /** The fault and its next step, if each unreadable node has such a step. Only set for one lock's detail. */

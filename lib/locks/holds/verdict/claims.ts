@@ -20,7 +20,8 @@ export interface PlacementClaim {
    * - subset: as `several`, but it was renewed without a majority. Its client may use only some of the nodes.
    * - undetermined: it was first seen on one node while most nodes could not be read.
    * - rival: it was on one node while another token of its name needed a majority, so it is taken to need one too.
-   * - attempt: it is new, and its node's key changes together with another node's, so it is taken to need a majority.
+   * - attempt: it is new, and is taken to need a majority, since its node's key changes together with another node's,
+   *   or since its thread has had a majority before.
    * - alone: it was renewed on its only node, so its client needs no majority.
    * - unconfirmed: as `alone`, but the node's clock was wrong, and setting a clock back lengthens every key.
    */
@@ -98,8 +99,8 @@ function listUndecided(states: readonly NodeKeyState[], claims: readonly Placeme
 }
 
 /**
- * Whether a young token on a minority was written together with another node's key. If it has one node, and was first
- * seen beside another token, each may be a client's of one server.
+ * Whether a young token on a minority is part of an attempt on several nodes. It is if it was written together with
+ * another node's key. If it has one node, and was first seen beside another token, each may be a client's of one server.
  */
 function isJointAttempt(
   fingerprint: string,
@@ -111,6 +112,8 @@ function isJointAttempt(
   const ageMs = measureTokenAgeMs(resource, states, fingerprint, context);
   if (there.length >= quorumOf(states.length) || ageMs >= ATTEMPT_MS) return false;
   if (before?.claims.some((claim) => claim.fingerprint === fingerprint && claim.kind === "attempt")) return true;
+  // A client that asks one node after another reaches a distant one long before or after the others.
+  if (attempts.hadMajority(resource, there[0]?.key?.recognition?.group)) return true;
   const isNewAndOnly = tokensOf(states).length === 1 && !tokensOf(before?.states ?? []).includes(fingerprint);
   return (
     (there.length > 1 || isNewAndOnly) &&

@@ -24,6 +24,9 @@ const WORKERS = [0, 1, 2];
 const TTL_MS = 3000;
 const CONTENDS_MS = 25_000;
 const FAILS_MS = 8000;
+/** Redisson asks the masters in turn, so it also runs with each of these far from the workers. */
+const DISTANT_NODES: Readonly<Record<string, string>> = { redisson: "ace" };
+const DISTANCE_MS = 1500;
 /** A library may answer before its last commands have arrived. */
 const PAUSE_MS = 150;
 /** The statistics have a hold this long after its end. */
@@ -69,6 +72,12 @@ export function measureRedlock(subject: string, identifiesHolders: boolean, fold
       rows.push({ recording: name, ...row });
     };
     await play(library, "", () => contend(workers));
+    for (const node of DISTANT_NODES[library] ?? "") {
+      const distant = links.flatMap((own) => own[NODES.indexOf(node)] ?? []);
+      for (const link of distant) link.setDistance(DISTANCE_MS);
+      await play(`${library}-distant-${node}`, "", () => contend(workers).then(() => contend(workers)));
+      for (const link of distant) link.setDistance(0);
+    }
     await play(`${library}-one-down`, "e", () => contend(workers));
     links[0]?.[NODES.indexOf("d")]?.close();
     await play(`${library}-no-quorum`, "be", () => keepTrying(workers[0] as Worker));
