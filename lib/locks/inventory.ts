@@ -91,6 +91,7 @@ export class Inventory {
       opened,
       possible,
       freshness,
+      progress: parts.progress,
     });
     this.keys = new KeyHistory({ clock: options.clock, view: parts.view, mirror, store, holders, traces });
     this.record = new RecordExchange(parts);

@@ -1,6 +1,6 @@
 // A running console finds the keys with a lock's value in its list. A direct command must scan for them.
 
-import { AUTOMATIC_SCAN_KEY_LIMIT, type LockDetail, mayLackLocks, SLOW_SCAN_GAPS } from "@/lib/contract";
+import { AUTOMATIC_SCAN_KEY_LIMIT, type LockDetail } from "@/lib/contract";
 import type { Values } from "../command";
 import type { Session } from "../session";
 
@@ -11,7 +11,8 @@ export async function addSameValue(
   { direct, rights }: Session,
 ): Promise<{ readonly lock: LockDetail; readonly mayShareValue: boolean }> {
   const { related } = lock;
-  if (direct === null || related === undefined || lock.looksLikeData || exact || json)
+  const hasNone = related?.sameValueCount === 0 && !related.isSameValuePartial;
+  if (direct === null || related === undefined || hasNone || lock.looksLikeData || exact || json)
     return { lock, mayShareValue: false };
   const { inventory, masters } = direct.cluster;
   const responding = masters.filter(({ id }) =>
@@ -24,7 +25,7 @@ export async function addSameValue(
   await inventory.start();
   const found = inventory.lookup.findSameValue(lock, rights);
   return {
-    lock: { ...lock, related: { ...related, ...found } },
-    mayShareValue: found.sameValueCount === 0 && mayLackLocks(inventory.progress.scan(), SLOW_SCAN_GAPS),
+    lock: { ...lock, related: { locks: related.locks, ...found } },
+    mayShareValue: found.sameValueCount === 0 && found.isSameValuePartial === true,
   };
 }

@@ -458,6 +458,10 @@ export const lockDetailSchema = lockSchema
           .int()
           .nullable()
           .describe("Number of other listed keys with this token that the caller may see; null if no list was read."),
+        isSameValuePartial: z
+          .literal(true)
+          .optional()
+          .describe("The list may lack keys, so `sameValueCount` is a lower bound."),
       })
       .optional()
       .describe(

@@ -4,10 +4,13 @@ import {
   type Identification,
   type LockDetail,
   type LockState,
+  mayLackLocks,
   maySeeKey,
   mergeHolds,
   type Person,
   type Reader,
+  type Scan,
+  SLOW_SCAN_GAPS,
   selectConnection,
   TRACE_MS_MAX,
   toApiConnection,
@@ -38,7 +41,7 @@ import { type DetailSources, detailOf } from "./detail";
 import { describeUnclearKeys } from "./hints";
 import { describeKeyFacts, HIDDEN_FACTS } from "./key-facts";
 import type { OpenedKeys, SampledKeyFacts } from "./opened-keys";
-import { findSameValue, hasHolderValue, listOwnLocks, type RelatedKeys } from "./related-keys";
+import { findSameValue, hasHolderValue, listOwnLocks, type SameValueKeys } from "./related-keys";
 import { addTracedWaiters, describeTrace, needsLongestTrace, suggestTraceMs } from "./trace";
 import { describeUnknownHolder } from "./unknown-holder";
 import { addWaitingClients, type EarlyWaiters, waitersOf } from "./waiters";
@@ -60,6 +63,7 @@ interface LookupSetup {
   readonly opened: OpenedKeys;
   readonly possible: PossibleLocks;
   readonly freshness: Freshness;
+  readonly progress: { scan(): Scan };
 }
 
 interface FirstReading {
@@ -156,26 +160,24 @@ export class LockLookup {
     asker: Pick<Person, "role" | "patterns" | "clusters">,
   ): Promise<Pick<LockDetail, "alsoHeld" | "related">> {
     if (states.every(({ key }) => key === null)) return {};
-    const { options, namesakes, store, names, freshness } = this.#setup;
+    const { options, namesakes, freshness } = this.#setup;
     const responding = lock.nodes.flatMap(({ node, reading }) => (reading === "unknown" ? [] : node));
     const found = await namesakes.read(lock.resource, responding);
     const locks = listOwnLocks(lock, found, asker, options.rules);
     const hasValue = hasHolderValue(lock, states);
-    const sameValue =
-      hasValue && !freshness.isOpen
-        ? { sameValue: [], sameValueCount: null }
-        : findSameValue(lock, hasValue ? store.rows.all.values() : [], asker, names);
+    const uncompared = { sameValue: [], sameValueCount: hasValue ? null : 0 };
+    const sameValue = hasValue && freshness.isOpen ? this.findSameValue(lock, asker) : uncompared;
     return {
       alsoHeld: describeAlsoHeld(lock, found, asker, options.rules),
       related: hasValue || locks.length > 0 ? { locks, ...sameValue } : undefined,
     };
   }
 
-  /** The other listed keys with a lock's value, for a CLI command that has scanned since it read the lock. */
-  findSameValue(lock: LockState, reader: Reader): Pick<RelatedKeys, "sameValue" | "sameValueCount"> {
-    const { store, names } = this.#setup;
-    const hasValue = hasHolderValue(lock, store.statesOf(lock.resource));
-    return findSameValue(lock, hasValue ? store.rows.all.values() : [], reader, names);
+  /** The other listed keys with a value that stands for one holder. A CLI command must have scanned first. */
+  findSameValue(lock: LockState, reader: Reader): SameValueKeys {
+    const { store, names, progress } = this.#setup;
+    const found = findSameValue(lock, store.rows.all.values(), reader, names);
+    return mayLackLocks(progress.scan(), SLOW_SCAN_GAPS) ? { ...found, isSameValuePartial: true } : found;
   }
 
   async #describe(

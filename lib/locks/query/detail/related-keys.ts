@@ -10,6 +10,7 @@ import type { KnownNames } from "../known-names";
 import { classifyNamesake } from "./also-held";
 
 export type RelatedKeys = NonNullable<LockDetail["related"]>;
+export type SameValueKeys = Omit<RelatedKeys, "locks">;
 
 const NAMED_MAX = 3;
 const VIEWER: Reader = { role: "viewer", patterns: [] };
@@ -54,7 +55,7 @@ export function findSameValue(
   rows: Iterable<LockRow>,
   reader: Reader,
   names: KnownNames,
-): Pick<RelatedKeys, "sameValue" | "sameValueCount"> {
+): SameValueKeys {
   const sameValue: string[] = [];
   let sameValueCount = 0;
   for (const row of rows) {
