@@ -239,8 +239,8 @@ export class MasterNode extends VotingNode implements Master {
     return sumRising(this.#listCounters().flatMap((counters) => counters.list()));
   }
 
-  needsSecondReading(): boolean {
-    return this.#listCounters().some((counters) => counters.needsSecondReading);
+  needsSecondReading(names?: readonly string[]): boolean {
+    return this.#listCounters().some((counters) => counters.needsSecondReading(names));
   }
 
   #listCounters(): readonly RisingCounters[] {

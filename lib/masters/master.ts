@@ -276,7 +276,7 @@ export interface Master extends LockNode {
   /** The errors and evictions that keep occurring on this node's servers, the most frequent first. */
   listRising?(): readonly RisingCounter[];
   /** Whether the next probe may add to `listRising`, because the node has too few recent readings. */
-  needsSecondReading?(): boolean;
+  needsSecondReading?(counters?: readonly string[]): boolean;
   /** The servers on which MONITOR can run for this node: its one server, or the primaries of a Redis Cluster. */
   listTracedServers?(): readonly TracedServer[];
   /**

@@ -10,6 +10,15 @@ export interface RisingCounter {
   /** By how much it rose at least, without the console's own errors. */
   readonly count: number;
   readonly withinMs: number;
+  /** It recurs at a rate that healthy clients cause too, so it matters only to a lock that shows a failed write. */
+  readonly mayBeHarmless?: true;
+}
+
+/** An increase of one counter between the readings at two times. */
+interface Rise {
+  readonly from: number;
+  readonly at: number;
+  readonly count: number;
 }
 
 interface Reading {
@@ -31,6 +40,16 @@ const READINGS_PER_RISE = 2;
 const SECOND_READING_MS = 900;
 /** An idle console reads less often than this. Its readings are not compared, and a request makes it read at once. */
 const OUTDATED_MS = 2500;
+/**
+ * These counters are also reported if they rise again within `RECURS_MS`, as they do when a renewal fails every ten
+ * seconds. They are sampled every `SAMPLE_MS`, and rises within `BURST_MS` count as one.
+ */
+const RECURRING_COUNTERS = "CROSSSLOT OOM READONLY MISCONF NOREPLICAS CLUSTERDOWN WRONGPASS NOPERM"
+  .split(" ")
+  .map((code) => `errorstat_${code}`);
+const RECURS_MS = 120_000;
+const SAMPLE_MS = 4000;
+const BURST_MS = 7000;
 /** Scripts can invent error codes, and older servers keep them all. */
 const COUNTERS_MAX = 500;
 /** Redis takes a code from the first 32 characters of an error. */
@@ -43,6 +62,8 @@ export class RisingCounters implements InfoWatch {
   readonly #ownErrors: Counts;
   readonly #now: () => number;
   #readings: Reading[] = [];
+  /** Fewer readings over a longer time, with only `RECURRING_COUNTERS`. */
+  #samples: Reading[] = [];
 
   /** @param ownErrors the running totals of the console's own errors, by counter */
   constructor(ownErrors: Counts, now: () => number = () => performance.now()) {
@@ -55,50 +76,97 @@ export class RisingCounters implements InfoWatch {
     const ownBefore = new Map(this.#ownErrors);
     return (info) => {
       // It may be another server now, and the handshake's permission check causes errors inside a script.
-      if (isHandshake) this.#readings = [];
+      if (isHandshake) [this.#readings, this.#samples] = [[], []];
       const previous = this.#readings.at(-1);
       if (previous !== undefined && sentAt < previous.at) return;
       const isAfterPause = previous !== undefined && sentAt - previous.at > OUTDATED_MS;
-      this.#readings = [
-        ...(isAfterPause ? [] : this.#listRecent()),
-        { at: this.#now(), counts: parseCounters(info), ownBefore },
-      ];
+      const reading = { at: this.#now(), counts: parseCounters(info), ownBefore };
+      this.#readings = [...(isAfterPause ? [] : this.#listRecent()), reading];
+      this.#sample(reading);
     };
   }
 
-  /** Whether it is too early to tell what is rising: the last reading is outdated, or it shows errors and stands alone. */
-  get needsSecondReading(): boolean {
+  /**
+   * Whether it is too early to tell what is rising: the last reading is outdated, or it shows errors and stands alone.
+   *
+   * @param counters those that matter; all by default
+   */
+  needsSecondReading(counters?: readonly string[]): boolean {
     const last = this.#readings.at(-1);
     if (last === undefined) return false;
     if (this.#now() - last.at > OUTDATED_MS) return true;
     const [first = last] = this.#listRecent();
     if (last.at - first.at >= SECOND_READING_MS) return false;
-    return [...last.counts].some(([counter, count]) => count > (last.ownBefore.get(counter) ?? 0));
+    return [...last.counts].some(
+      ([counter, count]) => (counters?.includes(counter) ?? true) && count > (last.ownBefore.get(counter) ?? 0),
+    );
   }
 
   list(): RisingCounter[] {
-    const [first, ...later] = this.#listRecent();
+    const frequent = this.#listFrequent();
+    const others = RECURRING_COUNTERS.filter((name) => !frequent.some(({ counter }) => counter === name));
+    return [...frequent, ...others.flatMap((counter) => this.#findRecurring(counter) ?? [])];
+  }
+
+  #listFrequent(): RisingCounter[] {
+    const readings = this.#listRecent();
+    const [first, ...later] = readings;
     const last = later.at(-1);
     if (first === undefined || last === undefined) return [];
     const withinMs = Math.round(last.at - first.at);
     const risesMin = Math.min(RISES_MIN, Math.max(1, Math.floor(later.length / READINGS_PER_RISE)));
     return [...last.counts.keys()].flatMap((counter) => {
-      let [base, rises, sum] = [first, 0, 0];
-      for (const [index, reading] of later.entries()) {
-        const increase = findIncrease(counter, base, reading, later[index + 1]?.ownBefore ?? this.#ownErrors);
-        if (increase > 0) [rises, sum] = [rises + 1, sum + increase];
-        // An increase that own errors may explain is carried over, but a deficit, as after a reset, is not.
-        if (increase > 0 || !(findIncrease(counter, base, reading, reading.ownBefore) >= 0)) base = reading;
-      }
-      const count = Math.max(sum, findIncrease(counter, first, last, this.#ownErrors) || 0);
-      return rises < risesMin ? [] : { counter, count, withinMs };
+      const rises = this.#listRises(counter, readings);
+      const count = Math.max(sumRises(rises), findIncrease(counter, first, last, this.#ownErrors) || 0);
+      return rises.length < risesMin ? [] : { counter, count, withinMs };
     });
+  }
+
+  /** A counter is reported until it has been still for twice its longest pause, and at most for `RECURS_MS`. */
+  #findRecurring(counter: string): RisingCounter | null {
+    const all = this.#listRises(counter, this.#samples);
+    const last = all.at(-1);
+    if (last === undefined) return null;
+    const rises = all.filter(({ at }) => last.from - at <= RECURS_MS);
+    const [first = last] = rises;
+    const pauseMs = Math.max(...rises.map(({ at }, index) => at - (rises[index - 1]?.at ?? at)));
+    const now = this.#now();
+    if (last.at - first.at < BURST_MS || now - last.at > Math.min(2 * pauseMs, RECURS_MS) + SAMPLE_MS) return null;
+    const found = { counter, count: sumRises(rises), withinMs: Math.round(now - first.from) };
+    // Healthy clients, and other consoles, try commands that their user may not run.
+    return counter === "errorstat_NOPERM" ? { ...found, mayBeHarmless: true } : found;
+  }
+
+  #listRises(counter: string, [first, ...later]: readonly Reading[]): Rise[] {
+    if (first === undefined) return [];
+    const rises: Rise[] = [];
+    let base = first;
+    for (const [index, reading] of later.entries()) {
+      const count = findIncrease(counter, base, reading, later[index + 1]?.ownBefore ?? this.#ownErrors);
+      if (count > 0) rises.push({ from: (later[index - 1] ?? first).at, at: reading.at, count });
+      // An increase that own errors may explain is carried over, but a deficit, as after a reset, is not.
+      if (count > 0 || !(findIncrease(counter, base, reading, reading.ownBefore) >= 0)) base = reading;
+    }
+    return rises;
+  }
+
+  #sample(reading: Reading): void {
+    const { at, ownBefore } = reading;
+    if (at - (this.#samples.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < SAMPLE_MS) return;
+    const counts = RECURRING_COUNTERS.map((counter) => [counter, getCount(reading, counter)] as const);
+    // The earlier of two rises must stay for as long as the later one is reported, and so must the sample before it.
+    const kept = this.#samples.filter((each) => at - each.at < 2.5 * RECURS_MS);
+    this.#samples = [...kept, { at, counts: new Map(counts.filter(([, count]) => count !== 0)), ownBefore }];
   }
 
   #listRecent(): Reading[] {
     const now = this.#now();
     return this.#readings.filter(({ at }) => now - at < WINDOW_MS);
   }
+}
+
+function sumRises(rises: readonly Rise[]): number {
+  return rises.reduce((sum, { count }) => sum + count, 0);
 }
 
 /** NaN if the counter may have been left out, rather than zero. */
@@ -128,9 +196,13 @@ function parseCounters(info: string): Counts {
 /** Adds up the counters of the members of a Redis Cluster. The highest comes first. */
 export function sumRising(all: readonly RisingCounter[]): RisingCounter[] {
   const sums = new Map<string, RisingCounter>();
-  for (const { counter, count, withinMs } of all) {
-    const sum = sums.get(counter) ?? { count: 0, withinMs };
-    sums.set(counter, { counter, count: sum.count + count, withinMs: Math.max(sum.withinMs, withinMs) });
+  for (const each of all) {
+    const sum = sums.get(each.counter) ?? { ...each, count: 0 };
+    sums.set(each.counter, {
+      ...(sum.mayBeHarmless ? each : sum),
+      count: sum.count + each.count,
+      withinMs: Math.max(sum.withinMs, each.withinMs),
+    });
   }
   return [...sums.values()].sort((a, b) => b.count - a.count);
 }

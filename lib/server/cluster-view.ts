@@ -153,7 +153,8 @@ function nodeOf(
 }
 
 function listNodeRising(master: Master, { evictionPolicy }: MasterStatus): ClusterNode["rising"] {
-  const rising = (master.listRising?.() ?? []).slice(0, RISING_MAX).map((each) => ({
+  const counters = (master.listRising?.() ?? []).filter(({ mayBeHarmless }) => !mayBeHarmless);
+  const rising = counters.slice(0, RISING_MAX).map((each) => ({
     node: master.id,
     ...each,
     evictionPolicy: (each.counter === "evicted_keys" && evictionPolicy) || undefined,

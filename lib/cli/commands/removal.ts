@@ -168,6 +168,10 @@ export async function holderOf(
   const found = lock.holder?.fingerprint ?? lock.nodes.find(({ reading }) => reading === "token")?.fingerprint;
   if (found == null && lock.verdict === "possibly_held")
     throw new UsageError(`Too few nodes responded to tell who holds ${formatName(resource)}. Treat it as held.`);
+  if (found == null && lock.verdict !== "free")
+    throw new UsageError(
+      `${formatName(resource)} has no token that the console can compare, so nothing was done. It may be data, or a lock of an unknown layout. Value: ${lock.facts?.value.text ?? "unknown"}.`,
+    );
   if (found == null) throw new UsageError(`${formatName(resource)} has no holder on any node that responded.`);
   output.note(
     `${formatName(resource)} ${lock.verdict === "held" || lock.verdict === "at_risk" ? "is held by" : "has keys of"} ${found}${lock.holder?.label == null ? "" : ` (${plain(lock.holder.label)})`}.`,

@@ -132,6 +132,44 @@ describe("a direct command", () => {
     expect(JSON.parse((await run("why", "invoice:7", "--json")).out).related.sameValueCount).toBeNull();
   });
 
+  test("a count of keys with the same value is exact, or a lower bound that says so", async () => {
+    const token = randomUUID();
+    await Promise.all(Array.from({ length: 1063 }, (_, index) => set(`task:${index}`, token)));
+    expect(await why("task:5")).toMatch(/^Same value: .*and (at least [\d,]+|1,059) more$|^Unknown: .*same value/m);
+  });
+
+  test("a set with a lock word may be a shared lock, and is not said to lack a holder", async () => {
+    await server.client.sadd("app:resource_lock:7", "worker-a", "worker-b");
+    const answer = await why("app:resource_lock:7", "--no-value");
+    expect(answer).toMatch(/A set with 2 members.*may be data, or a shared lock/s);
+    const refusal = (await run("force-expire", "app:resource_lock:7", "--dry-run")).all;
+    expect(refusal).toContain("A set with 2 members");
+    expect(answer + refusal).not.toMatch(/no holder|another name/);
+  });
+
+  test("a release that three of five masters deny is explained by their errors", async () => {
+    const { servers, stop } = await startRedisServers(5);
+    onTestFinished(stop);
+    const token = newToken();
+    for (const { client } of servers.slice(2)) {
+      await client.set("lock:report", token, "EX", 600);
+      await client.call("ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all", "-eval");
+      const app = client.duplicate({ username: "app", password: "secret" });
+      const timer = setInterval(() => void app.eval("return 1", 1, "lock:report").catch(String), 50);
+      onTestFinished(() => {
+        clearInterval(timer);
+        app.disconnect();
+      });
+    }
+    const env = { REDLOCK_NODES: servers.map(({ url }, index) => `${url}#${"abcde"[index]}`).join() };
+    // The application runs in this process, and causes no error while that stalls.
+    const isExplained = async () =>
+      /^NOPERM errors: .* on c, d, e: .*^Advice: Investigate.*ACL LOG/ms.test(
+        (await cli.run(["why", "lock:report"], env)).out,
+      );
+    await until(isExplained, "the errors and their remedy");
+  });
+
   test("a Redisson lock with a hold count of 2 is called re-entered first", async () => {
     await server.client.multi().hset("orders", `${randomUUID()}:42`, 2).pexpire("orders", 30_000).exec();
     expect((await why("orders")).split("\n")[1]).toMatch(/^Re-entered: one thread holds it twice/);

@@ -264,6 +264,26 @@ test.each(["Reader", "Operator"] as const)(
 );
 
 describe("a key that is there", () => {
+  test("a renewal that fails every ten seconds on a Redis Cluster is shown beside its lock", async () => {
+    const cluster = await startRedisCluster();
+    onTestFinished(() => cluster.stop());
+    const owner = "8743c9c0-0795-4907-87fd-6c719a6b4586:1";
+    for (const { client } of [0, 1, 2].map((index) => cluster.member(index)))
+      await client
+        .eval("redis.call('hset',KEYS[1],ARGV[1],1) redis.call('expire',KEYS[1],600)", 1, LOCK, owner)
+        .catch(String);
+    const { readRising, why } = await watch(cluster.url(0));
+    expect(await why()).not.toMatch(FINDING);
+    const renew = () => cluster.member(0).client.eval("return 1", 2, "a", "b").catch(String);
+    const timer = setInterval(renew, 10_000);
+    onTestFinished(() => clearInterval(timer));
+    const isReported = async () => (await readRising()).some(({ counter }) => counter === "errorstat_CROSSSLOT");
+    await until(isReported, "the errors", 60_000);
+    expect(await why()).toMatch(/^lock:feed: held.*^CROSSSLOT errors: /ms);
+    await keepTrying(cluster.url(0), renew);
+    await askUntil(cluster.url(0), /^lock:feed: held.*^CROSSSLOT errors: /ms);
+  }, 120_000);
+
   test("a lock word outweighs a JSON value", async () => {
     const { client, url } = await startServer();
     await client.set("project_lock:7", '{"status":"CLOSING","owner":{"id":1}}');

@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
-import { describeRising } from "@/lib/contract";
+import { describeRising, FAULT_COUNTERS } from "@/lib/contract";
 import { RisingCounters } from "@/lib/masters/rising-counters";
 
-function startProbing() {
+function startProbing(code = "OOM") {
   const own = new Map<string, number>();
   let now = 0;
   const counters = new RisingCounters(own, () => now);
-  /** One probe a second, for each count of OOM errors. */
+  /** One probe a second, for each count of errors. */
   const probe = (...counts: number[]): void => {
     for (const count of counts) {
       now += 1000;
-      counters.beginReading(false)(`# Errorstats\r\nerrorstat_OOM:count=${count}\r\n`);
+      counters.beginReading(false)(`# Errorstats\r\nerrorstat_${code}:count=${count}\r\n`);
     }
   };
   const wait = (ms: number): void => {
@@ -27,6 +27,62 @@ test("errors are shown while they keep occurring, but a single burst is not", ()
   expect(counters.list()).toEqual([{ counter: "errorstat_OOM", count: 45, withinMs: 14_000 }]);
   probe(...Array(15).fill(52));
   expect(counters.list()).toEqual([]);
+});
+
+/** The counts of one probe a second, while an error occurs at an interval. */
+const recur = (everySeconds: number, times: number): number[] =>
+  Array.from({ length: everySeconds * times + 5 }, (_, second) => Math.floor(second / everySeconds));
+
+test.for([10, 30, 115])("a fault that recurs every %i seconds is shown until it ends", (seconds) => {
+  const { counters, probe } = startProbing("CROSSSLOT");
+  const counts = recur(seconds, 5);
+  probe(...counts.splice(0, 2 * seconds));
+  expect(counters.list()).toEqual([]);
+  probe(...counts.splice(0, 5));
+  for (const count of counts) {
+    probe(count);
+    expect(counters.list()).toEqual([
+      { counter: "errorstat_CROSSSLOT", count: expect.any(Number), withinMs: expect.any(Number) },
+    ]);
+  }
+  probe(...Array(Math.min(3 * seconds, 125)).fill(5));
+  expect(counters.list()).toEqual([]);
+});
+
+test.for(FAULT_COUNTERS)("%s is followed for longer than 15 seconds", (counter) => {
+  const { counters, probe } = startProbing(counter.replace("errorstat_", ""));
+  probe(...recur(30, 2));
+  expect(counters.list()).toMatchObject([{ counter, count: 2 }]);
+});
+
+test("an idle console notices a recurring fault, but not one that recurs after over two minutes", () => {
+  const { counters, probe, wait } = startProbing("CROSSSLOT");
+  for (const count of [0, 1, 1, 1, 1, 1, 1, 2]) {
+    wait(29_000);
+    probe(count);
+    expect(counters.list()).toEqual([]);
+  }
+  wait(29_000);
+  probe(3);
+  expect(counters.list()).toMatchObject([{ counter: "errorstat_CROSSSLOT", count: 2 }]);
+});
+
+test.for(["ERR", "NOSCRIPT", "NOAUTH", "MOVED", "NOPERM"])(
+  "an occasional %s of a healthy client is no fault",
+  (code) => {
+    const { counters, probe } = startProbing(code);
+    probe(...recur(10, 20));
+    expect(counters.list().filter(({ mayBeHarmless }) => !mayBeHarmless)).toEqual([]);
+  },
+);
+
+test("the console's own errors are no recurring fault", () => {
+  const { own, counters, probe } = startProbing();
+  for (const count of recur(10, 20)) {
+    own.set("errorstat_OOM", count);
+    probe(count);
+    expect(counters.list()).toEqual([]);
+  }
 });
 
 test("the console's own errors and a reset of the statistics are no increase", () => {
@@ -59,7 +115,7 @@ test.for([5000, 29_000])("errors that began while the console was idle for %i ms
   const { counters, probe, wait } = startProbing();
   probe(0);
   wait(idleMs);
-  for (let count = 30; counters.needsSecondReading; count += 3) probe(count);
+  for (let count = 30; counters.needsSecondReading(); count += 3) probe(count);
   expect(counters.list()).toMatchObject([{ counter: "errorstat_OOM" }]);
 });
 
@@ -67,7 +123,7 @@ test("a single error while the console was idle is not shown", () => {
   const { counters, probe, wait } = startProbing();
   probe(0);
   wait(10_000);
-  while (counters.needsSecondReading) probe(1);
+  while (counters.needsSecondReading()) probe(1);
   expect(counters.list()).toEqual([]);
 });
 
@@ -84,9 +140,9 @@ test("a second reading is needed only if another client has caused an error", ()
   probe(2);
   // These came after the reading, so they do not explain its count.
   own.set("errorstat_OOM", 2);
-  expect(counters.needsSecondReading).toBe(true);
+  expect(counters.needsSecondReading()).toBe(true);
   counters.beginReading(true)("errorstat_OOM:count=2\r\n");
-  expect(counters.needsSecondReading).toBe(false);
+  expect(counters.needsSecondReading()).toBe(false);
 });
 
 test("the codes that scripts invent are bounded, and one that was left out does not seem to rise", () => {

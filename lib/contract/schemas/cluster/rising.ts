@@ -34,10 +34,23 @@ export const RISING_SCOPE = "These figures are for the whole server, and may not
 
 interface LockKeys {
   readonly verdict: string;
+  readonly status: string;
+  readonly noExpiry: boolean;
+  readonly looksLikeData?: boolean | undefined;
+  readonly holderState?: { readonly renewal: string } | null | undefined;
   readonly nodes: readonly { readonly node: string; readonly reading: string }[];
 }
 
 const ERROR_PREFIX = "errorstat_";
+
+/** The errors that can keep a client from writing a lock, and that no healthy client causes. */
+const FAULT_CODES = ["CROSSSLOT", "OOM", "READONLY", "MISCONF", "NOREPLICAS", "CLUSTERDOWN", "WRONGPASS"] as const;
+/** Healthy clients cause these too, mainly when they connect. */
+const WRITE_ERROR_CODES = [...FAULT_CODES, "NOSCRIPT", "NOAUTH", "NOPERM"] as const;
+export type WriteErrorCode = (typeof WRITE_ERROR_CODES)[number];
+
+export const FAULT_COUNTERS: readonly string[] = FAULT_CODES.map((code) => ERROR_PREFIX + code);
+const WRITE_ERROR_COUNTERS = WRITE_ERROR_CODES.map((code) => ERROR_PREFIX + code);
 
 const ERROR_MEANINGS: ReadonlyMap<string, string> = new Map(
   Object.entries({
@@ -79,11 +92,24 @@ export function listRising(nodes: readonly { runId: string | null; rising?: Risi
   return [...servers.values()].flatMap((same) => same.find(({ rising }) => rising !== undefined)?.rising ?? []);
 }
 
-/** The nodes whose counters may explain a lock: all if it has no key, and otherwise those that lack its key. */
-export function selectRising(rising: Rising, { verdict, nodes }: LockKeys): Rising {
-  return rising.filter(
-    ({ node }) => verdict === "free" || nodes.some((each) => each.node === node && each.reading === "free"),
-  );
+/** Whether an acquire, renewal or release may have failed: a node lacks the key, or it is late or keeps expiring. */
+export function mayMissWrites({ verdict, status, holderState, nodes }: LockKeys): boolean {
+  const isLate = holderState?.renewal === "late" || holderState?.renewal === "stopped";
+  return isLate || status === "expiring" || verdict === "free" || nodes.some(({ reading }) => reading === "free");
+}
+
+/** Whether a key is due to expire, with no sign that its renewals succeed. */
+export function isUnrenewed({ noExpiry, looksLikeData, holderState }: LockKeys): boolean {
+  return !noExpiry && !looksLikeData && holderState?.renewal !== "renewing";
+}
+
+/** The counters that may explain a lock. On a node with its key, only errors that fail a renewal or release can. */
+export function selectRising(rising: Rising, lock: LockKeys): Rising {
+  const faults = isUnrenewed(lock) ? FAULT_COUNTERS : [];
+  const besideKey = mayMissWrites(lock) ? WRITE_ERROR_COUNTERS : faults;
+  const lacksKey = (node: string): boolean =>
+    lock.verdict === "free" || lock.nodes.some((each) => each.node === node && each.reading === "free");
+  return rising.filter(({ node, counter }) => lacksKey(node) || besideKey.includes(counter));
 }
 
 /** One label and text for each counter, summed over the nodes. They are sorted by name, so that lines stay in place. */

@@ -45,6 +45,7 @@ import {
 } from "./phrases";
 import { forceExpire, investigate, none, type Plan, type Step, toAdvice, toStep, wait } from "./plan";
 import { describeRestoring, warnOfRestoring } from "./restoring";
+import { addServerErrors, listAcquireRemedies } from "./server-errors";
 import { type AdviceRow, type Situation, toSituation } from "./situation";
 import { describeAgeDoubt } from "./stated-age";
 import { adviseWithSteps, CHECK_NAME, describeNormalUse } from "./without-issue";
@@ -62,6 +63,12 @@ const ADVICE_FOR_DATA: Readonly<Record<DataSign, Plan>> = {
     "This key has a lock of its own, so it is probably the data that the lock protects.",
     "Look at that lock instead.",
   ),
+  members: {
+    ...investigate(
+      "This may be data, or a shared lock with one member for each holder. Look at its members first. The console cannot remove one holder, and deleting the key removes them all.",
+    ),
+    needsValue: true,
+  },
   value: {
     ...investigate(
       "This looks like data. Look at its value first: some applications keep a lock inside it, with a field such as `pid`. If it has none, lock another name. Deleting the key loses its content.",
@@ -189,11 +196,11 @@ const PAST_OR_FREE_ADVICE: readonly AdviceRow[] = [
     advise: ({ facts }) => investigate("", ...listApplicationSteps(facts)),
   },
   {
-    when: ({ facts, isFree }) => isFree && Boolean(facts.errorRemedies?.length),
+    when: ({ facts, isFree }) => isFree && listAcquireRemedies(facts).length > 0,
     advise: ({ facts }) =>
       investigate(
         "No key with this name. Errors keep occurring on the server, and may be why a client cannot acquire it.",
-        ...(facts.errorRemedies ?? []),
+        ...listAcquireRemedies(facts),
         ...(hasEndedHolds(facts) ? adviseOnEndedHolds(facts).caveats : []),
       ),
   },
@@ -373,7 +380,8 @@ const TABLE: readonly AdviceRow[] = [
 export function advise(facts: LockFacts, assessment: Assessment): Advice {
   const situation = toSituation(facts, assessment);
   const row = TABLE.find(({ when }) => when(situation));
-  const plan = row?.advise(situation) ?? withDoubt(adviseOnWorst(situation), situation);
+  const own = row?.advise(situation) ?? withDoubt(adviseOnWorst(situation), situation);
+  const plan = row !== undefined && OVERRIDING_ADVICE.includes(row) ? own : addServerErrors(own, situation);
   const rules =
     assessment.issue !== null && facts.areRulesLoaded && !facts.isRevoked ? offerRules(facts, situation.raised) : null;
   const isMinority =

@@ -13,10 +13,11 @@ import type { LockFacts } from "./facts";
  * - trace: a trace of its commands found data under this name
  * - helper: a lock library keeps it in addition to its locks
  * - locked: a lock has its name with a lock word added, as `SESSION.lock` has for a session
+ * - members: it is a set of no known layout with a lock word in its name, as a hand-written shared lock is
  * - value: it is JSON without a lock word in its name, a string too long to read, or a collection of no known layout
  * - name: its name has a word such as `session` or `cache`, and no lock word
  */
-export type DataSign = "hidden" | "rule" | "trace" | "helper" | "locked" | "value" | "name";
+export type DataSign = "hidden" | "rule" | "trace" | "helper" | "locked" | "members" | "value" | "name";
 
 /**
  * The strongest sign that a key is not a lock; null if there is no key, or no sign. The value and the name count as
@@ -42,6 +43,7 @@ export function findDataSign({
   if (certainty === "confirmed" || trace?.offersSameForm) return null;
   if (hasOwnLock && !hasLockWord(resource)) return "locked";
   const isUnknownCollection = key.type !== "string" && key.recognition === null;
+  if (isUnknownCollection && (key.type === "set" || key.type === "zset") && hasLockWord(resource)) return "members";
   const isJsonData = key.valueShape === "json" && !hasLockWord(resource);
   if (isJsonData || key.valueShape === "long" || isUnknownCollection) return "value";
   return isDataName(resource, layout?.id) ? "name" : null;

@@ -125,8 +125,8 @@ export interface LockFacts extends MissedKeyFacts {
   readonly areWritesRefused?: boolean;
   /** The result of `measureOwnerDoubtMs`. The holder is not named until that time has passed. */
   readonly ownerDoubtMs?: number;
-  /** What to do about the errors that are rising on the nodes. Only set for one lock's detail. */
-  readonly errorRemedies?: readonly string[];
+  /** Only set for one lock's detail. */
+  readonly serverErrors?: readonly ServerError[];
   /** The fault and its next step, if each unreadable node has such a step. Only set for one lock's detail. */
   readonly rejection?: string | undefined;
   /** The return of a node would let a second client acquire some lock. Only set for a detail or an issue. */
@@ -284,4 +284,13 @@ export function isHolderUnreachable({ holder }: Pick<LockFacts, "holder">): bool
 /** Whether a condition is about the keys of a force-expired token, while the lock also has other keys. */
 export function isAboutEarlierToken({ kind }: Pick<Condition, "kind">, facts: LockFacts): boolean {
   return kind === "force_expire_unfinished" && !facts.isForceExpireUnfinished;
+}
+
+/** An error that keeps occurring on some nodes, and can keep a client from writing a lock. */
+export interface ServerError {
+  readonly code: string;
+  readonly nodes: readonly string[];
+  readonly remedy: string;
+  /** It is so rare that healthy clients may cause it. */
+  readonly mayBeHarmless: boolean;
 }

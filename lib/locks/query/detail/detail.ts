@@ -16,7 +16,7 @@ import { describeTimeline } from "../../holds/timeline";
 import { selectDeciding, toEpoch, type ViewContext } from "../../observe/context";
 import type { Sources } from "../../observe/sources";
 import { readTopology, type Topology } from "../../observe/topology";
-import { listErrorRemedies } from "./error-remedies";
+import { listServerErrors } from "./error-remedies";
 import { describeSharing, hintsOf, warnOfMissedKeys } from "./hints";
 import { areWritesRefused, nextChanceOf, obstaclesOf } from "./obstacles";
 import { describeQueued, type EarlyWaiters, reuseWaiters, waitersOf } from "./waiters";
@@ -43,12 +43,11 @@ export async function detailOf(
   const queues =
     verdict.kind === "free" ? await readFairQueues(resource, { masters: keyless, layouts }, context.readAt) : [];
   const [fairQueue] = queues;
-  const errorRemedies = verdict.kind === "free" ? listErrorRemedies(masters) : [];
   const facts = {
     ...assessed.facts,
     fairQueue,
     areWritesRefused: areWritesRefused(topology),
-    errorRemedies,
+    serverErrors: listServerErrors(masters),
     rejection: findRejection(assessed.facts, topology),
   };
   const assessment = fairQueue === undefined ? assessed.assessment : assess(facts);

@@ -1,9 +1,10 @@
+import type { WriteErrorCode } from "@/lib/contract";
 import type { Master } from "@/lib/masters";
+import type { ServerError } from "../../diagnose/assess/facts";
 
 const LOG_IN = "Correct the user and password of the client that cannot log in.";
 
-/** The errors that can keep a client from writing a lock. Healthy clients cause others too, such as `ERR`. */
-const REMEDIES: Readonly<Record<string, string>> = {
+const REMEDIES: Readonly<Record<WriteErrorCode, string>> = {
   NOSCRIPT: "Make the client load its script again after a NOSCRIPT error, or restart the client.",
   WRONGPASS: LOG_IN,
   NOAUTH: LOG_IN,
@@ -16,11 +17,12 @@ const REMEDIES: Readonly<Record<string, string>> = {
   CLUSTERDOWN: "Restore the Redis Cluster.",
 };
 
-/** One step for each kind of error that keeps occurring on the nodes. */
-export function listErrorRemedies(masters: readonly Master[]): string[] {
-  const counters = masters.flatMap((master) => master.listRising?.() ?? []).map(({ counter }) => counter);
-  const remedies = Object.entries(REMEDIES).flatMap(([code, text]) =>
-    counters.includes(`errorstat_${code}`) ? text : [],
-  );
-  return [...new Set(remedies)];
+/** The errors that keep occurring on the nodes, and can keep a client from writing a lock. */
+export function listServerErrors(masters: readonly Master[]): ServerError[] {
+  const rising = masters.flatMap((master) => master.listRising?.().map((each) => ({ node: master.id, ...each })) ?? []);
+  return Object.entries(REMEDIES).flatMap(([code, remedy]) => {
+    const found = rising.filter(({ counter }) => counter === `errorstat_${code}`);
+    const mayBeHarmless = found.every((each) => each.mayBeHarmless);
+    return found.length === 0 ? [] : { code, remedy, nodes: found.map(({ node }) => node), mayBeHarmless };
+  });
 }

@@ -196,7 +196,8 @@ function describeRenewals(facts: LockFacts): KeyFact {
  * value gives is put before the last two, or stands alone.
  */
 function describeHolder(facts: LockFacts, { holder, trace, sharers = [], looksLikeData }: Visible): KeyFact {
-  if (looksLikeData) return unknown("it looks like data");
+  if (looksLikeData)
+    return unknown(findDataSign(facts) === "members" ? "its members may be holders" : "it looks like data");
   if (holder?.client) {
     const { status } = holder.client;
     return known(
