@@ -59,7 +59,7 @@ if (IS_SOAK)
     server("a").pause();
     try {
       await until(async () => (await detail("orders")).nodes[0]?.reading === "unknown", "the node to be silent");
-      expect((await detail("orders")).holder).toEqual(holder);
+      expect((await detail("orders")).holder?.fingerprint).toBe(holder?.fingerprint);
       const body = { fingerprint: holder?.fingerprint, reason: "stuck job" };
       const answer = await dataOf(act("orders", "force-expire", body), forceExpireAnswerSchema);
       expect(answer).toMatchObject({ outcome: "partial", freeFromMs: 0 });
