@@ -179,17 +179,21 @@ export function recallRenewedOverlap(
 }
 
 /**
- * Whether a hold is only a copy of the keys of `earlier`, which was released or force-expired. A replica or a snapshot
- * can bring such keys back, and they are no second holder.
+ * Whether a hold is only the keys of `earlier` again, which are no second holder. They have the same value, and no
+ * acquire was observed. A later expiry than the original's would mean that they were written again.
+ *
+ * - A token that identifies its holder can come back on any node, from a replica or a snapshot.
+ * - Any value, also a constant, can come back with a node that could not be read when `earlier` ended.
  */
-function isStaleCopy({ record, namesHolder }: HoldState, { record: earlier }: HoldState): boolean {
-  // The key has the same token, one that identifies its holder (`namesHolder`), and no acquire was observed. A later
-  // expiry than the original's would mean that it was written again.
-  const isSameKey = namesHolder && !record.isStartExact && record.fingerprint === earlier.fingerprint;
+function isStaleCopy({ record, namesHolder, keys }: HoldState, { record: earlier }: HoldState): boolean {
+  if (record.isStartExact || record.fingerprint !== earlier.fingerprint) return false;
+  if ((record.expiresAt ?? 0) > (earlier.expiresAt ?? 0) + TIMING_ERROR_MS) return false;
+  if (namesHolder && (earlier.end === "released" || earlier.end === "force_expired")) return true;
+  const unread = earlier.loss?.nodes.flatMap(({ node, fate }) => (fate === "silent" ? node : [])) ?? [];
+  // An ended or stored hold has no `keys`, so its first votes are compared too.
   return (
-    isSameKey &&
-    (earlier.end === "released" || earlier.end === "force_expired") &&
-    (record.expiresAt ?? 0) <= (earlier.expiresAt ?? 0) + TIMING_ERROR_MS
+    unread.length >= Math.max(1, record.firstVotes) &&
+    keys.every(({ node, key }) => key?.fingerprint !== record.fingerprint || unread.includes(node))
   );
 }
 

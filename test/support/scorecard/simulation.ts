@@ -224,12 +224,13 @@ export class Simulation {
     const expiresAt = this.wallClock() + Math.max(...ttls);
     const nodes = this.#changeKeys(resource, token, "deleted", (master) => master.delete(resource));
     const outcome = this.masters.every(({ isUp }) => isUp) ? "expired" : "partial";
-    const tokenExpiresAt = Number.isFinite(expiresAt) ? expiresAt : null;
+    // As in the console, only a token's entry has `tokenExpiresAt`.
+    const field = token === "locked" ? "keyExpiresAt" : "tokenExpiresAt";
     this.#record(
       "lock.force_expired",
       resource,
       outcome,
-      { fingerprint: fingerprintOf(token), nodes, tokenExpiresAt },
+      { fingerprint: fingerprintOf(token), nodes, [field]: Number.isFinite(expiresAt) ? expiresAt : null },
       actor,
     );
   };

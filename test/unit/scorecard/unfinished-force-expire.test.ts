@@ -73,3 +73,32 @@ test("a new holder's own issue comes first, and the sentence stays", async () =>
   expect(await listIssues()).toMatchObject([{ kind: "client", forceExpireUnfinished: undefined }]);
   expect((await readLock()).unfinishedWarning).toContain("missed c");
 });
+
+test.each([
+  ["force-expire", 600_000],
+  ["force-expire", Number.POSITIVE_INFINITY],
+  ["flush", 600_000],
+] as const)("after a %s, a returning constant with a TTL of %d is no second holder", async (removal, ttlMs) => {
+  const simulation = new Simulation({ nodeCount: 3, library: "unidentified", rules: { "lock:*": 600 } });
+  let inventory = await simulation.startConsole();
+  onTestFinished(() => inventory.stop());
+  const acquire = (nodes: string) => simulation.onNodes(nodes, (node) => node.set(LOCK, "locked", ttlMs));
+  await simulation.advanceTo(0);
+  acquire("abc");
+  simulation.at(5, () => simulation.stopNodes("c"));
+  simulation.at(10, () =>
+    removal === "flush" ? simulation.onNodes("ab", (node) => node.flush("all")) : simulation.forceExpire(LOCK),
+  );
+  simulation.at(20, () => simulation.startNodes("c"));
+  await simulation.advanceTo(30);
+  expect(simulation.incidents.list()).toEqual([]);
+
+  simulation.stopConsole();
+  inventory = await simulation.startConsole();
+  await simulation.advanceTo(40);
+  expect(simulation.incidents.list()).toEqual([]);
+
+  acquire("ab");
+  await simulation.advanceTo(50);
+  expect(simulation.incidents.list()).toHaveLength(1);
+});
