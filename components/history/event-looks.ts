@@ -15,9 +15,11 @@ import {
   UsersRound,
 } from "lucide-react";
 import {
+  capitalize,
   countOf,
   type DoubleHolder,
   describeClient,
+  describeNewPrimaries,
   describeOverlapLength,
   describeSuccessors,
   formatDuration,
@@ -126,7 +128,7 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
       } = event;
       const example = first === undefined ? "" : `${lost > 1 ? ", including" : ":"} ${readableKey(first.resource)}`;
       return {
-        subject: nameNodes(nodes),
+        subject: capitalize(describeNewPrimaries(event) ?? nameNodes(nodes)),
         text: lost === 0 ? "no locks known to be lost" : `${countOf(lost, "lock")} lost${example}`,
       };
     }

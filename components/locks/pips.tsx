@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { type CSSProperties, memo, type ReactNode } from "react";
-import type { LockState, Reading } from "@/lib/contract";
+import { type LockState, nameServer, type Reading } from "@/lib/contract";
 
 /** OKLCH hues of competing tokens. None is green, amber or red, which mean state. */
 const OTHER_TOKEN_HUES = [305, 225, 345, 265] as const;
@@ -11,7 +11,7 @@ const STEP_PX = 16;
 const ONE_LINE_MAX = 5;
 const SQUARES = "flex shrink-0 flex-wrap gap-[3px]";
 
-type PipReading = Pick<Reading, "node" | "reading" | "fingerprint" | "quarantined" | "notCounted"> &
+type PipReading = Pick<Reading, "node" | "server" | "reading" | "fingerprint" | "quarantined" | "notCounted"> &
   Partial<Pick<Reading, "reason">>;
 
 type Props = {
@@ -139,10 +139,10 @@ export function tokensOf(readings: readonly PipReading[], holder: string | null)
 
 const SPOKEN = { token: "holds", free: "free", unknown: "not read", foreign: "has a foreign key" } as const;
 
-function spokenOne({ node, reading, fingerprint, quarantined, reason }: PipReading): string {
+function spokenOne({ reading, fingerprint, quarantined, reason, ...place }: PipReading): string {
   const token = reading === "token" ? ` ${fingerprint ?? "a token"}` : "";
   const state = reading === "unknown" && reason ? reason : SPOKEN[reading];
-  return `${node} ${state}${token}${quarantined ? ", quarantined" : ""}`;
+  return `${nameServer(place)} ${state}${token}${quarantined ? ", quarantined" : ""}`;
 }
 
 function spoken(readings: readonly PipReading[]): string {

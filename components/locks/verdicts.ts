@@ -21,6 +21,7 @@ import {
   type LockState,
   type LockStatusKind,
   nameLibrary,
+  nameServer,
   type Severity,
 } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
@@ -136,7 +137,7 @@ export function arithmeticOf(lock: LockState, isSingleNode: boolean): string {
   const { verdict, votes, holder, nodes } = lock;
   const n = nodes.length;
   const silent = silentNodes(lock);
-  if (isSingleNode) return nodes.map(({ node, reading }) => `${READING_WORDS[reading]} node ${node}`).join(". ");
+  if (isSingleNode) return nodes.map((each) => `${READING_WORDS[each.reading]} node ${nameServer(each)}`).join(". ");
   if (verdict === "free") return `No key on ${n - silent.length} of ${n} nodes`;
   if (isHeldByOneKey(lock)) return `Key on ${votes} of ${n} nodes`;
   const what = holder === null ? "Same token on at most" : "Token on";

@@ -1,6 +1,12 @@
 import { EyeOff, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { assessAvailability, type Cluster, type ClusterNode, type Identification } from "@/lib/contract";
+import {
+  assessAvailability,
+  type Cluster,
+  type ClusterNode,
+  type Identification,
+  nameRedisCluster,
+} from "@/lib/contract";
 import { formatRoundTrip, type Timed } from "@/lib/web";
 import { IdentifyHoldersButton } from "../clusters/identify-holders";
 import { Badge } from "../ui/badge";
@@ -28,6 +34,7 @@ export function NodeCard({ node, cluster, onHide }: Props) {
   const { quarantineMs } = cluster.guard;
   const isSingleNode = assessAvailability(cluster).n === 1;
   const look = nodeLook(node);
+  const clusterName = nameRedisCluster(node, cluster);
   return (
     <article
       aria-label={`Node ${node.id}`}
@@ -35,9 +42,9 @@ export function NodeCard({ node, cluster, onHide }: Props) {
     >
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1">
         <h2 title={node.id} className="wrap-anywhere font-semibold text-[17px]">
-          {shortenNodeIds(cluster.nodes.map(({ id }) => id)).get(node.id)}
+          {clusterName ?? shortenNodeIds(cluster.nodes.map(({ id }) => id)).get(node.id)}
         </h2>
-        {node.shards !== undefined && <Badge>Redis Cluster</Badge>}
+        {node.shards !== undefined && clusterName === undefined && <Badge>Redis Cluster</Badge>}
         <Badge tone={look.tone}>{look.word}</Badge>
         {!look.isVoting && !isSingleNode && <span className="text-[13px] text-mute">not voting</span>}
         {cluster.n > 1 && (
@@ -97,10 +104,13 @@ export function Fault({ fault, nodes }: FaultProps): ReactNode {
 }
 
 function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt: number | null }) {
-  const { clockOffsetMs, uptimeMs, lastAnswerMsAgo, state } = node;
+  const { clockOffsetMs, lastAnswerMsAgo, state } = node;
+  // In a Redis Cluster, each server has its own uptime and role.
+  const isCluster = node.shards !== undefined;
+  const uptimeMs = isCluster ? null : node.uptimeMs;
   const settings = [
     node.version === null ? null : `version ${node.version}`,
-    node.role,
+    isCluster ? null : node.role,
     node.persistence === "none" ? "no persistence" : node.persistence,
     node.evictionPolicy,
   ].filter((setting) => setting !== null);
@@ -114,7 +124,7 @@ function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt
         </Fact>
         <Fact name="Uptime">{uptimeMs === null ? null : <TimeSince ageMs={uptimeMs} takenAt={takenAt} />}</Fact>
         {state !== "up" && (
-          <Fact name="Last response">
+          <Fact name={isCluster ? "Last read" : "Last response"}>
             {lastAnswerMsAgo === null ? (
               "never"
             ) : (
@@ -127,6 +137,7 @@ function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt
       </dl>
       <div className="mt-2 text-[13px] text-mute">
         <p className="flex min-w-0 items-center">
+          {isCluster && <span className="mr-1 shrink-0">Found through </span>}
           <code className="wrap-anywhere text-ink">
             <WrappingName text={node.address} />
           </code>

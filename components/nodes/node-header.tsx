@@ -1,6 +1,6 @@
 import { ChevronDown } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Cluster, ClusterNode } from "@/lib/contract";
+import { type Cluster, type ClusterNode, nameRedisCluster } from "@/lib/contract";
 import { formatRoundTrip } from "@/lib/web";
 import { WrappingName } from "../ui/resource-name";
 import { PowerButton } from "./fault-controls";
@@ -21,7 +21,8 @@ type Props = {
 /** The head of a node's column: its state, which opens its details, its latency, the address of a node with a label, and Stop or Start. */
 export function NodeHeader({ node, cluster, isOpen, onToggle }: Props): ReactNode {
   const { word, tone } = nodeLook(node);
-  const label = shortenNodeIds(cluster.nodes.map(({ id }) => id)).get(node.id) ?? node.id;
+  const label =
+    nameRedisCluster(node, cluster) ?? shortenNodeIds(cluster.nodes.map(({ id }) => id)).get(node.id) ?? node.id;
   const addresses = cluster.nodes.map(({ address }) => address);
   const isTooLong = addresses.some(({ length }) => length > ADDRESS_LENGTH_MAX);
   const address = (isTooLong && shortenNodeIds(addresses).get(node.address)) || node.address;

@@ -9,6 +9,7 @@ import {
   groupedBy,
   type Issue,
   isServerEvent,
+  nameRedisCluster,
 } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { clusterStatus } from "../nodes/cluster-status";
@@ -114,11 +115,13 @@ function Faults({ nodes, cluster }: Pick<Props, "cluster"> & { readonly nodes: r
       {Array.from(groupedBy(nodes, describeFault), ([fault, group]) => {
         const quarantinedForMs = Math.max(...group.map((node) => node.quarantinedForMs));
         // The address of a node that has never responded may be the fault.
-        const unanswered = group.filter(({ state, lastAnswerMsAgo }) => state === "down" && lastAnswerMsAgo === null);
+        const unanswered = group.filter(
+          ({ state, lastAnswerMsAgo, shards }) => state === "down" && lastAnswerMsAgo === null && !shards,
+        );
         return (
           <li key={fault}>
             <b className="font-semibold text-ink">
-              <NodeText>{group.map(({ id }) => id).join(", ")}</NodeText>
+              <NodeText>{group.map((node) => nameRedisCluster(node, cluster) ?? node.id).join(", ")}</NodeText>
             </b>{" "}
             {group[0].state === "down" && <Downtime nodes={group} cluster={cluster} />} ·{" "}
             <TextWithDurations>{fault}</TextWithDurations>

@@ -8,6 +8,7 @@ import {
   type FamilyList,
   type Issue,
   type IssueList,
+  nameRedisCluster,
 } from "@/lib/contract";
 import { formatRoundTrip } from "@/lib/web";
 import { AcquireButton } from "../locks/acquire/acquire-dialog";
@@ -94,7 +95,11 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
       </p>
       <ul aria-label="Nodes" className="flex flex-wrap gap-1.5">
         {cluster.nodes.map((node) => (
-          <NodeTile key={node.id} node={node} label={labels.get(node.id) ?? node.id} />
+          <NodeTile
+            key={node.id}
+            node={node}
+            label={nameRedisCluster(node, cluster) ?? labels.get(node.id) ?? node.id}
+          />
         ))}
       </ul>
       <AcquireButton>Acquire</AcquireButton>

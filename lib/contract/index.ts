@@ -44,6 +44,7 @@ export * from "./logic/wording/joined-trace";
 export { findKeyReading, redisCliCommand } from "./logic/wording/redis-cli";
 export { describeUnnamedKeys } from "./logic/wording/related-keys";
 export * from "./logic/wording/restoring";
+export * from "./logic/wording/server-names";
 export { describeShardOutage } from "./logic/wording/shard-outage";
 export {
   type CommandWord,

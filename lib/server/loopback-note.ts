@@ -9,9 +9,9 @@ import type { MasterStatus } from "@/lib/engine/redis";
  */
 export function explainLoopback(
   address: string,
-  { state, lastAnswerMsAgo }: Pick<MasterStatus, "state" | "lastAnswerMsAgo">,
+  { state, lastAnswerMsAgo, shards }: Pick<MasterStatus, "state" | "lastAnswerMsAgo" | "shards">,
 ): string | null {
-  if (state !== "down" || lastAnswerMsAgo !== null) return null;
+  if (state !== "down" || lastAnswerMsAgo !== null || shards !== undefined) return null;
   const host = address.replace(/:\d+$/, "");
   if (!isLoopback(host) || !isInImage()) return null;
   return `The console runs in a container, where ${host} means the container itself. If Redis runs outside it, use an address that the container can reach (docs/deployment.md).`;

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { groupedBy, joinWithAnd, labelNodeResult, listStatements } from "@/lib/contract";
+import { groupedBy, joinWithAnd, labelNodeResult, listStatements, nameServer } from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
 import { NodeText } from "../../nodes/node-text";
 import { TimeLeft } from "../../ui/time-left";
@@ -30,7 +30,7 @@ export function NodeResults({ report }: { readonly report: BulkReport }): ReactN
   const where =
     applied.length === nodes.length && nodes.length > 1 && !isOldKey && report.item.nodes === undefined
       ? `all ${nodes.length} nodes`
-      : joinWithAnd(applied.map(({ node }) => node));
+      : joinWithAnd(applied.map(nameServer));
   const ttls = applied.flatMap(({ remainingMs }) => remainingMs ?? []);
   const hasNoTtl =
     ttls.length < applied.length && (kind === "deleted" || answer.warnings?.some((each) => each.kind === "no_ttl"));
@@ -72,7 +72,7 @@ export function NodeResults({ report }: { readonly report: BulkReport }): ReactN
         return (
           <li key={key}>
             <b className="font-semibold">
-              <NodeText>{group.map(({ node }) => node).join(", ")}</NodeText>:
+              <NodeText>{group.map(nameServer).join(", ")}</NodeText>:
             </b>{" "}
             <span className={COLORS[result]}>{labelNodeResult(group[0], dryRun)}</span>
             {reason !== null && <span className="text-mute"> · {reason}</span>}

@@ -1,6 +1,6 @@
 // Which keys a dialog begins with, and which it offers next. A default never deletes a holder that the operator did not come for.
 
-import { type Cluster, getHolderLabel, joinWithAnd, type LockState } from "@/lib/contract";
+import { type Cluster, getHolderLabel, joinWithAnd, type LockState, nameServer } from "@/lib/contract";
 import type { BulkItem, BulkReport, RemovalVerb } from "@/lib/web";
 import { formatProcess } from "../../clients/client-identity";
 import { tokensOf } from "../pips";
@@ -31,7 +31,7 @@ export function listTargets(lock: LockState, verb: RemovalVerb): LockTargets {
   const tokens = tokensOf(nodes, holder?.fingerprint ?? null).map((token): TokenChoice => {
     const isListed = token === holder?.fingerprint;
     const otherRole = token === missedKeys?.fingerprint ? "force-expired earlier" : null;
-    const places = nodes.flatMap((reading) => (reading.fingerprint === token ? reading.node : []));
+    const places = nodes.flatMap((reading) => (reading.fingerprint === token ? nameServer(reading) : []));
     const where = `${places.length === 1 ? "node" : "nodes"} ${places.join(", ")}`;
     const facts = [isHeld && isListed ? "current holder" : otherRole, isListed ? name : null, where];
     return { fingerprint: token, description: facts.filter((fact) => fact !== null).join(" · ") };

@@ -42,7 +42,7 @@ export function ShowValue({ lock }: Props): ReactNode {
           {isPermitted ? "Turn on values" : "Value hidden"}
         </span>
       </Hint>
-      <Command text={redisCliCommand(node, lock.resource, reading.type)} />
+      <Command text={redisCliCommand(node, lock.resource, reading)} />
     </>
   );
 }

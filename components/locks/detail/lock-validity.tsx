@@ -5,6 +5,8 @@ import {
   findUnconfirmedValidity,
   isAssumedHeld,
   type LockDetail,
+  nameServer,
+  nameServers,
   noteFormerHolder,
 } from "@/lib/contract";
 import { driftMs } from "@/lib/engine/core";
@@ -35,7 +37,7 @@ export function ValidityTile({ lock }: Props): ReactNode {
       ? ""
       : `, ${quorum} needed`;
   const withoutValidity = verdict === "possibly_held" ? "Unknown" : "None";
-  const place = nodes.length === 1 ? `on ${nodes[0]?.node}` : `${votes} of ${nodes.length} nodes${needed}`;
+  const place = nodes.length === 1 ? `on ${nodes.map(nameServer)}` : `${votes} of ${nodes.length} nodes${needed}`;
   return (
     <Tile
       label={lock.looksLikeData ? "TTL" : revoked && note === null ? "Blocked for" : "Validity"}
@@ -110,7 +112,14 @@ function deadZone(lock: LockDetail): string | null {
   const barred = lock.obstacles.filter((each, at) => each.canAcquire === false && lock.nodes[at]?.reading === "free");
   const because = [
     ...(silent.length > 0 ? [describeDown(silent)] : []),
-    ...(barred.length > 0 ? [`${barred.map(({ node }) => node).join(", ")} would refuse`] : []),
+    ...(barred.length > 0
+      ? [
+          `${nameServers(
+            barred.map(({ node }) => node),
+            lock.nodes,
+          ).join(", ")} would refuse`,
+        ]
+      : []),
     ...(lock.noExpiry ? ["a key has no TTL"] : []),
     ...(verdict === "split" ? ["the tokens differ"] : []),
     ...(held > 0 && isUneven(lock) ? ["TTLs differ"] : []),

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { groupedBy, type LockDetail, type Reading, redisCliCommand } from "@/lib/contract";
+import { groupedBy, type LockDetail, nameServer, nameServers, type Reading, redisCliCommand } from "@/lib/contract";
 import { type Timed, useCluster, useForbiddenReason } from "@/lib/web";
 import { Downtime } from "../../nodes/downtime";
 import { shortenFault } from "../../nodes/node-faults";
@@ -35,7 +35,7 @@ export function NodeStates({ lock }: Props): ReactNode {
             <li key={node} className="col-span-full grid group min-h-6.5 grid-cols-subgrid items-center">
               <Pip reading={reading} rank={rank} />
               <span className="wrap-anywhere min-w-5">
-                <NodeName id={node} />
+                <NodeName id={nameServer(reading)} />
               </span>{" "}
               <span className="flex flex-wrap items-center gap-x-3 text-[13px] text-mute max-sm:has-[button]:pt-1.5">
                 {hasKey && (
@@ -76,6 +76,7 @@ function Unread({ reading }: { readonly reading: Reading }): ReactNode {
   const [fault = reading.reason] = node.faults;
   return (
     <>
+      {node.shards && <span className="-mr-2 text-bad">Redis Cluster </span>}
       <Downtime nodes={[node]} cluster={cluster} /> {fault && <Hint text={fault}>{shortenFault(fault)}</Hint>}
     </>
   );
@@ -96,7 +97,13 @@ function Obstacles({ lock: { obstacles, nodes, takenAt } }: Props): ReactNode {
     return (
       <p key={reason} className="wrap-anywhere text-[13px] text-mute">
         <b className="font-semibold text-ink">
-          <NodeText>{group.map(({ node }) => node).join(", ")}</NodeText>:
+          <NodeText>
+            {nameServers(
+              group.map(({ node }) => node),
+              nodes,
+            ).join(", ")}
+          </NodeText>
+          :
         </b>{" "}
         <TextWithDurations>{reason}</TextWithDurations>
         {waits.length > 0 && (
@@ -117,8 +124,8 @@ function RedisCli({ lock, reading }: { readonly lock: LockDetail; readonly readi
   if (node === undefined || isForbidden) return null;
   return (
     <CopyButton
-      text={redisCliCommand(node, lock.resource, reading.type)}
-      what={`redis-cli command for node ${reading.node}`}
+      text={redisCliCommand(node, lock.resource, reading)}
+      what={`redis-cli command for node ${nameServer(reading)}`}
     />
   );
 }

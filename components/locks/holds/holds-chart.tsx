@@ -1,7 +1,7 @@
 import clsx from "clsx";
 import { X } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { escapeInvisible, groupedBy, type HoldList, LOCK_STATUS_LABELS } from "@/lib/contract";
+import { describeNewPrimaries, escapeInvisible, groupedBy, type HoldList, LOCK_STATUS_LABELS } from "@/lib/contract";
 import { useZone } from "@/lib/web";
 import { EVENT_LOOKS } from "../../history/event-looks";
 import { Bar, Lane, OVER_ALL_LANES } from "../../history/lane";
@@ -46,9 +46,12 @@ export function HoldsChart({ list, range }: Props): ReactNode {
     .flatMap((hold) => hold.actions.map(({ action, at }) => ({ at, look: ACTION_LOOKS[action] })))
     .filter(isPinVisible);
   const serverEvents = (list.serverEvents ?? []).map((event) => ({ ...event, from: event.at })).filter(isVisible);
-  const serverPins = serverEvents.map(({ kind, nodes, at }) => ({
+  const serverPins = serverEvents.map(({ kind, nodes, primaries, at }) => ({
     at: Math.max(at, range.from),
-    look: { ...EVENT_LOOKS[kind], word: `${EVENT_LOOKS[kind].word} on ${nodes.join(", ")}` },
+    look: {
+      ...EVENT_LOOKS[kind],
+      word: `${EVENT_LOOKS[kind].word} ${describeNewPrimaries({ nodes, primaries }) ?? `on ${nodes.join(", ")}`}`,
+    },
   }));
   const gaps = list.gaps.filter(isVisible);
   const marked = new Set<string>(lanes.flatMap(({ marks }) => marks.map(({ kind }) => kind)));

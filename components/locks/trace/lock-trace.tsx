@@ -91,7 +91,7 @@ function RunningCommands(): ReactNode {
 }
 
 type CommandsProps = {
-  readonly trace: CommandList & Pick<Trace, "joined"> & { readonly node?: string };
+  readonly trace: CommandList & Pick<Trace, "joined" | "server"> & { readonly node?: string };
   readonly startedAt: number;
   readonly children?: ReactNode;
 };
@@ -121,7 +121,9 @@ function TracedCommands({ trace, startedAt, children }: CommandsProps): ReactNod
       {(isOneNode || !hasTable) && ofNode}
       {!isOneNode && hasTable && commands.length > 0 && (
         <details open={isOpen} onToggle={({ currentTarget }) => setToggledOpen(currentTarget.open)}>
-          <summary className="min-h-6 cursor-pointer text-mute">{describeNodeCommands(trace.node)}</summary>
+          <summary className="min-h-6 cursor-pointer text-mute">
+            {describeNodeCommands(trace.server ?? trace.node)}
+          </summary>
           {isOpen && <div className="mt-3 grid grid-cols-[minmax(0,1fr)] gap-3">{ofNode}</div>}
         </details>
       )}

@@ -49,9 +49,9 @@ type Props<Result> = {
 };
 
 /** States the cost of a trace, runs it and shows its result. */
-export function TraceDialog<Result extends Pick<Trace, "node" | "durationMs" | "notes" | "rising" | "joined">>(
-  props: Props<Result>,
-): ReactNode {
+export function TraceDialog<
+  Result extends Pick<Trace, "node" | "server" | "durationMs" | "notes" | "rising" | "joined">,
+>(props: Props<Result>): ReactNode {
   const { title, description, hint, resource, suggestedMs = TRACE_MS_DEFAULT, options, isEmpty, run, children } = props;
   const blocked = useBlockedReason(resource, "admin");
   const [durationMs, setDurationMs] = useState(suggestedMs);

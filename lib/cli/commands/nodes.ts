@@ -5,6 +5,7 @@ import {
   describeOtherClients,
   describeShardOutage,
   describeUnknownRoles,
+  nameRedisCluster,
   servesApplications,
 } from "@/lib/contract";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
@@ -24,14 +25,16 @@ export const nodes: Command = {
     output.answer(cluster, () => {
       output.print(summarize(cluster));
       const rows = all.map((node) => [
-        node.id,
-        node.shards ? `Redis Cluster via ${node.address}` : node.address,
+        nameRedisCluster(node, cluster) ?? node.id,
+        node.shards ? `found through ${node.address}` : node.address,
         node.state,
         describeCondition(node),
         node.version ?? "",
       ]);
       printTable(["NODE", "ADDRESS", "STATE", "CONDITION", "VERSION"], rows, output);
-      for (const { id, faults, notes = [], shards = [], isCopy, identification } of all) {
+      for (const node of all) {
+        const { faults, notes = [], shards = [], isCopy, identification } = node;
+        const id = nameRedisCluster(node, cluster) ?? node.id;
         for (const { address, slots, replicas, problem } of isCopy ? [] : shards) {
           const unread = problem === null ? "" : ", unread";
           output.print(`${id}: shard ${plain(address)}, slots: ${slots}, replicas: ${replicas}${unread}`);

@@ -5,6 +5,7 @@ import {
   labelNodeResult,
   listStillBlocked,
   listUnstatedWarnings,
+  nameServer,
   resourceIdOf,
   summarizeConnection,
 } from "@/lib/contract";
@@ -198,7 +199,7 @@ function printAnswer(
 ): void {
   const hasNoTtl = warnings?.some(({ kind }) => kind === "no_ttl") === true;
   const rows = nodes.map((row) => [
-    row.node,
+    nameServer(row),
     labelNodeResult(row, dryRun),
     formatTtl(row, dryRun, hasNoTtl),
     row.reason ?? "",

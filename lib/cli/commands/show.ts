@@ -1,4 +1,4 @@
-import { CONFIRMATION_TEXTS, codedIdOf, describeLibrary, type LockDetail, lockWord } from "@/lib/contract";
+import { CONFIRMATION_TEXTS, codedIdOf, describeLibrary, type LockDetail, lockWord, nameServer } from "@/lib/contract";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import { isUnknownName, printSearch, searchElsewhere } from "../explanations/absent-name";
 import { EXACT_OPTION, offerLockTrace } from "../explanations/similar-keys";
@@ -73,8 +73,8 @@ function printLock(lock: LockDetail, scope: Scope | null, hasValue: boolean, out
   if (lock.confirmedBy !== null) output.print(`Confirmed by: ${CONFIRMATION_TEXTS[lock.confirmedBy]}`);
   const library = describeLibrary(layout);
   if (library !== null) output.print(`${lock.mayNotBeLock ? "Possible library:" : "Library:"} ${plain(library)}`);
-  const rows = nodes.map(({ node, reading, fingerprint, remainingMs, reason }) => [
-    node,
+  const rows = nodes.map(({ reading, fingerprint, remainingMs, reason, ...place }) => [
+    nameServer(place),
     reading === "token"
       ? (fingerprint ?? "")
       : reading === "free"

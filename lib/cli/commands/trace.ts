@@ -11,6 +11,7 @@ import {
   type LockDetail,
   listJoinedAnswers,
   lockWord,
+  nameServer,
   type RefusedKeys,
   readableKey,
   resourceIdOf,
@@ -222,7 +223,7 @@ function printJoined(
   for (const line of lines) output.print(plain(line));
   if (trace.commands.length === 0 || !(isVerbose || hasInvalidCommands(trace))) return;
   output.print("");
-  output.print(plain(`${describeNodeCommands(trace.node)}:`));
+  output.print(plain(`${describeNodeCommands(nameServer(trace))}:`));
   printer.finish(trace);
 }
 

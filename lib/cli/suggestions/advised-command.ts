@@ -113,7 +113,7 @@ export async function describeValueCommand(lock: LockDetail, session: Session): 
     return [`To read its value: ${session.formatCommand(["show", lockWord(resource), "--value"])}`];
   const reading = findKeyReading(lock);
   const node = cluster?.nodes.find(({ id }) => id === reading?.node);
-  return reading && node ? [`To read its value: ${redisCliCommand(node, resource, reading.type)}`] : [];
+  return reading && node ? [`To read its value: ${redisCliCommand(node, resource, reading)}`] : [];
 }
 
 /** The option that spares a later hold with the same value, since the operator checks this one before pasting the command. */

@@ -33,7 +33,9 @@ export interface ShardStatus {
   readonly address: string;
   /** The last one that the primary reported. */
   readonly runId?: string | null;
-  readonly replication?: Pick<MasterStatus, "replicationId" | "formerReplicationId" | "counters">;
+  readonly replication?: Pick<MasterStatus, "replicationId" | "formerReplicationId" | "counters" | "uptimeMs">;
+  /** Its lowest hash slot, which identifies the shard across a failover. */
+  readonly firstSlot?: number | undefined;
   /** Whether a key is in its hash slots. */
   readonly covers?: (resource: string) => boolean;
   /** The number of its hash slots. */

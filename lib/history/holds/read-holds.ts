@@ -94,7 +94,7 @@ export async function readHolds(
       ...list,
       serverEvents: events
         .filter(({ at }) => at <= range.to)
-        .map(({ id, kind, nodes, at, until }) => ({ id, kind, nodes, at, until })),
+        .map(({ id, kind, nodes, primaries, at, until }) => ({ id, kind, nodes, primaries, at, until })),
       gaps: gaps.sort((a, b) => a.from - b.from),
       ...coverage,
       notes: [...list.notes, ...coverage.notes],

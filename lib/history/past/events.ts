@@ -1,5 +1,6 @@
 import {
   type DoubleHolder,
+  describeNewPrimaries,
   type History,
   type HistoryEvent,
   isPossibleOverlap,
@@ -87,7 +88,8 @@ function otherEvents(known: EventSources): readonly SearchableEvent[] {
     ...serverEvents.map((event) => {
       const resources = event.holds.map(({ resource }) => resource);
       const losses = event.lost > 0 ? `locks lost ${resources.join(" ")}` : "";
-      return { event, resources, words: `${SEARCH_WORDS[event.kind]} nodes ${event.nodes.join(" ")} ${losses}` };
+      const place = `nodes ${event.nodes.join(" ")} ${describeNewPrimaries(event) ?? ""}`;
+      return { event, resources, words: `${SEARCH_WORDS[event.kind]} ${place} ${losses}` };
     }),
     ...stuck.map(({ event, resources }) => ({
       event,

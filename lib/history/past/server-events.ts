@@ -1,4 +1,12 @@
-import { codedIdOf, groupedBy, joinGaps, type KeyFilter, SERVER_EVENT_KINDS, type ServerEvent } from "@/lib/contract";
+import {
+  codedIdOf,
+  groupedBy,
+  joinGaps,
+  joinPrimaries,
+  type KeyFilter,
+  SERVER_EVENT_KINDS,
+  type ServerEvent,
+} from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { groupReports, type Report } from "./group-reports";
 import type { Range } from "./timelines";
@@ -49,6 +57,7 @@ function mergeReports(reports: readonly Report<ServerEvent>[]): ServerEvent {
     ...events.reduce((a, b) => (b.at < a.at ? b : a)),
     until: Math.max(...events.map(({ until }) => until)),
     gap: joinGaps(events.map(({ gap }) => gap)),
+    primaries: joinPrimaries(events.map(({ primaries }) => primaries)),
     nodes: [...new Set(events.flatMap(({ nodes }) => nodes))].sort(),
     lost: Math.max(holds.size, ...lostByConsole),
     holds: [...holds.values()].map((hold) => ({ ...hold, pathId: codedIdOf(hold.resource) })),

@@ -3,6 +3,7 @@ import {
   capitalize,
   countOf,
   type DoubleHolder,
+  describeNewPrimaries,
   formatDuration,
   groupedBy,
   isExpectedOverlap,
@@ -115,7 +116,9 @@ function serverSentences(events: readonly ServerEvent[], words: TimeFormatter): 
   return [...groupedBy(events, ({ kind }) => kind)].map(([kind, own]) => {
     const [[one, several], [last]] = [SERVER_EVENT_NOUNS[kind], own];
     const nodes = [...new Set(own.flatMap((event) => event.nodes))];
-    const where = `on ${nodes.length === 1 ? "node" : "nodes"} ${listNames(nodes)}`;
+    const primaries = own.length === 1 ? last.primaries : undefined;
+    const where =
+      describeNewPrimaries({ nodes, primaries }) ?? `on ${nodes.length === 1 ? "node" : "nodes"} ${listNames(nodes)}`;
     const when = `at ${words.time(kind === "eviction" ? last.until : last.at)}`;
     const isOnce = own.length === 1 && kind !== "eviction";
     // One event covers the nodes that restarted together.

@@ -32,7 +32,14 @@ export const historyRowSchema = z.discriminatedUnion("kind", [
     client: text.nullable().default(null),
   }),
   holdRowSchema.extend({ kind: z.literal("hold") }),
-  z.object({ kind: z.literal("server"), id: text, revision: number, event: serverEventSchema }),
+  // `primaries` is beside `event`, in which version 0.12 refuses unknown fields when it reads pending rows.
+  z.object({
+    kind: z.literal("server"),
+    id: text,
+    revision: number,
+    event: serverEventSchema,
+    primaries: serverEventSchema.shape.primaries,
+  }),
   z.object({
     kind: z.literal("counts"),
     at: number,
@@ -111,7 +118,8 @@ async function addBatch(
   if (holds.length + incidents.length > 0) await lockHolds(transaction, cluster);
   await writeIncidents(transaction, incidents);
   await writeHolds(transaction, cluster, holds);
-  for (const { id, revision, event } of select("server", {})) {
+  for (const { id, revision, event: fields, primaries } of select("server", {})) {
+    const event = { ...fields, primaries };
     const latest = { revision, kind: event.kind, at: event.at, until: event.until, event: JSON.stringify(event) };
     await transaction
       .insertInto("server_events")

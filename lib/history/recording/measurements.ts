@@ -112,7 +112,7 @@ export class MeasurementRecorder {
     if (this.#pending.size > PENDING_ROWS_MAX) return;
     const known = this.#knownEvents;
     this.#knownEvents = new Map();
-    for (const event of events) {
+    for (const { primaries, ...event } of events) {
       // An event's duration is compared instead of its start and end, which both move with the wall clock.
       const state = [
         event.kind,
@@ -120,10 +120,11 @@ export class MeasurementRecorder {
         event.lost,
         Math.round((event.until - event.at) / 1000),
         event.gap?.until,
+        primaries?.length,
       ].join();
       const last = known.get(event.id);
       const [id, revision] = [last?.id ?? randomUUID(), (last?.revision ?? 0) + Number(last?.state !== state)];
-      if (revision !== last?.revision) this.#queue(id, { kind: "server", id, revision, event });
+      if (revision !== last?.revision) this.#queue(id, { kind: "server", id, revision, event, primaries });
       this.#knownEvents.set(event.id, { id, revision, state });
     }
     this.#dropSamples();

@@ -241,7 +241,7 @@ export class LockInspector {
     const waiting = this.#measureWaiting(resource, { fingerprint, firstSeenAt });
     let readings: readonly Reading[] | undefined;
     const nodes = (): readonly Reading[] => {
-      readings ??= states.map((state) => readingView(state, context, known));
+      readings ??= states.map((state) => readingView(resource, state, context, known));
       return readings;
     };
     const missed = gatherMissedKeys(resource, holds, states, context);

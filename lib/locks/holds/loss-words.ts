@@ -1,6 +1,14 @@
 // What the console says about each way of losing a lock, in an issue, an incident and the timeline.
 
-import { describeClient, formatDuration, type HoldRecord, type IncidentCause, type Loss } from "@/lib/contract";
+import {
+  describeClient,
+  formatDuration,
+  type HoldRecord,
+  type IncidentCause,
+  type Loss,
+  nameServers,
+  type OnServer,
+} from "@/lib/contract";
 
 interface Words {
   /**
@@ -64,11 +72,20 @@ export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
   },
 };
 
-/** The leading cause, and then the others. @param leading replaces the sentence on the leading cause */
-export function describeLoss({ cause, nodes, earlyMs }: Loss, leading?: string): string {
+/**
+ * The leading cause, and then the others.
+ *
+ * @param leading replaces the sentence on the leading cause
+ * @param readings the lock's current ones, if the loss is recent
+ */
+export function describeLoss(
+  { cause, nodes, earlyMs }: Loss,
+  leading?: string,
+  readings: readonly OnServer[] = [],
+): string {
   const tell = (kind: IncidentCause): string => {
     const names = nodes.flatMap(({ node, fate }) => (fate === kind ? node : []));
-    const named = `${names.length === 1 ? "node" : "nodes"} ${names.join(", ")}`;
+    const named = `${names.length === 1 ? "node" : "nodes"} ${nameServers(names, readings).join(", ")}`;
     return LOSS_WORDS[kind].cause(names.length === 0 ? "the nodes" : named, formatDuration(earlyMs ?? 0));
   };
   const others = [...new Set(nodes.map(({ fate }) => fate))].filter(isCause).filter((fate) => fate !== cause);

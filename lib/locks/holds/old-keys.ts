@@ -220,7 +220,7 @@ export function completeKey(
   resource: string,
   { now, readAt, findUptimeMs, findKeyTimes, findInterruptedAt, findNodeTime, clockOffsetMs }: ViewContext,
 ): ReadKey {
-  const startedAt = now - (findUptimeMs?.(key.node) ?? Number.POSITIVE_INFINITY);
+  const startedAt = now - (findUptimeMs?.(key.node, resource) ?? Number.POSITIVE_INFINITY);
   const times = findKeyTimes?.(key.node, resource);
   const writtenAt = times?.reportedAt ?? Number.NEGATIVE_INFINITY;
   // An uptime is too coarse to tell a key that was found just after a start from one that was found before it.

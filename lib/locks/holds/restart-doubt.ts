@@ -48,7 +48,8 @@ export function findRestartDoubts(subject: Subject, context: ViewContext): Resta
   const hasOtherToken = states.some(({ key }) => key !== null && key.fingerprint !== verdict.fingerprint);
   if (context.singleServer || !(hasOtherToken || (verdict.votes > 0 && verdict.votes < verdict.quorum)))
     return undefined;
-  const findUptimeMs = (node: string): number => context.findUptimeMs?.(node) ?? Number.POSITIVE_INFINITY;
+  const findUptimeMs = (node: string): number =>
+    context.findUptimeMs?.(node, subject.resource) ?? Number.POSITIVE_INFINITY;
   const recentMs = Math.max(RECENT_MS_MIN, knownTtlMs, ...states.map(({ key }) => key?.remainingMs ?? 0));
   if (!states.some(({ node, silent }) => silent === null && findUptimeMs(node) < recentMs)) return undefined;
 

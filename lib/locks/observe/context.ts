@@ -1,6 +1,6 @@
 import { type MonotonicMs, quorumOf } from "@/lib/engine/core";
 import type { MasterStatus } from "@/lib/engine/redis";
-import type { Master } from "@/lib/masters";
+import { findShard, type Master } from "@/lib/masters";
 import type { Thread } from "@/lib/masters/layouts";
 import type { ClientDirectory } from "./clients/directory";
 import type { Stall } from "./event-loop-delay";
@@ -43,7 +43,10 @@ export interface ViewContext {
   readonly clockOffsetMs?: (node: string) => number;
   /** The time on the clock of the server that has a key, Unix milliseconds; null if it was never read. */
   readonly findNodeTime?: (node: string, resource: string) => number | null;
-  readonly findUptimeMs?: (node: string) => number | null;
+  /** In a Redis Cluster, the address of the primary that serves a key. */
+  readonly findServer?: (node: string, resource: string) => string | undefined;
+  /** The uptime of the server that has a key. */
+  readonly findUptimeMs?: (node: string, resource: string) => number | null;
   /** Whether a node is known to have started without keys, so that its keys are no older than its uptime. */
   readonly hasStartedEmpty?: (node: string) => boolean;
   /** Whether a node is unreachable, or has not been read yet. */
@@ -179,7 +182,11 @@ export function contextOf(
     notCounted: (node) => notCounted.get(node)?.why ?? null,
     hasVotesOfOthers: (node) => notCounted.get(node)?.hasVotesOfOthers === true,
     isClockWrong: (node) => statuses.get(node)?.condition === "clock",
-    findUptimeMs: (node) => statuses.get(node)?.uptimeMs ?? null,
+    findServer: (node, resource) => findShard(statuses.get(node), resource)?.address,
+    findUptimeMs(node, resource) {
+      const status = statuses.get(node);
+      return (status?.shards ? findShard(status, resource)?.replication : status)?.uptimeMs ?? null;
+    },
     hasStartedEmpty(node) {
       const status = statuses.get(node);
       // A promoted replica has copied its keys from another server.

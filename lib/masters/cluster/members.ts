@@ -44,6 +44,8 @@ export class Members {
   readonly unreadSlots = new Map<number, () => Promise<boolean>>();
   /** Counts redirections to a member last known as a replica. They reveal a failover before the topology does. */
   redirectsToReplicas = 0;
+  /** When some hash slot could last be read, in monotonic milliseconds; null if none ever could. */
+  readableAt: number | null = null;
   readonly #seed: Seed;
   readonly #connected = new Map<string, Member>();
   readonly #listeners = new Set<() => void>();
@@ -129,6 +131,7 @@ export class Members {
   }
 
   notify(): void {
+    if (this.readable.some(({ info }) => info.slots > 0)) this.readableAt = performance.now();
     for (const listener of [...this.#listeners]) listener();
   }
 

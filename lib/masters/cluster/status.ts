@@ -33,6 +33,7 @@ export function describeCluster(
     runId: member.status().runId,
     replication: statuses.get(member),
     covers: (resource: string) => servesSlot(member.info, hashSlot(keyArgument(resource))),
+    firstSlot: member.info.ranges[0]?.[0],
     slots: member.info.slots,
     replicas: members.reachable.filter(({ info }) => info.primaryId === member.info.id).length,
     keys: statuses.get(member)?.keys ?? null,
@@ -64,6 +65,9 @@ export function describeCluster(
     isReconnecting: troubled.length > 0 && troubled.every((member) => member.status().isReconnecting),
     holdsBackScripts: false,
     role: "master",
+    roleName: null,
+    // During CLUSTERDOWN, the configured server may still answer.
+    ...(isDown && { lastAnswerMsAgo: members.readableAt === null ? null : performance.now() - members.readableAt }),
     replica: null,
     replicationId: null,
     formerReplicationId: null,

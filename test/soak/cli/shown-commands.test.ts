@@ -34,7 +34,7 @@ test.each([
   };
   const { lock } = JSON.parse(await run("acquire", lockWord(resource), "--ttl", "60s", ["--note", reason], "--json"));
   expect(
-    shell(redisCliCommand({ address: new URL(cli.nodes[1] ?? "").host, database: 0 }, resource, "string")),
+    shell(redisCliCommand({ address: new URL(cli.nodes[1] ?? "").host, database: 0 }, resource, { type: "string" })),
   ).toContain(lock.token);
   await run("force-expire", lockWord(resource), "--holder", lock.fingerprint, "--yes", ["--reason", reason]);
   expect(await cli.servers[1]?.client.exists(resource)).toBe(0);
@@ -52,7 +52,7 @@ test("the redis-cli command runs on a node with TLS, a user and a database, and 
   const url = `rediss://o$ps:s3cret@127.0.0.1:${port}/2?cacert=${ca.cert}&cert=${own.cert}&key=${own.key}`;
   const { out } = await cli.run(["nodes", "--json"], { REDLOCK_NODES: url });
   expect(out).not.toContain("s3cret");
-  const commands = redisCliCommand(JSON.parse(out).nodes[0], "lock:a", "string").split("; ");
+  const commands = redisCliCommand(JSON.parse(out).nodes[0], "lock:a", { type: "string" }).split("; ");
   expect(commands.map((command) => shell(`echo s3cret | ${command}`)).join("")).toMatch(/holder\n.*-1\n/);
 });
 

@@ -105,7 +105,7 @@ test("the redis-cli command for a pinned certificate says that it needs --cacert
   const address = `127.0.0.1:${port}`;
   const { fingerprint256 } = new X509Certificate(readFileSync(own.cert));
   const cliArguments = listCliArguments(`rediss://${address}?fingerprint=${fingerprint256}`);
-  const command = redisCliCommand({ address, database: 0, cliArguments }, "lock:a", "string");
+  const command = redisCliCommand({ address, database: 0, cliArguments }, "lock:a", { type: "string" });
   const run = (line: string): string => spawnSync("sh", ["-c", line], { encoding: "utf8" }).stdout;
   expect(run(command)).toContain("add --cacert FILE");
   expect(run(command.replaceAll("--tls", `--tls --cacert ${ca.cert}`))).toBe("holder\n-1\n");

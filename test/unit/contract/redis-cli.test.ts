@@ -13,17 +13,17 @@ it.each([
     "redis-cli -s '/run/redis.sock' TYPE 'a'; redis-cli -s '/run/redis.sock' PTTL 'a'",
   ],
 ])("shows %s %s %s", (address, resource, type, command) => {
-  expect(redisCliCommand({ address, database: 0 }, resource, type)).toBe(command);
+  expect(redisCliCommand({ address, database: 0 }, resource, { type })).toBe(command);
 });
 
 it("lets no resource break out of the shell's quotes", () => {
-  expect(redisCliCommand({ address: "127.0.0.1:1", database: 0 }, "a'; rm -rf ~ #", null)).toContain(
+  expect(redisCliCommand({ address: "127.0.0.1:1", database: 0 }, "a'; rm -rf ~ #", { type: null })).toContain(
     `GET 'a'\\''; rm -rf ~ #'`,
   );
 });
 
 it("names the database where it is not the first", () => {
-  expect(redisCliCommand({ address: "127.0.0.1:1", database: 3 }, "a", null)).toBe(
+  expect(redisCliCommand({ address: "127.0.0.1:1", database: 3 }, "a", { type: null })).toBe(
     "redis-cli -p 1 -n 3 GET 'a'; redis-cli -p 1 -n 3 PTTL 'a'",
   );
 });

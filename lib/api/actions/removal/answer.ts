@@ -34,6 +34,7 @@ const remainingMs = z.number().nonnegative();
 const nodeResultSchema = z
   .strictObject({
     node: z.string(),
+    server: z.string().optional().describe("In a Redis Cluster: address of the primary of the key's shard."),
     result: z
       .enum(["deleted", "revoked", "changed", "gone", "unreachable"])
       .describe(

@@ -2,7 +2,7 @@
 
 import { AppError } from "@/lib/contract";
 import type { KeyDecision } from "@/lib/locks";
-import { type ChangeAnswer, describeWriteRefusal } from "@/lib/masters";
+import { type ChangeAnswer, describeWriteRefusal, findShard } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
 import { readNode } from "./read-nodes";
@@ -83,7 +83,7 @@ export async function changeNodes(
     }),
   );
   // A replica, or a second address of a server, reports the result of the node that it follows.
-  return results.map((result, index) => {
+  const reported = results.map((result, index): NodeResult => {
     const node = nodes[index];
     const original = results.find((other) => other.node === node?.original);
     if (node === undefined || original === undefined || !node.hasTarget) return result;
@@ -97,6 +97,10 @@ export async function changeNodes(
       };
     const reason = replica ? `by replication from ${original.node}` : `the same server as ${original.node}`;
     return { ...original, node: result.node, reason };
+  });
+  return reported.map((result, index) => {
+    const server = findShard(nodes[index]?.master.status(), resource)?.address;
+    return server === undefined ? result : { ...result, server };
   });
 }
 

@@ -12,6 +12,7 @@ import {
   isAssumedHeld,
   joinWithAnd,
   type LockDetail,
+  nameServers,
   type RemovalSituation,
   type SituationStatement,
   summarizeHolder,
@@ -223,10 +224,8 @@ function describeLastRenewal(lock: LockDetail): { fact: string; label: string } 
 function oldKeys(subject: Subject): SituationStatement | null {
   const { oldKeys: keys, mayProtectWork, ages } = subject;
   if (keys.length === 0) return null;
-  const where =
-    keys.length === 1
-      ? `Node ${keys[0]?.node} still has a key`
-      : `Nodes ${joinWithAnd(listNames(keys))} still have keys`;
+  const names = joinWithAnd(nameServers(listNames(keys), subject.lock.nodes));
+  const where = keys.length === 1 ? `Node ${names} still has a key` : `Nodes ${names} still have keys`;
   const ago = formatElapsed(ages.now - Math.max(...keys.map(({ unfinished }) => unfinished?.at ?? ages.now)));
   return {
     kind: "old_keys",
@@ -241,7 +240,7 @@ function describeOldKeysEffect(subject: Subject): string {
   const { nodes, mayProtectWork } = subject;
   const sameValue = nodes.filter(({ hasTarget, age }) => hasTarget && age !== "old");
   if (mayProtectWork && sameValue.length > 0)
-    return `The same value on ${joinWithAnd(listNames(sameValue))} stays. It may be a new holder's, or the old holder may still be working.`;
+    return `The same value on ${joinWithAnd(nameServers(listNames(sameValue), subject.lock.nodes))} stays. It may be a new holder's, or the old holder may still be working.`;
   if (mayProtectWork) {
     const isChecked = [alive, absent, possiblyActive].some((row) => row(subject) !== null);
     return `The old holder may still rely on the lock.${isChecked ? "" : ` ${describeCheck(subject)}`}`;

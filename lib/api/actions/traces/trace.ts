@@ -22,7 +22,7 @@ import {
 } from "@/lib/contract";
 import { withLinkedSignal } from "@/lib/engine/core";
 import { concealName } from "@/lib/locks";
-import type { Master, TracedKey } from "@/lib/masters";
+import { findShard, type Master, type TracedKey } from "@/lib/masters";
 import { adviseOnField } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
 import { lockParamsSchema } from "../input";
@@ -106,6 +106,7 @@ export const trace = endpoint("POST /locks/{id}/trace", {
     const { node, endedBy, notes, startedAt, otherTraffic } = traced;
     const [key] = traced.keys as [CorrectedKey];
     return {
+      server: findShard(masters.find(({ id }) => id === node)?.status(), resource)?.address,
       steps: toSteps(key, startedAt),
       ...toCommandList(key, startedAt, keepsValues, traced.letters),
       joined: traced.describeJoin?.(keepsValues),

@@ -1,6 +1,7 @@
 import { groupedBy } from "../../helpers/maps";
 import { countOf, joinWithAnd } from "../../helpers/words";
 import { CONNECTION_LABELS, type HolderConnection } from "../../schemas/holders/holder-connection";
+import { nameServer, type OnServer } from "./server-names";
 
 /** What a force-expire or revoke will do, and did, on one node. Labels on pages and in the CLI; the API keeps its own names. */
 const NODE_RESULT_LABELS = {
@@ -11,8 +12,7 @@ const NODE_RESULT_LABELS = {
   unreachable: { will: "no reply: key may remain", did: "no reply: key may remain" },
 } as const;
 
-export interface NodeOutcome {
-  readonly node: string;
+export interface NodeOutcome extends OnServer {
   readonly result: keyof typeof NODE_RESULT_LABELS;
   readonly reason: string | null;
   readonly isRefused?: true;
@@ -28,8 +28,10 @@ export function labelNodeResult(
 }
 
 /** Such as "a key stays on b", for the keys that have the value but may be another hold's; null without any. */
-export function describeKeptKeys(nodes: readonly Pick<NodeOutcome, "node" | "isKept">[] = []): string | null {
-  const kept = nodes.flatMap(({ node, isKept }) => (isKept ? node : []));
+export function describeKeptKeys(
+  nodes: readonly Pick<NodeOutcome, "node" | "server" | "isKept">[] = [],
+): string | null {
+  const kept = nodes.flatMap((each) => (each.isKept ? nameServer(each) : []));
   return kept.length === 0 ? null : `${kept.length === 1 ? "a key stays" : "keys stay"} on ${joinWithAnd(kept)}`;
 }
 
@@ -37,7 +39,7 @@ export function describeKeptKeys(nodes: readonly Pick<NodeOutcome, "node" | "isK
 export function describeRefusals(nodes: readonly Omit<NodeOutcome, "result">[] = []): string[] {
   const refused = nodes.filter(({ isRefused }) => isRefused);
   return [...groupedBy(refused, ({ reason }) => reason ?? "")].map(
-    ([reason, group]) => `Refused by ${group.map(({ node }) => node).join(", ")}: ${reason.replace(/\.$/, "")}.`,
+    ([reason, group]) => `Refused by ${group.map(nameServer).join(", ")}: ${reason.replace(/\.$/, "")}.`,
   );
 }
 

@@ -17,11 +17,12 @@ export const GROUP_NODE_LABELS: Readonly<Record<JoinedRow["groups"][number]["nod
 
 export function describeTracedNodes({
   node,
+  server = node,
   durationMs,
   joined,
-}: Pick<Trace, "node" | "durationMs" | "joined">): string {
+}: Pick<Trace, "node" | "server" | "durationMs" | "joined">): string {
   const traced = joined?.nodes.filter((each) => each.traced !== "no").length ?? 1;
-  const nodes = traced > 1 ? `${traced} of ${joined?.nodes.length} nodes` : `node ${node}`;
+  const nodes = traced > 1 ? `${traced} of ${joined?.nodes.length} nodes` : `node ${server}`;
   return `Traced ${nodes} for ${formatDuration(durationMs)}.`;
 }
 

@@ -1,6 +1,6 @@
 import { bytesOfKey } from "@/lib/engine/core";
 import type { ClusterNode } from "../../schemas/cluster/cluster-answer";
-import type { LockDetail } from "../../schemas/locks/answers";
+import type { LockDetail, Reading } from "../../schemas/locks/answers";
 import { readableKey } from "../names/readable-key";
 
 /** Quotes a text for a POSIX shell. */
@@ -29,7 +29,7 @@ const READ_BY_TYPE: Readonly<Record<string, (key: string) => string>> = {
 /**
  * Commands that read the key and its expiry on one node.
  *
- * @param type Redis type of the key; null if unknown
+ * @param reading the key's Redis type (null if unknown), and its server in a Redis Cluster
  */
 export function redisCliCommand(
   {
@@ -39,11 +39,11 @@ export function redisCliCommand(
     cliArguments = [],
   }: Pick<ClusterNode, "address" | "database" | "shards" | "cliArguments">,
   resource: string,
-  type: string | null,
+  { type, server = address }: Pick<Reading, "type" | "server">,
 ): string {
   const isPlain = readableKey(resource) === resource;
   const target = [
-    targetOf(address),
+    targetOf(server),
     ...cliArguments.map(quoteIfNeeded),
     ...(shards === undefined ? [] : ["-c"]),
     ...(database === 0 ? [] : [`-n ${database}`]),

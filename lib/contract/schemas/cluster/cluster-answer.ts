@@ -169,7 +169,11 @@ export const nodeSchema = z
       .nonnegative()
       .nullable()
       .describe("Number of keys in the database, locks or not; null if unknown."),
-    lastAnswerMsAgo: remainingMs.nullable().describe("Age of the last answer (ms); null when there never was one."),
+    lastAnswerMsAgo: remainingMs
+      .nullable()
+      .describe(
+        "Age of the last answer (ms); null when there never was one. Of a Redis Cluster that is down: time since a shard could be read.",
+      ),
     faults: z.array(z.string()).describe("Problems, as sentences with the next step."),
     notes: z
       .array(z.string())

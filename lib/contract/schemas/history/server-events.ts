@@ -20,6 +20,10 @@ export const serverEventSchema = z
         "Of a Sentinel failover: the time in which two masters may have accepted locks, while the " +
           "console read only one.",
       ),
+    primaries: z
+      .array(z.strictObject({ from: z.string(), to: z.string() }))
+      .optional()
+      .describe("Of a failover in a Redis Cluster or behind Sentinel: addresses of the old and the new primaries."),
     lost: count.describe("Number of holds of confirmed locks that are known to have been lost in the event."),
     holds: z
       .array(z.strictObject({ ...STORED_LOCK_IDS, resource: z.string(), fingerprint: z.string().nullable() }))
@@ -28,6 +32,12 @@ export const serverEventSchema = z
   .meta({ title: "ServerEvent" });
 
 export type ServerEvent = z.infer<typeof serverEventSchema>;
+
+/** The distinct changes of primary that several steps or consoles report of one event. */
+export function joinPrimaries(all: readonly ServerEvent["primaries"][]): ServerEvent["primaries"] {
+  const changes = new Map(all.flatMap((each) => each ?? []).map((each) => [`${each.from} ${each.to}`, each]));
+  return changes.size === 0 ? undefined : [...changes.values()];
+}
 
 /** The time that covers the gaps of several nodes or consoles in one event. */
 export function joinGaps(all: readonly ServerEvent["gap"][]): ServerEvent["gap"] {

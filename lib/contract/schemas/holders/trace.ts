@@ -104,6 +104,7 @@ const runFields = {
 
 export const traceSchema = z
   .strictObject({
+    server: z.string().optional().describe("In a Redis Cluster: address of the primary of the key's shard."),
     clients: clientsSchema,
     steps: stepsSchema,
     ...commandListSchema.shape,

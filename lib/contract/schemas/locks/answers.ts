@@ -25,6 +25,7 @@ import { lockStatusSchema, purposeSchema, verdictCountsSchema, verdictSchema } f
 const readingSchema = z
   .strictObject({
     node: z.string(),
+    server: z.string().optional().describe("In a Redis Cluster: address of the primary of the key's shard."),
     reading: z
       .enum(["token", "free", "unknown", "foreign"])
       .describe(

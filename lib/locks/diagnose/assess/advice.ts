@@ -11,6 +11,7 @@ import {
   expectsRenewal,
   isImpliedIntent,
   joinWithAnd,
+  nameServers,
   PURPOSES,
   RESTART_WAITERS,
 } from "@/lib/contract";
@@ -259,7 +260,7 @@ const MINORITY_ADVICE: readonly AdviceRow[] = [
     when: ({ facts }) => listRivalNodes(facts).length > 0,
     advise: ({ facts }) =>
       investigate(
-        `Another token is on ${joinWithAnd(listRivalNodes(facts))}. It may be from an attempt that failed or is under way. Or its client lists fewer masters, and is a second holder.`,
+        `Another token is on ${joinWithAnd(nameServers(listRivalNodes(facts), facts.nodes()))}. It may be from an attempt that failed or is under way. Or its client lists fewer masters, and is a second holder.`,
         TRACE_NODES,
       ),
   },

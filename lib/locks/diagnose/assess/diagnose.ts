@@ -8,6 +8,8 @@ import {
   escapeInvisible,
   formatDuration,
   joinWithAnd,
+  nameServer,
+  nameServers,
   readableKey,
   summarizeHolder,
 } from "@/lib/contract";
@@ -231,15 +233,15 @@ function describeNeighbor({ neighbor, readAt, showsAddresses }: LockFacts): stri
 function describeRestarts(facts: LockFacts): string[] {
   const { hold, heldMs, holder, verdict, findUptimeMs } = facts;
   if (!isHeld(facts) || verdict.margin === null) return [];
-  const nodes = facts.nodes().map((node) => ({ ...node, uptimeMs: findUptimeMs?.(node.node) ?? null }));
+  const nodes = facts.nodes().map((node) => ({ ...node, uptimeMs: findUptimeMs?.(node.node, facts.resource) ?? null }));
   const holding = nodes.filter(({ fingerprint }) => fingerprint === verdict.fingerprint);
   const longestUptimeMs = Math.max(0, ...holding.map(({ uptimeMs }) => uptimeMs ?? 0));
   const ageMs = holder?.heldMs ?? Math.max(heldMs ?? 0, hold.isStartExact ? 0 : RECENT_RESTART_MS);
   // A node is mentioned if it started during the hold, and later than some node that has the key.
   const limitMs = Math.min(ageMs + UPTIME_ERROR_MS, longestUptimeMs - UPTIME_ERROR_MS);
-  return nodes.flatMap(({ node, reading, uptimeMs }) =>
+  return nodes.flatMap(({ reading, uptimeMs, ...place }) =>
     reading === "free" && uptimeMs !== null && uptimeMs <= limitMs
-      ? `Node ${node} restarted ${formatAge(uptimeMs)} ago, and has no key.`
+      ? `Node ${nameServer(place)} restarted ${formatAge(uptimeMs)} ago, and has no key.`
       : [],
   );
 }
@@ -248,11 +250,11 @@ function describeRestarts(facts: LockFacts): string[] {
 export function warnOfRestarts(facts: LockFacts): string | undefined {
   const { restartDoubts: doubts = [] } = facts;
   if (doubts.length === 0) return undefined;
-  const nodes = [...new Set(doubts.flatMap(({ restarted }) => restarted))].sort();
+  const nodes = nameServers([...new Set(doubts.flatMap(({ restarted }) => restarted))].sort(), facts.nodes());
   const [subject, bound] = nodes.length === 1 ? ["Node", ""] : ["Nodes", "up to "];
   const verb = doubts.every(({ isLater }) => isLater) ? "restarted" : "started";
   const age = formatAge(Math.max(...doubts.map(({ uptimeMs }) => uptimeMs)));
-  const others = joinWithAnd(doubts.flatMap((doubt) => doubt.nodes).sort());
+  const others = joinWithAnd(nameServers(doubts.flatMap((doubt) => doubt.nodes).sort(), facts.nodes()));
   const client = isHeld(facts)
     ? `another client, whose token is on ${others}, may also`
     : "the client that set it may still";

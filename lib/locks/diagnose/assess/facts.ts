@@ -49,7 +49,7 @@ export interface LockFacts extends MissedKeyFacts {
   readonly nodeCount: number;
   /** Costly, and only needed for texts and advice. */
   nodes(): readonly Reading[];
-  readonly findUptimeMs?: ((node: string) => number | null) | undefined;
+  readonly findUptimeMs?: ((node: string, resource: string) => number | null) | undefined;
   /** Too few nodes work for the holder to renew or release the lock. */
   readonly isInOutage: boolean;
   /** Set if no client can lock because an address leads to a Sentinel or a replica: the cause and the next step. */

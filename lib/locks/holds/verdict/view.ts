@@ -172,7 +172,12 @@ export function layoutOf(
   return { id, label, confidence, ...(locksOn === "one_server" ? { isOneServer: true } : {}), locksOn };
 }
 
-export function readingView(state: NodeKeyState, context: ViewContext, known: LockKnowledge): Reading {
+export function readingView(
+  resource: string,
+  state: NodeKeyState,
+  context: ViewContext,
+  known: LockKnowledge,
+): Reading {
   const { node, key, roundTripMs } = state;
   const held = readingAt(state, context.now, holdsAlone(state, context, known));
   const left = held.kind === "free" && key !== null ? leftBehind(key, context.now) : null;
@@ -181,6 +186,7 @@ export function readingView(state: NodeKeyState, context: ViewContext, known: Lo
   // One literal for all kinds: spreading a common part takes ten times as long, and there are five of these per lock.
   return {
     node,
+    server: context.findServer?.(node, resource),
     reading: reading.kind,
     quarantined: context.isQuarantined(node),
     roundTripMs,

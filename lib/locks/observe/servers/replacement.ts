@@ -1,6 +1,7 @@
 // Detects that a restart or failover has replaced a node's server, and whether the new server started without keys.
 // Times are monotonic milliseconds.
 
+import type { ServerEvent } from "@/lib/contract";
 import type { MasterStatus } from "@/lib/engine/redis";
 
 /** An uptime is the difference of two times in whole seconds, so it can be a second too long. */
@@ -39,6 +40,15 @@ function findShardReplacement(before: MasterStatus, status: MasterStatus): "rest
     old.some((each) => each.address === address && each.runId && runId && each.runId !== runId),
   );
   return isRestarted ? "restart" : null;
+}
+
+/** The old and the new primaries of a failover; none if the node's address hides them, as a provider's does. */
+export function listNewPrimaries(before: DatedStatus, after: DatedStatus): NonNullable<ServerEvent["primaries"]> {
+  const changes = after.status.shards?.flatMap(({ firstSlot, address }) => {
+    const old = before.status.shards?.find((each) => each.slots > 0 && each.firstSlot === firstSlot);
+    return old === undefined ? [] : { from: old.address, to: address };
+  });
+  return (changes ?? [{ from: before.address, to: after.address }]).filter(({ from, to }) => from !== to);
 }
 
 /** The time by which a server that restarted between `checkedAt` and `now` had started. */

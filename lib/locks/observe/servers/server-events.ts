@@ -1,4 +1,4 @@
-import { type HoldRecord, joinGaps, resourceIdOf, type ServerEvent } from "@/lib/contract";
+import { type HoldRecord, joinGaps, joinPrimaries, resourceIdOf, type ServerEvent } from "@/lib/contract";
 
 const EVENTS_MAX = 200;
 const NAMED_HOLDS_MAX = 100;
@@ -42,6 +42,12 @@ export class ServerEvents {
     const event = this.#events.findLast((each) => each.id === id);
     if (event !== undefined)
       this.#replace({ ...event, until: Math.max(event.until, gap.until), gap: joinGaps([event.gap, gap]) });
+  }
+
+  /** Adds to a failover which primaries were replaced. */
+  notePrimaries(id: string, primaries: ServerEvent["primaries"]): void {
+    const event = this.#events.findLast((each) => each.id === id);
+    if (event !== undefined) this.#replace({ ...event, primaries: joinPrimaries([event.primaries, primaries]) });
   }
 
   noteLost({ resource, fingerprint, loss }: HoldRecord): void {

@@ -3,7 +3,7 @@ import type { Failures } from "../../common/failures";
 import type { Interruption } from "../mirror/follower";
 import type { NodeWatch } from "../mirror/watch";
 import { ClockSteps } from "./clock-steps";
-import { type DatedStatus, findReplacement, findStart, hasStartedEmpty } from "./replacement";
+import { type DatedStatus, findReplacement, findStart, hasStartedEmpty, listNewPrimaries } from "./replacement";
 import { ReplicationOffsets } from "./replication";
 import type { ServerDisruption } from "./server-disruption";
 import type { ServerEvents } from "./server-events";
@@ -118,7 +118,7 @@ export class ServerWatch {
     this.#before = { status, checkedAt, address };
     if (before === null) return;
     const replacement = findReplacement(before, this.#before, now);
-    if (replacement !== null) this.#noteReplacement(replacement, before, status, now);
+    if (replacement !== null) this.#noteReplacement(replacement, before, this.#before, now);
     else {
       const old = before.status;
       // `flushes` counts the times that this database was found emptied, and `counters.flushes` the commands that empty
@@ -164,8 +164,9 @@ export class ServerWatch {
    *
    * Except in the third case, `#checkRestart` may still lower it to `NEVER`.
    */
-  #noteReplacement(kind: "restart" | "failover", before: DatedStatus, status: MasterStatus, now: number): void {
+  #noteReplacement(kind: "restart" | "failover", before: DatedStatus, after: DatedStatus, now: number): void {
     const { checkedAt } = before;
+    const { status } = after;
     // Cancels a pending `#checkRestart`: the counters of this server say nothing about the one before it.
     this.#unchecked = null;
     if (this.#findUnexplained(checkedAt) === null) {
@@ -178,6 +179,7 @@ export class ServerWatch {
       const confirmed = this.#confirm(kind, disruption, mayHaveUntil);
       const { event } = confirmed;
       this.#unchecked = confirmed;
+      if (event !== null) this.#events.notePrimaries(event, listNewPrimaries(before, after));
       // `formerMaster` is set after a Sentinel failover. There may have been two masters since the replica last had
       // every write, or, if that time is unknown, since `ANNOUNCE_MS` before the previous status.
       const replacedAt = status.formerMaster?.replacedAt;

@@ -5,6 +5,7 @@ import {
   type LockDetail,
   type LockState,
   nameLibrary,
+  nameServers,
 } from "@/lib/contract";
 import type { Layouts } from "@/lib/masters/layouts";
 import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
@@ -24,7 +25,7 @@ export function hintsOf(lock: LockState, layouts: Layouts): string[] {
     const client = nameLibrary(lock.layout) ?? "Its client";
     const locks = isOneServer ? "locks on one server" : "may lock on one server";
     hints.push(
-      `${client} ${locks} (${alone.join(", ")}). The console acquires on a quorum, which may be free, so both could hold the lock.`,
+      `${client} ${locks} (${nameServers(alone, lock.nodes).join(", ")}). The console acquires on a quorum, which may be free, so both could hold the lock.`,
     );
   }
   const mayBeLock = lock.certainty === "possible" && lock.resemblance !== undefined;
@@ -41,7 +42,7 @@ export function hintsOf(lock: LockState, layouts: Layouts): string[] {
     );
   const unread = lock.nodes.flatMap(({ node, reading }) => (reading === "unknown" ? [node] : []));
   if (lock.verdict === "free" && unread.length > 0) {
-    hints.push(`A key may remain on ${unread.join(", ")}, which could not be read.`);
+    hints.push(`A key may remain on ${nameServers(unread, lock.nodes).join(", ")}, which could not be read.`);
   }
   if (layouts.mayReturn(layoutId) && holding.length > 0) {
     hints.push(
@@ -61,23 +62,24 @@ export function describeSharing(facts: LockFacts): string[] {
 }
 
 /** A hint about the keys on nodes that a force-expire has missed, if they may be a new holder's. */
-export function describeUnclearKeys({ unclearKeys }: LockDetail): string[] {
+export function describeUnclearKeys({ unclearKeys, nodes }: LockDetail): string[] {
   if (unclearKeys === undefined) return [];
   return [
-    `A force-expire missed ${unclearKeys.nodes.join(", ")}. The same value is there now, but the console cannot tell an old key from a new holder's.`,
+    `A force-expire missed ${nameServers(unclearKeys.nodes, nodes).join(", ")}. The same value is there now, but the console cannot tell an old key from a new holder's.`,
   ];
 }
 
 /** What a force-expire has left, and may have left on nodes that still cannot be read. */
-export function warnOfMissedKeys({ missedKeys, unreadKeys }: LockFacts): string | undefined {
+export function warnOfMissedKeys({ missedKeys, unreadKeys, nodes: readings }: LockFacts): string | undefined {
+  const name = (nodes: readonly string[]): string => joinWithAnd(nameServers(nodes, readings()));
   const sentences: string[] = [];
   if (missedKeys !== undefined)
-    sentences.push(`A force-expire missed ${joinWithAnd(missedKeys.nodes)}, and the old key is still there.`);
+    sentences.push(`A force-expire missed ${name(missedKeys.nodes)}, and the old key is still there.`);
   if (unreadKeys !== undefined) {
     const { nodes } = unreadKeys;
     const when = nodes.length === 1 ? "that node is" : "those nodes are";
     sentences.push(
-      `A force-expire missed ${joinWithAnd(nodes)}, so the old key may remain there. It can be finished when ${when} back.`,
+      `A force-expire missed ${name(nodes)}, so the old key may remain there. It can be finished when ${when} back.`,
     );
   }
   return sentences.join(" ") || undefined;

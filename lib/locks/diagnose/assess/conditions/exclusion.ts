@@ -49,11 +49,11 @@ export const LOST: ConditionRow = {
     severity: facts.lost?.claimedUntil == null || isBlockedByQuarantine(facts) ? "warning" : "critical",
   }),
   issue: "lost",
-  evidence({ lost }) {
+  evidence({ lost, nodes }) {
     if (lost === null) return null;
     const holder = nameFormerHolder(lost.record) ?? "Its holder at that time";
     const belief = lost.claimedUntil === null ? "may still rely on the lock" : "still reports the lock as its own";
-    return { kind: "lost", text: `${describeLoss(lost.loss)} ${holder} ${belief}.`, numbers: {} };
+    return { kind: "lost", text: `${describeLoss(lost.loss, undefined, nodes())} ${holder} ${belief}.`, numbers: {} };
   },
   advice: (facts) =>
     investigate(

@@ -5,7 +5,7 @@
 // means that a token that never had a quorum is renewed, or reported as held. In a row, `followsNodes` means that a
 // node failure can cause the condition, and a number from `detect` is the milliseconds until it applies.
 
-import { type Evidence, formatDuration } from "@/lib/contract";
+import { type Evidence, formatDuration, nameServers } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { ATTEMPT_MS } from "../../../holds/attempts";
 import { measureHolderValidityMs } from "../../../holds/validity";
@@ -135,7 +135,7 @@ export const UNEVEN_EXPIRY: ConditionRow = {
     );
     const longestMs = Math.max(0, ...ends.map(({ remainingMs }) => remainingMs));
     const reached = ends.filter(({ remainingMs }) => longestMs - remainingMs <= UNEVEN_MS).map(({ node }) => node);
-    const text = `TTLs differ by ${formatDuration(spreadMs)}. Longest on ${reached.join(", ")} (${reached.length} of ${ends.length} nodes).`;
+    const text = `TTLs differ by ${formatDuration(spreadMs)}. Longest on ${nameServers(reached, nodes()).join(", ")} (${reached.length} of ${ends.length} nodes).`;
     const numbers = {
       spreadMs,
       longestMs,

@@ -3,7 +3,7 @@
 // above the one before. `found` has the conditions detected so far in `detect`, and all of them in `rating`. A
 // condition without a severity is shown, but raises no issue.
 
-import { type Evidence, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
+import { type Evidence, formatDuration, nameServer, PURPOSES, readableKey } from "@/lib/contract";
 import { type DetectedConditions, hasUnexplained, isHeld, type LockFacts, type Rating } from "../facts";
 import { describeWorkRemoval, listHolderSteps, toSearch } from "../holder-steps";
 import { hasLongTtl, isOverYear } from "../limits";
@@ -31,8 +31,8 @@ export const NO_EXPIRY: ConditionRow = {
   rating: rateNoExpiry,
   issue: "no_expiry",
   evidence({ nodes, nodeCount }) {
-    const endless = nodes().flatMap(({ node, type, remainingMs }) =>
-      type !== null && remainingMs === null ? node : [],
+    const endless = nodes().flatMap((each) =>
+      each.type !== null && each.remainingMs === null ? nameServer(each) : [],
     );
     const text = `No TTL ${endless.length === 0 ? "at the last reading" : `on ${endless.join(", ")}`}: the key never expires.`;
     return { kind: "no_expiry", text, numbers: { nodes: endless.length, of: nodeCount } };
