@@ -126,7 +126,7 @@ function NodeTile({ node, label }: { readonly node: ClusterNode; readonly label:
     <li>
       <Link
         href={`/nodes#node-${encodeURIComponent(node.id)}`}
-        title={`${node.address}, ${look.word}, latency ${formatRoundTrip(node.roundTripMs)}`}
+        title={`${node.shards ? "Found through " : ""}${node.address}, ${look.word}, latency ${formatRoundTrip(node.roundTripMs)}`}
         className="flex min-h-8 max-w-64 items-center gap-1.5 rounded-lg border border-line px-2.5 text-[13px] hover:border-edge hover:bg-hover"
       >
         <NodePip look={look} className="size-2.5" />

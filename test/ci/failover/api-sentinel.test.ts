@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from "vitest";
 import { acquireAnswerSchema } from "@/lib/api/actions";
-import { clusterSchema } from "@/lib/contract";
+import { clusterSchema, historySchema, isServerEvent } from "@/lib/contract";
 import { callApi, dataOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
 import { startRedisServers } from "../../support/servers/redis-server";
@@ -65,4 +65,7 @@ test("a failover is shown with the new address, and the node has no vote until e
   expect(votes).toEqual(["quarantined", "granted", "granted"]);
   expect(await replica?.client.keys("r:*")).toEqual([]);
   await until(async () => (await cluster()).voting === 3, "the node to vote again");
+  const readEvents = async () => (await dataOf(callApi("history"), historySchema)).events.filter(isServerEvent);
+  const primaries = [{ from: `127.0.0.1:${master?.port}`, to: `127.0.0.1:${replica?.port}` }];
+  await expect.poll(readEvents, { timeout: 20_000 }).toMatchObject([{ kind: "failover", primaries }]);
 });
