@@ -25,7 +25,7 @@ import { findEarliestEnd, findFate } from "./fates";
 import { isHeld, type NodeKeys, type Observation, type Reading } from "./observation";
 import { hasOtherTtl, judgeOverwrite } from "./overwrite";
 import { proveActivity, proveByReading, proveByRelease } from "./proven-span";
-import { advanceRenewals, isOnSchedule, resumeRenewals } from "./renewal-times";
+import { advanceRenewals, isEarly, isOnSchedule, resumeRenewals } from "./renewal-times";
 import { isProbablySameHold } from "./same-hold";
 import { dateSharers, hasSharerOf } from "./sharers";
 import {
@@ -378,8 +378,13 @@ function followExpiry(hold: HoldDraft, seen: Reading): void {
  */
 function isSeenRenewal(hold: HoldState, seen: Reading): boolean {
   if (seen.fate === "kept") return true;
-  if (seen.fate !== "renewed" || seen.isPolled) return false;
-  return isOnSchedule([...(hold.renewalTimes?.intervalsMs ?? NONE), measureExpiryShiftMs(hold, seen)]);
+  if (seen.fate !== "renewed" || (seen.isPolled && !seen.namesProcess)) return false;
+  return fitsRenewals([...(hold.renewalTimes?.intervalsMs ?? NONE), measureExpiryShiftMs(hold, seen)], seen);
+}
+
+/** Whether the last interval can be a renewal's. No other process writes a process's name, so that needs less evidence. */
+function fitsRenewals(intervalsMs: readonly number[], { namesProcess }: Reading): boolean {
+  return namesProcess ? !isEarly(intervalsMs) : isOnSchedule(intervalsMs);
 }
 
 /** Continues a hold that was not observed for a while, as after an outage or a restart of the console. */
@@ -394,7 +399,7 @@ function resume(hold: HoldDraft, seen: Reading): void {
     doubtClosedConnection(hold, seen.at);
   }
   // A constant may have changed hands meanwhile, or with the last write that the record has.
-  if (seen.scope === "constant") hold.mayBeReacquired ||= !isOnSchedule(hold.renewalTimes?.intervalsMs ?? NONE);
+  if (seen.scope === "constant") hold.mayBeReacquired ||= !fitsRenewals(hold.renewalTimes?.intervalsMs ?? NONE, seen);
   // A jump of the TTL is recorded even if it was found after a gap. Its TTL is then only a lower bound.
   const { fromMs, isTtlLowerBound } = record.renewedAt.at(-1) ?? {};
   const isUndatedJump = fromMs !== undefined && isTtlLowerBound === true;

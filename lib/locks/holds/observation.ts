@@ -108,6 +108,8 @@ export interface Reading {
   readonly isRevoked: boolean;
   /** No other holder can have this value. */
   readonly namesHolder: boolean;
+  /** The value has a holder's name with a number, such as `web-1:4242`. A name without one may be a whole service's. */
+  readonly namesProcess?: boolean;
   /** How well the value identifies one hold, from a token that is new for each acquire to a constant such as `1`. */
   readonly scope: ValueScope;
   /** What an unbroken trace showed since the reading before, or else what tracking reported. */
@@ -199,7 +201,7 @@ export function toReading(
   const ends = keys.map(earliestEnd).sort((a, b) => b - a);
   const endAt = ends[quorumOf(states.length) - 1] ?? ends[0] ?? now;
   const readAt = keys.length === 0 ? now : Math.max(...keys.map(({ receivedAt }) => receivedAt));
-  const { type, valueKind, clientTag } = keys[0] ?? {};
+  const { type, valueKind, clientTag, holderName } = keys[0] ?? {};
   const hasKnownClient = Boolean(clientTag && context.clients?.findById(clientTag.clientId));
   const remainingMs = longestRemaining(states, fingerprint, now);
   const writes = listWrites(nodeKeys, fingerprint);
@@ -227,6 +229,7 @@ export function toReading(
       states.every(({ key }) => key?.isFound !== false || (fingerprint !== null && key.fingerprint !== fingerprint)),
     isRevoked: recognition?.id === REVOKED_LAYOUT_ID,
     namesHolder: valueKind === "token",
+    namesProcess: /\d/.test(recognition?.unmaskedLabel ?? recognition?.holderLabel ?? holderName ?? ""),
     scope: values.find({ type, valueKind, clientTag, recognition, fingerprint }, hasKnownClient),
     fate: traced?.fate ?? (isExpiryMoved ? (changes.some(isTwoWrites) ? "rewritten" : "renewed") : "unchanged"),
     isPolled: context.trackedSince === Number.POSITIVE_INFINITY,

@@ -169,13 +169,18 @@ export function findRenewalTiming(hold: HoldRecord): RenewalTiming | null {
   return { lastAt, everyMs: intervalsMs[intervalsMs.length >> 1] ?? null, lateAt };
 }
 
-/** Whether the last of these intervals fits the earlier ones: it is neither clearly shorter, nor late. */
-export function isOnSchedule(intervalsMs: readonly number[]): boolean {
+/** Whether the last of these intervals is clearly shorter than several earlier ones. */
+export function isEarly(intervalsMs: readonly number[]): boolean {
   const [earlierMs, lastMs] = [intervalsMs.slice(0, -1), intervalsMs.at(-1) ?? 0];
   const [shortestMs, longestMs] = [Math.min(...earlierMs), Math.max(...earlierMs)];
   // The more the intervals differ, the earlier a renewal may come.
-  const earliestMs = EARLY_SHARE * shortestMs - (longestMs - shortestMs);
-  return intervalsMs.length >= INTERVALS_MIN && lastMs >= earliestMs && lastMs < findLateMs(longestMs);
+  return intervalsMs.length >= INTERVALS_MIN && lastMs < EARLY_SHARE * shortestMs - (longestMs - shortestMs);
+}
+
+/** Whether the last of these intervals fits several earlier ones: it is neither early nor late. */
+export function isOnSchedule(intervalsMs: readonly number[]): boolean {
+  const isLate = (intervalsMs.at(-1) ?? 0) >= findLateMs(Math.max(...intervalsMs.slice(0, -1)));
+  return intervalsMs.length >= INTERVALS_MIN && !isEarly(intervalsMs) && !isLate;
 }
 
 /** The time after a renewal at which the next one is late. */

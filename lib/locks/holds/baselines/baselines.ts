@@ -48,6 +48,8 @@ export interface ResourceFacts {
   readonly isRenewalUndated?: boolean | undefined;
   /** When this hold was last renewed, how often, and when the next renewal is late; null if no renewal was timed. */
   readonly rhythm: RenewalTiming | null;
+  /** In place of `rhythm` if the last write may have been an acquire: the timing of the key's TTL resets. */
+  readonly resets?: RenewalTiming | null;
   /** Set if one of the latest renewals raised the TTL far above the one before. */
   readonly ttlJump?: { readonly fromMs: number; readonly toMs: number } | undefined;
   /** Largest remaining time seen of the present token, milliseconds. */
@@ -119,6 +121,7 @@ export class Baselines {
       lastRenewedAt,
       isRenewalUndated: hold?.isRenewalUndated,
       rhythm: record && isRenewalDue ? findRenewalTiming(record) : null,
+      resets: record && !isRenewalDue ? findRenewalTiming(record) : null,
       ttlJump: record && findTtlJump(record),
       fullMs,
       unrenewed,

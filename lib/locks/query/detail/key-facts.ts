@@ -183,9 +183,10 @@ function describeRenewals(facts: LockFacts): KeyFact {
     const doubt = findDataSign(facts) === null ? "; healthy holders may renew rarely or never" : "";
     return known(`Not in the ${formatTime(now - unreadMs - hold.firstSeenAt)} observed${doubt}`);
   }
-  const last = `${isRenewedByHolder(facts) ? "" : "TTL reset "}${formatTime(now - lastAt)} ago`;
-  if (hold.rhythm?.everyMs == null || !hasKnownRenewalInterval(facts)) return known(last);
-  const { everyMs, lateAt } = hold.rhythm;
+  const last = `${isRenewedByHolder(facts) && !hold.resets ? "" : "TTL reset "}${formatTime(now - lastAt)} ago`;
+  const timing = hold.rhythm ?? hold.resets;
+  if (timing?.everyMs == null || !hasKnownRenewalInterval(facts)) return known(last);
+  const { everyMs, lateAt } = timing;
   const every = formatDuration(everyMs < 2000 ? Math.round(everyMs / 100) * 100 : Math.round(everyMs / 1000) * 1000);
   return known(`${last}, ${now - unreadMs >= lateAt ? "until then" : "about"} every ${every}`);
 }

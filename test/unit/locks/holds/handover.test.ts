@@ -115,6 +115,44 @@ test("a holder that stopped renewing is also found by the next console", async (
   expect(holderState?.renewal).toBe("stopped");
 });
 
-test("on polled nodes, where no renewal can be told from a new hold, none is called late", async () => {
-  expect(await play(true, (holder) => holder.pause())).toBe("held ttl_reset,held ttl_reset");
+/** @returns the lock's detail at 66s, after its holder has died at 45s */
+async function readDeadHolder(refusesTracking: boolean, value: string, event?: (simulation: Simulation) => void) {
+  const simulation = new Simulation({
+    nodeCount: 3,
+    library: "unidentified",
+    refusesTracking,
+    rules: { [LOCK]: 3600 },
+  });
+  const inventory = await simulation.startConsole();
+  await simulation.advanceTo(0);
+  const holder = simulation.worker("first").acquire(LOCK, { ttl: 30, renewEvery: 6, value });
+  await simulation.advanceTo(45);
+  holder.kill();
+  event?.(simulation);
+  await simulation.advanceTo(66);
+  const lock = await simulation.clock.until(inventory.lookup.detail(LOCK));
+  inventory.stop();
+  return lock;
+}
+
+test.each(["locked", "billing-service"])(
+  "on polled nodes, only the TTL of %s is said to have stopped",
+  async (value) => {
+    const { status, holderState, facts } = await readDeadHolder(true, value);
+    expect([status, holderState?.renewal]).toEqual(["held", "ttl_reset"]);
+    expect(JSON.stringify(facts)).toMatch(/TTL reset 2\ds ago, until then every 6s/);
+  },
+);
+
+test.each(["tracked", "polled"])("on %s nodes, a process that stops renewing is found", async (watch) => {
+  const lock = await readDeadHolder(watch === "polled", "web-1:4242");
+  expect(lock).toMatchObject({ status: "stuck", holderState: { renewal: "stopped" } });
+});
+
+test.each(["tracked", "polled"])("on %s nodes, no renewal is expected of a process's next hold", async (watch) => {
+  const lock = await readDeadHolder(watch === "polled", "web-1:4242", (simulation) => {
+    simulation.onNodes("abc", (node) => node.delete(LOCK));
+    simulation.worker("second").acquire(LOCK, { ttl: 30, value: "web-1:4242" });
+  });
+  expect(`${lock.status} ${lock.holderState?.renewal}`).not.toMatch(/stuck|stopped|late/);
 });
