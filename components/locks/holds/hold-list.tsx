@@ -4,12 +4,12 @@ import {
   CONCLUSION_LABELS,
   countOf,
   describeClient,
-  describeHoldEnd,
   escapeInvisible,
   formatDuration,
   formatLockStatus,
   type Hold,
   isLengthLowerBound,
+  summarizeHoldEnd,
 } from "@/lib/contract";
 import { ClockTime } from "../../ui/clock-time";
 import { Duration } from "../../ui/time-left";
@@ -56,7 +56,7 @@ function HoldRow({ hold, readAt }: { readonly hold: Hold; readonly readAt: numbe
       </span>
       <div>
         <p>
-          <b className={`font-semibold ${color}`}>{describeHoldEnd(hold)}</b> after{" "}
+          <b className={`font-semibold ${color}`}>{summarizeHoldEnd(hold)}</b> after{" "}
           <Duration ms={(endedAt ?? readAt) - startedAt} isLowerBound={isLengthLowerBound(hold)} />
           <span className="text-mute">
             {!hold.isEstimated &&

@@ -3,10 +3,10 @@
 import {
   atLeast,
   CONCLUSION_LABELS,
-  describeHoldEnd,
   type Hold,
   type HoldList,
   isLengthLowerBound,
+  summarizeHoldEnd,
 } from "@/lib/contract";
 import type { Output } from "../command";
 import { formatConnection } from "./client-text";
@@ -17,7 +17,7 @@ export function printHolds({ holds, hasMore, gaps, readAt }: HoldList, output: O
   const rows = holds.map((hold) => [
     `${hold.isStartExact ? "" : "before "}${formatMoment(hold.startedAt)}`,
     formatLength(hold, readAt),
-    describeHoldEnd(hold),
+    summarizeHoldEnd(hold),
     hold.fingerprint ?? "-",
     hold.client === null ? (hold.label ?? "-") : `${hold.client.name} on ${hold.client.host}, PID ${hold.client.pid}`,
     ...(hasConnections ? [formatConnection(hold.connection)] : []),

@@ -3,6 +3,7 @@ import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { buildLanes, foldLanes, getDrawnRange } from "@/components/locks/holds/hold-lanes";
 import { HoldFindings, LockHolds } from "@/components/locks/holds/lock-holds";
+import { printHolds } from "@/lib/cli/output/holds-table";
 import type { HoldList } from "@/lib/contract";
 import { formatInput } from "@/lib/web";
 import { chooseRange, clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
@@ -133,6 +134,19 @@ describe("the holds on a lock's page", () => {
     expect((await screen.findByText(/^Valid for its holder/)).textContent).toMatch(
       /^Valid for its holder until [^m]*\d:\d\d[^m]* at the latest$/,
     );
+  });
+
+  it("are called released only if their client would have reported a deletion, as in the CLI", async () => {
+    const list = holdListOf([holdOf(9, 8), holdOf(7, 6, { client: workerOf(1) })]);
+    open(list);
+    const rows = within(await screen.findByRole("list", { name: "Last holds" })).getAllByRole("listitem");
+    expect(rows.map(({ textContent }) => /(released|ended) after/.exec(textContent)?.[1])).toEqual([
+      "released",
+      "ended",
+    ]);
+    const lines: string[] = [];
+    printHolds(list, { print: (line: string) => lines.push(line), note() {} } as never);
+    expect(lines.join("\n").match(/released|ended/g)).toEqual(["released", "ended"]);
   });
 
   it("are all available as text, and lead to their pattern in Insights", async () => {
