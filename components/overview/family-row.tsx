@@ -177,7 +177,7 @@ export function ExpandButton({ name, isExpanded, onToggle }: ExpandProps): React
 }
 
 function Activity({
-  family: { perSecond, averagedOverMs, minutes, partial },
+  family: { perSecond, averagedOverMs, minutes, partial, estimated },
   list,
 }: Pick<Props, "family" | "list">): ReactNode {
   const top = Math.max(0, ...minutes.map((rate) => rate ?? 0));
@@ -190,11 +190,11 @@ function Activity({
   const caveats = [
     periodMs && `The average over ${formatDuration(periodMs)}.`,
     partial && "There may be more: very short holds could not be counted.",
+    estimated && "The number of holds is an estimate.",
   ].filter(Boolean);
-  const figure = markLowerBound(
-    perMinute.toLocaleString("en-US", perMinute < 1 ? { maximumSignificantDigits: 1 } : { maximumFractionDigits: 0 }),
-    Boolean(partial),
-  );
+  const digits = perMinute < 1 ? { maximumSignificantDigits: 1 } : { maximumFractionDigits: 0 };
+  const rate = perMinute.toLocaleString("en-US", digits);
+  const figure = estimated && !partial ? `~${rate}` : markLowerBound(rate, Boolean(partial));
   return (
     <>
       <span

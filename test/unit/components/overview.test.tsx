@@ -248,6 +248,11 @@ describe("the Overview", () => {
     expect((await screen.findByRole("row", { name: /order:/ })).textContent).toContain("10/min");
   });
 
+  it("marks the rate of a family whose holds are estimated", async () => {
+    await open({ now: [] }, { families: { now: [familyOf("order:*", { minutes: [10 / 60], estimated: true })] } });
+    expect((await screen.findByRole("row", { name: /order:/ })).textContent).toContain("~10");
+  });
+
   it("draws no bar for a minute in which nothing was counted", async () => {
     await open({ now: [] }, { families: { now: [familyOf("order:*", { perSecond: 0.1, minutes: [1, 0, null] })] } });
     const bars = (await screen.findByRole("table", { name: "Families" })).querySelectorAll<HTMLElement>(
