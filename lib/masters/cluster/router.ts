@@ -34,7 +34,8 @@ export class Router {
     if (owner.outage !== null) return { kind: "not_sent", reason: `shard ${owner.address}: ${owner.outage}` };
     const client = this.#client;
     const { host, port } = owner.info;
-    if (client?.status === "ready" && client.slots[slot]?.[0] === `${host}:${port}`) return call(client, command, args);
+    if (client?.status === "ready" && client.slots[slot]?.[0] === `${host}:${port}`)
+      return this.#call(client, command, args);
     // ioredis is still connecting, or would send the command to a primary that was replaced.
     return this.followRedirections(owner.locks.send)(command, ...args);
   };
@@ -48,12 +49,22 @@ export class Router {
       if (target?.info.primaryId) this.#members.redirectsToReplicas += 1;
       if (target?.outage) return reply;
       await this.#connecting;
-      return this.#client?.status === "ready" ? call(this.#client, command, args) : reply;
+      return this.#client?.status === "ready" ? this.#call(this.#client, command, args) : reply;
     };
   }
 
   close(): void {
     this.#client?.disconnect();
+  }
+
+  async #call(client: Cluster, command: string, args: readonly Argument[]): Promise<Reply> {
+    // The command keeps its case: given `hgetall` in lower case, ioredis would turn the reply into an object.
+    const reply = await client
+      .callBuffer(command, ...args)
+      .then((value): Reply => ({ kind: "answer", value }), replyFromError);
+    // The console's own errors are counted for all members together, so any member can report this one.
+    if (reply.kind === "error") this.#members.all[0]?.reads.noteServerError(reply.reason.split(" ", 1)[0] ?? "");
+    return reply;
   }
 
   #update(): void {
@@ -129,9 +140,4 @@ export class Router {
       ? { kind: "answer", value: [counted.value].flat()[1] }
       : reply;
   }
-}
-
-function call(client: Cluster, command: string, args: readonly Argument[]): Promise<Reply> {
-  // The command keeps its case: given `hgetall` in lower case, ioredis would turn the reply into an object.
-  return client.callBuffer(command, ...args).then((value): Reply => ({ kind: "answer", value }), replyFromError);
 }
