@@ -11,9 +11,14 @@ const CHECK_INTERVAL_MS = 20;
 const RESERVE_BYTES = 16 * MB;
 const RESERVE_SHARE = 0.25;
 
-/** The container's own files in cgroup v2 and v1, and the lines of `memory.stat` that count the file cache. */
+/** The container's own files in cgroup v2 and v1, and the lines of `memory.stat` that count freeable caches. */
 const CGROUPS = [
-  { folder: "/sys/fs/cgroup", limit: "memory.max", usage: "memory.current", cache: /^(?:in)?active_file (\d+)/gm },
+  {
+    folder: "/sys/fs/cgroup",
+    limit: "memory.max",
+    usage: "memory.current",
+    cache: /^(?:(?:in)?active_file|slab_reclaimable) (\d+)/gm,
+  },
   {
     folder: "/sys/fs/cgroup/memory",
     limit: "memory.limit_in_bytes",

@@ -60,6 +60,13 @@ describe.each(VERSIONS)("with cgroup v$version", ({ below, limit, usage, prefix,
     expect(await watch.finished).toMatchObject({ code: 3, err: expect.stringMatching(/\n.*out of memory.*--url/) });
   });
 
+  if (below === "")
+    test("a command runs while the kernel's cache of file names can be freed", async () => {
+      const { env } = createContainer(0);
+      writeFileSync(join(env.TEST_CGROUP, "memory.stat"), `slab_reclaimable ${500 * MB}\n`);
+      expect(await cli.start(["list"], env).finished).toMatchObject({ code: 0 });
+    });
+
   test("a command runs without a limit, and outside the console's image", async () => {
     const outside = { ...createContainer(0).env, IS_REDLOCK_IMAGE: undefined };
     for (const env of [createContainer(0, unlimited).env, outside])
