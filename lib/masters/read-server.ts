@@ -89,8 +89,8 @@ export class ReadServer implements InfoWatch {
 
   /** Why no route reaches the server. */
   describeMissingRoute(): string {
-    const { locks } = this.#node ?? {};
-    return locks?.isDown ? locks.reason : OTHER_SERVER;
+    const { locks, reads } = this.#node ?? {};
+    return [locks, reads].find((connection) => connection?.isDown)?.reason ?? OTHER_SERVER;
   }
 
   /**
