@@ -1,7 +1,7 @@
-import { expect, onTestFinished, test } from "vitest";
+import { assert, expect, onTestFinished, test } from "vitest";
 import { acquireAnswerSchema } from "@/lib/api/actions";
 import { Redlock } from "@/lib/engine/redis";
-import { createMasters, type Master } from "@/lib/masters";
+import { createMasters } from "@/lib/masters";
 import { FINGERPRINT, TOKEN } from "../../support/console/api-console";
 import {
   act,
@@ -105,17 +105,18 @@ test("the console's own NOSCRIPT error on a shard is not reported", async () => 
   const { client, member, url } = redis();
   await client.set("idle:{b}", "locked", "EX", 600);
   await member(0).client.script("FLUSH");
-  const [master] = createMasters([url(0)]) as [Master];
+  const [master] = createMasters([url(0)]);
+  assert(master);
   onTestFinished(() => master.close());
   await expect.poll(() => master.status().isVoting, EVENTUALLY).toBe(true);
   // The first command can precede the connection of ioredis's Cluster client.
   for (let round = 0; round < 3; round += 1) {
     await master.probe();
     await member(0).client.script("FLUSH");
-    expect(await master.readIdle?.(["idle:{b}"])).toHaveLength(1);
+    expect(await master.readIdle(["idle:{b}"])).toHaveLength(1);
   }
   await master.probe();
-  expect(master.listRising?.().map(({ counter }) => counter)).not.toContain("errorstat_NOSCRIPT");
+  expect(master.listRising().map(({ counter }) => counter)).not.toContain("errorstat_NOSCRIPT");
 });
 
 test("two addresses of one cluster have one vote", async () => {
