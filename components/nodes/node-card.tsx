@@ -4,8 +4,11 @@ import {
   assessAvailability,
   type Cluster,
   type ClusterNode,
+  formatServerFinding,
   type Identification,
+  isKeepingUp,
   nameRedisCluster,
+  summarizeReplicas,
 } from "@/lib/contract";
 import { formatRoundTrip, type Timed } from "@/lib/web";
 import { IdentifyHoldersButton } from "../clusters/identify-holders";
@@ -20,7 +23,7 @@ import { shortenNodeIds } from "./node-labels";
 import { nodeLook } from "./node-looks";
 import { NodeText } from "./node-text";
 import { RisingCounters } from "./rising-counters";
-import { ShardList } from "./shard-list";
+import { ServerTable } from "./server-table";
 
 type Props = {
   readonly node: ClusterNode;
@@ -35,6 +38,9 @@ export function NodeCard({ node, cluster, onHide }: Props) {
   const isSingleNode = assessAvailability(cluster).n === 1;
   const look = nodeLook(node);
   const clusterName = nameRedisCluster(node, cluster);
+  const others =
+    node.servers?.flatMap(({ servers }) => servers.slice(1)).filter(({ role }) => role === "replica") ?? [];
+  const replicas = summarizeReplicas(others);
   return (
     <article
       aria-label={`Node ${node.id}`}
@@ -46,6 +52,7 @@ export function NodeCard({ node, cluster, onHide }: Props) {
         </h2>
         {node.shards !== undefined && clusterName === undefined && <Badge>Redis Cluster</Badge>}
         <Badge tone={look.tone}>{look.word}</Badge>
+        {replicas !== null && <Badge tone={others.every(isKeepingUp) ? "plain" : "risk"}>{replicas}</Badge>}
         {!look.isVoting && !isSingleNode && <span className="text-[13px] text-mute">not voting</span>}
         {cluster.n > 1 && (
           <button
@@ -74,14 +81,34 @@ export function NodeCard({ node, cluster, onHide }: Props) {
           ))}
         </ul>
       )}
+      <ServerFindings nodes={[node]} readAt={cluster.readAt} />
+      <ServerTable node={node} readAt={cluster.readAt} takenAt={takenAt} />
       <RisingCounters rising={node.rising} isOnCard />
       <Facts node={node} takenAt={takenAt} />
-      <ShardList shards={node.shards} />
       {node.state !== "down" && node.role !== "sentinel" && <MirrorLine mirror={node.mirror} />}
       {node.identification && node.role !== "sentinel" && <IdentificationLine {...node.identification} />}
       {quarantineMs > 0 && <DrainControls node={node} />}
       {embedded && <FaultControls node={node} quarantineMs={quarantineMs} />}
     </article>
+  );
+}
+
+/** What is wrong with the primaries and replicas behind these nodes. */
+export function ServerFindings({
+  nodes,
+  readAt,
+}: {
+  readonly nodes: readonly ClusterNode[];
+  readonly readAt: number;
+}): ReactNode {
+  const findings = nodes.flatMap(({ servers = [] }) => servers.flatMap(({ findings }) => findings));
+  if (findings.length === 0) return null;
+  return (
+    <ul aria-label="Findings about servers" className="mt-2 grid gap-1.5">
+      {findings.map((each) => (
+        <Fault key={each.headline} fault={`${formatServerFinding(each, readAt)}. ${each.effect} ${each.nextStep}`} />
+      ))}
+    </ul>
   );
 }
 

@@ -10,7 +10,7 @@ import { ButtonLink } from "../ui/link";
 import { Loaded } from "../ui/states";
 import { GuardNote } from "./guard-note";
 import { HiddenNodesNotice, useHiddenNodes } from "./hidden-nodes";
-import { Fault, NodeCard } from "./node-card";
+import { Fault, NodeCard, ServerFindings } from "./node-card";
 import { groupByFault } from "./node-faults";
 import { NodeMatrix } from "./node-matrix";
 import { QuorumMeter, QuorumWords } from "./quorum-meter";
@@ -65,6 +65,7 @@ function Nodes({ cluster }: { readonly cluster: Timed<Cluster> }) {
         </div>
       )}
       <NodeFaults nodes={shown.filter((node) => !detailed.includes(node))} />
+      <ServerFindings nodes={shown.filter((node) => !detailed.includes(node))} readAt={cluster.readAt} />
       {!isGuardOff && <GuardNote cluster={cluster} />}
     </>
   );

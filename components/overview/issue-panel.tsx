@@ -26,6 +26,7 @@ import { getHost } from "../locks/holder-connection";
 import { isFromTrace } from "../locks/impact";
 import { Conclusions } from "../locks/trace/conclusions";
 import { NodeText } from "../nodes/node-text";
+import { ServerFindingText } from "../nodes/server-finding";
 import { RunbookLink } from "../rules/runbook-link";
 import { Options } from "../ui/field";
 import { PanelLink, PanelWaiting } from "../ui/panel";
@@ -62,6 +63,13 @@ export function IssuePanel({ selection, list, cluster }: Props): ReactNode {
   if (issue?.trouble === null && first !== undefined) {
     return <LockIssue key={issue.id} issue={issue} first={first} selection={selection} list={list} />;
   }
+  if (!isOver && issue?.serverFinding)
+    return (
+      <article aria-label={issue.serverFinding.headline} className="wrap-anywhere grid grid-cols-1 gap-1.5 px-5 py-3.5">
+        <ServerFindingText finding={issue.serverFinding} readAt={list.readAt} />
+        <PanelLink href={`/nodes#node-${encodeURIComponent(issue.nodes[0] ?? "")}`}>View servers</PanelLink>
+      </article>
+    );
   if (!isOver) return issue && <NodePanel issue={issue} cluster={cluster} issues={list.causes} />;
   const hasMoved = list.causes.some(({ nodes }) => nodes.some((node) => issue?.nodes.includes(node)));
   return (

@@ -42,6 +42,8 @@ export function getIssueLook(issue: Issue): KindLook & { readonly color: string 
       ? LOCK_STATUS_LOOKS.blocking
       : KIND_LOOKS[kind];
   const color = SEVERITY_COLORS[severity].text;
+  if (issue.serverFinding !== undefined)
+    return { word: issue.serverFinding.kind === "two_primaries" ? "two primaries" : "replicas", icon, color };
   if (kind === "client" && client !== undefined)
     return { word: `holder ${client.status}`, icon: STATUS_LOOKS[client.status].icon, color };
   if (kind === "leftover" && issue.forceExpireUnfinished) return { word: "unfinished", icon, color };
@@ -83,6 +85,7 @@ export function issueTitle(issue: Issue): string {
 /** What an issue is about: "Node d is down", "40 × shipment:*", or the name of the only lock. */
 export function nameSubject(issue: Issue): string {
   const { trouble, troubles, nodes, fault, shardOutage } = issue;
+  if (issue.serverFinding !== undefined) return issue.serverFinding.headline;
   if (shardOutage !== undefined) return shardOutage;
   if (fault !== undefined) return `${nodes.length > 1 ? "Nodes" : "Node"} ${nodes.join(", ")} · ${shortenFault(fault)}`;
   if (trouble !== null) {
@@ -127,6 +130,7 @@ function nameLocks(issue: Issue): string {
 export function issueFacts(issue: Issue): string {
   const { kind, trouble, locks, holder, evidence, client, service } = issue;
   if (issue.forceExpireUnfinished) return "unfinished force-expire: keys remain on some nodes";
+  if (issue.serverFinding !== undefined) return issue.serverFinding.effect;
   if (issue.lostVotes !== undefined)
     return issue.lostVotes.summary + (locks > 0 || issue.locksListedSeparately ? `. ${describeAffected(issue)}` : "");
   if (trouble !== null) return describeAffected(issue);

@@ -1,14 +1,17 @@
 import {
+  type Cluster,
+  type ClusterNode,
   type DoubleHolder,
   formatSteps,
   getLockPath,
   groupedBy,
   isExpectedOverlap,
+  isOtherPrimary,
   isPossibleOverlap,
   matchSilencedLocks,
   resourceIdOf,
 } from "@/lib/contract";
-import { describeLock, type Facts, type IssueFacts, listAlertingIssues, type Rule } from "./facts";
+import { describeLock, type Facts, type IssueFacts, isAnswering, listAlertingIssues, type Rule } from "./facts";
 import { shownName } from "./lock-rules";
 import { describeScope } from "./silences";
 import type { Mute, Problem } from "./state";
@@ -19,6 +22,7 @@ const LASTS_MS = 90_000;
 const ENDLESS_MS = 24 * 60 * 60 * 1000;
 const NAMED_MAX = 5;
 const HOLDERS_MAX = 20;
+const TWO_PRIMARIES = "two_holders-primaries-";
 
 /** A second client held a lock before the time of the first one was over. Those with the same reason are one problem: one restart can cause hundreds. */
 export const twoHolders: Rule = {
@@ -41,11 +45,37 @@ export const twoHolders: Rule = {
       return problemOf(kind, group, joined, mutes);
     });
     const apart = claimed.filter(({ incident }) => incident === undefined);
-    return [...problems, ...describeRisk(apart, mutes)];
+    return [...problems, ...describeRisk(apart, mutes), ...listTwoPrimaries(facts.cluster)];
   },
-  isOver: ({ until, holders }, { now, isRetired }) =>
-    until === null || until <= now || holders?.every((holder) => isRetired?.(holder)) === true,
+  isOver({ id, nodes, until, holders }, { now, isRetired, cluster }) {
+    if (id.startsWith(TWO_PRIMARIES))
+      return cluster.nodes.every((node) => !nodes.includes(node.id) || hasOnePrimary(node));
+    return until === null || until <= now || holders?.every((holder) => isRetired?.(holder)) === true;
+  },
 };
+
+function listTwoPrimaries({ nodes }: Cluster): Problem[] {
+  return nodes.flatMap(({ id, servers = [] }) => {
+    const finding = servers.flatMap(({ findings }) => findings).find(({ kind }) => kind === "two_primaries");
+    if (finding?.severity === undefined) return [];
+    return {
+      id: `${TWO_PRIMARIES}${id}`,
+      cause: "two_holders",
+      nodes: [id],
+      locks: [],
+      title: `Risk of two holders: ${id} has two primaries`,
+      text: `${finding.headline}. ${finding.effect}`,
+      nextStep: finding.nextStep,
+      page: "/nodes",
+      until: null,
+    };
+  });
+}
+
+/** A console that has just started needs some time to call two primaries an issue, and one without the primary sees none. */
+function hasOnePrimary(node: ClusterNode): boolean {
+  return isAnswering(node) && !node.servers?.some(({ servers }) => servers.some(isOtherPrimary));
+}
 
 interface Claimed {
   readonly issue: IssueFacts;

@@ -45,6 +45,7 @@ export { findKeyReading, redisCliCommand } from "./logic/wording/redis-cli";
 export { describeUnnamedKeys } from "./logic/wording/related-keys";
 export * from "./logic/wording/restoring";
 export * from "./logic/wording/server-names";
+export * from "./logic/wording/servers";
 export { describeShardOutage } from "./logic/wording/shard-outage";
 export {
   type CommandWord,
@@ -63,6 +64,7 @@ export * from "./schemas/cluster/cluster-answer";
 export * from "./schemas/cluster/connections";
 export * from "./schemas/cluster/gaps";
 export * from "./schemas/cluster/rising";
+export * from "./schemas/cluster/servers";
 export * from "./schemas/history/history";
 export * from "./schemas/history/holds";
 export * from "./schemas/history/incidents";

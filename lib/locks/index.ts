@@ -5,6 +5,7 @@ export { Scheduler, SLICE_MS } from "./common/scheduler";
 export { boundValidityMs } from "./diagnose/assess/actions";
 export { explainFairQueue, PAUSE_ATTEMPTS, workEnded, workStopped } from "./diagnose/assess/phrases";
 export { IncidentLog } from "./diagnose/incidents/incident-log";
+export type { AssessedGroup } from "./diagnose/servers/node-servers";
 export { concealName } from "./diagnose/waits/conclusions";
 export { type FairQueue, readFairQueues } from "./diagnose/waits/fair-queues";
 export { deriveHolderMarks } from "./holds/holders/holder-marks";

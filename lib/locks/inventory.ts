@@ -54,6 +54,8 @@ export class Inventory {
   readonly clients: Parts["clients"];
   readonly tracing: Pick<Parts["tracing"], "describe" | "listen">;
   readonly serverEvents: Pick<Parts["serverEvents"], "list" | "onLoss">;
+  /** The primaries and replicas behind the nodes. */
+  readonly servers: Pick<Parts["servers"], "assess" | "refresh">;
   /** How late the timers of this process have been. */
   readonly eventLoopDelay: Pick<Parts["delay"], "gap" | "recentMs">;
   readonly values: Pick<LockStore["holds"]["values"], "find">;
@@ -90,6 +92,7 @@ export class Inventory {
       names,
       opened,
       possible,
+      servers: parts.servers,
       freshness,
       progress: parts.progress,
     });
@@ -99,6 +102,7 @@ export class Inventory {
     this.progress = parts.progress;
     this.clients = clients;
     this.tracing = tracing;
+    this.servers = parts.servers;
     this.serverEvents = parts.serverEvents;
     this.eventLoopDelay = parts.delay;
     this.values = store.holds.values;
@@ -111,6 +115,7 @@ export class Inventory {
   async start(): Promise<void> {
     const { clock, isCliCommand } = this.#parts.options;
     this.keys.watchesFrom = isCliCommand ? clock.now() : Number.NEGATIVE_INFINITY;
+    if (!isCliCommand) void this.#parts.failures.settle("servers", this.servers.refresh());
     await waitAtMost(clock, FIRST_READING_MS_MAX, this.#loop.start());
     await waitAtMost(clock, SETTLE_MS_MAX, this.freshness.assess());
     await this.freshness.catchUpOnClients();

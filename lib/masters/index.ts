@@ -26,6 +26,8 @@ export { MasterNode } from "./master-node";
 export { type ProbeFailure, probeServer, type ServerFacts, type ServerProbe } from "./probe-server";
 export { toKeySample } from "./reading/reader";
 export type { StoredValue, ValueWord } from "./reading/value-reader";
+export type { AttachedReplica, GroupReading, KeyOnServer, ServerInfo, ServerReading } from "./replication/readings";
+export { isPromotedFrom, isRelated } from "./replication/server-info";
 export { EXPIRY_TOLERANCE_MS } from "./scripts";
 export { type Call, copyText, unescapeBytes } from "./trace/calls";
 export type { ClientList, ListedClient } from "./trace/client-list";

@@ -61,6 +61,8 @@ import { ReportOrder } from "./reading/report-order";
 import { Tracking } from "./reading/tracking";
 import { readValue, type ValueAnswer } from "./reading/value-reader";
 import { type Audience, readWaiters } from "./reading/waiter-reader";
+import { NodeReplication } from "./replication/node-replication";
+import { ServerLog } from "./replication/server-log";
 import { type RisingCounter, RisingCounters, sumRising } from "./rising-counters";
 import { recipeInput } from "./scripts";
 import { checkMonitorBuffer } from "./trace/monitor-buffer";
@@ -100,6 +102,7 @@ function readChange(reply: GuardedReply): {
 export class MasterNode extends VotingNode implements Master {
   readonly clients: ClientAccess = new ClientAccess(() => this.#route(this.reads), this.subscriber);
   readonly cliArguments: readonly string[];
+  readonly replication: NodeReplication;
   readonly #createClient: ClientFactory;
   readonly #own: OwnConnections;
   readonly #counters: RisingCounters;
@@ -141,11 +144,21 @@ export class MasterNode extends VotingNode implements Master {
     const losses = new KeyLosses();
     const counters = new RisingCounters(own.errors);
     const order = new ReportOrder(counters);
-    const server = new ReadServer(order);
+    const findAddress = (): string => given.sentinels?.address ?? given.address;
+    const log = new ServerLog(order, findAddress);
+    const server = new ReadServer(log);
     super({ ...options, createClient, infoWatch: server }, losses);
     const { locks, reads, limits, health } = this;
     server.attach({ locks, reads, limits, isBehindProxy: () => health.isBehindProxy });
     this.#server = server;
+    this.replication = new NodeReplication({
+      log,
+      reads,
+      createClient: given.createClient,
+      sentinels: given.sentinels,
+      findAddress,
+      findMembers: () => this.#cluster?.members,
+    });
     this.#order = order;
     this.#counters = counters;
     this.cliArguments = options.cliArguments ?? [];
@@ -260,11 +273,16 @@ export class MasterNode extends VotingNode implements Master {
     return this.status();
   }
 
+  override setProbeInterval(intervalMs: number | null): void {
+    super.setProbeInterval(intervalMs);
+    this.replication.setInterval(intervalMs);
+  }
+
   override async close(): Promise<void> {
     this.#isClosed = true;
     this.#failover.close();
     this.clients.close();
-    await Promise.all([super.close(), this.#keyGuard.close()]);
+    await Promise.all([super.close(), this.#keyGuard.close(), this.replication.close()]);
     await this.#formerMaster?.close();
     await this.#cluster?.close();
   }

@@ -4,6 +4,7 @@ import type { ClientAccess } from "./client-access";
 import type { KeyScanner } from "./key-scanner";
 import type { Bytes, ReleaseRecipe, WaiterSource } from "./layouts";
 import type { ValueAnswer } from "./reading/value-reader";
+import type { Replication } from "./replication/readings";
 import type { RisingCounter } from "./rising-counters";
 import type { TraceAnswer, TraceRequest } from "./trace/trace";
 import type { TracedServer } from "./trace/traced-server";
@@ -190,6 +191,8 @@ export interface Master extends LockNode {
    * Access to the records and channels of the engine's clients. Without it, no holder is identified through this node.
    */
   readonly clients?: ClientAccess;
+  /** The servers behind this node. */
+  readonly replication?: Replication;
   status(): MasterStatus;
   /**
    * The time on the node's clock, Unix milliseconds; null before its first reading. Unlike `clockOffsetMs`, it does not move with one late reply.

@@ -11,7 +11,7 @@ import {
 import type { EmbeddedCluster, ProcessView } from "@/lib/embedded";
 import { quorumOf } from "@/lib/engine/core";
 import type { Guard, MasterStatus } from "@/lib/engine/redis";
-import { readTopology, type Topology } from "@/lib/locks";
+import { type AssessedGroup, readTopology, type Topology } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { ClusterRuntime } from "./cluster";
 import { explainLoopback } from "./loopback-note";
@@ -22,6 +22,8 @@ interface ClusterParts extends Pick<ClusterRuntime, "config" | "masters" | "embe
   /** How much of each node is read, in the order of `masters`. */
   readonly scan: Scan;
   readonly behindMs?: number;
+  /** The servers behind the nodes. */
+  readonly servers?: readonly AssessedGroup[];
   readonly describeIdentification?: (node: string) => ClusterNode["identification"];
   /** See `OwnStalls.correct`. */
   readonly correct?: (node: string, status: MasterStatus) => MasterStatus;
@@ -37,6 +39,7 @@ export function clusterOf(
     demonstration,
     scan,
     behindMs,
+    servers = [],
     describeIdentification,
     correct = (_, status) => status,
   }: ClusterParts,
@@ -74,9 +77,13 @@ export function clusterOf(
     },
     nodes: masters.flatMap((master, index) => {
       const mirror = scan.nodes[index];
-      return mirror === undefined
-        ? []
-        : [{ ...nodeOf(master, topology, embedded, mirror), identification: describeIdentification?.(master.id) }];
+      if (mirror === undefined) return [];
+      const groups = servers.flatMap((each) => (each.master === master ? each.group : []));
+      const isSingle = groups.every(
+        ({ servers, slots, failover }) => servers.length === 1 && !failover && slots === undefined,
+      );
+      const identification = describeIdentification?.(master.id);
+      return { ...nodeOf(master, topology, embedded, mirror), servers: isSingle ? undefined : groups, identification };
     }),
     gaps: scan.gaps,
     reading: { ...readingReportOf(scan, masters), behindMs },

@@ -105,6 +105,7 @@ export function openCluster(
         embedded,
         demonstration,
         correct,
+        servers: inventory.servers.assess(),
         describeIdentification: (node) => inventory.tracing.describe(node),
         scan: inventory.progress.scan(),
         behindMs: inventory.progress.behindMs,

@@ -55,6 +55,7 @@ export function RemainingValidity({ reports }: { readonly reports: readonly Bulk
   const { oldHolderMayActForMs } = answer;
   return (
     <p className="text-[13.5px]">
+      {listUnstatedWarnings({ serverFindings: answer.serverFindings }).map(({ text }) => `${text} `)}
       {oldHolderMayActForMs === 0 ? (
         "No old holder has validity left."
       ) : (

@@ -22,6 +22,7 @@ import { AdviceSteps } from "./lock-advice";
 import { LockCertainty } from "./lock-certainty";
 import { getCycle, LockDiagnosis, LockWarnings } from "./lock-diagnosis";
 import { LockEvidence } from "./lock-evidence";
+import { LockOnServers, LockServerFindings } from "./lock-servers";
 import { LockTabs } from "./lock-tabs";
 import { LockTiles } from "./lock-tiles";
 import { ValidityWarnings } from "./lock-validity";
@@ -107,6 +108,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
   const hasNodeList = (nodes.length > 1 && !isUnseen) || nodes.some(({ reading }) => reading === "unknown");
   return (
     <>
+      <LockServerFindings lock={lock} />
       {severity !== null && <LockDiagnosis lock={lock} />}
       <section aria-label="Facts" className={CARD}>
         {" "}
@@ -114,6 +116,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
         <div className="wrap-anywhere grid grid-cols-1 gap-1.5 px-3 py-2 sm:px-5">
           <RisingCounters rising={selectRising(listRising(cluster?.nodes ?? []), lock)} />
           {hasNodeList && <NodeStates lock={lock} />}
+          <LockOnServers lock={lock} />
           <ValidityWarnings lock={lock} />
           <RelatedKeys lock={lock} />
           {severity === null && <LockWarnings lock={lock} />}

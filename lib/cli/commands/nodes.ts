@@ -9,6 +9,7 @@ import {
   servesApplications,
 } from "@/lib/contract";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
+import { describeNodeServers } from "../output/servers";
 import { plain, printTable } from "../output/text";
 import { probeTracking } from "../sessions/observation";
 
@@ -18,7 +19,7 @@ export const nodes: Command = {
   isRead: true,
   summary: "Show the nodes and whether they can grant locks.",
   async run({ output }, session) {
-    await probeTracking(session);
+    await Promise.all([probeTracking(session), session.direct?.cluster.inventory.servers.refresh(true)]);
     const cluster = await session.readCluster();
     const { nodes: all, quorum } = cluster;
     const identifyHolders = session.direct?.cluster.config.identifyHolders === true;
@@ -33,12 +34,10 @@ export const nodes: Command = {
       ]);
       printTable(["NODE", "ADDRESS", "STATE", "CONDITION", "VERSION"], rows, output);
       for (const node of all) {
-        const { faults, notes = [], shards = [], isCopy, identification } = node;
+        const { faults, notes = [], identification } = node;
         const id = nameRedisCluster(node, cluster) ?? node.id;
-        for (const { address, slots, replicas, problem } of isCopy ? [] : shards) {
-          const unread = problem === null ? "" : ", unread";
-          output.print(`${id}: shard ${plain(address)}, slots: ${slots}, replicas: ${replicas}${unread}`);
-        }
+        const servers = node.isCopy ? [] : describeNodeServers(node, cluster.readAt);
+        if (servers.length > 0) for (const line of ["", `Servers of ${id}:`, ...servers]) output.print(plain(line));
         for (const text of [...faults, ...notes]) output.note(`${id}: ${plain(text)}`);
         if (identification?.reason)
           output.note(`${id}: Identify holders is ${identification.state}: ${plain(identification.reason)}.`);

@@ -102,7 +102,9 @@ function defineRemoval(
         );
       };
       const mustAsk = !isDryRun && values.yes !== true;
+      const serversRead = session.direct?.cluster.inventory.servers.refresh();
       if (mustAsk || isDryRun) {
+        await serversRead;
         let preview = await act(true);
         if (mustAsk && preview.mayRepeat && holdId === undefined && session.direct !== null) {
           // Only watching the key while the user decides tells a renewal from a new hold.
@@ -129,7 +131,7 @@ function defineRemoval(
       const unconfirmed = mustAsk ? null : await act(true).catch(() => null);
       if (unconfirmed !== null) {
         for (const line of formatSituations([unconfirmed])) output.note(line);
-        printCautions({ ...unconfirmed, dryRun: false }, output);
+        printCautions({ ...unconfirmed, dryRun: false, serverFindings: undefined }, output);
       }
       const answer = await act(false);
       output.answer(answer, () => printAnswer(verb, answer, output));

@@ -14,6 +14,7 @@ import {
   labelStatus,
   type Scope,
 } from "../output/lock-text";
+import { describeLockServers, describeServerFindings } from "../output/servers";
 import { plain, printTable, time } from "../output/text";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
@@ -64,7 +65,7 @@ export async function readLock(
 function printLock(lock: LockDetail, scope: Scope | null, hasValue: boolean, output: Output): void {
   const { resource, nodes, quorum, layout, revoked } = lock;
   output.print(`${formatName(resource)}: ${labelStatus(lock)}${scope === null ? "" : ` in ${scope.place}`}`);
-  for (const line of describeDiagnosis(lock)) output.print(plain(line));
+  for (const line of [...describeServerFindings(lock), ...describeDiagnosis(lock)]) output.print(plain(line));
   if (revoked) output.print("Revoked by an operator.");
   if (lock.holder !== null && !lock.looksLikeData) {
     const votes = quorum === 1 ? "" : `, on ${nodesText(lock)} nodes; quorum ${quorum}`;
@@ -86,6 +87,7 @@ function printLock(lock: LockDetail, scope: Scope | null, hasValue: boolean, out
     reason ?? "",
   ]);
   printTable(["NODE", "KEY", "TTL", ""], rows, output);
+  for (const line of describeLockServers(lock, false)) output.print(plain(line));
   // The library's row, or the value itself, says more than the value's description.
   const facts = describeFacts(lock, {
     value: hasValue || (library !== null && !lock.mayNotBeLock) ? null : undefined,

@@ -14,6 +14,7 @@ import {
   hasMoreSteps,
   type Scope,
 } from "../output/lock-text";
+import { describeLockServers, describeServerFindings } from "../output/servers";
 import { plain, time } from "../output/text";
 import { formatName } from "../resource";
 import type { Session } from "../session";
@@ -99,11 +100,13 @@ export async function explainLock(
   return {
     fields,
     print(rising) {
+      print(describeServerFindings(lock));
       if (hasIssue) print(describeDiagnosis(lock));
       if (lock.status !== "free" || !isUnknown) print([`${formatName(lock.resource)}: ${describeStatus(lock)}`]);
       if (!hasIssue) print(describeDiagnosis(lock));
       if (isVerbose || (!isPlainlyHeld && !lock.looksLikeData))
         print(describeAvailability(lock, scope, isRedisCluster));
+      print(describeLockServers(lock, isVerbose));
       print(rising);
       // Below a list of matches, the facts would seem to be about them.
       if (!mayMeanOther)
@@ -178,6 +181,7 @@ const JSON_FIELDS = [
   "holding",
   "alsoHeld",
   "restartWarning",
+  "servers",
   "unfinishedWarning",
   "related",
   "waiters",

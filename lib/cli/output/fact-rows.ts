@@ -1,6 +1,14 @@
 // The rows of facts that `show` and `why` print about one key. The caller escapes their control characters.
 
-import { describeUnnamedKeys, KEY_FACT_LABELS, type KeyFacts, type LockDetail, nameLibrary } from "@/lib/contract";
+import {
+  describeUnnamedKeys,
+  differsOnServers,
+  KEY_FACT_LABELS,
+  type KeyFacts,
+  type LockDetail,
+  nameLibrary,
+  summarizeReplicas,
+} from "@/lib/contract";
 import { formatName } from "../resource";
 
 type Row = readonly [label: string, text: string];
@@ -41,6 +49,12 @@ export function describeFacts(lock: LockDetail, options: FactOptions = {}): stri
     ...describeValue(lock, facts, options),
     ...describeRelated(lock),
     ...known.map(([name, label]): Row => [label, facts[name].text]),
+    [
+      "Replicas",
+      differsOnServers(lock)
+        ? ""
+        : (summarizeReplicas(lock.servers?.groups.flatMap(({ servers }) => servers) ?? []) ?? ""),
+    ],
     ["Unknown", hasHolder ? unknown.join(", ") : ""],
   ];
   const filled = rows.filter(([, text]) => text !== "");

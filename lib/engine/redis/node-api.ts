@@ -2,6 +2,7 @@
 
 export { inHome, readNodeUrl } from "../node-url";
 export { ClusterVotes, replyFromError } from "./cluster-votes";
+export { addressOf } from "./connection/address";
 export { type CauseCode, isCertificateCause } from "./connection/cause";
 export { SAFE_OPTIONS } from "./connection/client-options";
 export type { Argument } from "./connection/command";
@@ -11,6 +12,7 @@ export { keyArgument, resourceOf } from "./connection/key-bytes";
 export type { TimeLimits } from "./connection/node-limits";
 export { maskUrl, nodeOf, parseNodeUrl } from "./connection/node-url";
 export { readRunId } from "./connection/run-id";
+export { readSentinelField, type Sentinels } from "./connection/sentinels";
 export { whileAnswering, wholeMicroseconds, withinLimit } from "./connection/time-limit";
 export { Clocks } from "./guard/clocks";
 export { Guard } from "./guard/guard";

@@ -176,8 +176,7 @@ export class LockInspector {
     // Only a confirmed lock has a series, a lost hold or a vacancy.
     const hasPast =
       vacancy !== null ||
-      (verdict.kind === "free" &&
-        (this.#parts.holds.series.find(resource) ?? findLostHold(holds, context.now)) !== null);
+      (verdict.kind === "free" && (this.#parts.holds.series.find(resource) ?? findLostHold(holds, context)) !== null);
     const wasCycled = holds.findLast(({ record }) => record.kind === "hold")?.record.observedBy === "cycles";
     const proof = this.#confirmations.prove(resource, states, before, context, {
       wasOnMasters: audited.length > 0,
@@ -235,7 +234,7 @@ export class LockInspector {
     const uneven = isUneven(spreadMs, hold.fullMs)
       ? unevenPeriod(resource, states, fingerprint, context, ownPeriod)
       : null;
-    const lost = rule?.kind === "not_locks" ? null : findLostHold(holds, now);
+    const lost = rule?.kind === "not_locks" ? null : findLostHold(holds, context);
     // The recorded hold, if it is still open and has this token. It carries the connections and refusals from traces.
     const traced = current?.end === null && current.fingerprint === fingerprint ? current : undefined;
     const waiting = this.#measureWaiting(resource, { fingerprint, firstSeenAt });

@@ -215,7 +215,7 @@ export class LockStore {
    */
   #isOutdated(row: LockRow, now: number): boolean {
     const { resource, assessment } = row;
-    if (hasUnexplained(assessment.conditions, "lost") && !findLostHold(this.holds.listRelevant(resource), now))
+    if (hasUnexplained(assessment.conditions, "lost") && !findLostHold(this.holds.listRelevant(resource), { now }))
       return true;
     if (row.family !== this.holds.families.find(resource)) return true;
     if (row.isKeyless) return false;
@@ -269,7 +269,7 @@ export class LockStore {
   ): Judgement {
     const before = this.rows.all.get(resource);
     if (before !== undefined) this.#endHold(before, states, context, changes);
-    if (this.rows.find(resource) ?? findLostHold(this.holds.listStates(resource), context.now)) {
+    if (this.rows.find(resource) ?? findLostHold(this.holds.listStates(resource), context)) {
       const nodes = states.map(({ node }) => node);
       // After a large loss, all holds are ended first. Those that are dropped from memory by then need no assessment.
       const isDeferred =

@@ -445,7 +445,7 @@ export class Holds {
       const entry = { hold: restoreState(stored) };
       this.table.close(entry);
       this.ledger.noteStored(entry);
-      if (stored.end === "lost" && findLostHold([entry.hold], now)) due.push(resource);
+      if (stored.end === "lost" && findLostHold([entry.hold], { now })) due.push(resource);
       if (stored.isCrash) this.series.noteCrash(stored, now);
       if (stored.rerunAfterMs !== null) this.series.noteRerun(stored, findExactTtl(stored), now);
       if (stored.isEstimated) continue;

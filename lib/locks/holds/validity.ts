@@ -6,6 +6,7 @@
 import { findValidUntil, type HoldRecord, type Loss } from "@/lib/contract";
 import { driftMs, type Verdict } from "@/lib/engine/core";
 import type { HolderFacts } from "../observe/clients/directory";
+import type { ViewContext } from "../observe/context";
 import { isHeld } from "./observation";
 import { type HoldState, isDispossessed, isLasting, toRecord } from "./state";
 
@@ -18,6 +19,9 @@ const LOST_MS_MAX = 60 * 60_000;
 const UNAWARE_MS = 5000;
 /** The age up to which a client's report counts as current. Clients report once a second. */
 const FRESH_REPORT_MS = 3000;
+/** A loss and a second primary that were found within this time of each other are due to one failover. */
+const SAME_FAILOVER_MS = 60_000;
+const PRIMARIES_CHECK_MS = 2000;
 
 /** A hold that was lost while its holder may still rely on it. */
 export interface LostHold {
@@ -29,6 +33,8 @@ export interface LostHold {
   readonly until: number;
   /** Until when its client counts as still believing that it holds the lock; null if no current report shows that. */
   readonly claimedUntil: number | null;
+  /** A former primary may still have its key, so nothing says when the issue ends. `until` is its next check. */
+  readonly isOpenEnded?: true;
 }
 
 /** The later hold in which the same holder has its keys back: it has the same token, and that identifies one holder. */
@@ -50,9 +56,22 @@ export function listFormerHolders(holds: readonly HoldState[], now: number): rea
 
 /**
  * The lost hold of a confirmed lock that is still an issue; of several, the one that is valid longest. The issue ends
- * with the hold's validity at the latest. It ends after `LOST_MS_MAX` if its client no longer reports the lock.
+ * with the hold's validity at the latest. It ends after `LOST_MS_MAX` if its client no longer reports the lock. A
+ * hold that a failover lost stays an issue while that failover's two primaries last.
  */
-export function findLostHold(holds: readonly HoldState[], now: number): LostHold | null {
+export function findLostHold(
+  holds: readonly HoldState[],
+  { now, findTwoPrimaries }: { readonly now: number } & Pick<ViewContext, "findTwoPrimaries">,
+): LostHold | null {
+  for (const { record, isConfirmed, ending } of holds) {
+    const { end, loss, seenAt } = record;
+    if (end !== "lost" || loss?.cause !== "failover" || !isConfirmed) continue;
+    const noticedAt = ending?.noticedAt ?? seenAt;
+    if (
+      loss.nodes.some(({ node }) => Math.abs((findTwoPrimaries?.(node) ?? Number.NaN) - noticedAt) <= SAME_FAILOVER_MS)
+    )
+      return { record, loss, noticedAt, until: now + PRIMARIES_CHECK_MS, claimedUntil: null, isOpenEnded: true };
+  }
   for (const { record, isConfirmed, claimedAt, ending } of listFormerHolders(holds, now)) {
     const { end, loss, seenAt } = record;
     const noticedAt = ending?.noticedAt ?? seenAt;

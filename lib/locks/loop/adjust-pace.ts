@@ -1,3 +1,4 @@
+import { isOtherPrimary } from "@/lib/contract";
 import type { LockRow } from "../diagnose/rows/row";
 import type { Parts } from "./wiring";
 
@@ -8,7 +9,7 @@ const LASTING_MS = 400;
 
 /**
  * Chooses the pace, which is how often the nodes are asked: idle or active. The console is active while a page is open,
- * a node is in trouble, a failure in the console may leave locks missing or outdated (`isVital`), or a confirmed lock
+ * a node is in trouble or has two primaries, a failure in the console may leave locks missing or outdated (`isVital`), or a confirmed lock
  * is held for `LASTING_MS`.
  */
 export async function adjustPace({
@@ -19,12 +20,15 @@ export async function adjustPace({
   assessor,
   pace,
   failures,
+  servers,
 }: Parts): Promise<void> {
   const isTroubled = mirror.columns.some(({ isSilent, master }) => {
     const { state, condition } = master.status();
     return isSilent || state !== "up" || condition === "quarantined";
   });
-  if (isTroubled || publisher.hasListeners || failures.isVital) return pace.noteActivity();
+  // This also dates the findings about the servers, which become issues only if they last.
+  const hasTwoPrimaries = servers.assess().some(({ group }) => group.servers.some(isOtherPrimary));
+  if (isTroubled || hasTwoPrimaries || publisher.hasListeners || failures.isVital) return pace.noteActivity();
   const seenBefore = options.clock.now() - LASTING_MS;
   const findLasting = (max: number): readonly LockRow[] => store.rows.findConfirmed(seenBefore, max);
   const unverified = pace.isIdle ? findLasting(VERIFIED_MAX).map(({ resource }) => resource) : [];

@@ -39,6 +39,10 @@ export class View {
         const time = watches.get(node)?.column.master.estimateTime?.(resource) ?? null;
         return time && time - (clock.now() - now);
       },
+      findTwoPrimaries: (node) => {
+        const since = this.#parts.servers.findTwoPrimaries(node);
+        return since && since - this.epochOffsetMs;
+      },
       stall: this.stall,
       isBehind: progress.hasLongBacklog,
       clients,

@@ -3,6 +3,7 @@ import { Failures } from "../common/failures";
 import { Scheduler } from "../common/scheduler";
 import { LockStore } from "../diagnose/lock-store";
 import { toListedLocks } from "../diagnose/rows/client-locks";
+import { NodeServers } from "../diagnose/servers/node-servers";
 import { Holders } from "../holds/holders/holders";
 import { selectTracedKeys } from "../holds/holders/select-keys";
 import { ShortHolds } from "../holds/short-holds/short-holds";
@@ -52,6 +53,7 @@ export class Parts {
   readonly holders: Holders;
   // diagnose
   readonly store: LockStore;
+  readonly servers: NodeServers;
   // query
   readonly possible: PossibleLocks;
   readonly opened: OpenedKeys;
@@ -86,6 +88,10 @@ export class Parts {
     const store = new LockStore(options, failures);
     const { holds, rows } = store;
     this.store = store;
+    this.servers = new NodeServers(options.masters, () => {
+      const { epochOffsetMs } = view;
+      return { now: clock.now(), toEpoch: (at) => Math.round(at + epochOffsetMs) };
+    });
     this.possible = new PossibleLocks(store, options.rules);
     this.opened = new OpenedKeys({ ...options, isListed: (name) => rows.all.has(name), context: () => view.context() });
 

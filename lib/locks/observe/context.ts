@@ -49,6 +49,8 @@ export interface ViewContext {
   readonly findUptimeMs?: (node: string, resource: string) => number | null;
   /** Whether a node is known to have started without keys, so that its keys are no older than its uptime. */
   readonly hasStartedEmpty?: (node: string) => boolean;
+  /** Since when a node has had two primaries; undefined unless it has. */
+  readonly findTwoPrimaries?: (node: string) => number | undefined;
   /** Whether a node is unreachable, or has not been read yet. */
   readonly isSilent?: (node: string) => boolean;
   /** Since when a node has been read without a gap, by tracking or successive polls; infinite unless it is now. */

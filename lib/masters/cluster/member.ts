@@ -12,6 +12,7 @@ import {
 import { KeyGuard } from "../key-guard";
 import { ReadServer } from "../read-server";
 import { NoTouch } from "../reading/no-touch";
+import { ServerLog } from "../replication/server-log";
 import type { RisingCounters } from "../rising-counters";
 import type { MemberInfo } from "./topology";
 
@@ -26,6 +27,7 @@ export class Member extends VotingNode {
   readonly noTouch: NoTouch;
   readonly keyGuard: KeyGuard;
   readonly server: ReadServer;
+  readonly log: ServerLog;
   readonly counters: RisingCounters;
   info: MemberInfo;
   /** A read that failed. The shard counts as unread until `retry` succeeds. */
@@ -43,10 +45,12 @@ export class Member extends VotingNode {
     // A member has no restart guard. Only a read-only console passes its guard on, which keeps the member from trying
     // scripts: its Redis user may lack the permission.
     const guard = seedGuard?.isReadOnly ? { guard: seedGuard } : {};
-    const server = new ReadServer(counters);
+    const log = new ServerLog(counters, () => address);
+    const server = new ReadServer(log);
     super({ id: nodeId(address), address, database: 0, createClient, infoWatch: server, ...guard });
     server.attach({ locks: this.locks, reads: this.reads, limits: this.limits, isBehindProxy: () => false });
     this.server = server;
+    this.log = log;
     this.counters = counters;
     this.createClient = createClient;
     this.noTouch = new NoTouch(this.reads, () => this.status().version);

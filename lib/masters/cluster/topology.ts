@@ -13,6 +13,8 @@ export interface MemberInfo {
   readonly primaryId: string | null;
   /** Whether the cluster's own failure detection has flagged it `fail`. */
   readonly hasFailed: boolean;
+  /** It is a replica with `cluster-replica-no-failover`. */
+  readonly isNeverPromoted: boolean;
   /** Its configuration epoch. A failover gives the new primary a higher one. */
   readonly epoch: number;
   readonly ranges: readonly (readonly [first: number, last: number])[];
@@ -77,6 +79,7 @@ export async function readTopology(send: Send, askedHost: string): Promise<Topol
           address: host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`,
           primaryId: flags.includes("master") ? null : primaryId,
           hasFailed: flags.includes("fail"),
+          isNeverPromoted: flags.includes("nofailover"),
           epoch: Number(epoch),
           ranges,
           slots: ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0),

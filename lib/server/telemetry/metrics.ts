@@ -6,6 +6,7 @@ import {
   type ClusterNode,
   clusterSchema,
   DROP_LIMITS,
+  isKeepingUp,
   mayLackLocks,
   nodeSchema,
   type ReadDrops,
@@ -107,7 +108,23 @@ function nodeFamilies(nodes: readonly ClusterNode[]): Family[] {
     seconds("redlock_node_round_trip_seconds", "Latest round-trip time; absent while the node is down.", "roundTripMs"),
     seconds("redlock_node_clock_offset_seconds", "Node clock minus console clock.", "clockOffsetMs"),
     identificationFamily(nodes),
+    replicasFamily(nodes),
   ];
+}
+
+function replicasFamily(nodes: readonly ClusterNode[]): Family {
+  return {
+    name: "redlock_replicas_in_sync",
+    type: "gauge",
+    help: "Replicas that keep up with a primary; absent for a single server, and while the primary cannot be read.",
+    series: nodes.flatMap(({ id, servers = [] }) =>
+      servers.flatMap(({ servers: [primary, ...others] }) =>
+        primary === undefined || primary.problem !== undefined
+          ? []
+          : { labels: { node: id, primary: primary.address }, value: others.filter(isKeepingUp).length },
+      ),
+    ),
+  };
 }
 
 function identificationFamily(nodes: readonly ClusterNode[]): Family {

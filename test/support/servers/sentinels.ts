@@ -19,6 +19,12 @@ export interface TestSentinel {
 export class TestSentinels {
   readonly #folder = mkdtempSync(join(tmpdir(), "redlock-sentinels-"));
   readonly #started: TestSentinel[] = [];
+  readonly #program: string;
+
+  /** @param program another server program than the installed one */
+  constructor(program = "redis-server") {
+    this.#program = program;
+  }
 
   /** Starts a Sentinel for each of the masters, which may differ. @param settings more lines of its configuration */
   async start(
@@ -53,7 +59,7 @@ export class TestSentinels {
       ...settings,
     ];
     writeFileSync(file, lines.join("\n"));
-    const child = spawn("redis-server", [file, "--sentinel"], {
+    const child = spawn(this.#program, [file, "--sentinel"], {
       stdio: "ignore",
       env: { ...process.env, LC_ALL: "C" },
     });

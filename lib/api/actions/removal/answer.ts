@@ -1,7 +1,7 @@
 // The fields that the responses of force-expire and revoke share.
 
 import * as z from "zod";
-import { holderConnectionSchema, situationSchema } from "@/lib/contract";
+import { holderConnectionSchema, serverFindingSchema, situationSchema } from "@/lib/contract";
 
 const warningSchema = z
   .strictObject({
@@ -89,6 +89,10 @@ export const removalAnswerFields = {
     ),
   nodes: z.array(nodeResultSchema).describe("Result on each node."),
   warnings: z.array(warningSchema).optional().describe("Risks of the action. They do not block it."),
+  serverFindings: z
+    .array(serverFindingSchema)
+    .optional()
+    .describe("What the primaries and replicas behind the nodes mean for this lock; absent if nothing."),
   check: z
     .string()
     .nullable()

@@ -1,6 +1,12 @@
 // What the operator should know before a removal. Nothing here refuses one.
 
-import { describeClient, type HolderClient, type HolderConnection, type LockDetail } from "@/lib/contract";
+import {
+  describeClient,
+  type HolderClient,
+  type HolderConnection,
+  type LockDetail,
+  type ServerFinding,
+} from "@/lib/contract";
 import { NO_TTL, type ValueScope, workEnded, workStopped } from "@/lib/locks";
 import type { ActionContext } from "../context";
 import type { Warning } from "./answer";
@@ -41,9 +47,17 @@ const NOT_WATCHED: Warning = {
   text: "The key is not watched after the preview, so only its value is compared. The value looks unique, but if its client uses it again, this action can affect a later hold.",
 };
 
+const ONLY_PRIMARY = "This action does not change that server.";
+const EFFECTS_ON_REMOVALS: Readonly<Partial<Record<ServerFinding["kind"], string>>> = {
+  two_primaries: ONLY_PRIMARY,
+  writable_replica: ONLY_PRIMARY,
+  no_replica: "A failover now could bring the lock back.",
+};
+
 /** Fields of the response, described in `removalAnswerFields`. */
 export interface Cautions {
   readonly warnings: Warning[];
+  readonly serverFindings: ServerFinding[] | undefined;
   readonly check: string | null;
   readonly expiry?: string;
   readonly holdId?: string;
@@ -65,6 +79,7 @@ export function describeCautions(context: ActionContext, request: RemovalRequest
     warnings.push(CONNECTION_WARNINGS[connection.status]);
   return {
     warnings,
+    serverFindings: selectServerFindings(detail.servers),
     check: detail.advice.check ?? chooseCheck(client, connection, detail),
     expiry: scope === "constant" ? formatExpiry(expiresAt) : undefined,
     holdId,
@@ -73,6 +88,15 @@ export function describeCautions(context: ActionContext, request: RemovalRequest
     connection,
     mayBeConnected: needsOptIn(context, client, connection && detail.holderState) || undefined,
   };
+}
+
+/** The findings about servers that a removal does not reach: it changes only the primary. */
+function selectServerFindings(servers: LockDetail["servers"]): ServerFinding[] | undefined {
+  const findings = (servers?.findings ?? []).flatMap((finding) => {
+    const effect = EFFECTS_ON_REMOVALS[finding.kind];
+    return effect === undefined ? [] : { ...finding, effect };
+  });
+  return findings.length === 0 ? undefined : findings;
 }
 
 /** `findDoubt`, or else the warning for a key that only weak evidence has confirmed as a lock. */

@@ -76,10 +76,7 @@ interface Readings {
 export async function readTarget(context: ActionContext, request: RemovalRequest): Promise<Target> {
   const { resource, fingerprint, allowsNumber = false } = request;
   const { clock } = context.cluster.inventory;
-  const [first, detail] = await Promise.all([
-    readKeys(context, request),
-    context.cluster.inventory.lookup.detail(resource, undefined, undefined, context.caller.person),
-  ]);
+  const [first, detail] = await Promise.all([readKeys(context, request), readDetail(context, request)]);
   // Asking clients for their status can take seconds, and a renewal in that time would extend the holder's validity.
   const isOutdated = clock.now() - first.at > READING_AGE_MS_MAX;
   const { nodes: read, earlyExpiries } = isOutdated ? await readKeys(context, request) : first;
@@ -146,6 +143,13 @@ export async function readExpiries(
     }),
   );
   return expiries;
+}
+
+/** Only a preview reads the key on the other servers behind a node, so that none of them can delay a change. */
+async function readDetail({ cluster, caller }: ActionContext, request: RemovalRequest): Promise<LockDetail> {
+  const { lookup } = cluster.inventory;
+  const detail = await lookup.detail(request.resource, undefined, undefined, caller.person);
+  return request.dryRun && detail.servers ? { ...detail, servers: await lookup.readServers(detail, true) } : detail;
 }
 
 async function readKeys(context: ActionContext, request: RemovalRequest): Promise<Readings> {

@@ -1,6 +1,7 @@
 // What the dialogs and the command line show of the situations in a preview.
 
 import { groupedBy } from "../../helpers/maps";
+import type { ServerFinding } from "../../schemas/cluster/servers";
 import { type RemovalSituation, SITUATION_KINDS, type SituationStatement } from "../../schemas/locks/situation";
 
 type Kind = SituationStatement["kind"];
@@ -27,15 +28,29 @@ export function listStatements(situation: RemovalSituation): readonly SituationS
   return [situation, ...situation.further];
 }
 
-/** A preview's warnings without those that its situation states. A console before 0.10 sends no situation. */
-export function listUnstatedWarnings<Warning extends { readonly kind: string }>({
+interface Warning {
+  readonly kind: string;
+  readonly text: string;
+  readonly isPrevented?: true | undefined;
+}
+
+/**
+ * A preview's warnings without those that its situation states, after its findings about the servers. A console before
+ * 0.10 sends no situation.
+ */
+export function listUnstatedWarnings({
   situation,
   warnings = [],
+  serverFindings = [],
 }: {
+  readonly serverFindings?: readonly ServerFinding[] | undefined;
   readonly situation?: RemovalSituation | undefined;
   readonly warnings?: readonly Warning[] | undefined;
 }): readonly Warning[] {
-  return warnings.filter(({ kind }) => situation === undefined || !STATED_WARNINGS.includes(kind));
+  return [
+    ...serverFindings.map(({ kind, headline, effect }) => ({ kind, text: `${headline}. ${effect}` })),
+    ...warnings.filter(({ kind }) => situation === undefined || !STATED_WARNINGS.includes(kind)),
+  ];
 }
 
 /** Sorts the most dangerous situations first. A lock counts with every statement, so a key that may be data can still be alive. */

@@ -3,6 +3,7 @@ import { identificationSchema } from "../holders/holder-connection";
 import { epochMs, remainingMs } from "../numbers";
 import { gapsSchema } from "./gaps";
 import { risingSchema } from "./rising";
+import { serverGroupSchema } from "./servers";
 
 // The answer of `GET /cluster`. The rules in answers.ts apply here as well.
 
@@ -144,6 +145,13 @@ export const nodeSchema = z
       )
       .optional()
       .describe("Shards of a Redis Cluster; absent for other nodes."),
+    servers: z
+      .array(serverGroupSchema)
+      .optional()
+      .describe(
+        "The primary and its replicas, and in a Redis Cluster one such group for each shard. " +
+          "Absent for a single server without replicas.",
+      ),
     role: z.string().nullable().describe("Replication role; null if unknown."),
     version: z.string().nullable().describe("Server version; null if unknown."),
     runId: z.string().nullable().describe("The server's run ID, which changes with each restart; null if unknown."),

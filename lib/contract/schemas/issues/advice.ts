@@ -94,11 +94,12 @@ interface Observed {
   readonly holderValidityMs?: number | null;
   readonly purpose: Purpose;
   readonly rulesUnavailable?: true;
+  readonly servers?: { readonly findings: readonly unknown[] } | undefined;
 }
 
 /**
- * Null where `none` is no all-clear: without a key, with steps for blocked work, without a baseline, or if the last
- * holder may remain.
+ * Null where `none` is no all-clear: without a key, with steps for blocked work, without a baseline, if the last
+ * holder may remain, or beside a finding about its servers.
  */
 export function labelAdvice({ action, steps }: Advice, lock: Observed): string | null {
   const { verdict, hasBaseline, purpose, holderValidityMs, firstSeenAt, isAgeLowerBound, holding } = lock;
@@ -107,7 +108,8 @@ export function labelAdvice({ action, steps }: Advice, lock: Observed): string |
   const isUnknown = isHeld
     ? (!hasBaseline || isAgeUnknown) && !PURPOSES[purpose].ignores.includes("held_long")
     : verdict === "free" || holderValidityMs === null;
-  return action === "none" && (isUnknown || (isHeld && lock.rulesUnavailable) || steps !== undefined)
+  const hasFinding = Boolean(lock.servers?.findings.length);
+  return action === "none" && (isUnknown || hasFinding || (isHeld && lock.rulesUnavailable) || steps !== undefined)
     ? null
     : ADVICE_LABELS[action];
 }

@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { LOCK_IDS } from "../../logic/names/resource-id";
 import { gapsSchema } from "../cluster/gaps";
+import { serverFindingSchema } from "../cluster/servers";
 import { evidenceKindSchema } from "../history/past";
 import { holderClientSchema } from "../holders/clients";
 import { holderConnectionSchema } from "../holders/holder-connection";
@@ -207,6 +208,7 @@ export const issueSchema = z
       .optional()
       .describe("The nodes that are down are embedded ones, which an operator has paused."),
     fault: z.string().optional().describe("For the trouble `faulty`: the fault, if all nodes have the same."),
+    serverFinding: serverFindingSchema.optional().describe("Set if the issue is about a node's primaries or replicas."),
     shardOutage: z.string().optional().describe("The headline for a Redis Cluster with unread shards."),
     forceExpireUnfinished: z
       .literal(true)

@@ -2,6 +2,7 @@ import * as z from "zod";
 import { LOCK_IDS } from "../../logic/names/resource-id";
 import { nodeScanSchema } from "../cluster/cluster-answer";
 import { gapsSchema } from "../cluster/gaps";
+import { lockServersSchema } from "../cluster/servers";
 import { holdSchema } from "../history/holds";
 import { evidenceSchema, lockEventSchema, usualSchema } from "../history/past";
 import { blockingSchema } from "../holders/blocking";
@@ -439,6 +440,9 @@ export const lockDetailSchema = lockSchema
       .string()
       .optional()
       .describe("Sentences about tokens on a minority that may have lost their quorum in a recent restart."),
+    servers: lockServersSchema
+      .optional()
+      .describe("The replicas behind the lock's nodes, and what their state or a failover means for it."),
     timeline: z.array(lockEventSchema).describe("Recent events of the lock."),
     hints: z
       .array(z.string())

@@ -111,6 +111,19 @@ export class Sentinels {
     return this.#master;
   }
 
+  /** The responding Sentinels that name the present master. */
+  listAgreeing(): { readonly address: string; readonly send: Send; isForeignLoopback(host: string): boolean }[] {
+    return this.#links
+      .filter(
+        ({ connection, named }) => connection.isUsable && named && addressOf(named.host, named.port) === this.address,
+      )
+      .map(({ address, connection, isLocal }) => ({
+        address,
+        send: connection.send,
+        isForeignLoopback: (host) => LOOPBACK.test(host) && !isLocal,
+      }));
+  }
+
   /** Closes the socket when the Sentinels name another master. */
   watch(socket: Socket): void {
     this.#sockets.add(socket);
@@ -171,7 +184,11 @@ export class Sentinels {
     if (own.kind === "answer") source.id = String(own.value);
     if (this.#asking === null || others.kind !== "answer" || !Array.isArray(others.value)) return;
     for (const other of others.value) {
-      const [host, port, id] = [readField(other, "ip"), Number(readField(other, "port")), readField(other, "runid")];
+      const [host, port, id] = [
+        readSentinelField(other, "ip"),
+        Number(readSentinelField(other, "port")),
+        readSentinelField(other, "runid"),
+      ];
       if (!host || !id || !(port > 0) || (LOOPBACK.test(host) && !source.isLocal)) continue;
       const address = addressOf(host, port);
       const known = this.#links.find((link) => link.address === address);
@@ -249,14 +266,14 @@ export class Sentinels {
 }
 
 /** @param reply names and values in turn */
-function readField(reply: unknown, name: string): string | undefined {
+export function readSentinelField(reply: unknown, name: string): string | undefined {
   const words = Array.isArray(reply) ? reply.map(String) : [];
   return words.find((_, index) => index % 2 === 1 && words[index - 1] === name);
 }
 
 /** @param reply to SENTINEL MASTER */
 function namedIn(reply: unknown, askedAt: number): Named | null {
-  const text = (name: string) => readField(reply, name);
+  const text = (name: string) => readSentinelField(reply, name);
   const [host, port, others] = [text("ip"), Number(text("port")), Number(text("num-other-sentinels"))];
   return host === undefined || !(port > 0) ? null : { host, port, askedAt, sentinels: others + 1 };
 }

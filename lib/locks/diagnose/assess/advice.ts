@@ -14,6 +14,7 @@ import {
   nameServers,
   PURPOSES,
   RESTART_WAITERS,
+  type ServerFinding,
 } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { findConditionRow, listEvidenceKinds } from "./assess";
@@ -86,6 +87,7 @@ const OVERRIDING_ADVICE: readonly AdviceRow[] = [
   ...Object.entries(ADVICE_FOR_DATA).map(
     ([sign, advice]): AdviceRow => ({ when: ({ dataSign }) => dataSign === sign, advise: () => advice }),
   ),
+  adviseOnServers(({ severity }) => severity === "critical"),
   { when: ({ issue }) => issue?.isForceExpireUnfinished === true, advise: adviseOn("force_expire_unfinished") },
   { when: ({ issue }) => issue?.kind === "lost", advise: adviseOn("lost") },
   {
@@ -184,6 +186,7 @@ const PAST_OR_FREE_ADVICE: readonly AdviceRow[] = [
         `Fix the fault of ${facts.nodeCount === 1 ? "the server" : "those nodes"} first.`,
       ),
   },
+  adviseOnServers(({ kind }, { isFree }) => isFree && kind === "refused_writes"),
   {
     when: ({ facts, isFree }) => isFree && countExpiries(facts) > 0,
     advise: () =>
@@ -205,6 +208,7 @@ const PAST_OR_FREE_ADVICE: readonly AdviceRow[] = [
         ...(hasEndedHolds(facts) ? adviseOnEndedHolds(facts).caveats : []),
       ),
   },
+  adviseOnServers(({ kind }, { isFree }) => isFree && kind === "no_replica"),
   { when: ({ facts, isFree }) => isFree && hasEndedHolds(facts), advise: ({ facts }) => adviseOnEndedHolds(facts) },
   {
     when: ({ isFree }) => isFree,
@@ -398,6 +402,18 @@ function listTtlSteps({ facts, dataSign }: Situation): Step[] {
   const option = (facts.layout ?? facts.key?.recognition)?.usage?.ttlOption;
   if (option === undefined || !facts.verdict.noExpiry || dataSign !== null) return [];
   return [{ text: `To give later locks a TTL, set ${option} to more than the longest work takes.` }];
+}
+
+/** A row that gives the step of the first matching finding about the lock's servers. */
+function adviseOnServers(matches: (finding: ServerFinding, situation: Situation) => boolean): AdviceRow {
+  const find = (situation: Situation) => situation.facts.serverFindings?.find((each) => matches(each, situation));
+  return {
+    when: (situation) => find(situation) !== undefined,
+    advise: (situation) => ({
+      ...investigate("", find(situation)?.nextStep ?? ""),
+      fact: `${find(situation)?.headline}.`,
+    }),
+  };
 }
 
 function only(applies: AdviceRow["when"], rows: readonly AdviceRow[]): AdviceRow[] {

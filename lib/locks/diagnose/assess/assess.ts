@@ -236,7 +236,7 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
 }
 
 function findOccurrence(kind: LockIssue["kind"], { lost, series }: LockFacts): LockIssue["past"] {
-  if (kind === "lost") return lost && { lastAt: lost.record.seenAt, until: lost.until };
+  if (kind === "lost") return lost && !lost.isOpenEnded ? { lastAt: lost.record.seenAt, until: lost.until } : null;
   if (kind === "crash_loop") return series?.crashLoop ?? null;
   return kind === "expiring" ? (series?.lastExpiry ?? null) : null;
 }

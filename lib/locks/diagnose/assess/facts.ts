@@ -13,6 +13,7 @@ import type {
   RecordedConnection,
   Refusals,
   Rule,
+  ServerFinding,
   Severity,
   Waiting,
 } from "@/lib/contract";
@@ -127,6 +128,8 @@ export interface LockFacts extends MissedKeyFacts {
   readonly ownerDoubtMs?: number;
   /** Only set for one lock's detail. */
   readonly serverErrors?: readonly ServerError[];
+  /** What the servers behind its nodes mean for it, worst first. Only set for one lock's detail. */
+  readonly serverFindings?: readonly ServerFinding[] | undefined;
   /** The fault and its next step, if each unreadable node has such a step. Only set for one lock's detail. */
   readonly rejection?: string | undefined;
   /** The return of a node would let a second client acquire some lock. Only set for a detail or an issue. */

@@ -34,7 +34,7 @@ import { joinRows, type RowGroup } from "../rows/row-groups";
 import { countStatuses } from "../rows/status-counts";
 import { encodeConnection, NAMED_MAX, selectFirst } from "../rows/traits";
 import type { IssueAges } from "./issue-ages";
-import { listNodeIssues, type NodeIssue } from "./node-issues";
+import { listNodeIssues, listServerIssues, type NodeIssue } from "./node-issues";
 
 /** The locks of one cause. */
 interface Group
@@ -113,7 +113,12 @@ export function listIssues(
   const troubled = listNodeIssues(cluster).map(
     (issue): Group => ({ ...issue, pattern: null, parts: [], sample: [], since: now }),
   );
-  const groups = new Map(troubled.map((group) => [group.key, group]));
+  // These take in no locks, since they cause no condition of a lock.
+  const ofServers = listServerIssues(cluster).map((issue): Group => {
+    const ageMs = issueContext.toEpoch(now) - (issue.serverFinding?.since ?? 0);
+    return { ...issue, pattern: null, parts: [], sample: [], since: now - ageMs };
+  });
+  const groups = new Map([...troubled, ...ofServers].map((group) => [group.key, group]));
   const byNode = new Map(troubled.flatMap((group) => group.nodes.map((node) => [node, group] as const)));
   const withIssue = alike.filter(({ first }) => first.severity !== null).sort((a, b) => BY_ATTENTION(a.first, b.first));
   for (const { first, rows, sample } of withIssue) {
@@ -267,7 +272,7 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     waiting: sumWaiting(locks.map(issueContext.countWaiting)),
     locks: all.length,
     locksListedSeparately: group.locksListedSeparately,
-    lostVotes: trouble === null ? undefined : issueContext.findLostVotes(group.nodes, itemsMax),
+    lostVotes: trouble === null || group.serverFinding ? undefined : issueContext.findLostVotes(group.nodes, itemsMax),
     exposed: group.exposed && describeExposed(group.exposed),
     counts,
     names: trouble === null ? names : null,
@@ -282,6 +287,7 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     unconfirmed: group.unconfirmed,
     isPaused: group.isPaused,
     fault: group.fault,
+    serverFinding: group.serverFinding,
     shardOutage: group.shardOutage,
     forceExpireUnfinished: group.forceExpireUnfinished,
     search:
@@ -458,8 +464,8 @@ function quote(name: string): string {
  * Rates an issue's impact for sorting; higher is more urgent. An outage is highest, since it blocks everybody. Waiters
  * count by their order of magnitude, so that issues do not swap places with each one that comes or goes.
  */
-function rateImpact({ kind, severity, sample }: Group): number {
-  if (kind === "no_quorum") return Number.MAX_SAFE_INTEGER;
+function rateImpact({ kind, severity, sample, serverFinding }: Group): number {
+  if (kind === "no_quorum" || serverFinding?.kind === "two_primaries") return Number.MAX_SAFE_INTEGER;
   // Two holders do more harm than any wait.
   if (kind === "two_holders" || kind === "lost" || (kind === "expiring" && severity === "critical"))
     return Number.MAX_SAFE_INTEGER - 1;

@@ -14,7 +14,16 @@ type Trouble = NonNullable<Issue["trouble"]>;
 export interface NodeIssue
   extends Pick<
     Issue,
-    "kind" | "severity" | "nodes" | "trouble" | "troubles" | "unconfirmed" | "isPaused" | "fault" | "shardOutage"
+    | "kind"
+    | "severity"
+    | "nodes"
+    | "trouble"
+    | "troubles"
+    | "unconfirmed"
+    | "isPaused"
+    | "fault"
+    | "shardOutage"
+    | "serverFinding"
   > {
   readonly key: string;
 }
@@ -69,6 +78,20 @@ export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
       shardOutage: members.length === 1 ? describeShardOutage(members[0]) : undefined,
     };
   });
+}
+
+/** The findings about the nodes' primaries and replicas that have lasted long enough to be issues. */
+export function listServerIssues({ nodes }: Cluster): readonly NodeIssue[] {
+  return nodes.flatMap(({ id, servers = [] }) =>
+    servers.flatMap(({ servers: [primary], findings }) =>
+      findings.flatMap((serverFinding): NodeIssue[] => {
+        const { kind, severity, headline } = serverFinding;
+        if (severity === undefined) return [];
+        const key = `servers ${kind} ${id} ${primary?.address}`;
+        return [{ key, kind: "nodes", severity, nodes: [id], trouble: "faulty", fault: `${headline}.`, serverFinding }];
+      }),
+    ),
+  );
 }
 
 /**

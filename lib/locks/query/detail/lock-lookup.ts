@@ -22,6 +22,7 @@ import type { LockFacts } from "../../diagnose/assess/facts";
 import { listActionOutcomes } from "../../diagnose/issues/action-outcomes";
 import { type AssessedLock, addHolderDetails, toLockState } from "../../diagnose/lock-state";
 import { LockStore } from "../../diagnose/lock-store";
+import type { NodeServers } from "../../diagnose/servers/node-servers";
 import { buildBlockingTree } from "../../diagnose/waits/blocking";
 import { hasSharerOf } from "../../holds/sharers";
 import { CLIENTS_MS_MAX, type HolderFacts } from "../../observe/clients/directory";
@@ -40,6 +41,7 @@ import { describeAlsoHeld } from "./also-held";
 import { type DetailSources, detailOf } from "./detail";
 import { describeUnclearKeys } from "./hints";
 import { describeKeyFacts, HIDDEN_FACTS } from "./key-facts";
+import { readLockServers } from "./lock-servers";
 import type { OpenedKeys, SampledKeyFacts } from "./opened-keys";
 import { findSameValue, hasHolderValue, listOwnLocks, type SameValueKeys } from "./related-keys";
 import { addTracedWaiters, describeTrace, needsLongestTrace, suggestTraceMs } from "./trace";
@@ -62,6 +64,7 @@ interface LookupSetup {
   readonly names: KnownNames;
   readonly opened: OpenedKeys;
   readonly possible: PossibleLocks;
+  readonly servers: NodeServers;
   readonly freshness: Freshness;
   readonly progress: { scan(): Scan };
 }
@@ -97,7 +100,7 @@ export class LockLookup {
    * @param stored the lock's holds from the database, for the timeline
    * @param shownTo whose permissions decide whether holder names and addresses are shown. A CLI command passes this
    * without `reader`, so that no key is concealed: its user has the nodes' passwords.
-   * @param asker if set, similar names and other databases are also searched, with this person's permissions
+   * @param asker if set, similar names, other databases and replicas are also read, with this person's permissions
    */
   async detail(
     resource: string,
@@ -136,13 +139,16 @@ export class LockLookup {
     const lock = toLockState(assessed, context);
     if (reader !== undefined && !this.#mayOpen(reader, lock, states)) return this.#conceal(resource, states);
     const holds = mergeHolds(earlier, store.listHolds(resource, context));
-    const { alsoHeld, related } = asker ? await this.#findRelated(lock, states, asker) : {};
+    const [{ alsoHeld, related }, servers] = await Promise.all([
+      this.#findRelated(lock, states, asker),
+      asker === undefined ? this.readServers(lock, false) : this.#readServersAfresh(lock),
+    ]);
     const recordedEvidence = options.isCliCommand
       ? findOpenEvidence(earlier.toSorted((a, b) => a.startedAt - b.startedAt).at(-1), lock)
       : undefined;
     const isAlsoHeld = alsoHeld !== undefined;
     const hasOwnLock = !isAlsoHeld && Boolean(related?.locks.length);
-    const facts = { ...assessed.facts, isAlsoHeld, hasOwnLock, recordedEvidence };
+    const facts = { ...assessed.facts, isAlsoHeld, hasOwnLock, recordedEvidence, serverFindings: servers?.findings };
     const detail = await this.#describe(
       { ...assessed, facts },
       lock,
@@ -151,15 +157,27 @@ export class LockLookup {
       { reader, shownTo },
       earlyWaiters,
     );
-    return { ...detail, alsoHeld, related };
+    return { ...detail, alsoHeld, related, servers };
+  }
+
+  /** What the servers behind a lock's nodes mean for it. @param readsKeys see `readLockServers` */
+  readServers(lock: LockState, readsKeys: boolean): Promise<LockDetail["servers"]> {
+    const { options, servers, store } = this.#setup;
+    const hasHolds = store.holds.list(lock.resource).length > 0;
+    return readLockServers({ ...options, servers, hasHolds }, lock, readsKeys);
+  }
+
+  async #readServersAfresh(lock: LockState): Promise<LockDetail["servers"]> {
+    await this.#setup.servers.refresh(lock.verdict === "free");
+    return this.readServers(lock, true);
   }
 
   async #findRelated(
     lock: LockState,
     states: readonly NodeKeyState[],
-    asker: Pick<Person, "role" | "patterns" | "clusters">,
+    asker: Pick<Person, "role" | "patterns" | "clusters"> | undefined,
   ): Promise<Pick<LockDetail, "alsoHeld" | "related">> {
-    if (states.every(({ key }) => key === null)) return {};
+    if (asker === undefined || states.every(({ key }) => key === null)) return {};
     const { options, namesakes, freshness } = this.#setup;
     const responding = lock.nodes.flatMap(({ node, reading }) => (reading === "unknown" ? [] : node));
     const found = await namesakes.read(lock.resource, responding);

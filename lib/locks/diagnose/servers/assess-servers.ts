@@ -1,0 +1,131 @@
+// Turns the readings of a primary and its replicas into their states and findings. Pages, commands, issues, alerts and
+// metrics all use this result. Nothing is concluded from a server that was not read.
+//
+// | Read | Finding | An issue |
+// |---|---|---|
+// | Another server with the primary's data is a primary too | two_primaries | Critical after 30s |
+// | There are replicas, and none that can be promoted keeps up | no_replica | A warning after 30s |
+// | A replica's READONLY errors are rising | refused_writes | No |
+//
+// A failover is no finding here, since how long it matters depends on the lock.
+
+import {
+  isKeepingUp,
+  isOtherPrimary,
+  joinWithAnd,
+  type Server,
+  type ServerFinding,
+  type ServerGroup,
+} from "@/lib/contract";
+import type { GroupReading } from "@/lib/masters";
+import { listServers } from "./replica-states";
+
+/** Each manual failover has two primaries for about ten seconds, and then replicas that catch up. */
+const ISSUE_AFTER_MS = 30_000;
+/** Sentinels learn of one failover within this time of each other. It also covers the rounding of their uptimes. */
+const SENTINELS_APART_MS = 5000;
+
+export const DEMOTION_DISCARDS = "Making it a replica discards its writes since the failover.";
+
+export interface Moment {
+  /** Monotonic milliseconds, as in the readings. */
+  readonly now: number;
+  toEpoch(at: number): number;
+}
+
+/** @param before the previous findings about this primary, which date those that last */
+export function assessServers(group: GroupReading, moment: Moment, before: readonly ServerFinding[] = []): ServerGroup {
+  const servers = listServers(group, moment.now).map((server) =>
+    server.lagMs === undefined ? server : { ...server, lagMs: Math.round(server.lagMs) },
+  );
+  const readAt = moment.toEpoch(moment.now);
+  const date = (finding: ServerFinding, severity: ServerFinding["severity"], knownMs = 0): ServerFinding => {
+    const earlier = before.find(({ kind, headline }) => kind === finding.kind && headline === finding.headline);
+    const since = earlier?.since ?? readAt - knownMs;
+    return { ...finding, since, severity: readAt - since >= ISSUE_AFTER_MS ? severity : undefined };
+  };
+  const replicas = servers.slice(1).filter(({ role }) => role === "replica");
+  const candidates = replicas.filter(({ isNeverPromoted }) => !isNeverPromoted);
+  const findings: ServerFinding[] = [];
+  if (servers.some(isOtherPrimary)) findings.push(date(describeTwoPrimaries(servers), "critical"));
+  findings.push(...replicas.flatMap((replica) => describeRefusedWrites(replica, group.primary.address)));
+  if (lacksReplica(group, replicas, candidates)) {
+    const knownMs = candidates.length === 0 ? 0 : Math.min(...candidates.map(({ lagMs = 0 }) => lagMs));
+    findings.push(date(describeNoReplica(group.primary.address, replicas), "warning", knownMs));
+  }
+  return {
+    slots: group.shard?.slots,
+    servers,
+    failover: findFailover(group, servers, moment),
+    hasFormerId:
+      (group.primary.info?.role === "primary" && group.primary.info.formerReplicationId !== null) || undefined,
+    findings,
+  };
+}
+
+function lacksReplica({ primary }: GroupReading, replicas: readonly Server[], candidates: readonly Server[]): boolean {
+  if (primary.info?.role !== "primary" || replicas.length === 0) return false;
+  return candidates.every((replica) => replica.sync !== undefined && !isKeepingUp(replica));
+}
+
+function describeTwoPrimaries(servers: readonly Server[]): ServerFinding {
+  const others = joinWithAnd(servers.filter(isOtherPrimary).map(({ address }) => address));
+  return {
+    kind: "two_primaries",
+    headline: `${servers[0]?.address} is the primary, but ${others} also accepts writes`,
+    effect: "Clients of different servers can hold one lock at the same time.",
+    nextStep: `Unless a failover is just finishing, stop the clients of ${others}, and check what the holders on both did. ${DEMOTION_DISCARDS}`,
+  };
+}
+
+function describeRefusedWrites({ address, refusedWrites }: Server, primary: string): ServerFinding[] {
+  if (refusedWrites === undefined) return [];
+  return [
+    {
+      kind: "refused_writes",
+      headline: `A client writes to ${address}, which is a replica and answers READONLY`,
+      effect: "That client can neither acquire nor release a lock.",
+      nextStep: `Reconnect that client to the primary, ${primary}, or restart it. CLIENT LIST on ${address} shows who is connected.`,
+    },
+  ];
+}
+
+function describeNoReplica(primary: string, replicas: readonly Server[]): ServerFinding {
+  if (replicas.some(isKeepingUp))
+    return {
+      kind: "no_replica",
+      headline: `No replica of ${primary} that can be promoted is in sync`,
+      effect: "A failover now could lose or bring back locks, or find no replica to promote.",
+      nextStep: "Restore a replica that can be promoted, or allow the promotion of one that is in sync.",
+    };
+  return {
+    kind: "no_replica",
+    headline: `No replica of ${primary} is in sync`,
+    effect: "A failover now could lose or bring back locks, and clients that wait for a replica may fail to acquire.",
+    nextStep: `Check ${joinWithAnd(replicas.map(({ address }) => address))}, and start no failover until a replica is in sync.`,
+  };
+}
+
+function findFailover(group: GroupReading, servers: readonly Server[], { toEpoch }: Moment): ServerGroup["failover"] {
+  if (group.failover !== null) return { at: toEpoch(group.failover.at), from: group.failover.from ?? undefined };
+  const at = dateBySentinels(group);
+  const from = servers.find(({ role }) => role === "former_primary")?.address;
+  return at === null ? undefined : { at: toEpoch(at), from, isFromSentinels: true };
+}
+
+/**
+ * Since when the Sentinels know this server as the primary, if that is due to a failover. Their own restart, SENTINEL
+ * RESET and a restart of the primary reset that time too.
+ */
+function dateBySentinels({ primary: { info }, sentinels = [] }: GroupReading): number | null {
+  if (info?.role !== "primary" || info.formerReplicationId === null) return null;
+  const times = sentinels
+    .filter(({ configEpoch, roleSince, startedAt }) => configEpoch > 0 && roleSince > (startedAt ?? roleSince) + 2000)
+    .map(({ roleSince }) => roleSince);
+  const [first, last] = [Math.min(...times), Math.max(...times)];
+  const isOlder = sentinels.some(({ roleSince }) => roleSince < first - SENTINELS_APART_MS);
+  const wasRunning = info.receivedAt - (info.uptimeMs ?? 0) < first;
+  return 2 * times.length > sentinels.length && last - first <= SENTINELS_APART_MS && !isOlder && wasRunning
+    ? first
+    : null;
+}

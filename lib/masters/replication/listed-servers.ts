@@ -1,0 +1,144 @@
+// Reads the servers that a node's Sentinels list. Sentinels keep listing replicas that are long gone, and another
+// service may have such an address now. So an entry that they cannot reach gets no password, and a key is read only on
+// a server that has the primary's data.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { systemClock } from "@/lib/engine/redis";
+import { type ClientFactory, SAFE_OPTIONS, type Sentinels, withinLimit } from "@/lib/engine/redis/node-api";
+import { ListedConnection } from "./listed-connection";
+import type { GroupReading, KeyOnServer } from "./readings";
+import { type ListedServer, SentinelListReader, type SentinelLists } from "./sentinel-lists";
+import { isRelated } from "./server-info";
+import type { ServerLog } from "./server-log";
+
+const CONTACTED_MAX = 8;
+const READ_EVERY_MS = 2000;
+/** These two add up to the second by which a silent server may delay an answer. */
+const ROUND_MS_MAX = 600;
+const KEY_MS_MAX = 400;
+const SECOND_READING_MS = 900;
+
+const NO_PASSWORD = "a Sentinel cannot reach it, so the console does not send its password there";
+const FOREIGN_LOOPBACK = "a Sentinel on another machine names a loopback address";
+const TOO_MANY = `the console reads at most ${CONTACTED_MAX} servers of a node`;
+
+interface Setup {
+  readonly sentinels: Sentinels;
+  /** Its clients have the node's TLS settings and login. */
+  readonly createClient: ClientFactory;
+  readonly primary: ServerLog;
+  /** Adds a new reading to `primary`. */
+  readPrimary(): Promise<void>;
+}
+
+export class ListedServers {
+  readonly #setup: Setup;
+  readonly #reader: SentinelListReader;
+  readonly #connections = new Map<string, ListedConnection>();
+  /** The listed addresses at which this process has read the primary. */
+  readonly #formerPrimaries = new Set<string>();
+  #lists: SentinelLists = { servers: [], views: [] };
+  #everyMs = READ_EVERY_MS;
+  #timer: NodeJS.Timeout | undefined;
+  #round: Promise<unknown> = Promise.resolve();
+  #roundAt = Number.NEGATIVE_INFINITY;
+  #isClosed = false;
+
+  constructor(setup: Setup) {
+    this.#setup = setup;
+    this.#reader = new SentinelListReader(setup.sentinels);
+  }
+
+  list(): Pick<GroupReading, "others" | "sentinels"> {
+    const { address: primary } = this.#setup.sentinels;
+    const others = this.#lists.servers.flatMap(({ address, hasFailed, downMs, isNeverPromoted }) => {
+      const reading = this.#connections.get(address)?.describe() ?? { info: null, problem: TOO_MANY };
+      return address === primary ? [] : { address, listing: { hasFailed, downMs, isNeverPromoted }, ...reading };
+    });
+    return { others, sentinels: this.#lists.views };
+  }
+
+  async refresh(needsErrors: boolean): Promise<void> {
+    // A request joins the routine rounds, unless they have not begun or are slowed down.
+    if (systemClock.now() - this.#roundAt > 2 * READ_EVERY_MS) await this.#startRound();
+    else if (this.#lists.views.length === 0 || this.#timer === undefined) await this.#round;
+    if (!needsErrors || ![...this.#connections.values()].some(({ needsSecondReading }) => needsSecondReading)) return;
+    await sleep(Math.max(0, this.#roundAt + SECOND_READING_MS - systemClock.now()));
+    await this.#startRound();
+  }
+
+  /** Reads less often; or with null, as usual. */
+  setInterval(intervalMs: number | null): void {
+    this.#everyMs = Math.max(intervalMs ?? 0, READ_EVERY_MS);
+    if (intervalMs === null && this.#timer !== undefined) void this.#startRound();
+  }
+
+  async readKey(address: string, resource: string): Promise<KeyOnServer | null> {
+    const [connection, { primary }] = [this.#connections.get(address), this.#setup];
+    if (!connection?.info || !primary.info || !isRelated(connection.info, primary.info, primary.address)) return null;
+    return connection.readKey(resource, KEY_MS_MAX);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+    await Promise.all([...this.#connections.values()].map((connection) => connection.close()));
+  }
+
+  #startRound(): Promise<unknown> {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#roundAt = systemClock.now();
+    this.#round = withinLimit(this.#read(), ROUND_MS_MAX).then(() => {
+      clearTimeout(this.#timer);
+      if (!this.#isClosed) this.#timer = setTimeout(() => void this.#startRound(), this.#everyMs).unref();
+    });
+    return this.#round;
+  }
+
+  async #read(): Promise<void> {
+    const { primary, createClient, readPrimary } = this.#setup;
+    const lists = await this.#reader.read();
+    if (this.#isClosed) return;
+    // Without a reply, the servers stay listed, but nothing vouches for their addresses.
+    const stale = this.#lists.servers.map((server) => ({ ...server, isInDoubt: true }));
+    this.#lists = lists.views.length > 0 ? lists : { servers: stale, views: [] };
+    for (const address of [primary.address, primary.failover?.from]) if (address) this.#formerPrimaries.add(address);
+    const contacted = this.#lists.servers.toSorted((a, b) => this.#rank(a) - this.#rank(b)).slice(0, CONTACTED_MAX);
+    this.#forgetOthers(contacted.map(({ address }) => address));
+    await Promise.all(
+      contacted.map((server) => {
+        const connection = this.#connections.get(server.address) ?? new ListedConnection(createClient, server);
+        this.#connections.set(server.address, connection);
+        // Two servers are primaries at once only if the first still is one after the second has said so.
+        return connection.read(this.#findRefusal(server), async ({ role }) => {
+          if (role === "primary") await readPrimary();
+        });
+      }),
+    );
+  }
+
+  /** Sorts first the servers that matter most: a former primary, and then those that the Sentinels reach. */
+  #rank({ address, isInDoubt }: ListedServer): number {
+    return address === this.#setup.primary.failover?.from ? -1 : Number(isInDoubt);
+  }
+
+  #forgetOthers(contacted: readonly string[]): void {
+    for (const [address, connection] of this.#connections) {
+      if (contacted.includes(address)) continue;
+      this.#connections.delete(address);
+      void connection.close();
+    }
+    const listed = [this.#setup.primary.address, ...this.#lists.servers.map(({ address }) => address)];
+    for (const address of this.#formerPrimaries) if (!listed.includes(address)) this.#formerPrimaries.delete(address);
+  }
+
+  /** Why no new connection may be opened to a server; null if one may. */
+  #findRefusal({ address, isInDoubt, isForeignLoopback }: ListedServer): string | null {
+    if (isForeignLoopback) return FOREIGN_LOOPBACK;
+    if (!isInDoubt || this.#formerPrimaries.has(address)) return null;
+    const { options } = this.#setup.createClient({ ...SAFE_OPTIONS, lazyConnect: true });
+    const hasPassword = "passwordFile" in options || Boolean(options.password);
+    return hasPassword && options.tls === undefined ? NO_PASSWORD : null;
+  }
+}

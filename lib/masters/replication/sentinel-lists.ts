@@ -1,0 +1,108 @@
+// Asks the Sentinels which servers belong to a primary, and since when it is the primary.
+
+import { systemClock } from "@/lib/engine/redis";
+import { addressOf, readSentinelField, type Sentinels, withinLimit } from "@/lib/engine/redis/node-api";
+import { isRefusal } from "../refusal";
+import type { Listing, SentinelView } from "./readings";
+import { parseServerInfo } from "./server-info";
+
+/** A refused command is tried again after this time: each refusal is an entry in the ACL log. */
+const REFUSED_AGAIN_MS = 60_000;
+const REPLY_MS = 400;
+
+export interface ListedServer extends Listing {
+  readonly host: string;
+  readonly port: number;
+  readonly address: string;
+  /** Some Sentinel cannot reach it, so another service may have its address by now. */
+  readonly isInDoubt: boolean;
+  /** A Sentinel on another machine names a loopback address, which means another server here. */
+  readonly isForeignLoopback: boolean;
+}
+
+export interface SentinelLists {
+  readonly servers: readonly ListedServer[];
+  readonly views: readonly SentinelView[];
+}
+
+type Sentinel = ReturnType<Sentinels["listAgreeing"]>[number];
+
+export class SentinelListReader {
+  readonly #sentinels: Sentinels;
+  readonly #refusedUntil = new Map<string, number>();
+
+  constructor(sentinels: Sentinels) {
+    this.#sentinels = sentinels;
+  }
+
+  async read(): Promise<SentinelLists> {
+    const { name, address: primary } = this.#sentinels;
+    const answers = await Promise.all(
+      this.#sentinels.listAgreeing().map(async (sentinel) => {
+        const [master, replicas, info] = await Promise.all([
+          this.#ask(sentinel, "SENTINEL", "MASTER", name),
+          this.#ask(sentinel, "SENTINEL", "REPLICAS", name),
+          this.#ask(sentinel, "INFO", "server"),
+        ]);
+        const entries = Array.isArray(replicas) ? replicas.flatMap((entry) => toListedServer(entry, sentinel)) : [];
+        return { entries, views: toView(master, info, primary) };
+      }),
+    );
+    const servers = new Map<string, ListedServer>();
+    for (const entry of answers.flatMap(({ entries }) => entries))
+      if (entry.address !== primary) servers.set(entry.address, merge(entry, servers.get(entry.address) ?? entry));
+    return { servers: [...servers.values()], views: answers.flatMap(({ views }) => views) };
+  }
+
+  /** @returns null without an answer */
+  async #ask({ address, send }: Sentinel, command: string, ...words: readonly string[]): Promise<unknown> {
+    const id = `${address} ${words[0]}`;
+    for (const [each, until] of this.#refusedUntil) if (until < systemClock.now()) this.#refusedUntil.delete(each);
+    if (this.#refusedUntil.has(id)) return null;
+    const reply = await withinLimit(send(command, ...words), REPLY_MS);
+    if (isRefusal(reply)) this.#refusedUntil.set(id, systemClock.now() + REFUSED_AGAIN_MS);
+    return reply.kind === "answer" ? reply.value : null;
+  }
+}
+
+function toListedServer(entry: unknown, sentinel: Sentinel): ListedServer[] {
+  const [host, port] = [readSentinelField(entry, "ip"), Number(readSentinelField(entry, "port"))];
+  if (!host || !(port > 0)) return [];
+  const flags = readSentinelField(entry, "flags")?.split(",") ?? [];
+  const hasFailed = flags.includes("s_down");
+  return [
+    {
+      host,
+      port,
+      address: addressOf(host, port),
+      hasFailed,
+      downMs: Number(readSentinelField(entry, "s-down-time") ?? 0),
+      isNeverPromoted: readSentinelField(entry, "slave-priority") === "0",
+      isInDoubt: hasFailed || flags.includes("disconnected"),
+      isForeignLoopback: sentinel.isForeignLoopback(host),
+    },
+  ];
+}
+
+/** A server has failed only if every Sentinel says so. One is enough for a doubt. */
+function merge(one: ListedServer, other: ListedServer): ListedServer {
+  return {
+    ...one,
+    hasFailed: one.hasFailed && other.hasFailed,
+    downMs: Math.min(one.downMs, other.downMs),
+    isNeverPromoted: one.isNeverPromoted || other.isNeverPromoted,
+    isInDoubt: one.isInDoubt || other.isInDoubt,
+    isForeignLoopback: one.isForeignLoopback || other.isForeignLoopback,
+  };
+}
+
+function toView(master: unknown, info: unknown, primary: string): SentinelView[] {
+  const field = (name: string): string => readSentinelField(master, name) ?? "";
+  if (addressOf(field("ip"), Number(field("port"))) !== primary || field("role-reported-time") === "") return [];
+  const now = systemClock.now();
+  const { uptimeMs } = parseServerInfo(String(info), now, now);
+  const roleSince = now - Number(field("role-reported-time"));
+  return [
+    { configEpoch: Number(field("config-epoch")), roleSince, startedAt: uptimeMs === null ? null : now - uptimeMs },
+  ];
+}

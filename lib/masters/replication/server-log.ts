@@ -1,0 +1,69 @@
+import { systemClock } from "@/lib/engine/redis";
+import type { InfoWatch } from "@/lib/engine/redis/node-api";
+import type { Failover, OffsetSample, PrimaryPast, ServerInfo } from "./readings";
+import { isPromotedFrom, parseServerInfo } from "./server-info";
+
+/** With a probe each second, the samples date a replica that is up to ten minutes behind. */
+const OFFSETS_MAX = 600;
+const REPLICAS_MAX = 64;
+/** An uptime is the difference of two times in whole seconds. */
+const UPTIME_ERROR_MS = 1000;
+
+/** Keeps what the probes of one address show about replication. It sends nothing itself. */
+export class ServerLog implements InfoWatch, PrimaryPast {
+  info: ServerInfo | null = null;
+  offsets: OffsetSample[] = [];
+  readonly onlineAt = new Map<string, number>();
+  failover: Failover | null = null;
+  /** The address of the last reading. Sentinels can change it. */
+  address = "";
+  readonly #next: InfoWatch;
+  readonly #findAddress: () => string;
+
+  constructor(next: InfoWatch, findAddress: () => string) {
+    this.#next = next;
+    this.#findAddress = findAddress;
+  }
+
+  beginReading(isHandshake: boolean): (text: string) => void {
+    const passOn = this.#next.beginReading(isHandshake);
+    const sentAt = systemClock.now();
+    return (text) => {
+      this.add(parseServerInfo(text, sentAt, systemClock.now()));
+      passOn(text);
+    };
+  }
+
+  add(info: ServerInfo): void {
+    const [before, address] = [this.info, this.#findAddress()];
+    if (before !== null && info.sentAt < before.sentAt) return;
+    if (before !== null && info.role === "primary") this.#noteFailover(before, info, address);
+    if (before?.runId !== info.runId || before.role !== info.role || (info.offset ?? 0) < (before.offset ?? 0))
+      this.offsets = [];
+    this.info = info;
+    this.address = address;
+    // A server without replicas needs no samples.
+    if (info.offset !== null && (info.replicas?.length || this.offsets.length > 0)) {
+      this.offsets.push({ at: info.receivedAt, offset: info.offset });
+      if (this.offsets.length > OFFSETS_MAX) this.offsets.shift();
+    }
+    for (const replica of info.replicas ?? []) {
+      if (!replica.isOnline) continue;
+      this.onlineAt.delete(replica.address);
+      this.onlineAt.set(replica.address, info.receivedAt);
+    }
+    for (const oldest of [...this.onlineAt.keys()].slice(0, -REPLICAS_MAX)) this.onlineAt.delete(oldest);
+  }
+
+  /** A server that has restarted from its snapshot also has the earlier ID as its former one, but a shorter uptime. */
+  #noteFailover(before: ServerInfo, info: ServerInfo, address: string): void {
+    const wasRunning = (info.uptimeMs ?? 0) - UPTIME_ERROR_MS > info.receivedAt - before.sentAt;
+    const isOtherServer = info.runId !== before.runId && wasRunning && isPromotedFrom(info, before);
+    const wasReplica = before.role === "replica" && info.runId === before.runId;
+    if (address !== this.address) this.failover = { at: info.receivedAt, from: this.address };
+    else if (wasReplica || isOtherServer) this.failover = { at: info.receivedAt, from: before.link?.primary ?? null };
+    else return;
+    // One of the former primary's replicas is this server.
+    this.onlineAt.clear();
+  }
+}
