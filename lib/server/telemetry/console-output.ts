@@ -1,11 +1,16 @@
 import { format, stripVTControlCharacters } from "node:util";
+import { isInImage } from "@/lib/config";
 import { log } from "./log";
 
 const LEVELS = { debug: "debug", log: "info", info: "info", warn: "warn", error: "error" } as const;
 
-/** Turns everything that is printed with `console`, by Next and Node.js too, into lines of the log. */
+/**
+ * Turns everything that is printed with `console`, by Next and Node.js too, into lines of the log. Outside the image,
+ * errors stay plain text, since a person reads why a start was refused.
+ */
 export function logConsoleOutput(): void {
   for (const [method, level] of Object.entries(LEVELS)) {
+    if (level === "error" && !isInImage()) continue;
     const write = (...values: unknown[]): void => log(level, stripVTControlCharacters(format(...values)).trim());
     Object.assign(console, { [method]: write });
   }
