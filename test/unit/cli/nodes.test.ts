@@ -41,9 +41,14 @@ test("for members of one Redis Cluster, nodes begins with the advice and lists e
     keys: 0,
     problem: null,
   }));
-  const copy = { shards, voting: false, isCopy: true };
-  const { code, lines } = await run("off", { shards }, copy, copy);
+  const servers = shards.map(({ address }) => ({
+    slots: "0",
+    servers: [{ address, role: "primary" as const }],
+    findings: [],
+  }));
+  const copy = { shards, servers, voting: false, isCopy: true };
+  const { code, lines } = await run("off", { shards, servers }, copy, copy);
   expect(code).toBe(1);
   expect(lines[0]).toContain("one client for the whole Cluster");
-  expect(lines.filter((line) => line.includes(": shard "))).toHaveLength(2);
+  expect(lines.filter((line) => /^r:700\d +primary/.test(line))).toHaveLength(2);
 });
