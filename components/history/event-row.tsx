@@ -1,7 +1,7 @@
 import { ChevronRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { type HistoryEvent, isServerEvent, STALLED_JOB_CURE } from "@/lib/contract";
-import { useServerTime } from "@/lib/web";
+import { type HistoryEvent, isServerEvent, nameRedisCluster, STALLED_JOB_CURE } from "@/lib/contract";
+import { useCluster, useServerTime } from "@/lib/web";
 import { NodeText } from "../nodes/node-text";
 import { Badge } from "../ui/badge";
 import { Button } from "../ui/button";
@@ -21,11 +21,21 @@ type Props = {
   readonly to: number;
 };
 
+/** The name of the Redis Cluster that alone had this outage or fault. The server in its ID may have been healthy. */
+function useRedisClusterName(event: HistoryEvent): string | undefined {
+  const cluster = useCluster().data;
+  const ids = event.kind === "outage" ? event.nodes : event.kind === "node" ? [event.node] : [];
+  const node = cluster?.nodes.find(({ id }) => ids.length === 1 && id === ids[0]);
+  return cluster && node && nameRedisCluster(node, cluster);
+}
+
 /** One event, or several with one cause. Opened, an action shows the request and each node's reply, and a lock with two holders what was seen. */
 export function EventRow({ entry, to }: Props) {
   const event = findLeadingEvent(entry);
   const { icon: Icon, word, color } = getEventLook(event);
-  const { subject, text } = entryWords(entry);
+  const words = entryWords(entry);
+  const { text } = words;
+  const subject = useRedisClusterName(event) ?? words.subject;
   // A relative range ends up to one measurement step in the future.
   const length = useServerTime((now) => lengthWords(event, Math.min(to, now ?? to)));
   const line = (

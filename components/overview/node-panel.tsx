@@ -9,7 +9,7 @@ import {
   groupedBy,
   type Issue,
   isServerEvent,
-  nameRedisCluster,
+  nameNode,
 } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { clusterStatus } from "../nodes/cluster-status";
@@ -121,7 +121,7 @@ function Faults({ nodes, cluster }: Pick<Props, "cluster"> & { readonly nodes: r
         return (
           <li key={fault}>
             <b className="font-semibold text-ink">
-              <NodeText>{group.map((node) => nameRedisCluster(node, cluster) ?? node.id).join(", ")}</NodeText>
+              <NodeText>{group.map((node) => nameNode(node.id, cluster)).join(", ")}</NodeText>
             </b>{" "}
             {group[0].state === "down" && <Downtime nodes={group} cluster={cluster} />} ·{" "}
             <TextWithDurations>{fault}</TextWithDurations>

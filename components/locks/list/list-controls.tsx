@@ -1,7 +1,16 @@
 import { CircleDashed, Search, X } from "lucide-react";
 import { type ReactNode, useRef } from "react";
-import { append, FOLDING_PRESETS, mayLackLocks, PRESETS, type Preset, type Scan, SLOW_SCAN_GAPS } from "@/lib/contract";
-import { type LockPage, presetCounts, QUALIFIERS } from "@/lib/web";
+import {
+  append,
+  FOLDING_PRESETS,
+  mayLackLocks,
+  nameNode,
+  PRESETS,
+  type Preset,
+  type Scan,
+  SLOW_SCAN_GAPS,
+} from "@/lib/contract";
+import { type LockPage, presetCounts, QUALIFIERS, useCluster } from "@/lib/web";
 import { NodeText } from "../../nodes/node-text";
 import { badgeLook } from "../../ui/badge";
 import { inputLook } from "../../ui/field";
@@ -133,6 +142,8 @@ function countRows(preset: Preset, page: LockPage): number {
 
 /** Why the list may be incomplete; nothing if it is not. @param omitsDown the page already says why nodes are down */
 export function ScanStatus({ scan, omitsDown }: { readonly scan: Scan; readonly omitsDown?: boolean }) {
+  const cluster = useCluster().data;
+  const name = (id: string): string => (cluster ? nameNode(id, cluster) : id);
   const reasons = reasonsOf({
     ...scan,
     nodes: scan.nodes.filter(({ problem }) => !omitsDown || problem !== "unreachable"),
@@ -144,7 +155,7 @@ export function ScanStatus({ scan, omitsDown }: { readonly scan: Scan; readonly 
       <CircleDashed aria-hidden className="mt-0.5 size-4 shrink-0" />
       <span className="wrap-anywhere">
         {describeScan(scan)}
-        <NodeText>{reasons.map(([reason, nodes]) => ` · ${nodes.join(", ")}: ${reason}`).join("")}</NodeText>
+        <NodeText>{reasons.map(([reason, nodes]) => ` · ${nodes.map(name).join(", ")}: ${reason}`).join("")}</NodeText>
         {scan.unjudged === undefined || scan.failure ? "" : ` · ${scan.unjudged.toLocaleString("en-US")} locks pending`}
       </span>
     </p>

@@ -1,4 +1,4 @@
-import { type Cluster, type ListGap, mayLackLocks, SLOW_SCAN_GAPS } from "@/lib/contract";
+import { type Cluster, type ListGap, mayLackLocks, nameNode, SLOW_SCAN_GAPS } from "@/lib/contract";
 import type { Output } from "../command";
 import type { Session } from "../session";
 import { plain } from "./text";
@@ -7,7 +7,7 @@ const INCOMPLETE = "The list is incomplete: a lock that is not in it may still b
 
 export function printGaps(cluster: Cluster, output: Output, ignored: readonly ListGap[] = []): void {
   for (const { node, message } of cluster.reading.problems)
-    output.note(plain(node === null ? message : `${node}: ${message}`));
+    output.note(plain(node === null ? message : `${nameNode(node, cluster)}: ${message}`));
   for (const { id, sentinelName, replicaOf, faults } of cluster.nodes) {
     // A replica that Sentinel names as the master can be read, so it has no reading problem.
     if (sentinelName && replicaOf !== undefined) for (const fault of faults) output.note(plain(`${id}: ${fault}`));

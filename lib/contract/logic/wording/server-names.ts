@@ -1,7 +1,7 @@
 // A node's ID is for the API and for stored records. Unless it is a label, the ID of a Redis Cluster is the address
 // through which it was found, and that server may be dead or have other keys. So text for people uses these names.
 
-import type { ClusterNode } from "../../schemas/cluster/cluster-answer";
+import type { Cluster, ClusterNode } from "../../schemas/cluster/cluster-answer";
 import type { ServerEvent } from "../../schemas/history/server-events";
 
 /** What one node has of one lock: a reading, the result of a removal, or a trace. */
@@ -27,6 +27,12 @@ export function nameRedisCluster(
 ): string | undefined {
   if (shards === undefined || id !== address) return undefined;
   return n === 1 ? "Redis Cluster" : `Redis Cluster via ${address}`;
+}
+
+/** A node as a whole, by its ID. */
+export function nameNode(id: string, cluster: Pick<Cluster, "n" | "nodes">): string {
+  const node = cluster.nodes.find((each) => each.id === id);
+  return (node && nameRedisCluster(node, cluster)) ?? id;
 }
 
 /** Such as "from 10.0.0.5:6379 to 10.0.0.6:6379", after the labels of the nodes; undefined if no primary is known. */
