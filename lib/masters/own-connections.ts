@@ -2,9 +2,9 @@
 
 import type { Socket } from "node:net";
 import { type ClientFactory, GREETING_EVENT, SERVER_ERROR_EVENT, type Send } from "@/lib/engine/redis/node-api";
+import { CONNECTION_NAME } from "@/lib/trace/effect";
 import { ALL_ERRORS } from "./rising-counters";
 
-export const CONNECTION_NAME = "redlock-console";
 const ERROR_CODES_MAX = 100;
 
 export class OwnConnections {

@@ -3,6 +3,7 @@
 import type * as engine from "@/lib/engine/redis";
 import type * as masters from "@/lib/masters";
 import { toKeySample } from "@/lib/masters";
+import type * as trace from "@/lib/trace/effect";
 
 export * from "@/lib/engine/redis";
 export * from "@/lib/masters";
@@ -25,7 +26,7 @@ export interface Master extends Omit<masters.Master, NewerMembers | "status" | "
 }
 
 /** @deprecated The console no longer uses it. It stays because it was released. */
-export function joinSpans(spans: readonly masters.Span[]): masters.Span {
+export function joinSpans(spans: readonly trace.Span[]): trace.Span {
   return spans.reduce(
     (a, b) => ({ count: a.count + b.count, from: Math.min(a.from, b.from), until: Math.max(a.until, b.until) }),
     { count: 0, from: Number.POSITIVE_INFINITY, until: Number.NEGATIVE_INFINITY },
@@ -36,4 +37,4 @@ export function joinSpans(spans: readonly masters.Span[]): masters.Span {
 export const asSighting = toKeySample;
 
 /** @deprecated The released name of `ReplayedHold`. */
-export type Tenure = masters.ReplayedHold;
+export type Tenure = trace.ReplayedHold;

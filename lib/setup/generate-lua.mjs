@@ -1,5 +1,6 @@
 // `npm run lua`: compiles each folder of Lua scripts into a module. The modules are committed, so that importing the
 // engine needs no loader or build step.
+import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -7,8 +8,9 @@ import { fileURLToPath } from "node:url";
 const LIB = join(dirname(fileURLToPath(import.meta.url)), "..");
 const FOLDERS = [
   { folder: "engine/redis/lua", scriptModule: "../scripts/script" },
-  { folder: "masters/lua", scriptModule: "@/lib/engine/redis/node-api" },
+  { folder: "masters/lua", scriptModule: "@/lib/engine/redis/node-api", hashModule: "trace/parse/hashes.generated.ts" },
 ];
+const HEADER = "// Generated from the .lua files by `npm run lua`. Do not edit.\n";
 
 /**
  * The lines of a file without comments. Each include is expanded where a script first names it.
@@ -36,14 +38,18 @@ function expand(path, read, included) {
  */
 export function generateLuaModules(read = (path) => readFileSync(path, "utf8")) {
   const modules = new Map();
-  for (const { folder, scriptModule } of FOLDERS) {
-    let source = `// Generated from the .lua files by \`npm run lua\`. Do not edit.\nimport { script } from "${scriptModule}";\n`;
+  for (const { folder, scriptModule, hashModule } of FOLDERS) {
+    let source = `${HEADER}import { script } from "${scriptModule}";\n`;
+    let hashes = `${HEADER}export const SCRIPT_HASHES = {\n`;
     const files = readdirSync(join(LIB, folder)).filter((file) => file.endsWith(".lua"));
     for (const file of files.sort()) {
       const name = basename(file, ".lua").toUpperCase().replaceAll("-", "_");
       const lua = expand(join(LIB, folder, file), read, new Set()).join("\n");
       source += `\nexport const ${name} = script(\`\n${lua.replace(/\\|`|\$\{/g, "\\$&")}\`);\n`;
+      hashes += `  ${name}: "${createHash("sha1").update(`\n${lua}`).digest("hex")}",\n`;
     }
+    // A trace recognizes the console's own scripts by their SHA-1.
+    if (hashModule !== undefined) modules.set(join(LIB, hashModule), `${hashes}};\n`);
     modules.set(join(LIB, folder, "scripts.generated.ts"), source);
   }
   return modules;

@@ -1,8 +1,8 @@
 // Decides whether a lock's value can repeat in a later hold.
 
 import { fingerprintOfBytes } from "@/lib/engine/redis";
-import { mayBeToken, unescapeBytes } from "@/lib/masters";
 import { type Bytes, isUniqueToken, mayReuseValue } from "@/lib/masters/layouts";
+import { mayBeToken, unescapeBytes } from "@/lib/trace/effect";
 import { RecentMap } from "../common/recent-map";
 import type { KeyState } from "../observe/mirror/key-state";
 

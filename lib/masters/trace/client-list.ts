@@ -1,5 +1,4 @@
-import { CONNECTION_NAME } from "../own-connections";
-import { copyText } from "./calls";
+import { CONNECTION_NAME, copyText } from "@/lib/trace/effect";
 
 /** One line of CLIENT LIST. The server counts both times in whole seconds. */
 export interface ListedClient {

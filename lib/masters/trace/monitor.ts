@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
+import { type MonitorLine, MonitorLines } from "@/lib/trace/effect";
 import { isRefusal } from "../refusal";
 import { LIMITING_CHANNEL } from "./monitor-buffer";
-import { type MonitorLine, MonitorLines } from "./monitor-lines";
 
 export interface MonitorLimits {
   readonly durationMs: number;

@@ -1,11 +1,11 @@
 // The one reader of MONITOR, for timed and continuous traces.
 
 import { readRunId } from "@/lib/engine/redis/node-api";
+import type { MonitorLine } from "@/lib/trace/effect";
+import { type Call, CallReader } from "@/lib/trace/effect";
 import type { Master } from "../master";
 import { OTHER_SERVER } from "../read-server";
-import { type Call, CallReader } from "./calls";
 import { type MonitorLimits, type MonitorResult, monitor } from "./monitor";
-import type { MonitorLine } from "./monitor-lines";
 import { withConnection } from "./own-connection";
 import type { ServerAccess } from "./traced-server";
 

@@ -1,19 +1,14 @@
 import type { Connection } from "@/lib/engine/redis/node-api";
+import type { CallReader, CommandRow, KeyTraceSummary, KeyUser, LockCommands } from "@/lib/trace/effect";
+import { CONNECTION_NAME, type DatabaseCommands, OtherDatabases, type OtherTraffic, Traffic } from "@/lib/trace/effect";
 import type { KeyReading, Master } from "../master";
-import { CONNECTION_NAME } from "../own-connections";
 import { isRefusal } from "../refusal";
-import type { CallReader } from "./calls";
 import { ClientList } from "./client-list";
-import type { CommandRow } from "./command-rows";
-import type { KeyTraceSummary, KeyUser } from "./key-trace";
-import type { LockCommands } from "./lock-commands";
 import type { MonitorEnd, MonitorFailure, MonitorLimits } from "./monitor";
 import { checkMonitorBuffer, NOT_SUBSCRIBED } from "./monitor-buffer";
-import { type DatabaseCommands, OtherDatabases } from "./other-databases";
 import { withConnection } from "./own-connection";
 import { type CallListener, readCalls } from "./read-calls";
 import type { ServerAccess } from "./traced-server";
-import { type OtherTraffic, Traffic } from "./traffic";
 
 export interface TraceRequest extends MonitorLimits {
   /** The key to trace, as just read on this node. Without it, the trace covers every key that clients try to take. */

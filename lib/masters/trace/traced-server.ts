@@ -3,8 +3,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { linkSignals } from "@/lib/engine/core";
 import { type ClientFactory, type Connection, withinLimit } from "@/lib/engine/redis/node-api";
+import { CONNECTION_NAME } from "@/lib/trace/effect";
 import type { Master } from "../master";
-import { CONNECTION_NAME, type OwnConnections } from "../own-connections";
+import type { OwnConnections } from "../own-connections";
 import type { ReadServer } from "../read-server";
 import { isRefusal } from "../refusal";
 import { ClientList } from "./client-list";

@@ -3,9 +3,9 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { Join } from "@/lib/api/actions/traces/join/join";
-import type { Round } from "@/lib/api/actions/traces/join/rounds";
-import { listFindings } from "@/lib/api/actions/traces/joined-findings";
+import { listFindings } from "@/lib/trace/find/joined-findings";
+import type { Join } from "@/lib/trace/join/join";
+import type { Round } from "@/lib/trace/join/rounds";
 import {
   REDLOCK_LIBRARIES,
   REDLOCK_RECORDINGS,

@@ -2,7 +2,7 @@
 
 import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
-import { Traffic } from "@/lib/masters/trace/traffic";
+import { Traffic } from "@/lib/trace/effect/traffic";
 import { chooseKind, writeStory } from "@/test/support/frameworks/hand-written-locks";
 import {
   type RecordedCall,

@@ -2,7 +2,7 @@ import { randomBytes, randomUUID } from "node:crypto";
 import type { Redis } from "ioredis";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { resourceIdOf } from "@/lib/contract";
-import { CallReader } from "@/lib/masters/trace/calls";
+import { CallReader } from "@/lib/trace/parse/calls";
 import { AlertWorld } from "../../support/console/alert-world";
 import { connectWorker, newToken, startWatching } from "../../support/console/holder-world";
 import { traceDuring } from "../../support/locks/trace-during";

@@ -5,8 +5,8 @@ import fc from "fast-check";
 import { Redis } from "ioredis";
 import { assert, expect, onTestFinished, test } from "vitest";
 import type { KeyReading } from "@/lib/masters";
-import { CallReader } from "@/lib/masters/trace/calls";
-import { Traffic } from "@/lib/masters/trace/traffic";
+import { Traffic } from "@/lib/trace/effect/traffic";
+import { CallReader } from "@/lib/trace/parse/calls";
 import { toMonitorLine } from "../../support/locks/monitor-line";
 import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
 

@@ -2,8 +2,8 @@
 
 import { append, areRecordsOfSameHold, type DoubleHolder, type HoldRecord, type LockDetail } from "@/lib/contract";
 import type { Inventory } from "@/lib/locks";
-import { unescapeBytes } from "@/lib/masters";
-import { CONNECTION_NAME } from "@/lib/masters/own-connections";
+import { unescapeBytes } from "@/lib/trace/effect";
+import { CONNECTION_NAME } from "@/lib/trace/parse/own-commands";
 import type { Entry } from "../../tools/bench/frameworks/log";
 import { type Issue, isAboutNodes, readIssues } from "../scorecard/observe";
 import { type Settings, Simulation } from "../scorecard/simulation";

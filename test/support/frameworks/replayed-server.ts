@@ -2,9 +2,9 @@
 
 import type { CallListener, ChangeListener, Master, TracedServer, WatchEnd } from "@/lib/masters";
 import { READ } from "@/lib/masters/lua/scripts.generated";
-import { CONNECTION_NAME } from "@/lib/masters/own-connections";
-import { CallReader } from "@/lib/masters/trace/calls";
 import { ClientList } from "@/lib/masters/trace/client-list";
+import { CallReader } from "@/lib/trace/parse/calls";
+import { CONNECTION_NAME } from "@/lib/trace/parse/own-commands";
 import type { Simulation } from "../scorecard/simulation";
 import type { ClientConnection, RecordedCall, Words } from "./traced-recording";
 

@@ -1,4 +1,4 @@
-import { type MonitorLine, MonitorLines } from "@/lib/masters/trace/monitor-lines";
+import { type MonitorLine, MonitorLines } from "@/lib/trace/parse/monitor-lines";
 
 /** @param printed one line of MONITOR, without its end */
 export function toMonitorLine(printed: string): MonitorLine {

@@ -1,10 +1,10 @@
 // Replays a recording of five masters through each node's trace and the join. The join's times are epoch milliseconds.
 
-import { type Join, joinAttempts } from "@/lib/api/actions/traces/join/join";
-import type { CommandStream } from "@/lib/api/actions/traces/join/timeline";
 import type { KeyReading } from "@/lib/masters";
-import { CallReader } from "@/lib/masters/trace/calls";
-import { Traffic } from "@/lib/masters/trace/traffic";
+import { Traffic } from "@/lib/trace/effect/traffic";
+import { type Join, joinAttempts } from "@/lib/trace/join/join";
+import type { CommandStream } from "@/lib/trace/join/timeline";
+import { CallReader } from "@/lib/trace/parse/calls";
 import type { RedlockRecording } from "../frameworks/redlock-recording";
 import { toMonitorLine } from "./monitor-line";
 

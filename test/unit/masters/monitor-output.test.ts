@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { CallReader } from "@/lib/masters/trace/calls";
 import { findBufferRisk } from "@/lib/masters/trace/monitor-buffer";
+import { CallReader } from "@/lib/trace/parse/calls";
 import { toMonitorLine } from "../../support/locks/monitor-line";
 
 test.for([

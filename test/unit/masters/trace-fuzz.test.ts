@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { type Call, CallReader, escapeBytes, unescapeBytes } from "@/lib/masters/trace/calls";
 import { ClientList } from "@/lib/masters/trace/client-list";
-import { copyUse, listKeyUses } from "@/lib/masters/trace/key-uses";
-import { type MonitorLine, MonitorLines } from "@/lib/masters/trace/monitor-lines";
-import { Traffic } from "@/lib/masters/trace/traffic";
+import { Traffic } from "@/lib/trace/effect/traffic";
+import { type Call, CallReader, escapeBytes, unescapeBytes } from "@/lib/trace/parse/calls";
+import { copyUse, listKeyUses } from "@/lib/trace/parse/key-uses";
+import { type MonitorLine, MonitorLines } from "@/lib/trace/parse/monitor-lines";
 
 const HEAD = "+1700000000.5 [0 10.0.0.1:5000] ";
 const RUNS = { numRuns: 500 };

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { assert, expect, test } from "vitest";
 import type { KeyReading } from "@/lib/masters";
-import { CallReader } from "@/lib/masters/trace/calls";
-import { Traffic } from "@/lib/masters/trace/traffic";
+import { Traffic } from "@/lib/trace/effect/traffic";
+import { CallReader } from "@/lib/trace/parse/calls";
 import { toMonitorLine } from "../../support/locks/monitor-line";
 
 const reading = (value: string | null, remainingMs: number | null = 60_000, type = "string") =>

@@ -7,8 +7,8 @@ import { listTraceNotes } from "@/lib/api/actions/traces/trace-notes";
 import { formatTraceCommands } from "@/lib/contract";
 import type { KeyReading } from "@/lib/masters";
 import { layoutsWith } from "@/lib/masters/layouts";
-import { CallReader } from "@/lib/masters/trace/calls";
-import { Traffic } from "@/lib/masters/trace/traffic";
+import { Traffic } from "@/lib/trace/effect/traffic";
+import { CallReader } from "@/lib/trace/parse/calls";
 import { INVALID_COMMANDS, VALID_COMMANDS } from "../../support/locks/command-validity";
 import { toMonitorLine } from "../../support/locks/monitor-line";
 

@@ -3,11 +3,19 @@
 import { countOf, type JoinedTrace, listRising } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { parseToken } from "@/lib/engine/redis";
-import { type Master, type NodeCommands, SATURATED_SHARE, type TracedKey, unescapeBytes } from "@/lib/masters";
+import type { Master, NodeCommands, TracedKey } from "@/lib/masters";
+import {
+  findMissedGrants,
+  findOverlaps,
+  formatMs,
+  type Join,
+  joinAttempts,
+  listFindings,
+  listRows,
+  summarize,
+} from "@/lib/trace";
+import { SATURATED_SHARE, unescapeBytes } from "@/lib/trace/effect";
 import type { ActionContext, ClusterServices } from "../context";
-import { type Join, joinAttempts } from "./join/join";
-import { findMissedGrants, findOverlaps, listFindings, summarize } from "./joined-findings";
-import { formatMs, listRows } from "./joined-rows";
 import { type Letters, toCommandList } from "./trace-commands";
 import { listIndependent } from "./trace-nodes";
 

@@ -1,7 +1,8 @@
 // Turns the commands of a trace into the rows of an answer. This is where secret values become letters.
 
 import { type CommandList, countOf, readableKey, type TraceCommand, type TraceValue } from "@/lib/contract";
-import type { Mistake, SentArgument, SentCommand, SentValue, TracedKey } from "@/lib/masters";
+import type { TracedKey } from "@/lib/masters";
+import type { Mistake, SentArgument, SentCommand, SentValue } from "@/lib/trace/effect";
 import { formatWord } from "../queries/format-value";
 
 /** The conclusion that can rest on a row with this effect. */

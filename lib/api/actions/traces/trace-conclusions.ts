@@ -2,8 +2,9 @@
 
 import { countOf, formatDuration, type LockState, type StoredConclusion } from "@/lib/contract";
 import { WRITTEN_ONCE } from "@/lib/locks";
-import { type Mistake, type TracedKey, toKeySample } from "@/lib/masters";
+import { type TracedKey, toKeySample } from "@/lib/masters";
 import { confirmKey, hasLockWord, type Layouts } from "@/lib/masters/layouts";
+import type { Mistake } from "@/lib/trace/effect";
 
 const LONGER_TTL = "Renew the lock or raise its TTL";
 const ONLY_AFTER_ACQUIRE = "Release only after a successful acquire";

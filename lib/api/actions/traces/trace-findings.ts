@@ -2,8 +2,9 @@
 
 import type { LockState, TraceFinding } from "@/lib/contract";
 import { contentOf, isProbablyUnique, mayProve, PROOFS, WRITTEN_ONCE } from "@/lib/locks";
-import { type Span, type TracedKey, toKeySample } from "@/lib/masters";
+import { type TracedKey, toKeySample } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
+import type { Span } from "@/lib/trace/effect";
 import type { ClusterServices } from "../context";
 
 /** Attempts run through a trace if there are this many, from its first third to its last. A shorter trace shows only a burst, or misses the waiters. */

@@ -4,8 +4,8 @@
 // the key.
 
 import { fingerprintOfBytes } from "@/lib/engine/redis";
-import { unescapeBytes } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
+import { unescapeBytes } from "@/lib/trace/effect";
 import { contentOf, earliestEnd, type KeyContent, type KeyState, latestEnd } from "../../observe/mirror/key-state";
 import type { TracedKeyView } from "../../observe/traces/traced-key";
 import type { HoldState } from "../state";

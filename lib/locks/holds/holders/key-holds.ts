@@ -3,8 +3,8 @@
 // Times are monotonic milliseconds.
 
 import { setBounded } from "@/lib/contract";
-import { unescapeBytes } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
+import { unescapeBytes } from "@/lib/trace/effect";
 import type { EventOf, KeyEvent } from "../../observe/traces/key-events";
 import { findValueScope } from "../../recognize/value-scope";
 import { isLastTtl } from "../ending";

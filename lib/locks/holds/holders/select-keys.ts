@@ -3,8 +3,9 @@
 // in any case, `join` adds a holder to a hash or set, `probe` tests whether the key exists, and `compare` reads its
 // holder.
 
-import { hasEffect, type KeyUse, mayBeToken, VALUE_BYTES_MAX } from "@/lib/masters";
+import { VALUE_BYTES_MAX } from "@/lib/masters";
 import { hasLockWord, isNameTooLong, type Layouts, looksLikeLock, NO_FORM } from "@/lib/masters/layouts";
+import { hasEffect, type KeyUse, mayBeToken } from "@/lib/trace/effect";
 import { earliestEnd } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
 import type { KeyInterest } from "../../observe/traces/server-keys";

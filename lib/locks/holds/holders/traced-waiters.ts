@@ -5,7 +5,7 @@
 
 import { hostOf } from "@/lib/contract";
 import { fingerprintOfBytes, parseToken } from "@/lib/engine/redis";
-import { unescapeBytes } from "@/lib/masters";
+import { unescapeBytes } from "@/lib/trace/effect";
 import type { ThreadsOfLock } from "../../observe/context";
 import type { TracedKeyView } from "../../observe/traces/traced-key";
 import type { Observation } from "../observation";

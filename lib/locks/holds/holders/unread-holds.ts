@@ -4,7 +4,7 @@
 import { pushBounded } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { fingerprintOfBytes } from "@/lib/engine/redis";
-import { unescapeBytes } from "@/lib/masters";
+import { unescapeBytes } from "@/lib/trace/effect";
 import { RecentMap } from "../../common/recent-map";
 import { decideTracedEnd } from "../ending";
 import type { HoldEntry } from "../hold-table";

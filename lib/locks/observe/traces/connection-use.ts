@@ -1,7 +1,7 @@
 // What the traces of one server have shown about its connections. Times are monotonic milliseconds.
 
 import { setBounded } from "@/lib/contract";
-import { type Call, copyText } from "@/lib/masters";
+import { type Call, copyText } from "@/lib/trace/effect";
 import { RecentMap } from "../../common/recent-map";
 
 const CONNECTIONS_MAX = 20_000;

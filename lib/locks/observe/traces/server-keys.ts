@@ -2,8 +2,8 @@
 
 import { countDrops } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
-import { affectsAllKeys, type Call, copyUse, type KeyUse, listKeyUses, unescapeBytes } from "@/lib/masters";
 import { LOCK_LIKE_NAME, parseFairChannel } from "@/lib/masters/layouts";
+import { affectsAllKeys, type Call, copyUse, type KeyUse, listKeyUses, unescapeBytes } from "@/lib/trace/effect";
 import type { ConnectionUse } from "./connection-use";
 import type { KeyEvent, KeyEvents } from "./key-events";
 import { TracedKey } from "./traced-key";

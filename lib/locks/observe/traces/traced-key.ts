@@ -10,6 +10,7 @@
 // - An effect with `only` is conditional: it acts only if the key has a given value.
 
 import { setBounded } from "@/lib/contract";
+import { parseThread } from "@/lib/masters/layouts";
 import {
   hasEffect,
   isOwnAction,
@@ -21,8 +22,7 @@ import {
   mayBeToken,
   type ReplayedHold,
   SECOND_COMMAND_MS,
-} from "@/lib/masters";
-import { parseThread } from "@/lib/masters/layouts";
+} from "@/lib/trace/effect";
 import type { ConnectionUse } from "./connection-use";
 import type { KeyEvent } from "./key-events";
 import { type ThreadWait, ThreadWaits } from "./thread-waits";

@@ -2,9 +2,10 @@
 
 import { once } from "node:events";
 import { connect } from "node:net";
-import { type Call, CallReader, READING_SCRIPTS } from "@/lib/masters/trace/calls";
 import { ClientList } from "@/lib/masters/trace/client-list";
-import { MonitorLines } from "@/lib/masters/trace/monitor-lines";
+import { type Call, CallReader } from "@/lib/trace/parse/calls";
+import { MonitorLines } from "@/lib/trace/parse/monitor-lines";
+import { READING_SCRIPTS } from "@/lib/trace/parse/own-commands";
 import { concernsLock, type Words } from "../../../support/frameworks/traced-recording";
 import type { TestServer } from "../../../support/servers/redis-server";
 import { sleep } from "../support/bench";

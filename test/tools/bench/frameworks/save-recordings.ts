@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { CONNECTION_NAME } from "@/lib/masters/own-connections";
+import { CONNECTION_NAME } from "@/lib/trace/parse/own-commands";
 import { isWrite } from "../../../support/frameworks/apply-write";
 import {
   concernsLock,

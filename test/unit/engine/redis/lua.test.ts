@@ -5,11 +5,16 @@ import { COMPARE_AND_SWAP, READ } from "@/lib/masters/lua/scripts.generated";
 import { ELEMENT_BYTES_MAX, ELEMENTS_MAX } from "@/lib/masters/master";
 import { EXPIRY_TOLERANCE_MS, VALUE_BYTES_MAX } from "@/lib/redis";
 import { generateLuaModules } from "@/lib/setup/generate-lua.mjs";
+import { SCRIPT_HASHES } from "@/lib/trace/parse/hashes.generated";
 
 test("the generated modules match the Lua files", () => {
   for (const [path, source] of generateLuaModules()) {
     expect(readFileSync(path, "utf8"), `${path} is stale: run "npm run lua"`).toBe(source);
   }
+});
+
+test("a trace knows the console's scripts by the hashes that the servers have", () => {
+  expect(SCRIPT_HASHES).toMatchObject({ READ: READ.sha, COMPARE_AND_SWAP: COMPARE_AND_SWAP.sha });
 });
 
 test("a malformed include is an error, not a comment", () => {

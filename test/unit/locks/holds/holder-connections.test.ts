@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type RecordedConnection, selectConnection } from "@/lib/contract";
 import { followConnection } from "@/lib/locks/holds/holders/follow-connection";
 import { ClientList } from "@/lib/masters/trace/client-list";
-import { Retries } from "@/lib/masters/trace/retries";
+import { Retries } from "@/lib/trace/effect/retries";
 
 const ADDRESS = "10.4.1.17:51844";
 const NEW: RecordedConnection = {

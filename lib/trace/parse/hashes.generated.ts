@@ -1,0 +1,9 @@
+// Generated from the .lua files by `npm run lua`. Do not edit.
+export const SCRIPT_HASHES = {
+  COMPARE_AND_SWAP: "1d5dd8b4a4e0643e3683809481747d8a1066b29e",
+  READ_EXPIRY: "12aa8151b74ec3279e109c92202cdd6c04397a89",
+  READ_IDLE: "2763e4a4b8e412186eb2e746424f677c39ad8d9f",
+  READ_TTLS: "3ba777dbe9b5f1c078d64b69089fd3156337d0b7",
+  READ: "e2dde987c35053982ee4e41bff3e162b35aadc06",
+  RELEASE_BY_RECIPE: "9b88c258e89bcefd84836abcf00809536e996536",
+};
