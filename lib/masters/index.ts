@@ -27,7 +27,7 @@ export { type ProbeFailure, probeServer, type ServerFacts, type ServerProbe } fr
 export { toKeySample } from "./reading/reader";
 export type { StoredValue, ValueWord } from "./reading/value-reader";
 export type { AttachedReplica, GroupReading, KeyOnServer, ServerInfo, ServerReading } from "./replication/readings";
-export { isPromotedFrom, isRelated } from "./replication/server-info";
+export { isPromotedFrom, isRelated, wasRelated } from "./replication/server-info";
 export { EXPIRY_TOLERANCE_MS } from "./scripts";
 export type { ClientList, ListedClient } from "./trace/client-list";
 export type { CallListener } from "./trace/read-calls";

@@ -8,7 +8,7 @@ import { type ClientFactory, SAFE_OPTIONS, type Sentinels, withinLimit } from "@
 import { ListedConnection } from "./listed-connection";
 import type { GroupReading, KeyOnServer } from "./readings";
 import { type ListedServer, SentinelListReader, type SentinelLists } from "./sentinel-lists";
-import { isRelated } from "./server-info";
+import { isRelated, wasRelated } from "./server-info";
 import type { ServerLog } from "./server-log";
 
 const CONTACTED_MAX = 8;
@@ -75,8 +75,10 @@ export class ListedServers {
 
   async readKey(address: string, resource: string): Promise<KeyOnServer | null> {
     const [connection, { primary }] = [this.#connections.get(address), this.#setup];
-    if (!connection?.info || !primary.info || !isRelated(connection.info, primary.info, primary.address)) return null;
-    return connection.readKey(resource, KEY_MS_MAX);
+    const info = connection?.info;
+    if (!info || !primary.info) return null;
+    const hasData = isRelated(info, primary.info, primary.address) || wasRelated(info, primary.info, primary.failover);
+    return hasData ? connection.readKey(resource, KEY_MS_MAX) : null;
   }
 
   async close(): Promise<void> {
@@ -103,7 +105,8 @@ export class ListedServers {
     // Without a reply, the servers stay listed, but nothing vouches for their addresses.
     const stale = this.#lists.servers.map((server) => ({ ...server, isInDoubt: true }));
     this.#lists = lists.views.length > 0 ? lists : { servers: stale, views: [] };
-    for (const address of [primary.address, primary.failover?.from]) if (address) this.#formerPrimaries.add(address);
+    const former = primary.failover?.fromRunId === undefined ? null : primary.failover.from;
+    for (const address of [primary.address, former]) if (address) this.#formerPrimaries.add(address);
     const contacted = this.#lists.servers.toSorted((a, b) => this.#rank(a) - this.#rank(b)).slice(0, CONTACTED_MAX);
     this.#forgetOthers(contacted.map(({ address }) => address));
     await Promise.all(

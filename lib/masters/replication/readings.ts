@@ -5,7 +5,7 @@ import type { KeyReading } from "../master";
 /** A `slaveN` line of a primary's INFO. */
 export interface AttachedReplica {
   readonly address: string;
-  /** It has its first copy of the data. */
+  /** The primary has sent it a copy of the data. It may still be loading that. */
   readonly isOnline: boolean;
   /** The replication offset that it has acknowledged. */
   readonly offset: number | null;
@@ -68,6 +68,8 @@ export interface Failover {
   readonly at: number;
   /** The address of the former primary; null if the new one has the same. */
   readonly from: string | null;
+  /** Its run ID, or null if it hid that. Absent unless this process has read the primary at `from`. */
+  readonly fromRunId?: string | null;
 }
 
 /** What this process remembers of a primary. */

@@ -78,7 +78,8 @@ function toListedServer(entry: unknown, sentinel: Sentinel): ListedServer[] {
       hasFailed,
       downMs: Number(readSentinelField(entry, "s-down-time") ?? 0),
       isNeverPromoted: readSentinelField(entry, "slave-priority") === "0",
-      isInDoubt: hasFailed || flags.includes("disconnected"),
+      // A failover or a Sentinel's restart clears the flags of a dead entry for a while, but also its run ID.
+      isInDoubt: hasFailed || flags.includes("disconnected") || !readSentinelField(entry, "runid"),
       isForeignLoopback: sentinel.isForeignLoopback(host),
     },
   ];

@@ -1,7 +1,7 @@
 // Parses what INFO says about replication.
 
 import { addressOf, readRunId } from "@/lib/engine/redis/node-api";
-import type { AttachedReplica, ReplicaLink, ServerInfo } from "./readings";
+import type { AttachedReplica, Failover, ReplicaLink, ServerInfo } from "./readings";
 
 type Fields = (name: string) => string | null;
 
@@ -36,6 +36,15 @@ export function isRelated(server: ServerInfo, primary: ServerInfo, primaryAddres
   return ids.includes(server.replicationId ?? "") || isPromotedFrom(server, primary);
 }
 
+/**
+ * Whether a listed server that is not `isRelated` once was. A restart from a snapshot makes its ID the former one, and
+ * a primary without replicas drops both IDs after `repl-backlog-ttl`.
+ */
+export function wasRelated(server: ServerInfo, primary: ServerInfo, failover: Failover | null): boolean {
+  if (server.runId !== null && server.runId === failover?.fromRunId) return true;
+  return server.formerReplicationId !== null && server.formerReplicationId === primary.formerReplicationId;
+}
+
 export function isPromotedFrom(server: ServerInfo, former: ServerInfo): boolean {
   return server.formerReplicationId !== null && server.formerReplicationId === former.replicationId;
 }
@@ -48,12 +57,17 @@ function parseReplicas(text: string, count: number | null): AttachedReplica[] | 
   return lines.flatMap((line) => {
     const values = new Map(line.split(",").map((pair) => pair.split("=") as [string, string]));
     const port = toNumber(values.get("port"));
-    // A backup connects as a replica too, but has no port. So has a replica's second connection for its first copy.
-    if (!port || values.get("type") === "rdb-channel") return [];
-    const lagSeconds = toNumber(values.get("lag"));
+    // A backup connects as a replica too, but has no port.
+    if (!port) return [];
+    // Valkey also lists the connection for a replica's copy, which opens before the main one and may outlast the copy.
+    const isForCopy = values.get("type") === "rdb-channel";
+    const start = `ip=${values.get("ip")},port=${port},`;
+    if (isForCopy && lines.some((other) => other.startsWith(start) && !other.includes("type=rdb-channel"))) return [];
+    // Dragonfly prints no offset, counts its lag in writes, and in some versions says `stable_sync`.
+    const lagSeconds = values.has("offset") ? toNumber(values.get("lag")) : null;
     return {
       address: addressOf(values.get("ip") ?? "", port),
-      isOnline: values.get("state") === "online",
+      isOnline: !isForCopy && ["online", "stable_sync"].includes(values.get("state") ?? ""),
       offset: toNumber(values.get("offset")),
       lagMs: lagSeconds === null ? null : 1000 * lagSeconds,
     };

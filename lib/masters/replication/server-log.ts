@@ -60,7 +60,9 @@ export class ServerLog implements InfoWatch, PrimaryPast {
     const wasRunning = (info.uptimeMs ?? 0) - UPTIME_ERROR_MS > info.receivedAt - before.sentAt;
     const isOtherServer = info.runId !== before.runId && wasRunning && isPromotedFrom(info, before);
     const wasReplica = before.role === "replica" && info.runId === before.runId;
-    if (address !== this.address) this.failover = { at: info.receivedAt, from: this.address };
+    // Sentinels can switch between a server's name and its IP address.
+    const hasMoved = address !== this.address && (info.runId === null || info.runId !== before.runId);
+    if (hasMoved) this.failover = { at: info.receivedAt, from: this.address, fromRunId: before.runId };
     else if (wasReplica || isOtherServer) this.failover = { at: info.receivedAt, from: before.link?.primary ?? null };
     else return;
     // One of the former primary's replicas is this server.

@@ -26,6 +26,8 @@ const FIRST_REPLIES_MS = 1000;
 const DISCOVERED_MAX = 32;
 
 const LOOPBACK = /^(127\.|::1$|localhost$)/i;
+/** A replica can announce the address that it binds. A connection to these leads to this machine too. */
+const ALSO_THIS_MACHINE = /^(0\.0\.0\.0$|::$|::ffff:127\.)/i;
 const LOGIN_REFUSED = /^(NOAUTH|WRONGPASS)\b/;
 
 interface Place {
@@ -120,7 +122,7 @@ export class Sentinels {
       .map(({ address, connection, isLocal }) => ({
         address,
         send: connection.send,
-        isForeignLoopback: (host) => LOOPBACK.test(host) && !isLocal,
+        isForeignLoopback: (host) => (LOOPBACK.test(host) || ALSO_THIS_MACHINE.test(host)) && !isLocal,
       }));
   }
 

@@ -22,7 +22,7 @@ import { listServers } from "./replica-states";
 
 /** Each manual failover has two primaries for about ten seconds, and then replicas that catch up. */
 const ISSUE_AFTER_MS = 30_000;
-/** Sentinels learn of one failover within this time of each other. It also covers the rounding of their uptimes. */
+/** Most Sentinels learn of one failover within this time of each other. It also covers the rounding of their uptimes. */
 const SENTINELS_APART_MS = 5000;
 
 export const DEMOTION_DISCARDS = "Making it a replica discards its writes since the failover.";
@@ -122,10 +122,10 @@ function dateBySentinels({ primary: { info }, sentinels = [] }: GroupReading): n
   const times = sentinels
     .filter(({ configEpoch, roleSince, startedAt }) => configEpoch > 0 && roleSince > (startedAt ?? roleSince) + 2000)
     .map(({ roleSince }) => roleSince);
-  const [first, last] = [Math.min(...times), Math.max(...times)];
+  const first = Math.min(...times);
+  // The Sentinel that leads a failover switches only after it has reconfigured the replicas, which can take minutes.
+  const agreeing = times.filter((time) => time - first <= SENTINELS_APART_MS);
   const isOlder = sentinels.some(({ roleSince }) => roleSince < first - SENTINELS_APART_MS);
   const wasRunning = info.receivedAt - (info.uptimeMs ?? 0) < first;
-  return 2 * times.length > sentinels.length && last - first <= SENTINELS_APART_MS && !isOlder && wasRunning
-    ? first
-    : null;
+  return 2 * agreeing.length > sentinels.length && !isOlder && wasRunning ? first : null;
 }

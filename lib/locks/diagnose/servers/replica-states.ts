@@ -8,6 +8,7 @@ import {
   isRelated,
   type ServerInfo,
   type ServerReading,
+  wasRelated,
 } from "@/lib/masters";
 
 /** A replica is in sync if it has what the primary had written this long before. It acknowledges once a second. */
@@ -23,11 +24,14 @@ type Sync = Pick<Server, "sync" | "lagMs">;
 export function listServers(group: GroupReading, now: number): Server[] {
   const { primary, others } = group;
   const attached = (primary.info?.role === "primary" && primary.info.replicas) || [];
-  const findAttached = ({ address }: ServerReading) => attached.find((replica) => replica.address === address);
+  // After a replica has reconnected, the primary lists its dead connection first, until `repl-timeout`.
+  const findAttached = ({ address }: ServerReading) => attached.findLast((replica) => replica.address === address);
   const listed = others.map((server) => describeListed(server, findAttached(server), group, now));
   const isListed = (address: string): boolean => others.some((server) => server.address === address);
   // The primary may know a listed replica under another address, such as its IP address in place of its name.
-  const renamed = others.filter((each) => each.info?.link?.state === "up" && findAttached(each) === undefined);
+  const renamed = others.filter(
+    (each) => each.info?.link?.state === "up" && !isForeign(each.info, group) && !findAttached(each),
+  );
   const unlisted = attached.filter(({ address }) => !isListed(address));
   const further = unlisted.length <= renamed.length ? [] : unlisted;
   const gone = [...(others.length === 0 && primary.info?.replicas ? group.onlineAt : [])].filter(
@@ -67,6 +71,7 @@ function describeListed(
     ...reading,
     role,
     ...(attached === undefined ? judgeDetached(server, group, now) : judgeAttached(attached, info, group, now)),
+    refusedWrites: info !== null && isForeign(info, group) ? undefined : reading.refusedWrites,
     isNeverPromoted:
       listing?.isNeverPromoted || (group.shard === undefined && info?.link?.isNeverPromoted) || undefined,
     // A member of a Redis Cluster redirects every write to the primary.
@@ -74,21 +79,33 @@ function describeListed(
   };
 }
 
-function findRole(info: ServerInfo | null, { primary, shard }: GroupReading): Server["role"] {
+/** Whether a listed server is known to have other data than the primary. */
+function isForeign(info: ServerInfo, { primary, failover }: GroupReading): boolean {
+  if (primary.info === null) return false;
+  return !isRelated(info, primary.info, primary.address) && !wasRelated(info, primary.info, failover);
+}
+
+function findRole(info: ServerInfo | null, group: GroupReading): Server["role"] {
+  const { primary, shard, failover } = group;
   // A Cluster's primary that is cut off stops accepting writes by itself, although it keeps its role.
   if (info === null || primary.info === null || shard !== undefined) return "replica";
-  if (!isRelated(info, primary.info, primary.address)) return info.role === "primary" ? "unrelated" : "replica";
   if (info.role !== "primary") return "replica";
+  if (isForeign(info, group)) return "unrelated";
   // Two addresses can lead to one server.
   if (info.runId !== null && info.runId === primary.info.runId) return "unrelated";
   if (primary.info.role !== "primary") return "primary";
-  return isPromotedFrom(primary.info, info) ? "former_primary" : "second_primary";
+  // A promotion changes the replication ID, so this is one server too.
+  if (info.replicationId === primary.info.replicationId) return "unrelated";
+  const isFormer = isPromotedFrom(primary.info, info) || info.runId === failover?.fromRunId;
+  return isFormer ? "former_primary" : "second_primary";
 }
 
 /** A replica that the primary's INFO lists. */
 function judgeAttached(replica: AttachedReplica, info: ServerInfo | null, group: GroupReading, now: number): Sync {
   const { address, isOnline, offset, lagMs } = replica;
   if (!isOnline) return { sync: "copying", lagMs: measureUnlinkedMs({ address, info }, group, now) };
+  // While a replica loads its copy, the primary already calls it online, without an offset or a lag.
+  if (!offset && info?.link?.state === "copying") return { sync: "copying", lagMs: info.link.downMs ?? undefined };
   const byOffset = compareOffsets(offset, group.primary.info?.sentAt ?? 0, group);
   if ((lagMs ?? 0) <= SYNC_MS) return byOffset;
   return { sync: "behind", lagMs: Math.max(lagMs ?? 0, byOffset.lagMs ?? 0) };
@@ -106,7 +123,12 @@ function judgeDetached(server: ServerReading, group: GroupReading, now: number):
   if (primary?.role !== "primary") return {};
   // It may be linked under another address or through another replica, but not to a primary without any.
   if (primary.replicas?.length === 0) return { sync: "unlinked", lagMs };
-  if (info === null) return primary.replicas === null ? {} : { sync: "unlinked", lagMs };
+  if (info === null) {
+    const areAllListed = primary.replicas?.every(({ address }) =>
+      group.others.some((each) => each.address === address),
+    );
+    return areAllListed ? { sync: "unlinked", lagMs } : {};
+  }
   if (info.replicationId !== primary.replicationId) return { sync: "unlinked", lagMs };
   return compareOffsets(info.offset, info.sentAt, group);
 }

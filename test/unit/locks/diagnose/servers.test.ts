@@ -53,6 +53,7 @@ const unread = (address: string, hasFailed: boolean): ServerReading => ({
 /** The primary has written 100 bytes a second. */
 const OFFSETS = Array.from({ length: 11 }, (_, second) => ({ at: NOW - 10_000 + 1000 * second, offset: 100 * second }));
 const DOWN = { master_link_status: "down", master_link_down_since_seconds: 12 };
+const LOADING = { master_link_status: "down", master_link_down_since_seconds: -1, master_sync_in_progress: 1 };
 
 function assess(group: Partial<GroupReading>, now = NOW, before: readonly ServerFinding[] = []) {
   const whole = { primary: primary([]), others: [], offsets: OFFSETS, onlineAt: new Map(), failover: null, ...group };
@@ -109,6 +110,49 @@ const STATES: Record<string, [Partial<GroupReading>, servers: string[], findings
     ["copying"],
     ["no_replica"],
   ],
+  "a replica is loading its copy, which the primary calls online": [
+    { primary: primary([line(R1, "state=online,offset=0,lag=0")]), others: [replica(R1, LOADING)] },
+    ["copying"],
+    ["no_replica"],
+  ],
+  "a replica has only its connection for the copy so far": [
+    { primary: primary([line(R1, "state=wait_bgsave,offset=0,lag=0,type=rdb-channel")]) },
+    ["copying"],
+    ["no_replica"],
+  ],
+  "a replica's connection for the copy is still listed": [
+    { primary: primary([line(R1, "state=rdb_transmitted,offset=0,lag=0,type=rdb-channel"), line(R1)]) },
+    ["in_sync"],
+    [],
+  ],
+  "a replica has reconnected, and its dead connection is still listed": [
+    { primary: primary([line(R1, "state=online,offset=1,lag=40"), line(R1)]), others: [replica(R1)] },
+    ["in_sync"],
+    [],
+  ],
+  "Dragonfly counts the lag in writes": [
+    { primary: primary([line(R1, "state=online,lag=500"), line(R2, "state=stable_sync,lag=0")]) },
+    ["linked", "linked"],
+    [],
+  ],
+  "a replica that is not read may be linked under another address": [
+    { primary: primary([line("redis-1:6379")]), others: [unread(R1, false)] },
+    ["replica", "in_sync"],
+    [],
+  ],
+  "another service's replica refuses writes at a listed address, and ours is not announced": [
+    {
+      primary: primary([line(R2)]),
+      others: [
+        {
+          ...replica(R1, { master_host: "10.0.9.9", master_replid: "foreign" }),
+          refusedWrites: { count: 3, withinMs: 2000 },
+        },
+      ],
+    },
+    ["unlinked", "in_sync"],
+    [],
+  ],
   "one of two replicas is behind": [
     { primary: primary([line(R1), line(R2, "state=online,offset=1,lag=9")]) },
     ["in_sync", "behind 9000"],
@@ -157,6 +201,24 @@ const STATES: Record<string, [Partial<GroupReading>, servers: string[], findings
     ["former_primary"],
     ["two_primaries"],
   ],
+  "the former primary has restarted from its snapshot": [
+    {
+      primary: primary([], { master_replid2: "old" }),
+      others: [otherPrimary({ master_replid: "next", master_replid2: "old" })],
+    },
+    ["second_primary"],
+    ["two_primaries"],
+  ],
+  "the former primary has dropped its replication ID with its backlog": [
+    { others: [otherPrimary({ master_replid: "next" })], failover: { at: 0, from: R1, fromRunId: "other" } },
+    ["former_primary"],
+    ["two_primaries"],
+  ],
+  "a second address leads to a primary without a run ID": [
+    { primary: primary([], { run_id: undefined }), others: [otherPrimary({ run_id: undefined })] },
+    ["unrelated"],
+    [],
+  ],
   "a replica was promoted beside the primary": [
     { others: [otherPrimary({ master_replid: "next", master_replid2: "new" })] },
     ["second_primary"],
@@ -194,6 +256,7 @@ describe("a failover's time from the Sentinels", () => {
   test.for([
     ["they agree", promoted, [view, view, view], NOW - MINUTE],
     ["one has restarted since", promoted, [view, view, { ...view, roleSince: NOW, startedAt: NOW }], NOW - MINUTE],
+    ["the leader switched later", promoted, [view, view, { ...view, roleSince: NOW }], NOW - MINUTE],
     ["all have restarted", promoted, [restarted, restarted, restarted], undefined],
     ["two were reset", promoted, [view, view, old], undefined],
     ["all were reset without a failover", promoted, [{ ...view, configEpoch: 0 }], undefined],
@@ -228,6 +291,13 @@ test.for([
   const log = new ServerLog({ beginReading: () => () => undefined }, () => P);
   for (const each of [before, after]) if (each !== null) log.add(each);
   expect(log.failover?.from).toBe(from);
+});
+
+test("a new name for the same primary is no failover", () => {
+  const addresses = [P, "redis-0:6379"];
+  const log = new ServerLog({ beginReading: () => () => undefined }, () => addresses.shift() ?? "");
+  for (const at of [NOW, NOW + 1000]) log.add(info({ role: "master" }, at));
+  expect(log.failover).toBeNull();
 });
 
 describe("for one lock", () => {
