@@ -86,6 +86,8 @@ test("docs/monitoring.md has the current table of metrics; `--update` writes it"
       async () => {
         const now = await seriesNow();
         for (const { name } of families) series.set(name, (now.get(name) ?? now.get(`${name}_count`))?.[0]);
+        // These nodes have no replicas.
+        series.set("redlock_replicas_in_sync", { node: "", primary: "" });
         return families.filter(({ name }) => series.get(name) === undefined);
       },
       { timeout: 10_000 },
