@@ -63,11 +63,13 @@ function describeTwoPrimaries(finding: ServerFinding, { servers, hasKey }: LockO
   if (other === undefined || hasKey === null) return finding;
   const subject = `${other.role === "former_primary" ? "The former primary" : "A second primary,"} ${other.address}`;
   const verb = other.role === "former_primary" ? " still accepts" : ", accepts";
+  // Since when that server has had this lock is unknown.
+  const undated = { ...finding, since: undefined };
   // The same value can be a copy of one holder's key, or two holders of a constant.
   if (other.key?.value === "same")
-    return { ...finding, headline: `${subject}${verb} writes, and has this lock with the same value` };
+    return { ...undated, headline: `${subject}${verb} writes, and has this lock with the same value` };
   return {
-    ...finding,
+    ...undated,
     severity: "critical",
     headline: `${subject}${verb} writes, and has this lock${hasKey ? " with another value" : ""}`,
     effect: hasKey

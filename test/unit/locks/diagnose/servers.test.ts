@@ -329,7 +329,7 @@ describe("for one lock", () => {
   test("two primaries are critical at once only if the other has a different key", () => {
     const state = "the former primary accepts writes";
     expect(say(state, {}, "other")).toMatchObject([
-      { severity: "critical", headline: expect.stringContaining("another value") },
+      { severity: "critical", headline: expect.stringContaining("another value"), since: undefined },
     ]);
     expect(say(state, { hasKey: false }, "other")[0]?.effect).toContain("A second client can acquire it");
     for (const key of ["same", "none", undefined] as const)
