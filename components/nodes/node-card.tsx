@@ -51,6 +51,7 @@ export function NodeCard({ node, cluster, onHide }: Props) {
           {clusterName ?? shortenNodeIds(cluster.nodes.map(({ id }) => id)).get(node.id)}
         </h2>
         {node.shards !== undefined && clusterName === undefined && <Badge>Redis Cluster</Badge>}
+        {typeof node.sentinelName === "string" && <Badge>Sentinel</Badge>}
         <Badge tone={look.tone}>{look.word}</Badge>
         {replicas !== null && <Badge tone={others.every(isKeepingUp) ? "plain" : "risk"}>{replicas}</Badge>}
         {!look.isVoting && !isSingleNode && <span className="text-[13px] text-mute">not voting</span>}
@@ -74,6 +75,7 @@ export function NodeCard({ node, cluster, onHide }: Props) {
           </b>
         </p>
       )}
+      <ServerFindings nodes={[node]} readAt={cluster.readAt} />
       {node.faults.length > 0 && (
         <ul aria-label={`Faults of node ${node.id}`} className="mt-2 grid gap-1.5">
           {node.faults.map((fault) => (
@@ -81,7 +83,6 @@ export function NodeCard({ node, cluster, onHide }: Props) {
           ))}
         </ul>
       )}
-      <ServerFindings nodes={[node]} readAt={cluster.readAt} />
       <ServerTable node={node} readAt={cluster.readAt} takenAt={takenAt} />
       <RisingCounters rising={node.rising} isOnCard />
       <Facts node={node} takenAt={takenAt} />
@@ -106,18 +107,22 @@ export function ServerFindings({
   return (
     <ul aria-label="Findings about servers" className="mt-2 grid gap-1.5">
       {findings.map((each) => (
-        <Fault key={each.headline} fault={`${formatServerFinding(each, readAt)}. ${each.effect} ${each.nextStep}`} />
+        <Fault
+          key={each.headline}
+          isCritical={each.severity === "critical"}
+          fault={`${formatServerFinding(each, readAt)}. ${each.effect} ${each.nextStep}`}
+        />
       ))}
     </ul>
   );
 }
 
-type FaultProps = { readonly fault: string; readonly nodes?: readonly ClusterNode[] };
+type FaultProps = { readonly fault: string; readonly nodes?: readonly ClusterNode[]; readonly isCritical?: boolean };
 
-export function Fault({ fault, nodes }: FaultProps): ReactNode {
+export function Fault({ fault, nodes, isCritical }: FaultProps): ReactNode {
   return (
-    <li className="flex gap-2 rounded-lg bg-risk-soft px-3 py-1.5 text-[13.5px]">
-      <TriangleAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-risk" />
+    <li className={`flex gap-2 rounded-lg px-3 py-1.5 text-[13.5px] ${isCritical ? "bg-bad-soft" : "bg-risk-soft"}`}>
+      <TriangleAlert aria-hidden className={`mt-0.5 size-4 shrink-0 ${isCritical ? "text-bad" : "text-risk"}`} />
       <span className="wrap-anywhere">
         {nodes && (
           <b>
@@ -132,12 +137,13 @@ export function Fault({ fault, nodes }: FaultProps): ReactNode {
 
 function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt: number | null }) {
   const { clockOffsetMs, lastAnswerMsAgo, state } = node;
-  // In a Redis Cluster, each server has its own uptime and role.
   const isCluster = node.shards !== undefined;
-  const uptimeMs = isCluster ? null : node.uptimeMs;
+  // The table of servers has the uptime and role of each.
+  const hasTable = isCluster || node.servers !== undefined;
+  const uptimeMs = hasTable ? null : node.uptimeMs;
   const settings = [
     node.version === null ? null : `version ${node.version}`,
-    isCluster ? null : node.role,
+    hasTable ? null : node.role,
     node.persistence === "none" ? "no persistence" : node.persistence,
     node.evictionPolicy,
   ].filter((setting) => setting !== null);
@@ -171,7 +177,9 @@ function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt
           <CopyButton text={node.address} what={`address of node ${node.id}`} />
           {node.process !== null && <span className="ml-auto shrink-0 pl-2">{processWords(node.process)}</span>}
         </p>
-        {typeof node.sentinelName === "string" && <p>Sentinel master: {node.sentinelName}</p>}
+        {typeof node.sentinelName === "string" && node.sentinelName !== node.id && (
+          <p>Sentinel master: {node.sentinelName}</p>
+        )}
         {node.replicaOf !== undefined && <p>Replica of {node.replicaOf}</p>}
         {settings.length > 0 && <p>{settings.join(" · ")}</p>}
         {node.notes?.map((note) => (

@@ -58,7 +58,7 @@ function Nodes({ cluster }: { readonly cluster: Timed<Cluster> }) {
   const notes = (
     <>
       {detailed.length > 0 && (
-        <div ref={details} className="grid scroll-mt-36 scroll-mb-4 gap-4">
+        <div ref={details} className="grid scroll-mt-36 scroll-mb-4 grid-cols-1 gap-4">
           {detailed.map((node) => (
             <NodeCard key={node.id} node={node} cluster={cluster} onHide={() => hide(node.id)} />
           ))}

@@ -24,7 +24,7 @@ export function ServerTable({ node, readAt, takenAt }: Props): ReactNode {
   const names = ["Server", "Role", "Replication", "Uptime", ...(shards ? ["Slots"] : [])];
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a region that scrolls must be reachable by keyboard
-    <section aria-label={`Servers of node ${node.id}`} tabIndex={0} className="mt-2 overflow-x-auto">
+    <section aria-label={`Servers of node ${node.id}`} tabIndex={0} className="relative mt-2 overflow-x-auto">
       <table className="w-full whitespace-nowrap text-left text-[13.5px]">
         <thead className="text-[12.5px] text-mute">
           <tr>

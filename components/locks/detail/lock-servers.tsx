@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import {
+  capitalize,
   differsOnServers,
   formatServerFinding,
   isOtherPrimary,
@@ -44,7 +45,7 @@ export function LockOnServers({ lock }: Props): ReactNode {
   const groups = lock.servers?.groups ?? [];
   if (!differsOnServers(lock)) {
     const summary = summarizeReplicas(groups.flatMap(({ servers }) => servers));
-    return summary && <p className="text-[13px] text-mute">{summary}</p>;
+    return summary && <p className="text-[13px] text-mute">{capitalize(summary)}</p>;
   }
   const rows = groups.flatMap(({ node, servers }) => {
     const { reading, remainingMs = null } = lock.nodes.find((each) => each.node === node) ?? {};

@@ -52,6 +52,7 @@ export function summarizeReplicas(servers: readonly Server[]): string | null {
   const replicas = servers.filter(({ role }) => role === "replica");
   if (replicas.length === 0 || replicas.some(({ sync }) => sync === undefined)) return null;
   const current = replicas.filter(isKeepingUp);
+  if (current.length === 0) return "no replica in sync";
   const state = current.some(({ sync }) => sync === "linked") ? "linked" : "in sync";
   const share = current.length === replicas.length ? "" : `${current.length} of `;
   return `${share}${countOf(replicas.length, "replica")} ${state}`;
