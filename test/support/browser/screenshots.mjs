@@ -1,6 +1,8 @@
 // Takes the screenshots for the README and the manual, on its own console with demonstration clients.
-// Run it with `npm run screenshots`; the pictures land in public/screenshots. `-- animation` records only the animation.
+// Run it with `npm run screenshots`; the pictures land in public/screenshots. `-- animation` records only the animation,
+// and `-- servers` takes only the picture of the servers behind Sentinel.
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -214,29 +216,68 @@ async function takeScreenshots(tab) {
   await photograph(tab, "present-light", "/stage", showContention);
 }
 
-const dataFolder = await mkdtemp(join(tmpdir(), "redlock-console-screenshots-"));
-const child = spawn(process.execPath, ["lib/setup/main.mjs", "start"], {
-  env: { ...process.env, PORT, REDLOCK_DATA_DIR: dataFolder },
-  stdio: ["ignore", "ignore", "inherit"],
-});
-try {
-  await ready();
-  await mkdir(FOLDER, { recursive: true });
-  const browser = await chromium.launch({
-    executablePath: requireProgram("chromium"),
-    args: ARGS,
+/** A primary and two replicas behind a Sentinel. One replica is suspended, and falls behind. */
+async function photographServers(tab) {
+  const [primary, first, second, sentinel] = [1, 2, 3, 4].map((offset) => String(Number(PORT) + offset));
+  const servers = [];
+  const start = async (port, ...settings) => {
+    const folder = await mkdtemp(join(dataFolder, "server-"));
+    await writeFile(join(folder, "redis.conf"), "");
+    const args = ["redis.conf", "--port", port, "--bind", "127.0.0.1", ...settings];
+    servers.push(spawn(requireProgram("redis"), args, { cwd: folder, stdio: "ignore" }));
+    await wait(1000); // let it listen, and a replica link before the Sentinel first asks
+  };
+  try {
+    await start(primary, "--repl-diskless-sync-delay", "0");
+    for (const port of [first, second]) await start(port, "--replicaof", "127.0.0.1", primary);
+    await start(sentinel, "--sentinel", "monitor", "sessions", "127.0.0.1", primary, "1");
+    await withConsole({ REDLOCK_NODES: `sentinel://127.0.0.1:${sentinel}/sessions` }, async () => {
+      await tab.setViewportSize({ width: 1280, height: 520 });
+      await photograph(tab, "servers", "/nodes", async (page) => {
+        await page.getByText("2 replicas in sync").waitFor();
+        servers[2].kill("SIGSTOP");
+        await page.getByText(/^1\ds behind$/).waitFor();
+      });
+    });
+  } finally {
+    for (const server of servers) server.kill("SIGKILL");
+  }
+}
+
+async function withConsole(settings, use) {
+  const folder = await mkdtemp(join(dataFolder, "console-"));
+  const child = spawn(process.execPath, ["lib/setup/main.mjs", "start"], {
+    env: { ...process.env, PORT, REDLOCK_DATA_DIR: folder, ...settings },
+    stdio: ["ignore", "ignore", "inherit"],
   });
+  const ended = once(child, "exit");
+  try {
+    await ready();
+    await use();
+  } finally {
+    child.kill("SIGTERM");
+    await ended;
+  }
+}
+
+const only = process.argv[2];
+const dataFolder = await mkdtemp(join(tmpdir(), "redlock-console-screenshots-"));
+const browser = await chromium.launch({ executablePath: requireProgram("chromium"), args: ARGS });
+try {
+  await mkdir(FOLDER, { recursive: true });
   const tab = await browser.newPage({
     colorScheme: "light",
     viewport: { width: 1280, height: 860 },
     reducedMotion: "reduce",
   });
   tab.setDefaultTimeout(120_000);
-  if (process.argv[2] !== "animation") await takeScreenshots(tab);
-  await recordQuorumLoss(tab);
-  await browser.close();
+  if (only !== "servers")
+    await withConsole({}, async () => {
+      if (only !== "animation") await takeScreenshots(tab);
+      await recordQuorumLoss(tab);
+    });
+  if (only !== "animation") await photographServers(tab);
 } finally {
-  child.kill("SIGTERM");
-  await new Promise((resolve) => child.once("exit", resolve));
+  await browser.close();
   await rm(dataFolder, { recursive: true, force: true });
 }
