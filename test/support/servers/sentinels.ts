@@ -12,6 +12,8 @@ const DOWN_AFTER_MS = 500;
 export interface TestSentinel {
   readonly port: number;
   readonly client: Redis;
+  /** Kills it, and starts it with the state that it has saved. */
+  restart(): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -59,10 +61,9 @@ export class TestSentinels {
       ...settings,
     ];
     writeFileSync(file, lines.join("\n"));
-    const child = spawn(this.#program, [file, "--sentinel"], {
-      stdio: "ignore",
-      env: { ...process.env, LC_ALL: "C" },
-    });
+    const launch = () =>
+      spawn(this.#program, [file, "--sentinel"], { stdio: "ignore", env: { ...process.env, LC_ALL: "C" } });
+    let child = launch();
     const client = new Redis({
       port,
       host: "127.0.0.1",
@@ -73,7 +74,20 @@ export class TestSentinels {
     client.on("error", () => {
       // It may not listen yet, and tests stop it.
     });
-    const sentinel = { port, client, stop: () => end(child, client) };
+    const sentinel = {
+      port,
+      client,
+      async restart() {
+        await end(child);
+        await until(() => client.status !== "ready", "the Sentinel to be gone");
+        child = launch();
+        await until(() => client.status === "ready", "the Sentinel to be up");
+      },
+      stop() {
+        client.disconnect();
+        return end(child);
+      },
+    };
     this.#started.push(sentinel);
     await until(() => client.status === "ready", "the Sentinel to be up");
     return sentinel;
@@ -91,8 +105,7 @@ export async function untilReady(sentinels: readonly TestSentinel[], name: strin
   }
 }
 
-async function end(child: ChildProcess, client: Redis): Promise<void> {
-  client.disconnect();
+async function end(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const gone = new Promise((resolve) => child.once("exit", resolve));
   child.kill("SIGKILL");
