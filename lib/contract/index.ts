@@ -77,6 +77,7 @@ export * from "./schemas/holders/holder-connection";
 export * from "./schemas/holders/holder-state";
 export * from "./schemas/holders/joined-trace";
 export * from "./schemas/holders/trace";
+export * from "./schemas/holders/trace-answer";
 export * from "./schemas/holders/trace-commands";
 export * from "./schemas/issues/advice";
 export * from "./schemas/issues/alerts";

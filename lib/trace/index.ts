@@ -1,5 +1,10 @@
 // lib/trace: from the commands that MONITOR prints to a finding. See README.md.
 
-export { formatMs, listRows } from "./answer/rows";
-export { findMissedGrants, findOverlaps, listFindings, summarize } from "./find/joined-findings";
+export { listOmissions, toAnswer } from "./answer/answer";
+export { listConclusions, listJoinedFindings, listNotes } from "./answer/released";
+export { listClients } from "./answer/rows";
+export { isComplete, summarize } from "./answer/summary";
+export { concealFinding, listFindings, selectFindings, wordFinding } from "./find/find";
+export type { Finding, TraceFacts } from "./find/finding";
+export { findLastKey } from "./find/tests/totals";
 export { type Join, joinAttempts } from "./join/join";

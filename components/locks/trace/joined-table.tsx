@@ -9,7 +9,6 @@ import {
   GROUP_NODE_LABELS,
   type JoinedRow,
   type JoinedTrace,
-  listJoinedAnswers,
 } from "@/lib/contract";
 import { ColumnHead, Table } from "../../ui/table";
 import { CommandRows } from "./command-table";
@@ -25,7 +24,7 @@ export function JoinedTable({ trace, startedAt }: Props): ReactNode {
   return (
     <div className="grid grid-cols-[minmax(0,1fr)] gap-2">
       <div className={clsx("grid gap-1 border-l-2 pl-3", findings.length > 0 ? "border-risk" : "border-line")}>
-        {listJoinedAnswers(trace).map((text, index) => (
+        {(trace.findings.length > 0 ? trace.findings.map(({ text }) => text) : [trace.summary]).map((text, index) => (
           <p key={text} className={clsx("wrap-anywhere", index === 0 && "font-semibold")}>
             {text}
           </p>

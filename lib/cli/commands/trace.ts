@@ -9,11 +9,11 @@ import {
   hasInvalidCommands,
   type JoinedTrace,
   type LockDetail,
-  listJoinedAnswers,
   lockWord,
   nameServer,
   type RefusedKeys,
   readableKey,
+  readTraceAnswer,
   resourceIdOf,
   summarizeConnection,
   TRACE_MS_DEFAULT,
@@ -28,6 +28,7 @@ import { NO_VALUE_OPTION, showsValueByDefault } from "../explanations/value-defa
 import { formatClient } from "../output/client-text";
 import { formatJoinedTrace } from "../output/joined-trace";
 import { durationOf, plain, table, time } from "../output/text";
+import { formatTraceAnswer } from "../output/trace-answer";
 import { TracePrinter } from "../output/trace-printer";
 import { formatName, resourceOf } from "../resource";
 import type { Session } from "../session";
@@ -50,7 +51,10 @@ export const trace: Command = {
       help: "trace only this node (default: all masters, or without NAME the first that responds)",
     },
     "all-nodes": { type: "boolean", help: "with NAME: trace all masters, even if one is busy or short of memory" },
-    verbose: { type: "boolean", help: "with NAME, on several masters: also print the attempts and their commands" },
+    verbose: {
+      type: "boolean",
+      help: "with NAME: also print every fix, and on several masters the attempts and their commands",
+    },
     "until-holder": {
       type: "boolean",
       help: "with NAME: stop once a renewal or an acquire shows the holder's connection (at most 30s)",
@@ -123,17 +127,20 @@ export const trace: Command = {
     const isEmpty = "clients" in answer && answer.clients.length === 0 && !answer.commands?.length && joined === null;
     // The trace has ended at once, so it says nothing about the key's use.
     const wasHolderKnown = isEmpty && Boolean(connection);
+    const isVerbose = values.verbose === true;
+    const { findings, warnings: limits, details } = readTraceAnswer(answer);
+    const isExplained = findings.some(({ level }) => level !== "remark");
     output.answer({ ...answer, connection }, () => {
       if ("refused" in answer) for (const line of formatRefused(answer)) output.print(line);
-      else if (joined !== null) printJoined(answer, joined, printer, values.verbose === true, output);
-      else if (!wasHolderKnown) printTrace(answer, printer, output);
-      for (const line of rising) output.print(plain(line));
+      else if (joined !== null) printJoined(answer, joined, printer, isVerbose, output);
+      else if (!wasHolderKnown) printTrace(answer, printer, isVerbose, output);
+      for (const line of isExplained && !isVerbose ? [] : rising) output.print(plain(line));
       if (lock !== null) output.print(plain(describeFinding(lock)));
     });
     if (joined === null && (await session.readCluster()).n > 1)
       output.note(coversAll ? describeTracedNodes(answer) : `Traced node: ${answer.node}`);
-    for (const note of ("joined" in answer && answer.joined?.notes) || []) output.note(plain(note));
-    for (const note of wasHolderKnown ? [] : answer.notes) if (!warnings.includes(note)) output.note(plain(note));
+    const notes = wasHolderKnown ? [] : [...limits, ...(isVerbose || untilHolder ? details : [])];
+    for (const note of notes) if (!warnings.includes(note)) output.note(plain(note));
     if (resource !== null && isEmpty && !wasHolderKnown)
       await suggestNextTrace(resource, answer, durationMs, given, session);
     if (lock !== null) return connection || lock.holder?.client ? EXIT.done : EXIT.unknown;
@@ -194,14 +201,17 @@ function describeFinding({ holder, verdict }: LockDetail): string {
     : "The holder's connection is still unknown. That does not mean that the holder has stopped.";
 }
 
-function printTrace(trace: Trace, printer: TracePrinter, output: Arguments["output"]): void {
+function printTrace(trace: Trace, printer: TracePrinter, isVerbose: boolean, output: Arguments["output"]): void {
   // An older console's answer has no commands.
   if (Object.hasOwn(trace, "commands")) printer.finish(trace);
   else output.print("This console is too old to list commands. Upgrade it, or connect directly with --nodes.");
+  const answer = readTraceAnswer(trace);
+  const similar = (trace.otherTraffic?.similarKeys ?? []).map((name) => `  ${formatName(name)}`);
+  const roles = answer.summary === null && !isVerbose ? [] : formatRoles(trace);
   const lines =
     trace.clients.length === 0
-      ? [describeEmptyTrace(trace), ...(trace.otherTraffic?.similarKeys ?? []).map((name) => `  ${formatName(name)}`)]
-      : [...formatRoles(trace), ...trace.conclusions.map(({ text }) => `Conclusion: ${text}`)];
+      ? [describeEmptyTrace(trace), ...similar, ...formatTraceAnswer({ ...answer, summary: null }, isVerbose)]
+      : [...formatTraceAnswer(answer, isVerbose), ...roles];
   if ((trace.clients.length > 0 || trace.commands?.length > 0) && lines.length > 0) output.print("");
   for (const line of lines) output.print(plain(line));
 }
@@ -214,11 +224,10 @@ function printJoined(
   output: Arguments["output"],
 ): void {
   const lines = [
-    describeTracedNodes(trace),
-    ...listJoinedAnswers(joined),
-    ...trace.conclusions.map(({ text }) => `Conclusion: ${text}`),
+    ...formatTraceAnswer(readTraceAnswer(trace), isVerbose),
     "",
     ...formatJoinedTrace(joined, trace.startedAt, isVerbose ? (command) => printer.hideValues(command) : null),
+    describeTracedNodes(trace),
   ];
   for (const line of lines) output.print(plain(line));
   if (trace.commands.length === 0 || !(isVerbose || hasInvalidCommands(trace))) return;

@@ -48,10 +48,6 @@ export function formatJoinedTrace(
       if (conceal !== null) rows.push(...listGroups(row));
     }
   const lines = table(rows.map(({ cells }) => cells)).flatMap((line, index) => [line, ...(rows[index]?.below ?? [])]);
-  return [
-    ...lines,
-    "",
-    describeJoinedLegend({ nodes }),
-    ...(conceal === null ? ["For the attempts and their commands, add --verbose."] : []),
-  ];
+  const hasWords = clients.some((client) => client.rows.some((row) => row.nodes.some((cell) => !cell?.ran)));
+  return conceal !== null || hasWords ? [...lines, describeJoinedLegend({ nodes })] : lines;
 }

@@ -138,6 +138,14 @@ export function namesHiddenKey(
 /** The fields of an audit entry's details that are derived from a key's value. */
 const VALUE_FIELDS: readonly string[] = ["fingerprint", "holdId", "isUnique", "offersSameForm", "client"];
 
+/** A finding of a trace may name other locks. */
+export function maySeeFinding(
+  reader: Parameters<typeof maySeeKey>[0],
+  { names = [] }: { readonly names?: readonly string[] | undefined },
+): boolean {
+  return names.every((name) => maySeeKey(reader, name));
+}
+
 /**
  * An audit entry as it is served. Every reader learns who acted on which lock, but nothing about the value of a key
  * that they may not see. An entry that hides a name has nothing about that key's value for anyone.

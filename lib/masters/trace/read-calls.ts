@@ -1,8 +1,7 @@
 // The one reader of MONITOR, for timed and continuous traces.
 
 import { readRunId } from "@/lib/engine/redis/node-api";
-import type { MonitorLine } from "@/lib/trace/effect";
-import { type Call, CallReader } from "@/lib/trace/effect";
+import { type Call, CallReader, type MonitorLine } from "@/lib/trace/effect";
 import type { Master } from "../master";
 import { OTHER_SERVER } from "../read-server";
 import { type MonitorLimits, type MonitorResult, monitor } from "./monitor";
@@ -46,6 +45,7 @@ export function readCalls(master: Master, server: ServerAccess, request: CallReq
       for (const listener of listeners) listener.called?.(call, ageMs);
     };
     const calls = new CallReader(master.database, passOn, isDragonfly);
+    calls.lacksComparisons = lacksComparisons(info);
     calls.ownAddresses = server.own;
     await request.prepare?.(calls);
     const startedAt = performance.now();
@@ -71,4 +71,17 @@ export function readCalls(master: Master, server: ServerAccess, request: CallReq
       for (const listener of listeners) listener.ended?.();
     }
   });
+}
+
+/** SET has IFEQ since Redis 8.4 and Valkey 8.1. Another product's version says nothing about that. */
+function lacksComparisons(info: string): boolean {
+  const versions = new Map(
+    Array.from(info.matchAll(/^(\w+)_version:(\d+)\.(\d+)/gm), ([, name, major, minor]) => [
+      name,
+      100 * Number(major) + Number(minor),
+    ]),
+  );
+  versions.delete("gcc");
+  const valkey = versions.get("valkey");
+  return valkey === undefined ? versions.size === 1 && (versions.get("redis") ?? 804) < 804 : valkey < 801;
 }

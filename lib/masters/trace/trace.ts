@@ -29,7 +29,7 @@ export interface TraceProgress extends Pick<TracedKey, "commands" | "omittedComm
 }
 
 /** What the trace of one key saw on this node, for the join of all nodes. Times are those of `performance.now()`. */
-export interface NodeCommands {
+export interface NodeCommands extends ReturnType<Traffic["describeOtherLocks"]> {
   readonly period: { readonly from: number; readonly until: number; readonly isComplete: boolean };
   /** `offsetMs` converts the times of the commands, with an error of at most `errorMs`. */
   readonly streams: readonly (Omit<DatabaseCommands, "origin"> & { readonly offsetMs: number })[];
@@ -129,7 +129,13 @@ export async function trace(
       ...stream,
       offsetMs: startedAt + (origin === null || reader === undefined ? 0 : reader.toOwnTime(origin)),
     }));
-    return { period, streams, errorMs: 1 + (master.status().roundTripMs ?? 0), findName };
+    return {
+      period,
+      streams,
+      errorMs: 1 + (master.status().roundTripMs ?? 0),
+      findName,
+      ...traffic.describeOtherLocks(),
+    };
   };
   const listNames = (): Promise<(ClientList | "refused" | null)[]> =>
     Promise.all(servers.map((each) => withConnection(master, each.createClient, readClients).catch(() => null)));

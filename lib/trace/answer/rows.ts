@@ -1,28 +1,44 @@
 // Turns one client's rounds into the rows of the table.
 
-import { countOf, formatDuration, groupedBy, type JoinedRow, joinWithAnd, type TraceCommand } from "@/lib/contract";
+import { countOf, groupedBy, type JoinedRow, type JoinedTrace, joinWithAnd, type TraceCommand } from "@/lib/contract";
+import { distinct, listNames, type TraceFacts } from "../find/finding";
+import { nameOwner } from "../find/tests/each-client";
+import { findDeletions } from "../find/tests/holders";
 import type { Join, JoinedClient } from "../join/join";
+import { formatMs, formatTtl, listDifferentTtls, measureDelays, measureKeptMs } from "../join/measures";
 import { findObstacles } from "../join/obstacles";
-import type { JudgedRound } from "../join/outcomes";
+import type { JoinedHold, JudgedRound } from "../join/outcomes";
 import { findMedian, findTtlMs, listDone } from "../join/rounds";
-import type { TimedCommand } from "../join/timeline";
+import { CLOCK_ERROR_MS, type TimedCommand } from "../join/timeline";
 
+export const CLIENTS_MAX = 20;
 const GROUPS_MAX = 8;
-/** A smaller difference between the nodes is ordinary. */
-const DELAY_MS_MIN = 20;
-const TTL_RATIO_MIN = 2;
 const NOUNS = { attempt: "attempt", extension: "extension", release: "release", clean_up: "clean-up" } as const;
 const KINDS: readonly string[] = Object.keys(NOUNS);
 
 export interface RowSetup {
-  readonly join: Join;
+  readonly facts: TraceFacts;
   /** Converts the join's clock to Unix time. */
   toUnixTime(at: number): number;
   toCommand(command: TimedCommand): TraceCommand | null;
 }
 
-export function listRows(client: JoinedClient, setup: RowSetup): JoinedRow[] {
-  const { join } = setup;
+/** The busiest clients, in the order of their labels. */
+export function listClients(setup: RowSetup): JoinedTrace["clients"] {
+  const { clients } = setup.facts.join;
+  const listed = clients.toSorted((a, b) => b.rounds.length - a.rounds.length).slice(0, CLIENTS_MAX);
+  const victims = new Map(findDeletions(setup.facts).map(({ round, hold }) => [round, hold]));
+  return clients
+    .filter((client) => listed.includes(client))
+    .map((client) => {
+      const { label, host, isInferred } = client;
+      return { label, host, isInferred, rows: listRows(client, victims, setup) };
+    });
+}
+
+/** @param victims the hold whose keys a round deleted */
+function listRows(client: JoinedClient, victims: ReadonlyMap<JudgedRound, JoinedHold>, setup: RowSetup): JoinedRow[] {
+  const { join } = setup.facts;
   const rank = (label: string): number => (KINDS.includes(label) ? KINDS.indexOf(label) : KINDS.length);
   const byLabel = groupedBy(client.rounds, ({ kind, commands }) =>
     kind === "write" ? ([...commands.values()][0]?.name ?? kind) : kind,
@@ -36,13 +52,17 @@ export function listRows(client: JoinedClient, setup: RowSetup): JoinedRow[] {
         const done = ran.filter(({ isDone }) => isDone).length;
         return ran.length > 0 || isTracedThroughout ? { ran: ran.length, done } : null;
       });
+      const deleted = distinct(
+        rounds.flatMap((round) => victims.get(round) ?? []).map(({ token }) => nameOwner(token, join)),
+      );
       return {
         kind,
         label: kind === "write" ? `${rounds.length} ${label}` : countOf(rounds.length, NOUNS[kind]),
         count: rounds.length,
         quorums: rounds.filter(({ outcome }) => outcome === "quorum").length,
         nodes,
-        result: describeResult(rounds, join),
+        result:
+          deleted.length > 0 ? `deleted the keys of ${listNames(deleted, "the holder")}` : describeResult(rounds, join),
         differences: index === 0 ? listDifferences(rounds, join) : [],
         groups: listGroups(client, rounds, setup),
       };
@@ -54,9 +74,12 @@ function describeResult(rounds: readonly JudgedRound[], join: Join): string {
   const kind = rounds[0]?.kind;
   if (kind === "release") {
     const late = rounds.flatMap(({ hold, at }) =>
-      hold !== undefined && at > hold.validUntil ? at - hold.validUntil : [],
+      hold?.keys.some(({ isDeleted }) => !isDeleted) && at > hold.validUntil + CLOCK_ERROR_MS
+        ? at - hold.validUntil
+        : [],
     );
-    return late.length === 0 ? "" : `${late.length} came about ${formatMs(findMedian(late) ?? 0)} after the TTL's end`;
+    if (late.length > 0) return `${late.length} came about ${formatMs(findMedian(late) ?? 0)} after the TTL's end`;
+    return rounds.some((round) => listDone(round).length > 0) ? "" : "found no key of its own";
   }
   if (kind !== "attempt" && kind !== "extension") return "";
   const [quorums, possible, unknown] = [select("quorum"), select("may_hold"), select("unknown")];
@@ -65,7 +88,8 @@ function describeResult(rounds: readonly JudgedRound[], join: Join): string {
     possible.length > 0 && `${possible.length} had a majority of the nodes that it asks`,
     unknown.length > 0 && `quorum unknown for ${unknown.length}`,
   ].filter(Boolean);
-  if (parts.length === 0) parts.push(describeFailure(join, select("too_late").length > 0));
+  if (parts.length === 0) parts.push(describeFailure(rounds, join));
+  else if (kind === "extension" && select("failed").length > 0) parts.push(`${select("failed").length} failed`);
   const keptMs =
     kind === "attempt" ? measureKeptMs([quorums, possible].find((each) => each.length > 0) ?? rounds, join) : undefined;
   const ttlMs = findMedian(rounds.flatMap((round) => findTtlMs(round) ?? []));
@@ -74,34 +98,11 @@ function describeResult(rounds: readonly JudgedRound[], join: Join): string {
   return parts.join(", ");
 }
 
-function describeFailure({ nodes }: Join, isLate: boolean): string {
-  if (nodes.length === 1) return "refused";
-  return isLate ? "no quorum in time" : "no quorum";
-}
-
-/** The median time for which the attempts kept a key. `isOpen` if none of the keys had gone by the end. */
-export function measureKeptMs(
-  rounds: readonly JudgedRound[],
-  { until }: Join,
-): { ms: number; isOpen: boolean } | undefined {
-  const grants = rounds.flatMap(listDone).flatMap(({ at, key }) => (key ? { at, end: key.until } : []));
-  const ended = grants.filter(({ end }) => end <= until);
-  const ms = findMedian((ended.length > 0 ? ended : grants).map(({ at, end }) => Math.min(end, until) - at));
-  return ms === undefined ? undefined : { ms: Math.max(0, ms), isOpen: ended.length === 0 };
-}
-
-/** By node: how much later than the first node it usually ran the rounds; 0 if that is within the clocks' error. */
-export function measureDelays(rounds: readonly JudgedRound[], { nodes }: Join): (number | undefined)[] {
-  const medians = nodes.map(({ node }) =>
-    findMedian(
-      rounds.flatMap(({ at, commands }) => (commands.get(node)?.at ?? Number.NaN) - at).filter(Number.isFinite),
-    ),
-  );
-  const first = Math.min(...medians.flatMap((ms) => ms ?? []));
-  const firstErrorMs = nodes[medians.indexOf(first)]?.errorMs ?? 0;
-  return medians.map((ms, index) =>
-    ms === undefined || ms - first >= DELAY_MS_MIN + firstErrorMs + (nodes[index]?.errorMs ?? 0) ? ms && ms - first : 0,
-  );
+function describeFailure(rounds: readonly JudgedRound[], { nodes }: Join): string {
+  const isRefused = ({ kind, commands }: JudgedRound): boolean =>
+    kind === "attempt" && [...commands.values()].some(({ key }) => key);
+  if (nodes.length === 1) return rounds.some(isRefused) ? "refused" : "failed";
+  return rounds.some(({ outcome }) => outcome === "too_late") ? "no quorum in time" : "no quorum";
 }
 
 function listDifferences(rounds: readonly JudgedRound[], join: Join): JoinedRow["differences"] {
@@ -117,19 +118,9 @@ function listDifferences(rounds: readonly JudgedRound[], join: Join): JoinedRow[
   return lines;
 }
 
-/** The usual TTL on each node, as text; null if the nodes agree. Only rounds that set a TTL on several nodes count. */
-export function listDifferentTtls(rounds: readonly JudgedRound[], { nodes }: Join): string[] | null {
-  const listTtls = ({ commands }: JudgedRound): number[] => [...commands.values()].flatMap(({ ttlMs }) => ttlMs ?? []);
-  const uneven = rounds.filter((round) => Math.max(...listTtls(round)) > TTL_RATIO_MIN * Math.min(...listTtls(round)));
-  if (2 * uneven.length <= rounds.filter((round) => listTtls(round).length > 1).length) return null;
-  return nodes.map(({ node }) => {
-    const ms = findMedian(uneven.flatMap(({ commands }) => commands.get(node)?.ttlMs ?? []));
-    return ms === undefined ? "" : formatTtl(ms).replace("TTL ", "");
-  });
-}
-
 function listGroups(client: JoinedClient, rounds: readonly JudgedRound[], setup: RowSetup): JoinedRow["groups"] {
-  const { join, toUnixTime, toCommand } = setup;
+  const { toUnixTime, toCommand } = setup;
+  const { join } = setup.facts;
   const listStates = ({ commands }: JudgedRound): JoinedRow["groups"][number]["nodes"] =>
     join.nodes.map(({ node, isTracedThroughout }) => {
       const command = commands.get(node);
@@ -143,7 +134,9 @@ function listGroups(client: JoinedClient, rounds: readonly JudgedRound[], setup:
     .sort(([a], [b]) => a.at - b.at)
     .map((alike) => {
       const [first] = alike;
-      const obstacles = first.outcome === "failed" ? findObstacles(client, alike, join).map(({ label }) => label) : [];
+      const all = first.outcome === "failed" ? findObstacles(client, alike, join) : [];
+      const holders = all.filter(({ kind }) => kind === "holder");
+      const obstacles = (holders.length > 0 ? holders : all).map(({ label }) => label);
       const result = [
         first.outcome !== undefined && join.nodes.length > 1 && `${listDone(first).length} of ${join.nodes.length}`,
         first.outcome === "too_late" && "too late",
@@ -162,12 +155,4 @@ function listGroups(client: JoinedClient, rounds: readonly JudgedRound[], setup:
         }),
       };
     });
-}
-
-export function formatMs(ms: number): string {
-  return ms < 1 ? "under 1ms" : formatDuration(Math.round(ms));
-}
-
-export function formatTtl(ms: number): string {
-  return Number.isFinite(ms) ? `TTL ${formatMs(ms)}` : "no TTL";
 }

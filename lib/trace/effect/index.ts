@@ -13,6 +13,7 @@ export type { KeyTraceSummary, KeyUser } from "./key-trace";
 export type { CommandRole, LockCommand, LockCommands } from "./lock-commands";
 export { type Mistake, SATURATED_SHARE } from "./mistakes/mistakes";
 export { type DatabaseCommands, OtherDatabases } from "./other-databases";
+export type { OtherLock } from "./other-locks";
 export { toHost } from "./same-holder";
 export type { Span } from "./step-totals";
 export { type OtherTraffic, Traffic } from "./traffic";

@@ -89,6 +89,7 @@ function findRole({ use, effect, isRelease }: InferredCommand): CommandRole | nu
   if (kind === "deleted" || isRelease || use.script?.isUnlock) return "release";
   if (kind === "acquired") return "attempt";
   if (kind === "renewed" || kind === "reentered" || (kind === "shortened_ttl" && use.script)) return "extension";
+  if (use.effects.some((each) => each.kind === "update" && typeof each.only === "string")) return "extension";
   const writes = use.effects.some(isWrite);
   if (hasEffect(use, "create") || (use.script?.hasTtl && !writes && hasEffect(use, "probe"))) return "attempt";
   if (writes) return hasEffect(use, "delete") ? "release" : "write";

@@ -5,7 +5,7 @@ import type { MonitorLine } from "../parse/monitor-lines";
 import type { LockCommands } from "./lock-commands";
 import { printKey, Traffic } from "./traffic";
 
-const DATABASES_MAX = 3;
+const DATABASES_MAX = 8;
 
 /** What a trace saw of its key in one database of one server. */
 export interface DatabaseCommands {

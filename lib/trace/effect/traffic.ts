@@ -7,6 +7,7 @@ import { type SentCall, toSentCall } from "../parse/sent-call";
 import { CommandLog } from "./command-log";
 import { KeyTrace, type TraceContext } from "./key-trace";
 import { OtherKeys } from "./other-keys";
+import { type OtherLock, OtherLocks } from "./other-locks";
 
 /** The most keys that one trace follows at a time. */
 const FOLLOWED_MAX = 10_000;
@@ -57,11 +58,13 @@ export class Traffic {
   readonly #log = new CommandLog();
   /** Null in a trace of all keys, and once the traced key has got a command. */
   #others: OtherKeys | null = null;
+  readonly #otherLocks: OtherLocks;
   #bytes = 0;
 
   constructor(resource: string | undefined, context: TraceContext) {
     this.#context = context;
     this.#only = resource === undefined ? null : printKey(resource);
+    this.#otherLocks = new OtherLocks(this.#only ?? "");
     if (this.#only === null) return;
     this.#follow(this.#only);
     this.#others = new OtherKeys(this.#only);
@@ -90,6 +93,7 @@ export class Traffic {
   #addForOneKey(call: Call, key: string): void {
     const [all, { releaseScripts }] = [listKeyUses(call), this.#log];
     releaseScripts.learn(call, all);
+    if (!call.isFromConsole) this.#otherLocks.add(call, all);
     const followed = this.#keys.get(key);
     const uses = all.filter((use) => use.key === key);
     if (isFlush(call)) uses.push(createUse(call, key, "unknown"));
@@ -144,6 +148,12 @@ export class Traffic {
     if (this.#others === null) return null;
     const { commands, similar } = this.#others;
     return { commands, similarKeys: [...similar].sort((a, b) => b[1] - a[1]).map(([name]) => decode(name)) };
+  }
+
+  /** For the trace of one key. */
+  describeOtherLocks(): { readonly otherLocks: readonly OtherLock[]; readonly replicaWaiters: ReadonlySet<string> } {
+    const otherLocks = this.#otherLocks.list().map((each) => ({ ...each, name: decode(each.name) }));
+    return { otherLocks, replicaWaiters: this.#otherLocks.replicaWaiters };
   }
 
   list(): FollowedKey[] {

@@ -6,6 +6,7 @@
 // - `outcomes.ts` decides which attempts had a quorum.
 
 import { groupedBy } from "@/lib/contract";
+import type { OtherLock } from "../effect";
 import { type ClientNames, findClients } from "./clients";
 import { type JoinedHold, type JudgedRound, judgeRounds } from "./outcomes";
 import { findMedian, joinRounds, measureSpreadMs } from "./rounds";
@@ -23,9 +24,13 @@ export interface TracedNode {
   readonly period: { readonly from: number; readonly until: number; readonly isComplete: boolean } | null;
   /** The error of its clock's offset. */
   readonly errorMs: number;
+  readonly otherLocks?: readonly OtherLock[];
+  /** The connections that waited for a replica after an attempt. */
+  readonly replicaWaiters?: ReadonlySet<string>;
+  findName?(address: string): string | null;
 }
 
-export interface JoinInput extends ClientNames {
+export interface JoinInput extends Pick<ClientNames, "findEngineClient"> {
   /** Every independent node. */
   readonly nodes: readonly TracedNode[];
   readonly streams: readonly CommandStream[];
@@ -43,7 +48,9 @@ export interface JoinedClient {
   readonly rounds: readonly JudgedRound[];
 }
 
-export interface Join extends Pick<Timeline, "startKeys" | "otherDatabases">, Pick<ClientNames, "findEngineClient"> {
+export interface Join
+  extends Pick<Timeline, "startKeys" | "otherDatabases" | "copies">,
+    Pick<ClientNames, "findEngineClient"> {
   readonly nodes: readonly (TracedNode & { readonly isTracedThroughout: boolean })[];
   readonly from: number;
   readonly until: number;
@@ -60,7 +67,7 @@ export interface Join extends Pick<Timeline, "startKeys" | "otherDatabases">, Pi
 
 export function joinAttempts(input: JoinInput): Join {
   const { from, until, isFull } = findPeriod(input);
-  const { commands, startKeys, otherDatabases } = createTimeline(input.streams);
+  const { commands, startKeys, otherDatabases, copies } = createTimeline(input.streams);
   const covered = isFull ? commands.filter(({ at }) => at <= until) : commands;
   const omitted = input.streams.reduce(
     (sum, stream) => sum + stream.commands.omitted,
@@ -90,27 +97,32 @@ export function joinAttempts(input: JoinInput): Join {
     if (rounds.length > 0) lastUses.set(token, { at: rounds.at(-1)?.at ?? 0, gapMs });
     return rounds;
   };
-  const clients = findClients(covered, input).map(({ label, host, commands: own }): JoinedClient => {
-    const askedCount = new Set(own.map(({ node }) => node)).size;
-    const byToken = groupedBy(own, ({ token }) => token);
-    const rounds = [...byToken].flatMap(([token, alike]) => judge(token, joinRounds(alike, startTimes), askedCount));
-    const edgeMs = Math.min(EDGE_MS_MAX, EDGE_MS + (findMedian(rounds.map(measureSpreadMs)) ?? 0));
-    const isWhole = ({ at, commands: sent, outcome }: JudgedRound): boolean =>
-      (at >= from + edgeMs && at <= until - edgeMs) ||
-      outcome === "quorum" ||
-      nodes.every(({ node, isTracedThroughout }) => sent.has(node) || !isTracedThroughout);
-    const client = {
-      label,
-      host,
-      isInferred: nodes.length > 1 && rounds.some(({ token, kind }) => kind !== "write" && token.startsWith(INFERRED)),
-      isOneServer: [...byToken.keys()].some(input.isOneServer),
-      rounds: rounds
-        .filter((round) => round.kind !== "unclear" && round.at >= from && round.at <= until && isWhole(round))
-        .sort((a, b) => a.at - b.at),
-    };
-    for (const token of byToken.keys()) owners.set(token, client);
-    return client;
-  });
+  const findConnectionName = (node: string, address: string): string | null =>
+    nodes.find((each) => each.node === node)?.findName?.(address) ?? null;
+  const clients = findClients(covered, { ...input, findConnectionName }).map(
+    ({ label, host, commands: own }): JoinedClient => {
+      const askedCount = new Set(own.map(({ node }) => node)).size;
+      const byToken = groupedBy(own, ({ token }) => token);
+      const rounds = [...byToken].flatMap(([token, alike]) => judge(token, joinRounds(alike, startTimes), askedCount));
+      const edgeMs = Math.min(EDGE_MS_MAX, EDGE_MS + (findMedian(rounds.map(measureSpreadMs)) ?? 0));
+      const isWhole = ({ at, commands: sent, outcome }: JudgedRound): boolean =>
+        (at >= from + edgeMs && at <= until - edgeMs) ||
+        outcome === "quorum" ||
+        nodes.every(({ node, isTracedThroughout }) => sent.has(node) || !isTracedThroughout);
+      const client = {
+        label,
+        host,
+        isInferred:
+          nodes.length > 1 && rounds.some(({ token, kind }) => kind !== "write" && token.startsWith(INFERRED)),
+        isOneServer: [...byToken.keys()].some(input.isOneServer),
+        rounds: rounds
+          .filter((round) => round.kind !== "unclear" && round.at >= from && round.at <= until && isWhole(round))
+          .sort((a, b) => a.at - b.at),
+      };
+      for (const token of byToken.keys()) owners.set(token, client);
+      return client;
+    },
+  );
   for (const token of [...unusedKeys.keys()]) judge(token, [], nodes.length);
   holds.sort((a, b) => a.from - b.from || 0);
   const listed = clients.filter(({ rounds }) => rounds.length > 0);
@@ -127,6 +139,7 @@ export function joinAttempts(input: JoinInput): Join {
     lastUses,
     findEngineClient: input.findEngineClient,
     otherDatabases,
+    copies,
     omittedCommands: omitted,
   };
 }

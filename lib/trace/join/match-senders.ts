@@ -7,6 +7,12 @@ import { groupedBy } from "@/lib/contract";
 const SPREAD_MS_MAX = 1000;
 /** A command is compared with this many before it, and as many after it. */
 const NEIGHBORS_MAX = 12;
+const SENDERS_MAX = 200;
+
+/** A process reaches the servers of its own machine in any of these ways. */
+const LOCAL_HOST = /^(127\.0\.0\.1|\[::1\]|unix:.*)$/;
+/** Senders with different addresses are in step if their commands are this close. */
+const IN_STEP_MS = 50;
 
 interface SentAt {
   readonly node: string;
@@ -15,7 +21,8 @@ interface SentAt {
   readonly isDone: boolean;
   /** A connection or an owner on one node. */
   readonly sender: string;
-  /** Only senders of one group can match, such as those with one host and one thread. */
+  readonly host: string;
+  /** Only senders of one group can match, such as those with one thread ID or one value. */
   readonly group: string;
 }
 
@@ -23,8 +30,9 @@ interface SentAt {
 export function matchSenders(commands: readonly SentAt[]): ReadonlyMap<string, string> {
   const scores = new Map<string, Map<string, number>>();
   // Contenders start at the same moments, so the outcome of their commands tells them apart better than the time does.
-  const byRole = groupedBy(commands, ({ group, role }) => `${group} ${role}`);
-  const byOutcome = groupedBy(commands, ({ group, role, isDone }) => `${group} ${role} ${isDone}`);
+  const describe = ({ host, group, role }: SentAt): string => `${host.replace(LOCAL_HOST, "")} ${group} ${role}`;
+  const byRole = groupedBy(commands, describe);
+  const byOutcome = groupedBy(commands, (each) => `${describe(each)} ${each.isDone}`);
   for (const alike of [...byRole.values(), ...byOutcome.values()]) {
     alike.sort((a, b) => a.at - b.at);
     for (const [index, { node, at, sender }] of alike.entries()) {
@@ -48,13 +56,29 @@ export function matchSenders(commands: readonly SentAt[]): ReadonlyMap<string, s
   const pairs = [...scores].flatMap(([first, own]) =>
     Array.from(own, ([second, score]) => ({ pair: [first, second], score })),
   );
-  for (const { pair } of pairs.sort((a, b) => b.score - a.score)) {
+  const unite = (pair: readonly string[], isAllowed = (): boolean => true): void => {
     const [one, other] = pair.map((sender) => clients.get(sender));
-    if (one === undefined || other === undefined || [...other.keys()].some((node) => one.has(node))) continue;
-    for (const [node, sender] of other) {
+    if (one === undefined || other === undefined || [...other.keys()].some((node) => one.has(node))) return;
+    for (const [node, sender] of isAllowed() ? other : []) {
       one.set(node, sender);
       clients.set(sender, one);
     }
-  }
+  };
+  for (const { pair } of pairs.sort((a, b) => b.score - a.score)) unite(pair);
+  // A client can reach its nodes from different addresses, such as over two networks.
+  const senders = [...groupedBy(commands, ({ sender }) => sender).values()].slice(0, SENDERS_MAX);
+  for (const one of senders)
+    for (const other of senders)
+      if (one[0].group === other[0].group && one[0].host !== other[0].host)
+        unite([one[0].sender, other[0].sender], () => areInStep(one, other));
   return new Map(Array.from(clients, ([sender, client]) => [sender, client.values().next().value ?? sender]));
+}
+
+/** Whether both sent the same commands at the same times. Timers that began together can do so for one kind of command. */
+function areInStep(one: readonly SentAt[], other: readonly SentAt[]): boolean {
+  return (
+    one.length === other.length &&
+    new Set(one.map(({ role }) => role)).size > 1 &&
+    one.every(({ role, at }, index) => role === other[index]?.role && Math.abs(at - other[index].at) <= IN_STEP_MS)
+  );
 }

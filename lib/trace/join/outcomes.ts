@@ -29,6 +29,8 @@ export interface JoinedHold {
   /** Its latest extension or its release, which shows that its client still counted on it. */
   usedAt: number;
   isReleased: boolean;
+  /** Its extensions and its release, oldest first. */
+  readonly uses: JudgedRound[];
 }
 
 export interface JudgedRound extends Round {
@@ -61,9 +63,10 @@ export function judgeRounds(token: string, rounds: readonly JudgedRound[], setup
   for (const [index, round] of rounds.entries()) {
     const done = listDone(round);
     const isHolding = hold !== undefined && hold.outcome !== "unknown" && round.at < hold.validUntil;
-    // One script can both acquire and extend.
+    const isRefused = done.length === 0 && [...round.commands.values()].some(({ key }) => key !== undefined);
+    // One script can both acquire and extend. If it finds no key and writes none, it only extends.
     if (round.kind === "attempt" && isHolding && done.length > 0) round.kind = "extension";
-    else if (round.kind === "extension" && !hadKey && done.length === 0) round.kind = "attempt";
+    else if (round.kind === "extension" && !hadKey && isRefused) round.kind = "attempt";
     // A script that only compares is a clean-up after a failed attempt, and otherwise a read.
     else if (round.kind === "unclear" && hasFailed) round.kind = "release";
     hadKey ||= done.length > 0;
@@ -82,7 +85,7 @@ export function judgeRounds(token: string, rounds: readonly JudgedRound[], setup
       }
       const keys = done.flatMap(({ key }) => key ?? []);
       const validUntil = findValidUntil(round, keys, quorum);
-      hold = { token, outcome, from, keys, validUntil, usedAt: from, isReleased: false };
+      hold = { token, outcome, from, keys, validUntil, usedAt: from, isReleased: false, uses: [] };
       holds.push(hold);
     } else if (round.kind === "extension") {
       const needed = hold?.outcome === "may_hold" ? quorumOf(setup.askedCount) : quorum;
@@ -101,6 +104,7 @@ export function judgeRounds(token: string, rounds: readonly JudgedRound[], setup
 
     round.hold = hold;
     if (hold === undefined || round.kind === "attempt") continue;
+    hold.uses.push(round);
     hold.usedAt = round.at;
     hold.isReleased = round.kind === "release";
     if (hold.isReleased) hold = undefined;
@@ -189,5 +193,6 @@ function findStartHold(
     validUntil,
     usedAt: first.from,
     isReleased: false,
+    uses: [],
   };
 }

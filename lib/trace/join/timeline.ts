@@ -10,6 +10,7 @@ import {
   type ReplayedHold,
   toHost,
 } from "../effect";
+import { listRandomIds } from "../effect/same-holder";
 import { matchSenders } from "./match-senders";
 
 /** What a trace saw in one database of one node. */
@@ -17,6 +18,8 @@ export interface CommandStream {
   readonly node: string;
   /** Null for the configured database. */
   readonly database: number | null;
+  /** The number of the configured database; by default 0. */
+  readonly ownDatabase?: number;
   readonly commands: Pick<LockCommands, "list" | "omitted" | "start">;
   /** Converts the stream's times to the common clock. */
   readonly offsetMs: number;
@@ -51,12 +54,22 @@ export interface Timeline {
   readonly startKeys: readonly TimedKey[];
   /** By database: how many of its commands have no token that the configured database has too. */
   readonly otherDatabases: ReadonlyMap<number, number>;
+  /** The tokens that one attempt wrote to several databases of a node. `commands` has only those in the configured one. */
+  readonly copies: readonly Copies[];
+}
+
+interface Copies {
+  readonly node: string;
+  readonly token: string;
+  readonly host: string;
+  readonly databases: readonly number[];
 }
 
 /** Times on two nodes that are this close may be in either order. */
 export const CLOCK_ERROR_MS = 5;
 /** Begins each inferred token. MONITOR never prints it. */
 export const INFERRED = "\n";
+const SAME_ATTEMPT_MS = 500;
 /** Redisson's owner is a client's ID and a thread. Its RedLock has another client for each node. */
 const THREAD_OWNER = /^[0-9a-f-]{36}:(\d+)(?::write)?$/;
 
@@ -93,10 +106,36 @@ export function createTimeline(streams: readonly CommandStream[]): Timeline {
     all.filter((each) => !isOurs(each)),
     ({ database }) => database ?? 0,
   );
-  const commands = resolveRoles(all.filter(isOurs));
+  const copies = findCopies(all, streams);
+  const copied = new Set(copies.map(({ node, token }) => `${node} ${token}`));
+  const isCopy = ({ node, database, values }: TimedCommand): boolean =>
+    database !== null && values.some((value) => copied.has(`${node} ${value}`));
+  const commands = resolveRoles(all.filter((each) => isOurs(each) && !isCopy(each)));
   assignTokens(commands, startValues, new Set(streams.map(({ node }) => node)).size);
   const otherDatabases = new Map(Array.from(others, ([database, { length }]) => [database, length]));
-  return { commands, startKeys: [...startValues.keys()], otherDatabases };
+  return { commands, startKeys: [...startValues.keys()], otherDatabases, copies };
+}
+
+/** A job that visits each tenant's database in turn releases one key before it writes the next. */
+function findCopies(commands: readonly TimedCommand[], streams: readonly CommandStream[]): Copies[] {
+  if (streams.every(({ database }) => database === null)) return [];
+  const grants = commands.filter(({ role, isDone, values }) => role === "attempt" && isDone && values.some(mayBeToken));
+  return [...groupedBy(grants, ({ node, values }) => `${node} ${values[0]}`).values()].flatMap((alike) => {
+    const [
+      {
+        node,
+        address,
+        at,
+        key,
+        values: [token = ""],
+      },
+    ] = alike;
+    const own = streams.find((stream) => stream.node === node)?.ownDatabase ?? 0;
+    const together = alike.filter((each) => each.at < Math.min(at + SAME_ATTEMPT_MS, key?.until ?? at));
+    const databases = [...new Set(together.map(({ database }) => database ?? own))].sort((a, b) => a - b);
+    const isUnique = listRandomIds(token).length > 0;
+    return isUnique && databases.length > 1 ? { node, token, host: toHost(address), databases } : [];
+  });
 }
 
 /** A script that changed nothing has the role that it had where it did. A script that also acquires is an attempt. */
@@ -133,7 +172,7 @@ function assignTokens(
       own.filter(({ role }) => role === "attempt").map(({ address }) => toHost(address));
     return byNode.every((own) => new Set(listHosts(own)).size <= 1);
   };
-  const unshared: { command: TimedCommand; sender: string; group: string }[] = [];
+  const unshared: { command: TimedCommand; sender: string; host: string; group: string }[] = [];
   for (const [value, uses] of byValue) {
     const isToken = isShared(value, uses);
     const thread = THREAD_OWNER.exec(value ?? "")?.[1];
@@ -143,7 +182,7 @@ function assignTokens(
       else if (value !== undefined || command.role === "attempt") {
         const sender = `${command.node} ${thread === undefined ? command.address : value}`;
         command.isInTurn = thread !== undefined;
-        unshared.push({ command, sender, group: `${toHost(command.address)} ${thread ?? value}` });
+        unshared.push({ command, sender, host: toHost(command.address), group: `${thread ?? value}` });
       }
     }
   }
@@ -174,7 +213,10 @@ function assignTokensByConnection(commands: readonly TimedCommand[]): void {
     }
     if (command.token === "" && role !== "write") {
       const ofKey = isDone && writers.get(key) === toHost(address) ? key?.token : undefined;
-      command.token = lastTokens.get(connection) ?? ofKey ?? values[0] ?? "";
+      // Redisson's threads share a pool, over which the holder sets its lease with a script that has no token.
+      const isLease = role === "extension" && command.script !== null && isDone;
+      const ofHolder = isLease && (writers.get(key) ?? toHost(address)) === toHost(address) ? key?.token : undefined;
+      command.token = ofHolder ?? lastTokens.get(connection) ?? ofKey ?? values[0] ?? "";
       if (command.token === "") command.role = "write";
     }
     if (command.role === "write") command.token = `${INFERRED}${toHost(address)} ${command.name}`;

@@ -7,6 +7,8 @@ export interface Command {
   readonly name: string;
   /** As MONITOR prints them: see `escapeBytes`. */
   readonly args: readonly string[];
+  /** It has an option that this server's version lacks. */
+  readonly isUnsupported?: boolean;
 }
 
 /** One command of one connection. */
@@ -34,6 +36,7 @@ export interface Call extends Command {
  * and only the commands that its user may see.
  */
 const HEADER = /^\+?([\d.]+) \[(\S+) (.{1,200}?)\] $/;
+const COMPARISON = /^if(eq|ne|deq|dne)$/i;
 const INNER_BYTES_MAX = 512 * 1024;
 /**
  * A line is late if it arrives with more than this delay. The reader is behind when consecutive late lines exceed
@@ -103,6 +106,8 @@ export class CallReader {
   ownAddresses: Pick<ReadonlySet<string>, "has"> = new Set();
   /** Whether to report the scripts of other databases too, since one may select this database. */
   followsEveryScript = false;
+  /** The server rejects IFEQ and the other comparisons of SET. */
+  lacksComparisons = false;
   /** The time of the latest line, on the clock of the calls' `at`. */
   lastAt = 0;
   #isConsoleCall = false;
@@ -153,7 +158,10 @@ export class CallReader {
     const serverAt = header === "" ? Number.NaN : this.#toMilliseconds(time);
     if (words.length === 0 || !Number.isFinite(serverAt)) return;
     const [name = "", ...args] = words;
-    const command = { name: name.toLowerCase(), args };
+    const lowerName = name.toLowerCase();
+    const isUnsupported =
+      this.lacksComparisons && lowerName === "set" && args.slice(2).some((each) => COMPARISON.test(each));
+    const command = { name: lowerName, args, isUnsupported };
     this.#startedAt ??= serverAt - receivedAt;
     const at = serverAt - this.#startedAt;
     this.lastAt = at;
@@ -183,6 +191,7 @@ export class CallReader {
     const call = {
       name: command.name,
       args,
+      isUnsupported,
       address,
       at,
       serverAt,

@@ -1,5 +1,5 @@
 // Finds the commands that Redis rejects for their arguments. MONITOR prints them like any other, without the error.
-// An option counts as valid if any version of Redis or Valkey has it.
+// An option counts as valid if any version of Redis or Valkey has it, unless the reader knows that this server lacks it.
 
 import type { Command } from "./calls";
 
@@ -126,6 +126,6 @@ const BY_NAME = new Map(
 );
 
 /** @param now the server's Unix time in milliseconds */
-export function isInvalidCommand({ name, args }: Command, now: number): boolean {
-  return args.length <= ARGUMENTS_MAX && BY_NAME.get(name)?.(args, now) === false;
+export function isInvalidCommand({ name, args, isUnsupported = false }: Command, now: number): boolean {
+  return isUnsupported || (args.length <= ARGUMENTS_MAX && BY_NAME.get(name)?.(args, now) === false);
 }

@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { listFindings } from "@/lib/trace/find/joined-findings";
+import { listFindings, wordFinding } from "@/lib/trace";
 import type { Join } from "@/lib/trace/join/join";
 import type { Round } from "@/lib/trace/join/rounds";
 import {
@@ -12,7 +12,7 @@ import {
   type RedlockRecording,
   readRedlockRecording,
 } from "../../support/frameworks/redlock-recording";
-import { replayJoined } from "../../support/locks/replay-joined";
+import { replayJoined, toFacts } from "../../support/locks/replay-joined";
 
 /**
  * redlock-py raises an error if a master is down, even with a quorum, and leaves its keys. MONITOR shows no replies, so
@@ -81,7 +81,7 @@ describe.each(REDLOCK_LIBRARIES.flatMap((library) => [library, `${library}-one-d
     expect(grants).not.toEqual([]);
     expect(join.clients.map(({ rounds }) => listWorkers(recording, rounds)).sort()).toEqual([[0], [1], [2]]);
     expect(listQuorums(recording, join)).toEqual(grants);
-    expect(listFindings(join, [])).toEqual([]);
+    expect(listFindings(toFacts(join))).toEqual([]);
     const rounds = join.clients.flatMap((client) => client.rounds);
     // A timed extension that follows its release belongs to no hold.
     const extensions = rounds.filter(({ kind, hold }) => kind === "extension" && hold !== undefined);
@@ -117,7 +117,7 @@ test("a finding names no error code that may be a key's name", () => {
     count: 4,
     withinMs: 5000,
   }));
-  const text = JSON.stringify(listFindings(join, rising));
-  expect(text).toContain(`NOPERM and Other errors are rising on ${node}`);
+  const text = JSON.stringify(listFindings({ ...toFacts(join), rising }).map(wordFinding));
+  expect(text).toContain("NOPERM and Other errors are rising there");
   expect(text).not.toContain("otp_4821");
 });

@@ -1,6 +1,7 @@
 // Replays a recording of five masters through each node's trace and the join. The join's times are epoch milliseconds.
 
 import type { KeyReading } from "@/lib/masters";
+import type { TraceFacts } from "@/lib/trace";
 import { Traffic } from "@/lib/trace/effect/traffic";
 import { type Join, joinAttempts } from "@/lib/trace/join/join";
 import type { CommandStream } from "@/lib/trace/join/timeline";
@@ -31,10 +32,16 @@ export function replayJoined(recording: RedlockRecording, clocks: readonly NodeC
     streams: nodes.flatMap(({ node, lines }, index) =>
       lines === null ? [] : { node, ...replayNode(recording, lines, clocks[index] ?? EXACT) },
     ),
-    findConnectionName: () => null,
     findEngineClient: () => null,
     isOneServer: () => false,
   });
+}
+
+/** The facts of a trace that has ended, for the rules that need only the join. */
+export function toFacts(join: Join): TraceFacts {
+  const empty = new Traffic("k", { readBefore: () => undefined, showsScripts: () => true });
+  const totals = { ...empty.list()[0]?.trace.summarize(null, false, 0), reading: null } as TraceFacts["totals"];
+  return { join, node: "a", totals, durationMs: join.until - join.from, rising: [], nodesWithoutReplica: [] };
 }
 
 function replayNode(

@@ -2,18 +2,16 @@
 
 import { assert, describe, expect, test } from "vitest";
 import { toCommandList } from "@/lib/api/actions/traces/trace-commands";
-import { conclude } from "@/lib/api/actions/traces/trace-conclusions";
-import { listTraceNotes } from "@/lib/api/actions/traces/trace-notes";
 import { formatTraceCommands } from "@/lib/contract";
 import type { KeyReading } from "@/lib/masters";
-import { layoutsWith } from "@/lib/masters/layouts";
+import { joinAttempts, listConclusions, listFindings, listNotes, toAnswer } from "@/lib/trace";
 import { Traffic } from "@/lib/trace/effect/traffic";
 import { CallReader } from "@/lib/trace/parse/calls";
 import { INVALID_COMMANDS, VALID_COMMANDS } from "../../support/locks/command-validity";
 import { toMonitorLine } from "../../support/locks/monitor-line";
 
 const TOKEN = "0a1b2c3d-token";
-const WARNING = /could work at once|cannot follow/;
+const WARNING = /could work at once|cannot follow|at the same time|deleted the keys|outlasts the TTL/;
 
 /**
  * Replays commands on a key that is absent at the end.
@@ -48,13 +46,21 @@ function replay(lines: readonly string[], resource = "k", before: Partial<KeyRea
     clients: summary.clients.map((each) => ({ ...each, name: null })),
     commands: summary.commands.map((each) => ({ ...each, name: null })),
   };
-  const conclusions = conclude(key, 0, durationMs, layoutsWith([])).map(({ text }) => text);
+  const join = joinAttempts({
+    nodes: [{ node: "a", period: { from: -200, until: durationMs + 200, isComplete: true }, errorMs: 1, findName }],
+    streams: [{ node: "a", database: null, commands: summary.lockCommands, offsetMs: 0 }],
+    findEngineClient: () => null,
+    isOneServer: () => false,
+  });
+  const facts = { join, node: "a", totals: key, durationMs, rising: [], nodesWithoutReplica: [] };
+  const found = listFindings(facts);
+  const conclusions = listConclusions(found).map(({ text }) => text);
   return {
     effects: key.commands.map(({ effect }) => effect?.kind),
     steps: key.steps.map(({ kind }) => kind),
     table: formatTraceCommands(toCommandList(key, 0, false), 0).join("\n"),
     conclusions,
-    text: [...conclusions, ...listTraceNotes(key)].join("\n"),
+    text: [...conclusions, ...listNotes(toAnswer(facts, found, []))].join("\n"),
   };
 }
 

@@ -1,8 +1,9 @@
 // The one trace that a console is running. The person who started it can read its commands so far, and stop it.
 
 import * as z from "zod";
-import { AppError, endpoint, maySeeKey, runningTraceSchema, TRACE_MS_MAX } from "@/lib/contract";
+import { AppError, endpoint, maySeeFinding, maySeeKey, runningTraceSchema, TRACE_MS_MAX } from "@/lib/contract";
 import type { Master, TraceProgress } from "@/lib/masters";
+import { listFindings, toAnswer } from "@/lib/trace";
 import type { ActionContext, ConsoleServices } from "../context";
 import { joinNodes, toJoinedTrace } from "./joined-trace";
 import { type Letters, toCommandList } from "./trace-commands";
@@ -70,12 +71,12 @@ export const readRunningTrace = endpoint("GET /trace/running", {
     // A direct command asks within its own process, and its trace keeps values only if it may print them.
     const showsValues = context.caller.isDirect === true;
     const { cluster } = context;
-    const join = joinNodes(cluster, resource, new Map(nodes.map((each) => [each.master, each.seen])));
+    const joined = joinNodes(cluster, resource, new Map(nodes.map((each) => [each.master, each.seen])));
+    const facts = { ...joined, node: seen.master.id, totals: null, durationMs: cluster.wallClock() - startedAt };
+    const found = listFindings(facts).filter((each) => maySeeFinding(context.caller.person, each));
     const list = toCommandList(key, startedAt, showsValues, letters);
-    const joined = toJoinedTrace(context, join, { resource, node: seen.master.id, showsValues, letters, notes: [] });
-    // Until the trace ends, it lacks the keys of nodes that ran no command, so it cannot rule out a holder.
-    const findings = joined.findings.filter(({ kind }) => kind !== "no_quorum");
-    return { trace: { startedAt, ...list, joined: { ...joined, findings } } };
+    const table = toJoinedTrace(cluster, facts, found, { resource, showsValues, letters, notes: [] });
+    return { trace: { startedAt, ...list, joined: table, answer: toAnswer(facts, found, []) } };
   },
 });
 

@@ -1,6 +1,6 @@
 // Runs MONITOR on the first node that permits it, or on all masters at once.
 
-import { AppError, joinWithAnd, TRACE_BYTES_MAX } from "@/lib/contract";
+import { AppError, groupedBy, joinWithAnd, TRACE_BYTES_MAX } from "@/lib/contract";
 import { waitAtMost } from "@/lib/engine/core";
 import { type Inventory, readTopology } from "@/lib/locks";
 import type { KeyReading, Master, TraceAnswer, TraceProgress } from "@/lib/masters";
@@ -67,8 +67,19 @@ export async function findObstacle(masters: readonly Master[], signal: AbortSign
   return `on ${nodes.length === 1 ? "node" : "nodes"} ${joinWithAnd(nodes)}, ${reason}`;
 }
 
-export function describeRisk(nodes: string, risk: string): string {
-  return `Warning: on node ${nodes}, ${risk}. If the console stalls during a trace, the server may evict locks or refuse writes.`;
+/** One warning for the nodes with the same first risk. */
+export function describeRisks(
+  nodes: readonly { readonly node: string; readonly risks: readonly string[] }[],
+): string[] {
+  const byRisk = groupedBy(
+    nodes.filter(({ risks }) => risks.length > 0).toSorted((a, b) => a.node.localeCompare(b.node, "en")),
+    ({ risks }) => risks[0],
+  );
+  return Array.from(
+    byRisk,
+    ([risk, alike]) =>
+      `Warning: on node ${alike.map(({ node }) => node).join(", ")}, ${risk}. If the console stalls during a trace, the server may evict locks or refuse writes.`,
+  );
 }
 
 /**
@@ -103,12 +114,14 @@ export async function traceNodes(
     if (!areAllTraced) await start(target);
     const result = answers.get(master);
     if (result?.kind !== "traced") continue;
-    const { endedBy, risks } = result;
+    const { endedBy } = result;
     const notes = [
       ...(endedBy === "duration" ? [] : [EARLY_END[endedBy]]),
       ...(endedBy === "byte_limit" && areAllTraced ? [SHARED_LIMIT] : []),
       ...(isReplica(target) ? [ON_REPLICA] : []),
-      ...risks.slice(0, 1).map((risk) => describeRisk(master.id, risk)),
+      ...describeRisks(
+        [...answers].map(([{ id }, each]) => ({ node: id, risks: each?.kind === "traced" ? each.risks : [] })),
+      ),
       ...result.notes,
     ];
     return { ...result, node: master.id, isReplica: isReplica(target), notes, answers };
@@ -137,17 +150,17 @@ function createBarrier(count: number, { clock }: Inventory): (master: Master) =>
   };
 }
 
-/** For a trace of all nodes: one note for each that was not traced throughout, or has a risk that the first lacks. */
-export function listNodeNotes(masters: readonly Master[], { answers, risks }: Traced): string[] {
+/** For a trace of all nodes: one note for each that was not traced throughout. */
+export function listNodeNotes(masters: readonly Master[], { answers }: Traced): string[] {
   return masters.flatMap((master) => {
     const answer = answers.get(master);
     if (!answers.has(master)) return `Node ${master.id} was not traced: it could not be read.`;
     if (answer?.kind !== "traced") return `Node ${master.id} was not traced: ${describeFailure(answer)}.`;
     if (answer.endedBy === "connection_lost")
       return `Node ${master.id} was traced only in part: it stopped responding, restarted or closed the connection.`;
-    if (answer.endedBy === "byte_limit")
-      return `Node ${master.id} was traced only until the trace reached its size limit.`;
-    return answer.risks.slice(0, 1).flatMap((risk) => (risks.includes(risk) ? [] : describeRisk(master.id, risk)));
+    return answer.endedBy === "byte_limit"
+      ? `Node ${master.id} was traced only until the trace reached its size limit.`
+      : [];
   });
 }
 

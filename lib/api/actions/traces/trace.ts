@@ -2,14 +2,14 @@ import * as z from "zod";
 import {
   ALL_KEYS,
   AppError,
+  type CommandList,
   type Conclusion,
   clusterFor,
   describeOneNodeTrace,
   endpoint,
-  groupedBy,
-  type JoinedTrace,
   listRising,
   lockIdsOf,
+  maySeeFinding,
   maySeeKey,
   type RefusedKeys,
   refusedKeysSchema,
@@ -24,17 +24,18 @@ import { withLinkedSignal } from "@/lib/engine/core";
 import { concealName } from "@/lib/locks";
 import { findShard, type Master, type TracedKey } from "@/lib/masters";
 import { adviseOnField } from "@/lib/masters/layouts";
+import { type Finding, findLastKey, listFindings, listNotes, type TraceFacts, toAnswer } from "@/lib/trace";
 import type { ActionContext } from "../context";
 import { lockParamsSchema } from "../input";
 import { checkValueAccess, nameForAuditLog } from "../queries/key-value";
 import { recorded } from "../record";
-import { type CorrectedKey, correctKey, joinNodes, toJoinedTrace } from "./joined-trace";
+import { joinNodes, toJoinedTrace } from "./joined-trace";
 import { asRunningTrace } from "./running-trace";
 import { type Letters, toCommandList } from "./trace-commands";
-import { conclude, interpretWrites, markOutdated } from "./trace-conclusions";
+import { conclude, interpretKey, markOutdated } from "./trace-conclusions";
 import { mayRefuse, toFinding } from "./trace-findings";
 import {
-  describeRisk,
+  describeRisks,
   findObstacle,
   type Limits,
   listIndependent,
@@ -44,7 +45,6 @@ import {
   type Traced,
   traceNodes,
 } from "./trace-nodes";
-import { listTraceNotes } from "./trace-notes";
 
 const NONE_REFUSED =
   "The trace recognized no repeated refusal. It misses a client that gets an error, uses another database, waits on a channel or a queue, retries less often, or locks with a counter such as INCR.";
@@ -56,13 +56,14 @@ const durationSchema = z.number().int().min(1).max(TRACE_MS_MAX);
 /** The nodes to trace, in order of preference. @param notes why the others are not traced */
 type Plan = { readonly targets: readonly Target[]; readonly areAllTraced: boolean; readonly notes?: readonly string[] };
 type Concluded = Omit<Traced, "keys"> & {
-  readonly keys: readonly CorrectedKey[];
+  readonly keys: readonly JudgedKey[];
   readonly startedAt: number;
   readonly conclusions: readonly StoredConclusion[];
   readonly letters: Letters;
-  /** Null for a trace of all keys. */
-  readonly describeJoin: ((showsValues: boolean) => JoinedTrace) | null;
+  /** Why nodes were not traced. */
+  readonly nodeNotes: readonly string[];
 };
+type JudgedKey = TracedKey & { readonly facts: TraceFacts; readonly found: readonly Finding[] };
 
 export const trace = endpoint("POST /locks/{id}/trace", {
   summary: "Use MONITOR to list the commands that applications send to a lock",
@@ -103,13 +104,13 @@ export const trace = endpoint("POST /locks/{id}/trace", {
         planTrace(masters, resource, body, signal),
       );
     const traced = await (keepsValues ? asValueReading(resource, context, run) : run());
-    const { node, endedBy, notes, startedAt, otherTraffic } = traced;
-    const [key] = traced.keys as [CorrectedKey];
+    const { node, endedBy, startedAt, otherTraffic } = traced;
+    const [key] = traced.keys as [JudgedKey];
+    const described = describeKey(context, traced, key, keepsValues);
     return {
       server: findShard(masters.find(({ id }) => id === node)?.status(), resource)?.address,
       steps: toSteps(key, startedAt),
-      ...toCommandList(key, startedAt, keepsValues, traced.letters),
-      joined: traced.describeJoin?.(keepsValues),
+      ...described,
       ...(otherTraffic && {
         otherTraffic: {
           commands: otherTraffic.commands,
@@ -122,7 +123,7 @@ export const trace = endpoint("POST /locks/{id}/trace", {
       conclusions: selectConclusions(traced, resource),
       ...{ clients: toClients(key), node, startedAt, durationMs: traced.durationMs, endedBy },
       rising: findRising(context),
-      notes: traced.isReplica ? [...notes] : [...notes, ...listTraceNotes(key)],
+      notes: listNotes(described.answer).filter((note) => !described.joined.notes.includes(note)),
     };
   },
 });
@@ -185,13 +186,10 @@ export const checkTrace = endpoint("GET /trace", {
     const obstacle = independent.length > 1 ? findObstacle(independent, signal) : null;
     const reachable = cluster.masters.filter((master) => master.status().state !== "down");
     const found = await Promise.all(
-      reachable.map(async (master) =>
-        ((await master.listTraceRisks?.()) ?? []).slice(0, 1).map((risk) => ({ node: master.id, risk })),
-      ),
+      reachable.map(async (master) => ({ node: master.id, risks: (await master.listTraceRisks?.()) ?? [] })),
     );
-    const byRisk = groupedBy(found.flat(), ({ risk }) => risk);
     return {
-      warnings: Array.from(byRisk, ([risk, nodes]) => describeRisk(nodes.map(({ node }) => node).join(", "), risk)),
+      warnings: describeRisks(found),
       nodes: independent.map(({ id }) => id),
       downNodes: independent.filter((master) => !reachable.includes(master)).map(({ id }) => id),
       obstacle: await obstacle,
@@ -244,14 +242,8 @@ async function runTrace(
       const seen = [...all.answers].flatMap(([master, each]) =>
         each?.kind === "traced" ? [[master, each.seen] as const] : [],
       );
-      const join = resource === null ? null : joinNodes(context.cluster, resource, new Map(seen));
-      const notes = plan.areAllTraced ? listNodeNotes(listIndependent(masters), all) : (plan.notes ?? []);
-      const { letters } = running;
-      const describeJoin =
-        join === null || resource === null
-          ? null
-          : (showsValues: boolean) =>
-              toJoinedTrace(context, join, { resource, node: all.node, showsValues, letters, notes });
+      const joined = joinNodes(context.cluster, resource, new Map(seen));
+      const nodeNotes = plan.areAllTraced ? listNodeNotes(listIndependent(masters), all) : (plan.notes ?? []);
       const refused = all.keys.filter((key) => key.refused.count > 1 && mayRefuse(key, layouts));
       refused.sort((a, b) => b.refused.count - a.refused.count);
       const selected = resource === null ? refused.slice(0, REFUSED_MAX) : all.keys;
@@ -260,16 +252,23 @@ async function runTrace(
       const earlier = isComplete ? inventory.traces.listBlocking(node, all.durationMs) : [];
       const givenUp = earlier.filter((finding) => !all.keys.some((key) => key.resource === finding.resource));
       const locks = await inventory.lookup.readLocks([...selected, ...givenUp].map((each) => each.resource));
-      const keys = selected.map((key) => correctKey(interpretWrites(key, locks.get(key.resource)), all.node, join));
+      const keys = selected.map((each): JudgedKey => {
+        const totals = interpretKey(each, locks.get(each.resource), layouts);
+        const facts = { ...joined, node, totals, durationMs: all.durationMs };
+        // A replica sees only the writes that succeeded, all from its primary's address.
+        const isShown = (found: Finding): boolean =>
+          maySeeFinding(context.caller.person, found) && !(all.isReplica && found.level === "remark");
+        return { ...totals, facts, found: listFindings(facts).filter(isShown) };
+      });
       const findings = [
         ...keys
-          .filter((key) => !key.isFailedAttempt)
+          .filter((key) => !endsWithFailedAttempt(key))
           .flatMap((key) => toFinding(key, locks.get(key.resource), all.durationMs, context.cluster) ?? []),
         ...givenUp.map((finding) => ({ ...finding, waiters: 0, waitedMs: 0, isBlocking: false })),
       ].filter((finding) => locks.get(finding.resource)?.holder?.fingerprint === finding.fingerprint);
       const conclusions = keys.flatMap((key) => [
-        ...conclude(key, startedAt, all.durationMs, layouts),
-        ...markOutdated(inventory.conclusions.listLatest(key.resource, startedAt), key),
+        ...conclude(key, key.found, startedAt, all.durationMs),
+        ...markOutdated(inventory.conclusions.listLatest(key.resource, startedAt), key, key.found),
       ]);
       // Viewers can read the audit log, so it gets no addresses, and no names of keys that may not be locks.
       const isPublic = (each: { readonly resource: string; readonly confirms?: boolean }): boolean =>
@@ -287,7 +286,7 @@ async function runTrace(
       };
       const outcome = endedBy === "cancelled" ? "cancelled" : "traced";
       return {
-        answer: { traced: { ...all, keys, startedAt, conclusions, letters, describeJoin }, findings },
+        answer: { traced: { ...all, keys, startedAt, conclusions, letters: running.letters, nodeNotes }, findings },
         outcome,
         details,
       };
@@ -299,10 +298,7 @@ async function runTrace(
     inventory.conclusions.runs.set(key.resource, {
       ...run,
       steps: toSteps(key, traced.startedAt),
-      commandList: traced.describeJoin && {
-        ...toCommandList(key, traced.startedAt, false, traced.letters),
-        joined: traced.describeJoin(false),
-      },
+      commandList: resource === null ? null : describeKey(context, traced, key, false),
     });
   for (const finding of findings) {
     const key = traced.keys.find((each) => each.resource === finding.resource);
@@ -317,8 +313,31 @@ async function runTrace(
   return traced;
 }
 
-function toClients({ clients }: TracedKey): Trace["clients"] {
-  return clients.map(({ address, name, role, commands }) => ({ address, name, role, commands }));
+function describeKey(
+  { cluster }: ActionContext,
+  { startedAt, letters, notes, nodeNotes }: Concluded,
+  key: JudgedKey,
+  showsValues: boolean,
+): CommandList & Required<Pick<Trace, "joined" | "answer">> {
+  const { resource, facts, found } = key;
+  return {
+    ...toCommandList(key, startedAt, showsValues, letters),
+    joined: toJoinedTrace(cluster, facts, found, { resource, showsValues, letters, notes: nodeNotes }),
+    answer: toAnswer(facts, found, [...nodeNotes, ...notes]),
+  };
+}
+
+/** One node alone takes each key that it granted for a hold. */
+function endsWithFailedAttempt({ facts: { join, node } }: JudgedKey): boolean {
+  return findLastKey(join, node) === "failed_attempt";
+}
+
+function toClients(key: JudgedKey): Trace["clients"] {
+  const holderRole = endsWithFailedAttempt(key) ? "waiter" : "holder";
+  return key.clients.map(({ address, name, role, commands }) => ({
+    ...{ address, name, commands },
+    role: role === "holder" ? holderRole : role,
+  }));
 }
 
 function toSteps({ steps, clients }: TracedKey, startedAt: number): Trace["steps"] {

@@ -4,6 +4,7 @@ import { formatDuration } from "../../helpers/duration";
 import { countOf, joinWithAnd } from "../../helpers/words";
 import type { JoinedRow, JoinedTrace } from "../../schemas/holders/joined-trace";
 import type { Trace } from "../../schemas/holders/trace";
+import type { LockFinding, TraceAnswer } from "../../schemas/holders/trace-answer";
 import { formatTraceTime } from "./trace-commands";
 
 const LEGEND = 'Under a node, a number counts the commands that took effect; "none" means that the node ran none.';
@@ -42,9 +43,16 @@ export function describeOneNodeTrace(obstacle: string): string {
   return `The trace covers only one node, because ${obstacle}.`;
 }
 
-/** The sentences before the table. */
-export function listJoinedAnswers({ findings, summary }: JoinedTrace): string[] {
-  return findings.length > 0 ? findings.map(({ text }) => text) : [summary];
+type Answered = Partial<Pick<Trace, "answer" | "joined" | "conclusions" | "notes">>;
+
+/** The answer of a trace. A console before 0.13 has only the released fields. */
+export function readTraceAnswer({ answer, joined, conclusions = [], notes = [] }: Answered): TraceAnswer {
+  if (answer !== undefined) return answer;
+  const findings = [...(joined?.findings ?? []), ...conclusions.filter(({ isOutdated }) => !isOutdated)].map(
+    ({ kind, text }): LockFinding => ({ kind, text, level: "fault", fix: "", clients: [], nodes: [] }),
+  );
+  const summary = findings.length === 0 ? (joined?.summary ?? null) : null;
+  return { findings, summary, warnings: [...(joined?.notes ?? []), ...notes], details: [] };
 }
 
 export function describeJoinedLegend({ nodes }: Pick<JoinedTrace, "nodes">): string {

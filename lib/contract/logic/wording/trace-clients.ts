@@ -38,7 +38,9 @@ export function describeEmptyTrace({
  * How to find the process behind the connections that acquired or renewed a hold; null without any.
  * It has addresses, so keep it from viewers and the audit log.
  */
-export function describeHolderSearch(clients: Trace["clients"]): string | null {
+export function describeHolderSearch(
+  clients: readonly Pick<Trace["clients"][number], "address" | "role">[],
+): string | null {
   // A Unix socket has no port.
   const addresses = clients.flatMap(({ role, address }) => (role === "holder" && PORT.test(address) ? address : []));
   if (addresses.length === 0) return null;

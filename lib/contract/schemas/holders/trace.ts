@@ -2,6 +2,7 @@ import * as z from "zod";
 import { LOCK_IDS } from "../../logic/names/resource-id";
 import { risingSchema } from "../cluster/rising";
 import { joinedTraceSchema } from "./joined-trace";
+import { traceAnswerSchema } from "./trace-answer";
 import { commandListSchema, conclusionKindSchema } from "./trace-commands";
 
 export const TRACE_MS_MAX = 30_000;
@@ -70,7 +71,7 @@ export type Conclusion = z.infer<typeof conclusionSchema>;
 export const CONCLUSION_LABELS: Readonly<Record<Conclusion["kind"], string>> = {
   unchecked_delete: "deleted without comparing the token",
   separate_expire: "TTL set in a second step",
-  saturated: "saturated",
+  saturated: "clients wait for each other",
   data_key: "blocked by a data key",
   unconditional_write: "written without NX",
   mismatched_release: "release does not match",
@@ -109,6 +110,7 @@ export const traceSchema = z
     steps: stepsSchema,
     ...commandListSchema.shape,
     joined: joinedTraceSchema.optional(),
+    answer: traceAnswerSchema.optional(),
     conclusions: z.array(conclusionSchema),
     otherTraffic: z
       .strictObject({
@@ -130,6 +132,7 @@ export const runningTraceSchema = z
   .strictObject({
     ...commandListSchema.shape,
     joined: joinedTraceSchema.optional(),
+    answer: traceAnswerSchema.optional(),
     startedAt: count.describe("When the trace began (Unix time in ms)."),
   })
   .meta({ title: "RunningTrace" });
@@ -214,6 +217,7 @@ export const lastTraceSchema = z
     ),
     ...commandListSchema.partial().shape,
     joined: joinedTraceSchema.optional(),
+    answer: traceAnswerSchema.optional(),
     conclusions: z
       .array(conclusionSchema)
       .describe("The latest conclusion of each kind, from the traces of the last week."),

@@ -36,7 +36,7 @@ interface Run extends Pick<Trace, "steps" | "durationMs"> {
   /** Its end. */
   readonly at: number;
   /** With letters in place of all values. Null for a trace of all keys. */
-  readonly commandList: (CommandList & Pick<Trace, "joined">) | null;
+  readonly commandList: (CommandList & Pick<Trace, "joined" | "answer">) | null;
 }
 
 /** Replaces a conclusion's lock name with its hash, for a name that not every reader of the audit log may see. */

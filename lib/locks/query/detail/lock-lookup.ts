@@ -229,9 +229,8 @@ export class LockLookup {
       holderName: shownHolder?.isValue ? shownHolder.label : null,
     };
     const detail = await detailOf({ ...assessed, facts }, holds, context, options, earlyWaiters);
-    const maySeeAddresses = reader === undefined || maySeeKey(reader, resource);
     const identifications = options.masters.map(({ id }) => tracing.describe(id));
-    const lastTrace = describeTrace(facts, store.conclusions, context, maySeeAddresses);
+    const lastTrace = describeTrace(facts, store.conclusions, context, reader);
     const described: LockDetail = {
       ...addHolderDetails(detail, states, facts.connection, shownTo),
       unknownHolder: detail.looksLikeData ? undefined : describeUnknownHolder(facts, identifications),

@@ -2,7 +2,15 @@
 // *timed* trace runs on request for a set duration, and a *continuous* one runs in the background. A *conclusion* is a
 // problem that a trace found in how clients use the lock, and it outlasts the hold.
 
-import { type HoldRecord, type LockDetail, TRACE_MS_DEFAULT, TRACE_MS_MAX, toConclusion } from "@/lib/contract";
+import {
+  type HoldRecord,
+  type LockDetail,
+  maySeeFinding,
+  maySeeKey,
+  TRACE_MS_DEFAULT,
+  TRACE_MS_MAX,
+  toConclusion,
+} from "@/lib/contract";
 import type { LockFacts } from "../../diagnose/assess/facts";
 import { mayRenewSoon } from "../../diagnose/assess/holder-steps";
 import type { Conclusions } from "../../diagnose/waits/conclusions";
@@ -43,8 +51,9 @@ export function describeTrace(
   { resource, trace }: LockFacts,
   found: Conclusions,
   context: ViewContext,
-  maySeeAddresses: boolean,
+  reader: Parameters<typeof maySeeKey>[0] | undefined,
 ): LockDetail["trace"] {
+  const maySeeAddresses = reader === undefined || maySeeKey(reader, resource);
   const conclusions = found.listLatest(resource, context.readAt);
   const [latest] = conclusions;
   const own = found.runs.get(resource);
@@ -56,6 +65,8 @@ export function describeTrace(
   if (run === undefined) return null;
   // Only `own` has the steps and commands, with their addresses. They are shown if it is the same trace as the chosen one.
   const hasSteps = maySeeAddresses && own !== undefined && Math.abs(own.at - run.at) <= MARGIN_MS;
+  const answer = hasSteps ? own.commandList?.answer : undefined;
+  const findings = answer?.findings.filter((each) => reader === undefined || maySeeFinding(reader, each)) ?? [];
   return {
     at: (hasSteps ? own : run).at,
     durationMs: (hasSteps ? own : run).durationMs,
@@ -64,6 +75,7 @@ export function describeTrace(
     clients: maySeeAddresses ? (trace?.clients ?? null) : null,
     steps: hasSteps ? own.steps : [],
     ...(hasSteps && own.commandList),
+    ...(answer && { answer: { ...answer, findings } }),
     conclusions: conclusions.map(toConclusion),
   };
 }

@@ -1,0 +1,70 @@
+// The one answer of a lock's trace.
+
+import { countOf, describeHolderSearch, type TraceAnswer } from "@/lib/contract";
+import { selectFindings, wordFinding } from "../find/find";
+import { type Finding, isJoined, type TraceFacts } from "../find/finding";
+import { findLastKey, isQueue } from "../find/tests/totals";
+import { formatMs } from "../join/measures";
+import { CLIENTS_MAX } from "./rows";
+import { summarize } from "./summary";
+
+const FINDINGS_MAX = 3;
+
+/** @param warnings what the connections could not see */
+export function toAnswer(facts: TraceFacts, found: readonly Finding[], warnings: readonly string[]): TraceAnswer {
+  const findings = selectFindings(found)
+    .flatMap((each) => wordFinding(each) ?? [])
+    .slice(0, FINDINGS_MAX);
+  const hasSummary = (findings[0]?.level ?? "remark") === "remark" && findings[0]?.kind !== "counter";
+  const { totals, join, node } = facts;
+  const isData = totals === null || isQueue(totals) || found.some(({ kind }) => kind === "data_key");
+  const holders =
+    isData || findLastKey(join, node) !== "held" ? [] : totals.clients.filter(({ role }) => role === "holder");
+  const search = describeHolderSearch(holders);
+  // Several connections with one key may be two leaders, which only their processes show.
+  const isSearchNeeded = holders.length > 1 && hasSummary && !isJoined(join);
+  return {
+    findings,
+    summary: hasSummary ? summarize(facts, found) : null,
+    warnings: [
+      ...new Set([...warnings, ...listOmissions(facts, found), ...(search && isSearchNeeded ? [search] : [])]),
+    ],
+    details: [...(search && !isSearchNeeded ? [search] : []), ...listDetails(facts)],
+  };
+}
+
+/** What the table leaves out. */
+export function listOmissions({ join, node }: TraceFacts, found: readonly Finding[]): string[] {
+  const listed = found.flatMap(({ kind, databases = [] }) => (kind === "databases_as_nodes" ? databases : []));
+  return [
+    join.clients.length === 0 &&
+      isJoined(join) &&
+      `No attempt was recognized on any traced node. Other commands are listed only for node ${node}.`,
+    ...Array.from(
+      join.otherDatabases,
+      ([database, count]) =>
+        !listed.includes(database) &&
+        `Database ${database} got ${countOf(count, "command")} on this name, with other tokens. Its clients do not exclude those above, and may belong to another application.`,
+    ),
+    join.clients.length > CLIENTS_MAX &&
+      `Only the ${CLIENTS_MAX} busiest of ${join.clients.length} clients are listed.`,
+    join.omittedCommands > 0 &&
+      `The table covers the first ${formatMs(join.until - join.from)}, and leaves out ${countOf(join.omittedCommands, "later command")}.`,
+  ].filter((note) => note !== false);
+}
+
+function listDetails({ join, totals }: TraceFacts): string[] {
+  const inferred = join.clients.flatMap(({ isInferred, label }) => (isInferred ? label : [])).slice(0, CLIENTS_MAX);
+  const changes = totals?.steps.filter(({ kind }) => kind === "acquired" || kind === "deleted") ?? [];
+  const hasChangedHands = !isJoined(join) && new Set(changes.map(({ address }) => address)).size > 1;
+  return [
+    inferred.length > 0 &&
+      `The join is inferred from host, thread and time for ${inferred.join(", ")}, whose values repeat or differ by node.`,
+    totals?.reading === null
+      ? "The key could not be read again. Roles refer to the start of the trace."
+      : hasChangedHands &&
+        totals?.reading.type !== "none" &&
+        "The holder changed during the trace. Roles refer to its end.",
+    totals?.isTruncated === true && `Only the first ${totals.clients.length} connections are listed.`,
+  ].filter((note) => note !== false);
+}

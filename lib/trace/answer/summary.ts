@@ -1,0 +1,70 @@
+// Says who had the lock, for a trace without a finding.
+
+import { capitalize, countOf } from "@/lib/contract";
+import { distinct, type Finding, listNames, nameNodes, type TraceFacts } from "../find/finding";
+import { hasFailed, listRounds, nameOwner } from "../find/tests/each-client";
+import { findEnd } from "../find/tests/holders";
+import type { Join } from "../join/join";
+import type { JoinedHold } from "../join/outcomes";
+import { CLOCK_ERROR_MS } from "../join/timeline";
+
+const UNFOLLOWED = ["counter", "overwrites", "uncertain"];
+
+/** Whether the trace saw every node for its whole duration, and could infer the effect of each command. */
+export function isComplete({ join, totals }: TraceFacts, findings: readonly Finding[]): boolean {
+  const isTraced = join.nodes.every(({ isTracedThroughout, period }) => isTracedThroughout && period?.isComplete);
+  return (
+    isTraced && totals !== null && join.omittedCommands === 0 && !findings.some(({ kind }) => UNFOLLOWED.includes(kind))
+  );
+}
+
+export function summarize(facts: TraceFacts, findings: readonly Finding[]): string {
+  const { join } = facts;
+  const attempts = join.clients.flatMap((client) => listRounds(client, "attempt"));
+  const isHealthy = findings.every(({ level }) => level === "remark" || level === "guess");
+  const refused = join.clients.filter((client) => listRounds(client, "attempt").some(hasFailed));
+  const refusals = attempts.filter(hasFailed).length;
+  const unknown = attempts.filter(({ outcome }) => outcome === "unknown").length;
+  const untraced = join.nodes.flatMap(({ node, isTracedThroughout }) => (isTracedThroughout ? [] : node));
+  // The counts are those of the table. A hold from before the trace is named only if no other followed it.
+  const acquired = attempts.flatMap(({ outcome, hold }) => (outcome === "quorum" && hold) || []);
+  const holds = acquired.length > 0 ? acquired : join.holds.filter(({ outcome }) => outcome === "quorum").slice(-1);
+  const isExclusive = isHealthy && !isShared(join.holds);
+  const who = listNames(
+    refused.map(({ label }) => label),
+    "",
+  );
+  const sentences = [
+    holds.length > 0 && describeHolders(holds, join, isExclusive),
+    refusals > 0 &&
+      `${who} ${refused.length > 1 ? "were" : "was"} refused ${refusals === 1 ? "once" : countOf(refusals, "time")}.`,
+    unknown > 0 &&
+      `Without ${nameNodes(untraced)}, it is unknown whether ${countOf(unknown, unknown < attempts.length ? "other attempt" : "attempt")} had a quorum.`,
+    acquired.length > 0 && isExclusive && isComplete(facts, findings) && "No overlap was seen.",
+  ];
+  return sentences.filter(Boolean).join(" ") || "No attempt to acquire the lock was seen.";
+}
+
+function describeHolders(holds: readonly JoinedHold[], join: Join, isExclusive: boolean): string {
+  const holders = distinct(holds.map(({ token }) => nameOwner(token, join))).sort();
+  const [{ keys = [] } = {}] = holds;
+  if (holders[0] === null && holders.length === 1)
+    return `The lock ${keys.some(({ until }) => until > join.until) ? "is held" : "was held at the start"}, and its holder sent no command with its token.`;
+  const who = listNames(holders, capitalize("a client"));
+  const had = `${join.nodes.length === 1 ? "had the lock" : "had a quorum"}${holds.length > 1 ? ` ${holds.length} times` : ""}`;
+  if (holders.length > 1 && isExclusive) return `${who} took turns, and ${had}.`;
+  const extensions = holds.flatMap(({ uses }) => uses).filter(({ outcome }) => outcome === "quorum").length;
+  return `${who} ${had}${extensions > 0 ? `, and extended it ${extensions === 1 ? "once" : countOf(extensions, "time")}` : ""}.`;
+}
+
+/** Whether two holds had one key at the same time, as those of a semaphore or a read lock do. */
+function isShared(holds: readonly JoinedHold[]): boolean {
+  return holds.some((hold, index) => {
+    const before = holds[index - 1];
+    return (
+      before !== undefined &&
+      hold.from + CLOCK_ERROR_MS < findEnd(before) &&
+      hold.keys.some((key) => before.keys.includes(key))
+    );
+  });
+}

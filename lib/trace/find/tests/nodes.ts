@@ -1,0 +1,156 @@
+// The tests for attempts, extensions and releases that do not reach enough nodes.
+
+import { groupedBy } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
+import type { Join, JoinedClient } from "../../join/join";
+import { listDifferentTtls, measureDelays, measureKeptMs } from "../../join/measures";
+import { findObstacles, isLeft, type Obstacle } from "../../join/obstacles";
+import type { JudgedRound } from "../../join/outcomes";
+import { findMedian, findTtlMs, listDone } from "../../join/rounds";
+import { distinct, type Found, type TraceFacts } from "../finding";
+import { eachClient, hasFailed, listErrorCodes, listRounds, type Test } from "./each-client";
+
+/** The errors with which a server refuses the write inside a script. */
+const WRITE_ERROR = /^(OOM|READONLY|MISCONF|NOREPLICAS|NOPERM)$/;
+/** These cannot explain why a node runs only some of a client's commands. */
+const LOGIN_ERROR = /WRONGPASS|NOAUTH/;
+/** A node in a distant region is less late. */
+const SLOW_MS_MIN = 500;
+
+/** A fair lock also refuses without a key, so one server needs rising errors, and several a node that grants. */
+export function rejectsWrites(facts: TraceFacts): readonly Found[] {
+  const { nodes, clients } = facts.join;
+  const rounds = clients.flatMap((client) => client.rounds);
+  const listCodes = (of: readonly string[]): string[] =>
+    listErrorCodes(of, facts).filter((each) => WRITE_ERROR.test(each));
+  const rejecting = nodes.flatMap(({ node }) => {
+    const ran = rounds.flatMap(({ commands }) => commands.get(node) ?? []);
+    if (ran.some(({ isDone, key }) => isDone || key)) return [];
+    const asked = rounds.filter(
+      ({ kind, commands }) => commands.has(node) && kind !== "release" && kind !== "clean_up",
+    );
+    const suspect =
+      listCodes([node]).length > 0
+        ? asked
+        : asked.filter((round) => round.kind === "attempt" && listDone(round).length > 0);
+    return suspect.length > 1 ? node : [];
+  });
+  if (rejecting.length === 0) return [];
+  const isCause = rejecting.length > countSpare(facts.join);
+  return [{ nodes: rejecting, items: listCodes(rejecting), level: isCause ? "harm" : "fault" }];
+}
+
+export const missesNodes = eachClient((client, facts) => {
+  const attempts = listRounds(client, "attempt");
+  const nodes = listMissedNodes(client.rounds, facts.join);
+  const spare = countSpare(facts.join);
+  // A client may stop asking once a quorum is impossible.
+  const isHopeless = ({ commands }: JudgedRound): boolean =>
+    [...commands.values()].filter(({ isDone }) => !isDone).length > spare;
+  if (nodes.length === 0 || client.isOneServer || attempts.every(isHopeless)) return null;
+  const variant = attempts.some(({ outcome }) => outcome === "may_hold") ? "kept" : undefined;
+  const level = nodes.length > spare ? "harm" : "fault";
+  return { nodes, level, variant, count: attempts.length, items: listErrorCodes(nodes, facts) };
+});
+
+/** The nodes that had granted the lock, but ran none of a client's extensions, or none of its releases. */
+export const missesGrantedNodes = eachClient((client, facts) => {
+  for (const variant of ["extension", "release"] as const) {
+    // A late attempt, and a write to the nodes that lack the key, are not meant for every node.
+    const rounds = listRounds(client, variant).filter(
+      ({ hold, commands }) => hold && [...commands.values()].some(({ role }) => role !== "attempt"),
+    );
+    const wasGranted = (node: string): boolean =>
+      rounds.some(({ hold }) => hold?.keys.some((key) => key.node === node));
+    const nodes = listMissedNodes(rounds, facts.join).filter(wasGranted);
+    if (nodes.length === 0) continue;
+    const level = variant === "extension" && nodes.length > countSpare(facts.join) ? "harm" : "fault";
+    return { nodes, variant, level, items: listErrorCodes(nodes, facts).filter((code) => !LOGIN_ERROR.test(code)) };
+  }
+  return null;
+});
+
+/** `ttlMs` is the TTL if the delay exceeds it, and otherwise the time after which the client released. */
+export const isTooLate = eachClient((client, { join }) => {
+  const attempts = listRounds(client, "attempt");
+  const late = attempts.filter(({ outcome }) => outcome === "too_late");
+  const { nodes, ms } = findLateNodes(late, join, 0);
+  if (nodes.length === 0) return null;
+  const ttlMs = findMedian(late.flatMap((round) => findTtlMs(round) ?? [])) ?? Number.POSITIVE_INFINITY;
+  const level = attempts.some(({ outcome }) => outcome === "quorum") ? "fault" : "harm";
+  const limit = ms >= ttlMs ? { variant: "ttl", ttlMs } : { ttlMs: measureKeptMs(late, join)?.ms ?? 0 };
+  return { nodes, ms, level, count: late.length, ...limit };
+});
+
+export const hasSlowNode = eachClient((client, { join }) => {
+  // A client that asks in turn may wait on each node.
+  const rounds = client.rounds.filter(({ commands }) => ![...commands.values()].some(({ isInTurn }) => isInTurn));
+  const found = findLateNodes(rounds, join, SLOW_MS_MIN);
+  return found.nodes.length === 0 ? null : found;
+});
+
+/** Clients whose attempts all failed, although no holder was in the way. */
+export function isRefusedBy(kind: Obstacle["kind"]): Test {
+  return eachClient((client, { join, totals }) => {
+    const attempts = listRounds(client, "attempt");
+    // Until the trace ends, it lacks the keys of nodes that ran no command, so it cannot rule out a holder.
+    if (totals === null || join.nodes.length === 1) return null;
+    if (attempts.length < 2 || !attempts.every(({ outcome }) => outcome === "failed")) return null;
+    if (listRounds(client, "extension").some(({ hold }) => hold !== undefined)) return null;
+    const obstacles = findObstacles(client, attempts, join);
+    const nodes = obstacles.flatMap((each) => (each.kind === kind ? [...each.nodes] : [])).sort();
+    if (nodes.length === 0 || obstacles.some((each) => each.kind === "holder")) return null;
+    const isAcquired = join.holds.some(({ outcome, from }) => outcome === "quorum" && from >= join.from);
+    return { count: attempts.length, nodes: kind === "attempt" ? [] : nodes, level: isAcquired ? "fault" : "harm" };
+  });
+}
+
+export const leavesKeys = eachClient((client, { join }) => {
+  const left = listRounds(client, "attempt")
+    .filter(hasFailed)
+    .flatMap(listDone)
+    .flatMap(({ key }) => (key !== undefined && isLeft(key, join) ? key.node : []));
+  return left.length === 0 ? null : { nodes: distinct(left).sort() };
+});
+
+export const setsDifferentTtls = eachClient((client, { join }) => {
+  const ttls = listDifferentTtls(listRounds(client, "attempt"), join) ?? [];
+  const asked = join.nodes.flatMap(({ node }, index) => (ttls[index] ? { node, ttl: ttls[index] } : []));
+  const items = Array.from(
+    groupedBy(asked, ({ ttl }) => ttl),
+    ([ttl, own]) => `${ttl} on ${own.map(({ node }) => node).join(", ")}`,
+  );
+  return items.length === 0 ? null : { items };
+});
+
+export const usesOtherDatabase = eachClient(({ rounds }, { join }) => {
+  const commands = rounds.flatMap((round) => [...round.commands.values()]).filter(({ database }) => database !== null);
+  if (commands.length === 0 || join.nodes.length === 1) return null;
+  const databases = distinct(commands.flatMap(({ database }) => database ?? []));
+  return { nodes: distinct(commands.map(({ node }) => node)).sort(), databases };
+});
+
+export function countsDatabasesAsNodes({ join }: TraceFacts): readonly Found[] {
+  return Array.from(groupedBy(join.copies, ({ node, databases }) => `${node} ${databases}`).values(), (alike) => ({
+    clients: distinct(alike.map(({ token, host }) => join.owners.get(token)?.label ?? host)),
+    nodes: [alike[0].node],
+    databases: alike[0].databases,
+  }));
+}
+
+/** `ms` is the longest delay among the nodes. */
+function findLateNodes(rounds: readonly JudgedRound[], join: Join, leastMs: number): { nodes: string[]; ms: number } {
+  const delays = measureDelays(rounds, join).map((ms = 0) => (ms >= leastMs ? ms : 0));
+  return { nodes: join.nodes.flatMap(({ node }, index) => (delays[index] ? node : [])), ms: Math.max(...delays) };
+}
+
+function listMissedNodes(rounds: JoinedClient["rounds"], { nodes }: Join): string[] {
+  return nodes.flatMap(({ node, isTracedThroughout }) =>
+    isTracedThroughout && !rounds.some(({ commands }) => commands.has(node)) ? node : [],
+  );
+}
+
+/** The number of nodes that a quorum can do without. */
+function countSpare({ nodes }: Join): number {
+  return nodes.length - quorumOf(nodes.length);
+}
