@@ -13,6 +13,7 @@ import { describeOtherDatabaseMatch, withOtherDatabaseMatch } from "../explanati
 import { hasRecords, readPast } from "../explanations/ran-twice";
 import { formatRising, readLockRising, readWithRising } from "../explanations/rising";
 import { EXACT_OPTION, offerLockTrace, scanForSimilarKeys } from "../explanations/similar-keys";
+import { explainWithTrace, traceLock } from "../explanations/traced-answer";
 import { NO_VALUE_OPTION } from "../explanations/value-default";
 import { rangeOptions, readRange } from "../input/time-range";
 import { plain } from "../output/text";
@@ -31,6 +32,7 @@ export const why: Command = {
     "Say what is wrong with a lock and what to do, or why a job ran twice. NAME can also be a part of the name, or a job's ID.",
   options: {
     verbose: { type: "boolean", help: "also print all steps, the waiters, each node's answer and the recorded holds" },
+    trace: { type: "boolean", help: "also watch the lock's commands with MONITOR, for up to 30s; needs an admin" },
     value: {
       type: "boolean",
       help: "print the value even if it is long, or the key may not be a lock; needs an admin",
@@ -56,16 +58,20 @@ export const why: Command = {
     const { matches, complete } =
       isUnknown && maySearch && !hasKey ? await findMatches(resource, elsewhere, past, session) : NO_MATCHES;
     const naming = { ...elsewhere, isUnknown, hasMatches: matches.length > 0 };
-    const typed = await explainLock(lock, past, naming, given, session);
+    const named = await explainLock(lock, past, naming, given, session);
 
-    const answer = async (lines: readonly string[], meant?: Meant, match?: object): Promise<number> => {
+    const answer = async (lines: readonly string[], found?: Meant, match?: object): Promise<number> => {
       printSearch(lines.map(plain), given);
+      const read = found ?? { ...named, lock, naming, session };
+      const shown = values.trace === true ? await addTrace(read, given) : read;
+      const [typed, meant] = found ? [named, shown] : [shown, undefined];
       const explained = meant && { ...match, ...meant.fields };
-      const rising = await readLockRising(meant?.lock ?? lock, session, given.signal);
+      const rising = await readLockRising(shown.lock, session, given.signal);
       const risingLines = await formatRising(rising, session);
-      output.answer({ ...typed.fields, similarKeys, explained, rising }, () => (meant ?? typed).print(risingLines));
-      await offerLockTrace(meant?.lock ?? lock, risingLines.length > 0, output, session);
-      return exitOf(lock);
+      output.answer({ ...typed.fields, similarKeys, explained, rising }, () => shown.print(risingLines));
+      if (values.trace !== true && !shown.offersTrace)
+        await offerLockTrace(shown.lock, risingLines.length > 0, output, session);
+      return exitOf(found ? lock : shown.lock);
     };
 
     const [match, ...others] = matches;
@@ -91,10 +97,23 @@ export const why: Command = {
 };
 
 /** The answer about the lock that a name stands for. */
-type Meant = Explanation & { readonly lock: LockDetail };
+type Meant = Explanation & { readonly lock: LockDetail; readonly naming: Naming; readonly session: Session };
 
 async function explainMatch(resource: string, given: Arguments, session: Session): Promise<Meant> {
   const lock = await observeLock(resource, session, given);
   const past = await readPast(resource, readRange(given.values), false, session);
-  return { lock, ...(await explainLock(lock, past, MEANT, given, session)) };
+  return { lock, naming: MEANT, session, ...(await explainLock(lock, past, MEANT, given, session)) };
+}
+
+/** Traces the lock, and explains it anew with the holder and the waiters that the trace saw. */
+async function addTrace(before: Meant, given: Arguments): Promise<Meant> {
+  const { session } = before;
+  const trace = await traceLock(before.lock, given, session);
+  if (trace === null) return before;
+  const lock = await observeLock(before.lock.resource, session, given);
+  const past = await readPast(lock.resource, readRange(given.values), false, session);
+  const isUsed = trace.commands.length > 0 || Boolean(trace.joined?.clients.length);
+  const naming = isUsed ? { ...MEANT, isMatch: before.naming.isMatch === true } : before.naming;
+  const read = await explainLock(lock, past, naming, given, session);
+  return { ...before, lock, ...explainWithTrace(read, lock, trace, given) };
 }

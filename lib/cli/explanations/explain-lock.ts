@@ -40,6 +40,8 @@ export interface Naming extends Pick<AbsentName, "scope" | "similarKeys"> {
 
 export interface Explanation {
   readonly fields: object;
+  /** Its advice has the command for a trace. */
+  readonly offersTrace: boolean;
   /** @param rising the lines about the servers' errors and evictions */
   print(rising: readonly string[]): void;
 }
@@ -62,16 +64,17 @@ export async function explainLock(
   const overlaps = own?.overlaps ?? [];
   const mayBeSaturated = !read.stuck && read.advice.action !== "investigate";
   const saturation = mayBeSaturated ? (own?.saturation ?? (await readRecordedSaturation(read, session))) : undefined;
-  const traceFirst = isVerbose ? [] : await describeTraceFirst(read, session);
+  const traceFirst = isVerbose || values.trace ? [] : await describeTraceFirst(read, session);
   // The value and the command's hold ID are read before the scan, so that they belong to the same hold as the facts.
-  const [value, next] = await Promise.all([
+  const [value, advised] = await Promise.all([
     readShownValue(read, values, session),
     values.json === true || traceFirst.length > 0 ? [] : describeAdvisedCommand(read, session, !isVerbose),
   ]);
+  const next = values.trace && advised.some((line) => line.includes(" --trace")) ? [] : advised;
   const finish = values.json === true ? [] : await describeFinishCommands(read, session);
   const { lock, mayShareValue } = await addSameValue(read, values, session);
   const fields = { ...selectFields(lock), overlaps, recorded: past, saturation, value };
-  if (values.json === true) return { fields, print() {} };
+  if (values.json === true) return { fields, offersTrace: false, print() {} };
 
   const hasIssue = lock.diagnosis.headline !== null;
   const isFree = lock.verdict === "free";
@@ -88,7 +91,8 @@ export async function explainLock(
   const { row, lines: valueLines } = await wordValue(lock, value, values, session);
   const isFirstReading = session.direct !== null && (lock.firstSeenAt ?? 0) >= performance.timeOrigin;
   const isUnobserved = session.direct !== null && !lock.trace && !lock.holder?.client && !lock.looksLikeData;
-  const traceHint = isUnobserved && !isFree && traceFirst.length === 0 ? "To see who uses it, run trace. " : "";
+  const traceHint =
+    isUnobserved && !isFree && traceFirst.length === 0 && !values.trace ? "To see who uses it, add --trace. " : "";
   // The ID of a job that has ended asks about the past, as a range does.
   const asksAboutPast =
     isVerbose ||
@@ -99,6 +103,7 @@ export async function explainLock(
   const print = (lines: readonly string[]): void => lines.map(plain).forEach(output.print);
   return {
     fields,
+    offersTrace: [...traceFirst, ...next].some((line) => line.includes(" --trace")),
     print(rising) {
       print(describeServerFindings(lock));
       if (hasIssue) print(describeDiagnosis(lock));

@@ -212,7 +212,7 @@ async function offerTrace(output: Output, session: Session, resource?: string): 
   output.note(
     resource === undefined
       ? `To see which keys clients are refused right now, run: ${session.formatCommand(["trace"])}`
-      : `To see who sends what to this lock, run: ${session.formatCommand(["trace", lockWord(resource)])}`,
+      : `To see who sends what to this lock, run: ${session.formatCommand(["why", lockWord(resource), "--trace"])}`,
   );
 }
 

@@ -77,7 +77,7 @@ export function formatConnection(connection: HolderConnection | null | undefined
 }
 
 const OFFERS = {
-  trace: "To find it, run trace with this name and --until-holder.",
+  trace: "To find it, run why with this name and --trace.",
   identify: "A console with Identify holders on (REDLOCK_IDENTIFY_HOLDERS=1) names the holders that it sees acquire.",
 } as const;
 

@@ -28,7 +28,7 @@ const ONLY_CONSTANT = "This command compares only the value, so it can also remo
 const SHORT_TTL_MS = 60_000;
 const TAKES_LOCK: readonly AdviceButton[] = ["request_release", "force_expire"];
 
-/** The commands for the page's buttons. Each asks before it acts. */
+/** The commands for the page's buttons. Each that changes a lock asks first. */
 const COMMANDS: Partial<Record<AdviceButton, AdvisedCommand>> = {
   force_expire: {
     label: "Only after the check above, preview and confirm the force-expire",
@@ -40,8 +40,8 @@ const COMMANDS: Partial<Record<AdviceButton, AdvisedCommand>> = {
     verb: "request-release",
     options: [["--reason", "its holder makes no progress"]],
   },
-  find_holder: { label: "To find the holder", verb: "trace", options: ["--until-holder"] },
-  trace: { label: "To trace the lock", verb: "trace", options: [] },
+  find_holder: { label: "To find the holder", verb: "trace", options: ["--trace"] },
+  trace: { label: "To trace the lock", verb: "trace", options: ["--trace"] },
 };
 
 /**
@@ -69,7 +69,13 @@ export async function describeAdvisedCommand(
   const holder = row.verb === "trace" || lock.holder === null ? [] : ["--holder", lock.holder.fingerprint];
   const hold = row.verb === "force-expire" ? await identifyHold(lock, session) : null;
   const label = [removal !== undefined && followsNextStep ? [] : row.label, hold?.caveat ?? []].flat();
-  const words = [row.verb, lockWord(lock.resource), ...holder, ...(hold?.words ?? []), ...row.options];
+  const words = [
+    row.verb === "trace" ? "why" : row.verb,
+    lockWord(lock.resource),
+    ...holder,
+    ...(hold?.words ?? []),
+    ...row.options,
+  ];
   return [...(label.length > 0 ? [`${label.join(". ")}:`] : []), `  ${session.formatCommand(words)}`];
 }
 
@@ -85,7 +91,7 @@ export async function describeTraceFirst(lock: LockDetail, session: Session): Pr
   if ((await findChangeRefusal(session, "POST /locks/{id}/trace", [resource])) !== null) return [];
   return [
     "Advice: One reading cannot tell whether its holder keeps renewing it. To see who holds it and who waits, trace it:",
-    `  ${session.formatCommand(["trace", lockWord(resource)])}`,
+    `  ${session.formatCommand(["why", lockWord(resource), "--trace"])}`,
   ];
 }
 

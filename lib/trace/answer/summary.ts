@@ -9,6 +9,7 @@ import type { JoinedHold } from "../join/outcomes";
 import { CLOCK_ERROR_MS } from "../join/timeline";
 
 const UNFOLLOWED = ["counter", "overwrites", "uncertain"];
+const MAY_OVERLAP = [...UNFOLLOWED, "unchecked_delete", "late_holder", "shortened_ttl"];
 
 /** Whether the trace saw every node for its whole duration, and could infer the effect of each command. */
 export function isComplete({ join, totals }: TraceFacts, findings: readonly Finding[]): boolean {
@@ -21,7 +22,7 @@ export function isComplete({ join, totals }: TraceFacts, findings: readonly Find
 export function summarize(facts: TraceFacts, findings: readonly Finding[]): string {
   const { join } = facts;
   const attempts = join.clients.flatMap((client) => listRounds(client, "attempt"));
-  const isHealthy = findings.every(({ level }) => level === "remark" || level === "guess");
+  const isHealthy = findings.every(({ kind, level }) => level !== "harm" && !MAY_OVERLAP.includes(kind));
   const refused = join.clients.filter((client) => listRounds(client, "attempt").some(hasFailed));
   const refusals = attempts.filter(hasFailed).length;
   const unknown = attempts.filter(({ outcome }) => outcome === "unknown").length;

@@ -369,6 +369,16 @@ export const RULES: readonly Rule[] = [
     fix: "Look for the error in the client's log. On a Redis Cluster, all keys of a script need the same hash tag.",
   },
   {
+    kind: "overwrites",
+    example: "two unnamed connections of one host send SET without NX",
+    level: "guess",
+    supersedes: [...LOSS, "shortened_ttl", "reentered", "uncertain", "plain_delete"],
+    test: totals.ofTotals(({ hasOverwrites }) => hasOverwrites && {}),
+    sentence: () =>
+      "Several connections wrote the key without NX, one over the other's value, so they may be two holders.",
+    fix: LIKE_A_POOL,
+  },
+  {
     kind: "counter",
     example: "A sends INCR",
     level: "remark",
@@ -376,15 +386,6 @@ export const RULES: readonly Rule[] = [
     test: totals.ofTotals(({ isCounter }) => isCounter && {}),
     sentence: () =>
       "The key is used as a counter. MONITOR shows no replies, so the trace cannot tell who holds it or was refused.",
-  },
-  {
-    kind: "overwrites",
-    example: "two unnamed connections of one host send SET without NX",
-    level: "remark",
-    supersedes: [...LOSS, "shortened_ttl", "reentered", "uncertain", "plain_delete"],
-    test: totals.ofTotals(({ hasOverwrites }) => hasOverwrites && {}),
-    sentence: () => "Several connections wrote the key without NX, one over the other's value.",
-    fix: LIKE_A_POOL,
   },
   {
     kind: "uncertain",

@@ -67,8 +67,9 @@ export function judgeRounds(token: string, rounds: readonly JudgedRound[], setup
     // One script can both acquire and extend. If it finds no key and writes none, it only extends.
     if (round.kind === "attempt" && isHolding && done.length > 0) round.kind = "extension";
     else if (round.kind === "extension" && !hadKey && isRefused) round.kind = "attempt";
-    // A script that only compares is a clean-up after a failed attempt, and otherwise a read.
-    else if (round.kind === "unclear" && hasFailed) round.kind = "release";
+    // A script that only compares is a clean-up after a failed attempt, a release if the holder has lost its keys, and
+    // otherwise a read.
+    else if (round.kind === "unclear" && (hasFailed || hasLostKeys(hold, round, quorum))) round.kind = "release";
     hadKey ||= done.length > 0;
 
     if (round.kind === "attempt") {
@@ -110,6 +111,11 @@ export function judgeRounds(token: string, rounds: readonly JudgedRound[], setup
     if (hold.isReleased) hold = undefined;
   }
   return holds;
+}
+
+function hasLostKeys(hold: JoinedHold | undefined, { commands }: Round, quorum: number): boolean {
+  const keys = [...commands.values()].map(({ key }) => key);
+  return hold !== undefined && keys.length >= quorum && !keys.some((key) => key && hold.keys.includes(key));
 }
 
 /** A round without a TTL, such as SETNX before EXPIRE, is valid until too many of its keys have expired. */

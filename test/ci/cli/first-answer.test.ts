@@ -90,7 +90,7 @@ describe("a direct command", () => {
   test("a lock that expires soon gets a trace as its command, not a removal", async () => {
     await server.client.set("lock:wallet:1042", newToken(), "EX", 45);
     const answer = await why("lock:wallet:1042");
-    expect(answer).toContain("trace lock:wallet:1042");
+    expect(answer).toContain("why lock:wallet:1042 --trace");
     expect(answer).not.toContain("force-expire");
   });
 

@@ -1,7 +1,8 @@
 // Replays healthy programs through the trace of one key, which must not find a wrong acquire or release in them.
 
 import { readdirSync } from "node:fs";
-import { expect, test } from "vitest";
+import { assert, expect, test } from "vitest";
+import { joinAttempts, listFindings } from "@/lib/trace";
 import { Traffic } from "@/lib/trace/effect/traffic";
 import { chooseKind, writeStory } from "@/test/support/frameworks/hand-written-locks";
 import {
@@ -28,13 +29,20 @@ function expectNoMistake(key: string, calls: readonly RecordedCall[], toAddress:
       isTruncated: false,
     });
   }
-  const {
-    mistakes = [],
-    commands = [],
-    omittedCommands = 0,
-  } = traffic.list()[0]?.trace.summarize(null, false, calls.at(-1)?.[0] ?? 0) ?? {};
+  const durationMs = calls.at(-1)?.[0] ?? 0;
+  const summary = traffic.list()[0]?.trace.summarize(null, false, durationMs);
+  assert(summary);
+  const { commands, omittedCommands, lockCommands } = summary;
+  const join = joinAttempts({
+    nodes: [{ node: "a", period: { from: 0, until: durationMs, isComplete: true }, errorMs: 1 }],
+    streams: [{ node: "a", database: null, commands: lockCommands, offsetMs: 0 }],
+    findEngineClient: () => null,
+    isOneServer: () => false,
+  });
+  const totals = { ...summary, reading: null, commands: commands.map((row) => ({ ...row, name: null })) };
+  const found = listFindings({ join, node: "a", totals, durationMs, rising: [], nodesWithoutReplica: [] });
   expect(
-    mistakes.filter(({ kind }) => kind !== "saturated" && kind !== "separate_expire"),
+    found.filter(({ kind, level }) => level !== "remark" && kind !== "separate_expire"),
     key,
   ).toEqual([]);
   expect(

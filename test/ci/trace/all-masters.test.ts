@@ -60,7 +60,7 @@ test("a client that retries with the stored token is refused by its own keys", a
   const [worker, token] = [await connect(12), randomUUID()];
   await worker.acquire("ab", token);
   const { findings, said } = await trace(() => repeat(4, () => worker.acquire("ab", token)));
-  expect(findings).toContain("it was refused by its own earlier keys on a, b");
+  expect(findings).toContain("it was refused by its own earlier keys on nodes a and b");
   expect(said).not.toContain("may still be running");
 });
 
@@ -81,7 +81,7 @@ test("commands that arrive after the client has given up are shown with their de
     }),
   );
   expect(findings).toMatch(
-    /reached nodes c, d and e \S+ later than the first node, and its release followed after \d+ms/,
+    /reached nodes c, d and e up to \S+ later than the first node, and its release followed after \d+ms/,
   );
   expect(joined.clients[0]?.rows[0]).toMatchObject({ quorums: 0, differences: [{ label: "later by" }] });
 });
@@ -97,7 +97,7 @@ test("a service with another database on three nodes is shown, and that both kep
     await Promise.all([holder.release(ALL, first), service.release(ALL, second)]);
   });
   expect(findings).toMatch(
-    /may have held the lock at the same time. Both kept keys at once.*uses database 1 on nodes c, d and e/s,
+    /may have held the lock at the same time. They kept keys at once.*uses database 1 on nodes c, d and e/s,
   );
   expect(joined.clients[1]?.rows[0]?.differences).toContainEqual({
     label: "in database",
@@ -138,9 +138,9 @@ test("extensions that reach two nodes are named, and a longer TTL is not advised
     // The key expires on every node, whichever of them the conclusions follow.
     for (const node of ALL) await until(async () => !(await api.server(node).client.exists(key())), "the expiry");
   });
-  expect(findings).toContain("Nodes c, d and e ran no extension of 127.0.0.11, although they had granted it");
+  expect(findings).toContain("Nodes c, d and e ran no extension of 127.0.0.11, although they had granted the lock");
   expect(rows[1]).toMatch(/^127.0.0.11 4 extensions \d \d none none none$/);
-  expect(said).not.toMatch(/raise its TTL/);
+  expect(said).not.toMatch(/raise its TTL/i);
 });
 
 test("a client that asks in turn for longer than its TTL is one client, and no late holder", async () => {
@@ -154,7 +154,7 @@ test("a client that asks in turn for longer than its TTL is one client, and no l
   );
   expect(joined.clients).toHaveLength(1);
   expect(findings).toMatch(/later than the first node, which exceeds its TTL 200ms/);
-  expect(said).not.toMatch(/after losing it|expired under/);
+  expect(said).not.toMatch(/after losing it|expired under|outlasts/);
 });
 
 test("failed attempts that leave their keys are named, and so is a holder that lost a key to a second one", async () => {
@@ -196,7 +196,7 @@ test("a late release is named although its client misses a node", async () => {
     await holder.release("abcd", first);
   });
   expect(said).toContain("Node e ran no command of 127.0.0.11");
-  expect(said).toContain("renew the lock or raise its TTL");
+  expect(said).toMatch(/outlasts the TTL: \S+ passed without a renewal, with a TTL of 200ms. Renew the lock/);
 });
 
 test("a TTL in another unit on two nodes is named", async () => {
@@ -217,7 +217,7 @@ test("a trace ends with the other nodes' commands while one node hangs", async (
   const body = { durationMs: 200, allNodes: "if_safe" };
   const { joined } = await dataOf(callApi(path, { method: "POST", body }), traceSchema);
   expect(joined?.nodes.map(({ traced }) => traced !== "no")).toEqual([true, true, true, true, false]);
-  expect(joined?.summary).toBe("A client that sent no command had a quorum.");
+  expect(joined?.summary).toBe("The lock is held, and its holder sent no command with its token.");
 });
 
 test("three healthy workers take turns, without a finding, also while a node stops and another refuses", async () => {

@@ -149,7 +149,8 @@ test("only the person who started a trace reads its rows while it runs, as lette
   ]);
   await ask("DELETE", headers);
   const trace = await dataOf(response, traceSchema);
-  const { joined, ...listed } = running;
+  const { joined, answer, ...listed } = running;
+  expect(answer.summary).toBe("127.0.0.1 had the lock.");
   expect(trace).toMatchObject({ ...listed, endedBy: "cancelled" });
   // The table's times change during a trace: the hold goes on, and later lines correct the node's clock.
   const table = { clients: [{ rows: [{ label: "1 attempt", quorums: 1, nodes: [{ ran: 1, done: 1 }] }] }] };

@@ -51,7 +51,7 @@ test("a release without the value's quotes shows at once, and Ctrl+C keeps the c
   expect(output()).toMatch(new RegExp(`<B: ${token}> +did not match A`));
   child.kill("SIGINT");
   const { out, code } = await finished;
-  expect(out).toMatch(/SET: refused, 3 times.*^Conclusion: The release does not match/ms);
+  expect(out).toMatch(/SET: refused, 3 times.*^The release does not match.*^Fix: Compare/ms);
   expect(out.match(/ acquired$/gm)).toHaveLength(1);
   expect(out).not.toContain("correction");
   expect(code).toBe(3);
@@ -143,7 +143,7 @@ test("on several masters, the table of clients comes first, and --verbose adds t
   const { out, err } = await traceAll("lock:table");
   expect(err).toContain("The trace covers nodes a, b and c.");
   expect(out).toMatch(
-    /^Traced 3 of 3 nodes .*\n127.0.0.1 had a quorum.\n\nCLIENT +SENT +a +b +c +RESULT\n127.0.0.1 +1 attempt +1 +1 +1 /,
+    /^127.0.0.1 had a quorum.\n\nCLIENT +SENT +a +b +c +RESULT\n127.0.0.1 +1 attempt +1 +1 +1 .*\nTraced 3 of 3 nodes /,
   );
   expect(out).not.toContain("SET");
   const verbose = await traceAll("session:table", "--verbose");

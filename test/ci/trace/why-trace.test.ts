@@ -1,0 +1,72 @@
+// A direct `why --trace` on three masters.
+
+import { randomUUID } from "node:crypto";
+// biome-ignore lint/style/noRestrictedImports: nothing on a server shows that a trace has passed its start
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterAll, expect, onTestFinished, test } from "vitest";
+import { makeCommandLine } from "../../support/console/command-line";
+import { connectFrom } from "../../support/locks/host-client";
+import { until } from "../../support/until";
+
+const ALL = "abc";
+const cli = await makeCommandLine();
+afterAll(() => cli.remove());
+const admins = cli.servers.map(({ client }) => client);
+
+/** The trace lasts as long as the work. */
+async function why(words: readonly string[], work: () => Promise<unknown>) {
+  const { child, finished } = cli.start(["why", ...words, "--trace"]);
+  onTestFinished(() => void child.kill());
+  for (const admin of admins) await until(async () => /flags=O/.test(String(await admin.client("LIST"))), "MONITOR");
+  await sleep(1000);
+  await work();
+  await sleep(300);
+  await Promise.all(admins.map((admin) => admin.call("CLIENT", "KILL", "TYPE", "pubsub")));
+  return finished;
+}
+
+test("the finding and its fix lead, for the lock that a part of the name stands for", async () => {
+  const key = "lock:charge:7741";
+  const [holder, other] = [
+    await connectFrom("127.0.0.11", cli.servers, key),
+    await connectFrom("127.0.0.12", cli.servers, key),
+  ];
+  const token = randomUUID();
+  await holder.acquire(ALL, token);
+  const { out } = await why(["charge:7741"], async () => {
+    await holder.extend(ALL, token);
+    await other.acquire(ALL, randomUUID());
+    await other.send(ALL, "DEL", key);
+    await other.acquire(ALL, randomUUID());
+    await sleep(50);
+    await holder.release(ALL, token);
+  });
+  expect(out).toMatch(
+    /^lock:charge:7741: held.*\n127.0.0.12 deleted the keys of 127.0.0.11, and then held the lock at the same time.\nFix: After a refused attempt.*\n\nCLIENT/m,
+  );
+  expect(out).toMatch(/1 clean-up +1 +1 +1 +deleted the keys of 127.0.0.11/);
+  expect(out).not.toMatch(/Advice|--trace/);
+});
+
+test("a healthy lock gets the reading with its holder, the exit code of why, and no second offer of a trace", async () => {
+  const [holder, token] = [await connectFrom("127.0.0.11", cli.servers, "lock:calm"), randomUUID()];
+  await holder.acquire(ALL, token);
+  const plain = await cli.run(["why", "lock:calm"]);
+  expect((plain.out + plain.err).match(/why lock:calm --trace/g)).toHaveLength(1);
+  const { out, err, code } = await why(["lock:calm"], () => holder.extend(ALL, token));
+  expect(out).toMatch(/^Holder: .*127.0.0.11.*^127.0.0.11 had a quorum, and extended it once/ms);
+  expect(out + err).not.toContain("--trace");
+  expect(code).toBe(plain.code);
+});
+
+test("it answers without a trace if that could fill a node's memory, or is refused", async () => {
+  const limit = (value: string) => admins[0]?.config("SET", "client-output-buffer-limit", `pubsub ${value}`);
+  await limit("0 0 0");
+  const risky = await cli.run(["why", "lock:other", "--trace"]);
+  await limit("32mb 8mb 60");
+  expect(risky.err.match(/The lock was not traced. Warning: on node a/g)).toHaveLength(1);
+  for (const admin of admins) await admin.acl("SETUSER", "default", "-monitor");
+  const refused = await cli.run(["why", "lock:other", "--trace"]);
+  expect(refused.err).toMatch(/The lock was not traced. MONITOR is unavailable/);
+  for (const { out } of [risky, refused]) expect(out).toContain("Advice:");
+});
