@@ -12,6 +12,31 @@ test("removals delete only what was shown, and state only what is true", async (
 
 /** Shrunk histories that random seeds rarely produce. */
 const RARE_HISTORIES: Record<string, History> = {
+  "a preview of a marker at the moment of its revoke": {
+    seed: 730104083,
+    nodeCount: 3,
+    isPolled: true,
+    isDedicated: false,
+    locks: [{ name: "lock:payroll", value: "unique", ttl: "none" }],
+    steps: [
+      { at: 50.972, kind: "fault", fault: "console", nodes: "c", lasts: 17.25 },
+      {
+        at: 53.556,
+        kind: "holder",
+        lock: "lock:payroll",
+        identity: 0,
+        ttl: "none",
+        behavior: "hangs",
+        after: 23.125,
+        retryEvery: 2,
+      },
+      { at: 58.863, kind: "fault", fault: "both", nodes: "bc", lasts: 22.23 },
+      { at: 63.116, kind: "operator", route: "page", lock: "lock:payroll", seed: 162096 },
+      { at: 65.298, kind: "operator", route: "bulk", lock: "lock:payroll", seed: 348050 },
+      { at: 71.475, kind: "operator", route: "revoke", lock: "lock:payroll", seed: 756358 },
+      { at: 99.224, kind: "operator", route: "page", lock: "lock:payroll", seed: 176249 },
+    ],
+  },
   "a later key with the same value and end, on a node that a force-expire missed": {
     seed: 1163029031,
     nodeCount: 3,

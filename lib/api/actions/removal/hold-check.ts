@@ -13,6 +13,7 @@ import {
   SAME_END_MS,
 } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
+import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
 import { findEarlierRemovals } from "./earlier-removals";
 import { findRecord, nameNode, type PreviewedHold, type PreviewedNode, parseExpiry } from "./hold-id";
@@ -155,6 +156,8 @@ export class HoldCheck {
     const { keys } = inventory;
     const previewed = this.#previewed;
     const since = this.since - (previewed === null ? 0 : CLOCK_ERROR_MS);
+    // A revoke's marker never repeats. The change that wrote it can be dated after a preview that already shows it.
+    if (node.hasTarget && this.#target.identity?.recognition.id === REVOKED_LAYOUT_ID) return "none";
     const own = keys.removals.findFate(node.master.id, resource, since);
     if (previewed === null || own === "ended") return own ?? "none";
     // A process that names its nodes differently cannot date another's preview.
