@@ -11,7 +11,7 @@ const DATABASES_MAX = 8;
 export interface DatabaseCommands {
   /** Null for the configured database. */
   readonly database: number | null;
-  readonly commands: LockCommands;
+  readonly commands: Pick<LockCommands, "list" | "omitted" | "start">;
   /** The Unix time on the server's clock from which the commands' times count; null before its first line. */
   readonly origin: number | null;
 }

@@ -2,12 +2,17 @@
 
 import * as z from "zod";
 import { AppError, endpoint, maySeeFinding, maySeeKey, runningTraceSchema, TRACE_MS_MAX } from "@/lib/contract";
-import type { Master, TraceProgress } from "@/lib/masters";
-import { listFindings, toAnswer } from "@/lib/trace";
-import type { ActionContext, ConsoleServices } from "../context";
+import type { Master, NodeCommands, TraceProgress } from "@/lib/masters";
+import { listFindings, type TraceFacts, toAnswer } from "@/lib/trace";
+import type { ActionContext, ClusterServices, ConsoleServices } from "../context";
 import { joinNodes, toJoinedTrace } from "./joined-trace";
 import { type Letters, toCommandList } from "./trace-commands";
 import { interpretRows } from "./trace-conclusions";
+
+/** A join blocks the console, and a page asks for one several times a second. The final answer joins more. */
+const JOINED_COMMANDS_MAX = 1500;
+
+type Joined = Pick<TraceFacts, "join" | "rising" | "nodesWithoutReplica">;
 
 export interface RunningTrace {
   readonly actor: string;
@@ -19,6 +24,8 @@ export interface RunningTrace {
   readonly letters: Letters;
   /** Each node from the start of its MONITOR, which is `startedAt` in Unix milliseconds. */
   readonly progress: Map<Master, { readonly startedAt: number; readonly read: () => TraceProgress }>;
+  /** The join that reached its limit, and the number of commands that it covers. */
+  full?: { readonly joined: Joined; readonly count: number };
 }
 
 /** Per console, not per cluster: several clusters may be databases of one server. */
@@ -71,7 +78,7 @@ export const readRunningTrace = endpoint("GET /trace/running", {
     // A direct command asks within its own process, and its trace keeps values only if it may print them.
     const showsValues = context.caller.isDirect === true;
     const { cluster } = context;
-    const joined = joinNodes(cluster, resource, new Map(nodes.map((each) => [each.master, each.seen])));
+    const joined = joinSoFar(cluster, trace, new Map(nodes.map((each) => [each.master, each.seen])));
     const facts = { ...joined, node: seen.master.id, totals: null, durationMs: cluster.wallClock() - startedAt };
     const found = listFindings(facts).filter((each) => maySeeFinding(context.caller.person, each));
     const list = toCommandList(key, startedAt, showsValues, letters);
@@ -91,6 +98,32 @@ export const stopRunningTrace = endpoint("DELETE /trace/running", {
     return { isStopped: trace !== null };
   },
 });
+
+/** Joins the first commands of each node. Once one has more, only the count of the omitted commands changes. */
+function joinSoFar(
+  cluster: ClusterServices,
+  trace: RunningTrace,
+  traced: ReadonlyMap<Master, NodeCommands | null>,
+): Joined {
+  const streams = [...traced.values()].flatMap((seen) => seen?.streams ?? []);
+  const total = streams.reduce((sum, { commands }) => sum + commands.list.length + commands.omitted, 0);
+  if (trace.full !== undefined) {
+    const { joined, count } = trace.full;
+    return { ...joined, join: { ...joined.join, omittedCommands: total - count } };
+  }
+  const share = Math.ceil(JOINED_COMMANDS_MAX / streams.length);
+  const cut = ({ commands: { list, omitted, start }, ...stream }: NodeCommands["streams"][number]) => ({
+    ...stream,
+    commands: { list: list.slice(0, share), omitted: omitted + Math.max(0, list.length - share), start },
+  });
+  const first = Array.from(
+    traced,
+    ([master, seen]) => [master, seen && { ...seen, streams: seen.streams.map(cut) }] as const,
+  );
+  const joined = joinNodes(cluster, trace.resource, new Map(first));
+  if (joined.join.omittedCommands > 0) trace.full = { joined, count: total - joined.join.omittedCommands };
+  return joined;
+}
 
 function findOwnTrace({ console, cluster, caller }: ActionContext): RunningTrace | null {
   const trace = running.get(console);

@@ -1,3 +1,4 @@
+import { setImmediate as yieldTurn } from "node:timers/promises";
 import * as z from "zod";
 import {
   ALL_KEYS,
@@ -62,6 +63,8 @@ type Concluded = Omit<Traced, "keys"> & {
   readonly letters: Letters;
   /** Why nodes were not traced. */
   readonly nodeNotes: readonly string[];
+  /** The result of a lock's trace, without values. */
+  readonly described?: ReturnType<typeof describeKey> | null;
 };
 type JudgedKey = TracedKey & { readonly facts: TraceFacts; readonly found: readonly Finding[] };
 
@@ -106,7 +109,7 @@ export const trace = endpoint("POST /locks/{id}/trace", {
     const traced = await (keepsValues ? asValueReading(resource, context, run) : run());
     const { node, endedBy, startedAt, otherTraffic } = traced;
     const [key] = traced.keys as [JudgedKey];
-    const described = describeKey(context, traced, key, keepsValues);
+    const described = (keepsValues ? null : traced.described) ?? describeKey(context, traced, key, keepsValues);
     return {
       server: findShard(masters.find(({ id }) => id === node)?.status(), resource)?.address,
       steps: toSteps(key, startedAt),
@@ -242,7 +245,10 @@ async function runTrace(
       const seen = [...all.answers].flatMap(([master, each]) =>
         each?.kind === "traced" ? [[master, each.seen] as const] : [],
       );
+      // On a busy lock, the join, the findings and the table are each slow, so other requests run between them.
+      await yieldTurn();
       const joined = joinNodes(context.cluster, resource, new Map(seen));
+      await yieldTurn();
       const nodeNotes = plan.areAllTraced ? listNodeNotes(listIndependent(masters), all) : (plan.notes ?? []);
       const refused = all.keys.filter((key) => key.refused.count > 1 && mayRefuse(key, layouts));
       refused.sort((a, b) => b.refused.count - a.refused.count);
@@ -292,13 +298,15 @@ async function runTrace(
       };
     }),
   );
+  await yieldTurn();
+  const described = resource === null ? null : describeKey(context, traced, traced.keys[0] as JudgedKey, false);
   inventory.conclusions.add(traced.conclusions);
   const run = { at: traced.startedAt + traced.durationMs, durationMs: traced.durationMs };
   for (const key of traced.keys)
     inventory.conclusions.runs.set(key.resource, {
       ...run,
       steps: toSteps(key, traced.startedAt),
-      commandList: resource === null ? null : describeKey(context, traced, key, false),
+      commandList: described,
     });
   for (const finding of findings) {
     const key = traced.keys.find((each) => each.resource === finding.resource);
@@ -310,7 +318,7 @@ async function runTrace(
     });
   }
   await inventory.refresh(findings.map((finding) => finding.resource));
-  return traced;
+  return { ...traced, described };
 }
 
 function describeKey(
