@@ -1,6 +1,7 @@
 // lib/trace: from the commands that MONITOR prints to a finding. See README.md.
 
 export { listOmissions, toAnswer } from "./answer/answer";
+export { toTimeline } from "./answer/lanes";
 export { listConclusions, listJoinedFindings, listNotes } from "./answer/released";
 export { listClients } from "./answer/rows";
 export { isComplete, summarize } from "./answer/summary";

@@ -3,7 +3,7 @@ import type { Blocker, LockDetail } from "@/lib/contract";
 import { describeOwners } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { NodeText } from "../../nodes/node-text";
-import { Conclusions } from "../trace/conclusions";
+import { Conclusions, selectOtherConclusions } from "../trace/conclusions";
 import { meaningOf } from "../verdicts";
 import { DeadlockCycle, findCycle } from "./deadlock-cycle";
 import { OldHolderWarning } from "./holder-facts";
@@ -44,7 +44,7 @@ export function LockWarnings({ lock }: Props): ReactNode {
       <OldHolderWarning lock={lock} />
       {lock.owners !== undefined && <p>These keys may belong to several holders. {describeOwners(lock.owners)}</p>}
       {lock.alsoHeld !== undefined && <p>{lock.alsoHeld}</p>}
-      <Conclusions of={lock.trace?.conclusions} />
+      <Conclusions of={selectOtherConclusions(lock)} />
     </>
   );
 }

@@ -14,6 +14,7 @@ import { Loaded, Problem } from "../../ui/states";
 import { findOwnHold } from "../acquire/release-button";
 import { KeySearch } from "../key-search";
 import { LockStatus } from "../lock-status";
+import { useOwnTrace } from "../trace/lock-trace";
 import { BlockingTree } from "./blocking-tree";
 import { Fold } from "./fold";
 import { keepHeight } from "./keep-height";
@@ -106,8 +107,16 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
   // The server cannot know that the reader is the holder.
   const isMine = findOwnHold(lock, useHeldLocks()) !== undefined;
   const hasNodeList = (nodes.length > 1 && !isUnseen) || nodes.some(({ reading }) => reading === "unknown");
+  // The result of a trace that was started here leads the page. The key makes each new one open its tab.
+  const ownTrace = useOwnTrace(lock);
+  const tabs = (
+    <div key={ownTrace?.startedAt} className={CARD}>
+      <LockTabs lock={lock} ownTrace={ownTrace} />
+    </div>
+  );
   return (
     <>
+      {ownTrace !== null && tabs}
       <LockServerFindings lock={lock} />
       {severity !== null && <LockDiagnosis lock={lock} />}
       <section aria-label="Facts" className={CARD}>
@@ -151,9 +160,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
           <BlockingTree blocking={blocking} takenAt={takenAt} />
         </Panel>
       )}
-      <div className={CARD}>
-        <LockTabs lock={lock} />
-      </div>
+      {ownTrace === null && tabs}
     </>
   );
 }

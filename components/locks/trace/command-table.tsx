@@ -11,6 +11,7 @@ import {
   type TraceCommand,
   type TraceValue,
 } from "@/lib/contract";
+import { NodeName } from "../../nodes/node-text";
 import { CopyButton } from "../../ui/copy-button";
 import { Paged } from "../../ui/paged";
 import { ColumnHead, Table } from "../../ui/table";
@@ -89,7 +90,11 @@ function Row({ node, command: row, startedAt, isOneOfSeveral, foldsScripts }: Lo
         conclusion && "bg-risk-soft",
       )}
     >
-      {node !== undefined && <td className={CELL}>{node}</td>}
+      {node !== undefined && (
+        <td className={CELL}>
+          <NodeName id={node} />
+        </td>
+      )}
       <td className={`${CELL} text-[13px] text-mute tabular-nums`}>{formatTraceTime(at, startedAt)}</td>
       <td className={CELL}>
         <span className="wrap-anywhere">{name}</span> <span className="text-[13px] text-mute">{address}</span>

@@ -10,6 +10,7 @@ import {
   type JoinedRow,
   type JoinedTrace,
 } from "@/lib/contract";
+import { NodeName } from "../../nodes/node-text";
 import { ColumnHead, Table } from "../../ui/table";
 import { CommandRows } from "./command-table";
 
@@ -18,26 +19,22 @@ const STATE_NAMES = { done: "took effect", no_effect: "had no effect" } as const
 
 type Props = { readonly trace: JoinedTrace; readonly startedAt: number };
 
-/** A trace's answer, and its table of clients by node. */
+/** A trace's table of clients by node. */
 export function JoinedTable({ trace, startedAt }: Props): ReactNode {
-  const { nodes, clients, findings, notes } = trace;
+  const { nodes, clients } = trace;
+  const hasWords = clients.some(({ rows }) => rows.some((row) => row.nodes.some((cell) => !cell?.ran)));
   return (
     <div className="grid grid-cols-[minmax(0,1fr)] gap-2">
-      <div className={clsx("grid gap-1 border-l-2 pl-3", findings.length > 0 ? "border-risk" : "border-line")}>
-        {(trace.findings.length > 0 ? trace.findings.map(({ text }) => text) : [trace.summary]).map((text, index) => (
-          <p key={text} className={clsx("wrap-anywhere", index === 0 && "font-semibold")}>
-            {text}
-          </p>
-        ))}
-      </div>
-      <div className="overflow-x-auto">
+      <div className="relative overflow-x-auto">
         <Table caption="Clients by node">
           <thead>
             <tr>
               <ColumnHead>Client</ColumnHead>
               <ColumnHead>Sent</ColumnHead>
               {nodes.map(({ node }) => (
-                <ColumnHead key={node}>{node}</ColumnHead>
+                <ColumnHead key={node}>
+                  <NodeName id={node} />
+                </ColumnHead>
               ))}
               <ColumnHead>Result</ColumnHead>
             </tr>
@@ -48,7 +45,7 @@ export function JoinedTable({ trace, startedAt }: Props): ReactNode {
                 <Row key={row.label.replace(/^[\d,]+ |s$/g, "")} row={row} trace={trace} startedAt={startedAt}>
                   {index === 0 && (
                     <>
-                      <b className="wrap-anywhere font-semibold">{label}</b>{" "}
+                      <b className="sm:wrap-anywhere font-semibold">{label}</b>{" "}
                       {!label.startsWith(host) && <span className="text-[13px] text-mute">{host}</span>}
                     </>
                   )}
@@ -58,7 +55,7 @@ export function JoinedTable({ trace, startedAt }: Props): ReactNode {
           ))}
         </Table>
       </div>
-      <p className="text-[13px] text-mute">{[describeJoinedLegend(trace), ...notes].join(" ")}</p>
+      {hasWords && <p className="text-[13px] text-mute">{describeJoinedLegend(trace)}</p>}
     </div>
   );
 }
@@ -89,7 +86,7 @@ function Row({
             {describeJoinedCell(cell)}
           </td>
         ))}
-        <td className={CELL}>{row.result}</td>
+        <td className={`${CELL} max-sm:whitespace-nowrap`}>{row.result}</td>
       </tr>
       {row.differences.map(({ label, nodes: cells }) => (
         <tr key={label} className="text-[13px] text-risk">
@@ -159,9 +156,9 @@ function Toggle({ label, isOpen, onChange }: ToggleProps): ReactNode {
       type="button"
       aria-expanded={isOpen}
       onClick={() => onChange(!isOpen)}
-      className="inline-flex min-h-6 items-center gap-1 whitespace-nowrap hover:underline"
+      className="inline-flex min-h-6 items-baseline gap-1 whitespace-nowrap hover:underline"
     >
-      <ChevronRight aria-hidden className={clsx("size-3.5 text-mute", isOpen && "rotate-90")} />
+      <ChevronRight aria-hidden className={clsx("size-3.5 self-center text-mute", isOpen && "rotate-90")} />
       {label}
     </button>
   );

@@ -1,23 +1,28 @@
-import { type ReactNode, useState } from "react";
+import { usePathname, useRouter } from "next/navigation";
+import { type ReactNode, useEffect, useState } from "react";
 import {
   type CommandList,
   describeEmptyTrace,
   describeHolderSearch,
   describeNodeCommands,
   describeRefused,
+  describeTracedNodes,
   getLockPath,
   hasInvalidCommands,
   hasWaiterCount,
   type LockDetail,
   NO_COMMANDS,
+  readTraceAnswer,
   resourceIdOf,
   type Trace,
 } from "@/lib/contract";
-import { change, formatDuration, useCluster, useRunningTrace } from "@/lib/web";
+import { change, formatDuration, Store, useCluster, useRunningTrace, useStore } from "@/lib/web";
 import { IdentityNote } from "../../clients/client-identity";
+import { NodeText } from "../../nodes/node-text";
+import { RisingCounters } from "../../nodes/rising-counters";
 import { Badge } from "../../ui/badge";
 import { Choice } from "../../ui/choice";
-import { ClockTime } from "../../ui/clock-time";
+import { TimeAgo } from "../../ui/clock-time";
 import { Link } from "../../ui/link";
 import { closeOverlay, openOverlay } from "../../ui/overlay";
 import { Paged } from "../../ui/paged";
@@ -26,11 +31,23 @@ import { Cell, ColumnHead, Table } from "../../ui/table";
 import type { MenuAction } from "../action-menu";
 import { useBlockedReason } from "../use-blocked-reason";
 import { CommandTable } from "./command-table";
-import { Conclusions } from "./conclusions";
 import { JoinedTable } from "./joined-table";
+import { Answer } from "./trace-answer";
 import { TraceDialog } from "./trace-dialog";
+import { TraceLanes } from "./trace-lanes";
 
 const ROLE_TONES = { holder: "ok", waiter: "risk", other: "plain" } as const;
+
+/** The response to the trace that this page started. Only it can have values, so it is dropped with the page. */
+const ownTrace = new Store<{ readonly id: string; readonly trace: Trace } | null>(() => null);
+
+/** The trace that the lock's page started, unless a later one has replaced it. */
+export function useOwnTrace({ id, trace: last }: LockDetail): Trace | null {
+  const own = useStore(ownTrace, null);
+  useEffect(() => () => ownTrace.set(null), []);
+  if (own?.id !== id) return null;
+  return last && last.at - last.durationMs > own.trace.startedAt + own.trace.durationMs ? null : own.trace;
+}
 
 export function useTraceAction(lock: LockDetail): MenuAction {
   const blocked = useBlockedReason(lock.resource, "admin");
@@ -40,6 +57,7 @@ export function useTraceAction(lock: LockDetail): MenuAction {
 function LockTraceDialog({ lock: { id, resource, traceMs } }: { readonly lock: LockDetail }): ReactNode {
   const mayShowValues = useCluster().data?.showsValues === true;
   const [isChosen, setChosen] = useState(false);
+  const [router, path] = [useRouter(), usePathname()];
   const values = mayShowValues && isChosen && { showValues: true };
   return (
     <TraceDialog
@@ -56,30 +74,23 @@ function LockTraceDialog({ lock: { id, resource, traceMs } }: { readonly lock: L
         mayShowValues && (
           <Choice
             label="Show values"
-            hint="They appear in this dialog only, once the trace ends. Otherwise each value is a letter."
+            hint="They appear once the trace ends, until you leave this page. Otherwise each value is a letter."
             isChosen={isChosen}
             onChange={setChosen}
           />
         )
       }
-      run={({ body, ...request }) =>
-        change("POST /locks/{id}/trace", { params: { id }, body: { ...body, ...values }, ...request }, id)
-      }
+      run={async ({ body, ...request }) => {
+        const sent = { params: { id }, body: { ...body, ...values }, ...request };
+        const trace = await change("POST /locks/{id}/trace", sent, id);
+        ownTrace.set({ id, trace });
+        closeOverlay();
+        if (path.endsWith(getLockPath(id))) window.scrollTo({ top: 0 });
+        else router.push(getLockPath(id));
+        return trace;
+      }}
       progress={<RunningCommands />}
-      isEmpty={({ commands, otherTraffic, joined }) =>
-        commands.length === 0 && !joined?.clients.length && !otherTraffic?.similarKeys.length
-      }
-    >
-      {(trace) => (
-        <>
-          <Conclusions of={trace.conclusions} />
-          <TracedCommands trace={trace} startedAt={trace.startedAt}>
-            {trace.clients.length > 0 && <Connections clients={trace.clients} />}
-          </TracedCommands>
-          {trace.clients.length === 0 && !trace.joined?.clients.length && <OtherTraffic trace={trace} />}
-        </>
-      )}
-    </TraceDialog>
+    />
   );
 }
 
@@ -87,46 +98,89 @@ function RunningCommands(): ReactNode {
   const trace = useRunningTrace();
   if (!trace?.commands.length && !trace?.joined?.clients.length)
     return <p className="text-mute">Commands appear here as they arrive.</p>;
-  return <TracedCommands trace={trace} startedAt={trace.startedAt} />;
+  return (
+    <>
+      <Answer of={readTraceAnswer(trace)} />
+      <TracedCommands trace={trace} startedAt={trace.startedAt} />
+    </>
+  );
 }
 
 type CommandsProps = {
-  readonly trace: CommandList & Pick<Trace, "joined" | "server"> & { readonly node?: string };
+  readonly trace: CommandList & Pick<Trace, "joined" | "answer" | "server"> & { readonly node?: string };
   readonly startedAt: number;
   readonly children?: ReactNode;
 };
 
-/** The table of clients. The commands and connections of one node follow, folded if several nodes were traced. */
+/** The timeline and the table of clients. One node's commands and connections follow, folded if several were traced. */
 function TracedCommands({ trace, startedAt, children }: CommandsProps): ReactNode {
   const { joined, commands } = trace;
+  const details = trace.answer?.details ?? [];
+  const nodeCount = joined?.nodes.length ?? 1;
   const hasTable = joined !== undefined && joined.clients.length > 0;
-  const isOneNode = (joined?.nodes.filter(({ traced }) => traced !== "no").length ?? 1) === 1;
-  const [isToggledOpen, setToggledOpen] = useState<boolean | null>(null);
-  const isOpen = isToggledOpen ?? hasInvalidCommands(trace);
+  const isFolded = hasTable && joined.nodes.filter(({ traced }) => traced !== "no").length > 1;
   const ofNode = (
     <>
-      {commands.length > 0 && (
-        <CommandTable list={trace} startedAt={startedAt} isOneOfSeveral={(joined?.nodes.length ?? 1) > 1} />
-      )}
+      {commands.length > 0 && <CommandTable list={trace} startedAt={startedAt} isOneOfSeveral={nodeCount > 1} />}
       {children}
     </>
   );
   return (
     <>
-      {hasTable ? (
-        <JoinedTable trace={joined} startedAt={startedAt} />
-      ) : (
-        joined?.notes.map((note) => <IdentityNote key={note} text={note} />)
+      {hasTable && joined.timeline !== undefined && joined.timeline.lanes.length > 0 && (
+        <TraceLanes timeline={joined.timeline} startedAt={startedAt} isOneServer={nodeCount === 1} />
       )}
-      {(isOneNode || !hasTable) && ofNode}
-      {!isOneNode && hasTable && commands.length > 0 && (
-        <details open={isOpen} onToggle={({ currentTarget }) => setToggledOpen(currentTarget.open)}>
-          <summary className="min-h-6 cursor-pointer text-mute">
-            {describeNodeCommands(trace.server ?? trace.node)}
-          </summary>
-          {isOpen && <div className="mt-3 grid grid-cols-[minmax(0,1fr)] gap-3">{ofNode}</div>}
-        </details>
+      {hasTable && <JoinedTable trace={joined} startedAt={startedAt} />}
+      {!isFolded && ofNode}
+      {isFolded && commands.length > 0 && (
+        <Folded label={describeNodeCommands(trace.server ?? trace.node)} startsOpen={hasInvalidCommands(trace)}>
+          {ofNode}
+        </Folded>
       )}
+      {details.length > 0 && (
+        <Folded label="Details">
+          {details.map((text) => (
+            <IdentityNote key={text} text={text} />
+          ))}
+        </Folded>
+      )}
+    </>
+  );
+}
+
+type FoldedProps = { readonly label: string; readonly startsOpen?: boolean; readonly children: ReactNode };
+
+function Folded({ label, startsOpen = false, children }: FoldedProps): ReactNode {
+  const [isToggledOpen, setToggledOpen] = useState<boolean | null>(null);
+  const isOpen = isToggledOpen ?? startsOpen;
+  return (
+    <details open={isOpen} onToggle={({ currentTarget }) => setToggledOpen(currentTarget.open)}>
+      <summary className="min-h-6 cursor-pointer text-mute">
+        <NodeText>{label}</NodeText>
+      </summary>
+      {isOpen && <div className="mt-3 grid grid-cols-[minmax(0,1fr)] gap-3">{children}</div>}
+    </details>
+  );
+}
+
+/** The result of the trace that this page started. @param children shown if a longer trace may see more */
+export function OwnTrace({ trace, children }: { readonly trace: Trace; readonly children: ReactNode }): ReactNode {
+  const { clients, commands, joined, startedAt, durationMs, otherTraffic } = trace;
+  const answer = readTraceAnswer(trace);
+  const isEmpty = clients.length === 0 && !joined?.clients.length;
+  return (
+    <>
+      <Answer of={isEmpty ? { ...answer, summary: null } : answer}>
+        {isEmpty && <OtherTraffic trace={trace} />}
+        <p className="text-[13px] text-mute">
+          <NodeText>{describeTracedNodes(trace).slice(0, -1)}</NodeText>, <TimeAgo at={startedAt + durationMs} />
+        </p>
+      </Answer>
+      {answer.findings.every(({ level }) => level === "remark") && <RisingCounters rising={trace.rising} />}
+      <TracedCommands trace={trace} startedAt={startedAt}>
+        {clients.length > 0 && <Connections clients={clients} />}
+      </TracedCommands>
+      {isEmpty && commands.length === 0 && !otherTraffic?.similarKeys.length && children}
     </>
   );
 }
@@ -140,7 +194,6 @@ function OtherTraffic({ trace }: { readonly trace: Trace }): ReactNode {
           key={name}
           href={getLockPath(resourceIdOf(name))}
           prefetch={false}
-          onClick={closeOverlay}
           className="wrap-anywhere font-semibold underline underline-offset-4"
         >
           <ResourceName name={name} />
@@ -150,20 +203,27 @@ function OtherTraffic({ trace }: { readonly trace: Trace }): ReactNode {
   );
 }
 
-/** Its conclusions stand above, with the advice. */
+/** A trace without an answer has its conclusions above, with the advice. */
 export function LastTrace({ trace }: { readonly trace: NonNullable<LockDetail["trace"]> }): ReactNode {
-  const { at, durationMs, waiters, clients, commands = [], omittedCommands = 0, valueAtStart = null, joined } = trace;
+  const { at, durationMs, waiters, clients, commands = [], omittedCommands = 0, valueAtStart = null } = trace;
+  const { joined, answer } = trace;
   const holders = clients?.filter(({ role }) => role === "holder") ?? [];
   // For one connection, the advice has the command.
-  const search = holders.length > 1 ? describeHolderSearch(holders) : null;
+  const search = answer === undefined && holders.length > 1 ? describeHolderSearch(holders) : null;
+  const traced = joined?.nodes.filter((each) => each.traced !== "no") ?? [];
+  const period = traced[0]
+    ? describeTracedNodes({ node: traced[0].node, durationMs, joined }).slice(0, -1)
+    : `Traced for ${formatDuration(durationMs)}`;
   return (
     <>
-      <p>
-        <ClockTime at={at} />, for {formatDuration(durationMs)}
-        {hasWaiterCount(trace) && `: ${describeRefused(waiters)}`}.
-      </p>
+      <Answer of={readTraceAnswer({ answer })}>
+        <p className="text-[13px] text-mute">
+          <NodeText>{period}</NodeText>, <TimeAgo at={at} />
+          {answer === undefined && hasWaiterCount(trace) && `: ${describeRefused(waiters)}.`}
+        </p>
+      </Answer>
       {search !== null && <IdentityNote text={search} />}
-      <TracedCommands trace={{ commands, omittedCommands, valueAtStart, joined }} startedAt={at - durationMs}>
+      <TracedCommands trace={{ commands, omittedCommands, valueAtStart, joined, answer }} startedAt={at - durationMs}>
         {clients === null
           ? commands.length === 0 && (
               <p className="text-mute">

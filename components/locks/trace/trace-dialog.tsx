@@ -42,17 +42,16 @@ type Props<Result> = {
   readonly options?: ReactNode;
   /** Shown while the trace runs. */
   readonly progress?: ReactNode;
-  /** Whether a result has nothing to show, so that a longer trace may help. */
-  readonly isEmpty?: (result: Result) => boolean;
   readonly run: (request: Request) => Promise<Result>;
-  readonly children: (result: Result) => ReactNode;
+  /** Absent if `run` shows the result elsewhere. */
+  readonly children?: (result: Result) => ReactNode;
 };
 
 /** States the cost of a trace, runs it and shows its result. */
 export function TraceDialog<
   Result extends Pick<Trace, "node" | "server" | "durationMs" | "notes" | "rising" | "joined">,
 >(props: Props<Result>): ReactNode {
-  const { title, description, hint, resource, suggestedMs = TRACE_MS_DEFAULT, options, isEmpty, run, children } = props;
+  const { title, description, hint, resource, suggestedMs = TRACE_MS_DEFAULT, options, run, children } = props;
   const blocked = useBlockedReason(resource, "admin");
   const [durationMs, setDurationMs] = useState(suggestedMs);
   const [startedAt, setStartedAt] = useState<number | null>(null);
@@ -81,13 +80,8 @@ export function TraceDialog<
     if (clicks > 1) return;
     setStopProblem(await stopRunningTrace().then((isStopped) => (isStopped ? null : NOT_STOPPED), describeError));
   };
-  const offersLongest = trace !== null && isEmpty?.(trace) === true && durationMs < TRACE_MS_MAX;
-  const again = (): void => {
-    if (offersLongest) setDurationMs(TRACE_MS_MAX);
-    setTrace(null);
-  };
   return (
-    <Dialog title={title} description={description} isWide={(isBusy || trace !== null) && resource !== null}>
+    <Dialog title={title} description={description} isWide={isBusy && resource !== null}>
       <div className="grid grid-cols-[minmax(0,1fr)] gap-3">
         {trace === null && !isBusy && (
           <>
@@ -135,7 +129,7 @@ export function TraceDialog<
         </p>
         {isBusy && props.progress}
         <RisingCounters rising={trace?.rising} />
-        {trace !== null && children(trace)}
+        {trace !== null && children?.(trace)}
         {trace?.notes.map((note) => (
           <IdentityNote key={note} text={note} />
         ))}
@@ -152,9 +146,7 @@ export function TraceDialog<
             {warnings.length > 0 ? "Start trace anyway" : "Start trace"}
           </Button>
         ) : (
-          <Button onClick={again}>
-            {offersLongest ? `Trace for ${formatDuration(TRACE_MS_MAX)}…` : "Trace again…"}
-          </Button>
+          <Button onClick={() => setTrace(null)}>Trace again…</Button>
         )}
       </DialogActions>
     </Dialog>

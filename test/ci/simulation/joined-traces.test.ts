@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { listFindings, wordFinding } from "@/lib/trace";
+import { listFindings, toTimeline, wordFinding } from "@/lib/trace";
 import type { Join } from "@/lib/trace/join/join";
 import type { Round } from "@/lib/trace/join/rounds";
 import {
@@ -82,6 +82,8 @@ describe.each(REDLOCK_LIBRARIES.flatMap((library) => [library, `${library}-one-d
     expect(join.clients.map(({ rounds }) => listWorkers(recording, rounds)).sort()).toEqual([[0], [1], [2]]);
     expect(listQuorums(recording, join)).toEqual(grants);
     expect(listFindings(toFacts(join))).toEqual([]);
+    const marks = toTimeline(toFacts(join), Math.round).lanes.flatMap((lane) => lane.marks);
+    expect(marks.map(({ kind }) => kind).join()).not.toMatch(/lost_keys|second_holder|deleted_keys/);
     const rounds = join.clients.flatMap((client) => client.rounds);
     // A timed extension that follows its release belongs to no hold.
     const extensions = rounds.filter(({ kind, hold }) => kind === "extension" && hold !== undefined);

@@ -4,7 +4,14 @@ import { randomUUID } from "node:crypto";
 // biome-ignore lint/style/noRestrictedImports: the clients' delays are what is traced
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { describeJoinedCell, type JoinedTrace, resourceIdOf, type Trace, traceSchema } from "@/lib/contract";
+import {
+  describeJoinedCell,
+  type JoinedTrace,
+  type RunningTraceRows,
+  resourceIdOf,
+  type Trace,
+  traceSchema,
+} from "@/lib/contract";
 import { callApi, dataOf } from "../../support/console/api";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
 import { connectFrom } from "../../support/locks/host-client";
@@ -266,4 +273,23 @@ test("a released request traces one node, and so does the default if a node's bu
   const forced = await trace(() => holder.extend(ALL, token), { allNodes: "always" });
   expect(forced.rows).toEqual(["127.0.0.11 1 extension 1 1 1 1 1"]);
   expect(JSON.stringify(await api.recorded())).not.toContain("127.0.0.11");
+});
+
+test("a running trace joins only its first commands and says so, and its result joins the rest", async () => {
+  const worker = await connect(12);
+  const readRunning = async (): Promise<RunningTraceRows> => (await (await callApi("trace/running")).json()).data.trace;
+  const countAttempts = ({ joined }: Pick<Trace, "joined">): number => joined?.clients[0]?.rows[0]?.count ?? 0;
+  const attempt = () => worker.acquire(ALL, randomUUID());
+  const result = await trace(async () => {
+    await repeat(400, attempt);
+    await until(async () => /leaves out/.test(`${(await readRunning()).answer?.warnings}`), "the limit");
+    const full = await readRunning();
+    await repeat(50, attempt);
+    expect(countAttempts(full)).toBeLessThanOrEqual(300);
+    expect(countAttempts(await readRunning())).toBe(countAttempts(full));
+  });
+  expect(countAttempts(result)).toBe(450);
+  const kinds = result.joined.timeline?.lanes.flatMap(({ marks }) => marks.map(({ kind }) => kind)) ?? [];
+  expect(new Set(kinds)).toEqual(new Set(["held", "refused"]));
+  expect(kinds.length).toBeLessThanOrEqual(101);
 });

@@ -2,21 +2,30 @@
 
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { onTestFinished } from "vitest";
 import type { TestServer } from "../servers/redis-server";
 
 const RELEASE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0";
 const EXTEND =
   "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('pexpire', KEYS[1], ARGV[2]) end return 0";
 
-/** Each method takes the letters of the nodes to ask, and resolves to the number of nodes that did it. */
-export async function connectFrom(localAddress: string, servers: readonly TestServer[], key: string) {
+/**
+ * Each method takes the letters of the nodes to ask, and resolves to the number of nodes that did it.
+ *
+ * @param onEnd registers the closing of the connections; by default for the end of the Vitest test
+ */
+export async function connectFrom(
+  localAddress: string,
+  servers: readonly TestServer[],
+  key: string,
+  onEnd?: (close: () => void) => void,
+) {
   // Protected mode admits only 127.0.0.1. The servers listen on that address alone.
   await Promise.all(servers.map(({ client }) => client.config("SET", "protected-mode", "no")));
   const sockets = servers.map(({ port }) => connect({ host: "127.0.0.1", port, localAddress, noDelay: true }));
   // A test may kill a server.
   for (const socket of sockets) socket.on("error", () => undefined);
-  onTestFinished(() => {
+  // Playwright cannot load Vitest.
+  (onEnd ?? (await import("vitest")).onTestFinished)(() => {
     for (const socket of sockets) socket.destroy();
   });
   await Promise.all(sockets.map((socket) => once(socket, "connect")));

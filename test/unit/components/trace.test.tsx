@@ -1,8 +1,7 @@
-import { screen, within } from "@testing-library/react";
+import { cleanup, screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it } from "vitest";
 import { LockSection } from "@/components/locks/detail/lock-section";
-import { TraceButton } from "@/components/locks/detail/unknown-holder";
 import { LastTrace } from "@/components/locks/trace/lock-trace";
 import { RefusedKeysButton } from "@/components/locks/trace/refused-keys";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
@@ -122,8 +121,13 @@ it("asks before a trace that could fill the server's memory", async () => {
 
 async function startLockTrace(answers: Parameters<typeof stubApi>[0]): Promise<void> {
   const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }));
-  stubApi({ "GET /cluster": () => [clusterOf()], "GET /trace": () => [{ warnings: [] }], ...answers });
-  show(<TraceButton lock={lock} />);
+  stubApi({
+    "GET /cluster": () => [clusterOf()],
+    "GET /trace": () => [{ warnings: [] }],
+    "GET /locks/job": () => [lock],
+    ...answers,
+  });
+  show(<LockSection id="job" resource="job" />);
   await userEvent.click(await screen.findByRole("button", { name: "Trace…" }));
   await userEvent.click(await screen.findByRole("button", { name: "Start trace" }));
 }
@@ -149,8 +153,8 @@ it("shows commands while the trace runs, and Stop keeps the result", async () =>
   });
   expect((await screen.findByRole("table", { name: "Commands" })).textContent).toContain("DEL jobdeleted");
   await userEvent.click(screen.getByRole("button", { name: "Stop" }));
-  await screen.findByRole("button", { name: "Done" });
-  expect(screen.getByRole("dialog").textContent).toMatch(/Compare the token.*DEL job/);
+  expect((await screen.findByRole("tabpanel", { name: "Commands" })).textContent).toMatch(/Compare the token.*DEL job/);
+  expect(screen.queryByRole("dialog")).toBeNull();
 });
 
 it("an empty trace links to the keys that contain its name, and offers no longer one", async () => {
@@ -159,7 +163,58 @@ it("an empty trace links to the keys that contain its name, and offers no longer
     "POST /locks/job/trace": () => [{ ...RUN, ...NO_ROWS, clients: [], conclusions: [], otherTraffic }],
   });
   await screen.findByRole("link", { name: "app:job" });
-  expect(screen.getByRole("dialog").textContent).toMatch(/Other keys got 12 commands.*Trace again…/);
+  expect(screen.getByRole("tabpanel").textContent).toContain("Other keys got 12 commands");
+  expect(screen.queryByRole("button", { name: "Trace for 30s…" })).toBeNull();
+});
+
+it("a trace's result leaves the browser with its page, since it may have values", async () => {
+  await startLockTrace({ "POST /locks/job/trace": () => [{ ...RUN, ...NO_ROWS, clients: [], conclusions: [] }] });
+  await screen.findByRole("button", { name: "Trace for 30s…" });
+  cleanup();
+  show(<LockSection id="job" resource="job" />);
+  await userEvent.click(await screen.findByRole("tab", { name: "Commands" }));
+  expect(screen.getByRole("tabpanel").textContent).toContain("A trace lists the commands");
+});
+
+it("a lock's page shows its last trace's answer once, without the released sentences", async () => {
+  const finding = { kind: "deleted_by_other", level: "harm" as const, clients: [], nodes: [] };
+  const findings = [
+    { ...finding, text: "web deleted a key.", fix: "Compare the token." },
+    { ...finding, text: "Node b is late.", fix: "Move it." },
+  ];
+  const answer = { findings, summary: null, warnings: ["Node c was not traced."], details: ["The join is inferred."] };
+  const joined = {
+    nodes: [],
+    findings: [{ kind: "overlap" as const, text: "Released." }],
+    summary: "Released.",
+    clients: [],
+    notes: ["Released."],
+  };
+  const conclusions = [
+    { kind: "unchecked_delete" as const, text: "Released.", at: 6000 },
+    { kind: "separate_expire" as const, text: "From an earlier trace.", at: 500 },
+  ];
+  const trace = {
+    at: 6000,
+    durationMs: 5000,
+    waiters: 0,
+    waitedMs: 0,
+    clients: [],
+    steps: [],
+    conclusions,
+    joined,
+    answer,
+  };
+  const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }), { trace });
+  stubApi({ "GET /cluster": () => [clusterOf()], "GET /locks/job": () => [lock] });
+  show(<LockSection id="job" resource="job" />);
+  expect((await screen.findByRole("tabpanel", { name: "Commands" })).textContent).toMatch(
+    /^web deleted a key\.Compare the token\.Also: Node b is late\.Traced .*Node c was not traced\..*Details$/,
+  );
+  expect(document.body.textContent).not.toContain("Released.");
+  expect(document.body.textContent).toContain("From an earlier trace.");
+  await userEvent.click(screen.getByText("Details"));
+  await screen.findByText("The join is inferred.");
 });
 
 it("the Commands tab starts a trace", async () => {
@@ -196,13 +251,14 @@ it("a trace of several masters leads with its finding, and unfolds a row to its 
   stubApi({
     "GET /cluster": () => [clusterOf()],
     "GET /trace": () => [{ warnings: [], nodes: ["a", "b", "c"], downNodes: ["c"], obstacle: "on node b, it is busy" }],
+    "GET /locks/job": () => [lockDetail(lockView("held", HELD_SPECS, { resource: "job" }))],
     "GET /trace/running": () => [{ trace: null }],
     "POST /locks/job/trace": ({ body }) => {
       sent.push(body);
       return [{ ...RUN, startedAt: 0, clients: [], commands: [], conclusions: [], joined }];
     },
   });
-  show(<TraceButton lock={lockDetail(lockView("held", HELD_SPECS, { resource: "job" }))} />);
+  show(<LockSection id="job" resource="job" />);
   await userEvent.click(await screen.findByRole("button", { name: "Trace…" }));
   await userEvent.click(await screen.findByLabelText("Trace all nodes anyway"));
   expect(document.body.textContent).toContain("The trace covers nodes a and b. Node c is down.");

@@ -11,6 +11,7 @@ import {
   listOmissions,
   summarize,
   type TraceFacts,
+  toTimeline,
 } from "@/lib/trace";
 import { unescapeBytes } from "@/lib/trace/effect";
 import type { ClusterServices } from "../context";
@@ -71,6 +72,7 @@ export function toJoinedTrace(
   { resource, showsValues, letters, notes }: TableSetup,
 ): JoinedTrace {
   const epochOffsetMs = wallClock() - performance.now();
+  const toUnixTime = (at: number): number => Math.round(at + epochOffsetMs);
   return {
     nodes: facts.join.nodes.map(({ node, period, isTracedThroughout }) => ({
       node,
@@ -80,13 +82,14 @@ export function toJoinedTrace(
     summary: summarize(facts, found),
     clients: listClients({
       facts,
-      toUnixTime: (at) => Math.round(at + epochOffsetMs),
+      toUnixTime,
       toCommand({ at, address, row }) {
         const commands = row ? [{ ...row, at, until: at, count: 1, address, name: null, argumentsVary: false }] : [];
         const key = { resource, commands, omittedCommands: 0, valueAtStart: null, mistakes: [] };
         return toCommandList(key, epochOffsetMs, showsValues, letters).commands[0] ?? null;
       },
     }),
+    timeline: toTimeline(facts, toUnixTime),
     notes: [...notes, ...listOmissions(facts, found)],
   };
 }

@@ -55,6 +55,40 @@ const rowSchema = z
   })
   .meta({ title: "TraceRow" });
 
+const markSchema = z
+  .strictObject({
+    kind: z
+      .enum([
+        "held",
+        "may_have_held",
+        "lost_keys",
+        "second_holder",
+        "refused",
+        "failed",
+        "found_no_key",
+        "deleted_keys",
+      ])
+      .describe("The first four are periods of a hold. The others are commands."),
+    from: count.describe("When it began (Unix time in ms)."),
+    until: count.describe("When it ended (Unix time in ms)."),
+  })
+  .meta({ title: "TraceMark" });
+
+const timelineSchema = z
+  .strictObject({
+    from: count.describe("The start of the joined period (Unix time in ms)."),
+    until: count.describe("The end of the joined period (Unix time in ms)."),
+    lanes: z
+      .array(
+        z.strictObject({
+          label: z.string().describe("The client's label."),
+          marks: z.array(markSchema).describe("Up to 100 of each kind; those that begin close together are merged."),
+        }),
+      )
+      .describe("One for each of up to 20 clients."),
+  })
+  .meta({ title: "TraceTimeline" });
+
 export const joinedTraceSchema = z
   .strictObject({
     nodes: z
@@ -90,9 +124,12 @@ export const joinedTraceSchema = z
           .meta({ title: "JoinedClient" }),
       )
       .describe("The clients that wrote the key, or tried to."),
+    timeline: timelineSchema.optional(),
     notes: z.array(z.string()).describe("What the table leaves out."),
   })
   .meta({ title: "JoinedTrace" })
   .describe("The commands of all traced nodes by client. MONITOR shows no replies, so every effect is inferred.");
 export type JoinedTrace = z.infer<typeof joinedTraceSchema>;
+export type TraceMark = z.infer<typeof markSchema>;
+export type TraceTimeline = z.infer<typeof timelineSchema>;
 export type JoinedRow = z.infer<typeof rowSchema>;

@@ -49,10 +49,7 @@ export class Conclusions {
   /** The conclusions of each lock, oldest first. */
   readonly #byNameHash = new RecentMap<readonly StoredConclusion[]>(RESOURCES_MAX);
   /** The latest trace of each lock that this process ran. It is kept here because the audit log stores no addresses. */
-  readonly runs = new RecentMap<Run>(
-    RUNS_MAX,
-    ({ commandList }) => 1 + (commandList?.commands.length ?? 0) / ROWS_PER_RUN,
-  );
+  readonly runs = new RecentMap<Run>(RUNS_MAX, (run) => 1 + countRows(run) / ROWS_PER_RUN);
   /** Whether any trace has found a data key. Until then, `hasFoundData` need not hash the name of each assessed key. */
   #hasAnyData = false;
 
@@ -104,6 +101,14 @@ export class Conclusions {
   #list(resource: string): readonly StoredConclusion[] {
     return this.#byNameHash.get(hashName(resource)) ?? [];
   }
+}
+
+/** The commands of a stored trace, also those in its joined table. Ten marks of its timeline are as large as one. */
+function countRows({ commandList }: Run): number {
+  const { commands = [], joined } = commandList ?? {};
+  const groups = joined?.clients.flatMap(({ rows }) => rows.flatMap((row) => row.groups)) ?? [];
+  const marks = joined?.timeline?.lanes.flatMap((lane) => lane.marks) ?? [];
+  return commands.length + groups.reduce((sum, group) => sum + 1 + group.commands.length, 0) + marks.length / 10;
 }
 
 /** Hashes a name as UTF-16, because UTF-8 would lose the unpaired surrogates of a binary name. */
