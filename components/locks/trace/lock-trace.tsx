@@ -173,7 +173,7 @@ export function OwnTrace({ trace, children }: { readonly trace: Trace; readonly 
       <Answer of={isEmpty ? { ...answer, summary: null } : answer}>
         {isEmpty && <OtherTraffic trace={trace} />}
         <p className="text-[13px] text-mute">
-          <NodeText>{describeTracedNodes(trace).slice(0, -1)}</NodeText>, <TimeAgo at={startedAt + durationMs} />
+          <NodeText>{describeTracedNodes(trace)}</NodeText> Ended <TimeAgo at={startedAt + durationMs} />.
         </p>
       </Answer>
       {answer.findings.every(({ level }) => level === "remark") && <RisingCounters rising={trace.rising} />}
@@ -210,16 +210,14 @@ export function LastTrace({ trace }: { readonly trace: NonNullable<LockDetail["t
   const holders = clients?.filter(({ role }) => role === "holder") ?? [];
   // For one connection, the advice has the command.
   const search = answer === undefined && holders.length > 1 ? describeHolderSearch(holders) : null;
-  const traced = joined?.nodes.filter((each) => each.traced !== "no") ?? [];
-  const period = traced[0]
-    ? describeTracedNodes({ node: traced[0].node, durationMs, joined }).slice(0, -1)
-    : `Traced for ${formatDuration(durationMs)}`;
+  const node = joined?.nodes.find(({ traced }) => traced !== "no")?.node;
+  const period = node ? describeTracedNodes({ node, durationMs, joined }) : `Traced for ${formatDuration(durationMs)}.`;
   return (
     <>
       <Answer of={readTraceAnswer({ answer })}>
         <p className="text-[13px] text-mute">
-          <NodeText>{period}</NodeText>, <TimeAgo at={at} />
-          {answer === undefined && hasWaiterCount(trace) && `: ${describeRefused(waiters)}.`}
+          <NodeText>{period}</NodeText> Ended <TimeAgo at={at} />
+          {answer === undefined && hasWaiterCount(trace) && `: ${describeRefused(waiters)}`}.
         </p>
       </Answer>
       {search !== null && <IdentityNote text={search} />}

@@ -1,7 +1,7 @@
 // Plays clients against imitated nodes, and passes what MONITOR would print through every step of a trace.
 
 import type { Rising } from "@/lib/contract";
-import { joinAttempts, listClients, listFindings, type TraceFacts, toAnswer } from "@/lib/trace";
+import { joinAttempts, listClients, listFindings, type TraceFacts, toAnswer, toTimeline } from "@/lib/trace";
 import { CallReader, OtherDatabases, Traffic } from "@/lib/trace/effect";
 import { toMonitorLine } from "./monitor-line";
 
@@ -164,6 +164,7 @@ export function playTrace(setup: Setup, play: (stage: Stage) => void) {
   return {
     ...answer,
     found,
+    lanes: toTimeline(facts, Math.round).lanes,
     text: [answer.summary ?? [], ...answer.findings.map(({ text, fix }) => `${text} ${fix}`)].flat().join("\n"),
     rows: clients.flatMap(({ label, rows }) => rows.map((row) => `${label} ${row.label}: ${row.result}`)),
   };
