@@ -363,6 +363,7 @@ export const RULES: readonly Rule[] = [
     kind: "failing_script",
     example: "A's script first reads a key of another shard",
     level: "guess",
+    supersedes: ["uncertain"],
     test: totals.mayFailInScript,
     sentence: ({ who, count, items }) =>
       `The scripts of ${who} may be failing: ${count} ran without effect, and ${joinWithAnd(items)} errors rise at about the same rate.`,

@@ -9,7 +9,7 @@ import { groupedBy } from "@/lib/contract";
 import type { OtherLock } from "../effect";
 import { type ClientNames, findClients } from "./clients";
 import { type JoinedHold, type JudgedRound, judgeRounds } from "./outcomes";
-import { findMedian, joinRounds, measureSpreadMs } from "./rounds";
+import { findMedian, joinRounds, measureSpreadMs, omitEarlierRounds } from "./rounds";
 import { type CommandStream, createTimeline, INFERRED, type TimedKey, type Timeline } from "./timeline";
 
 /** A node that starts this much later than the first counts as traced in part. */
@@ -99,7 +99,7 @@ export function joinAttempts(input: JoinInput): Join {
   };
   const findConnectionName = (node: string, address: string): string | null =>
     nodes.find((each) => each.node === node)?.findName?.(address) ?? null;
-  const clients = findClients(covered, { ...input, findConnectionName }).map(
+  const clients = findClients(omitEarlierRounds(covered, from), { ...input, findConnectionName }).map(
     ({ label, host, commands: own }): JoinedClient => {
       const askedCount = new Set(own.map(({ node }) => node)).size;
       const byToken = groupedBy(own, ({ token }) => token);

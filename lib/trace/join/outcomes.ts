@@ -60,10 +60,19 @@ export function judgeRounds(token: string, rounds: readonly JudgedRound[], setup
   let hasFailed = false;
   let hasGivenUp = false;
   let hadKey = setup.startKeys.length > 0;
+  const reached = new Set(setup.startKeys.map(({ node }) => node));
   for (const [index, round] of rounds.entries()) {
     const done = listDone(round);
     const isHolding = hold !== undefined && hold.outcome !== "unknown" && round.at < hold.validUntil;
     const isRefused = done.length === 0 && [...round.commands.values()].some(({ key }) => key !== undefined);
+    const isFirstThere = [...round.commands.keys()].every((node) => !reached.has(node));
+    for (const node of round.commands.keys()) reached.add(node);
+    // The attempt that began the hold has now reached a late node.
+    if (round.kind === "attempt" && hold !== undefined && isHolding && isFirstThere && round.commands.size < quorum) {
+      hold.keys.push(...done.flatMap(({ key }) => key ?? []));
+      round.kind = "unclear";
+      continue;
+    }
     // One script can both acquire and extend. If it finds no key and writes none, it only extends.
     if (round.kind === "attempt" && isHolding && done.length > 0) round.kind = "extension";
     else if (round.kind === "extension" && !hadKey && isRefused) round.kind = "attempt";

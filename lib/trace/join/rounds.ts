@@ -7,6 +7,9 @@ import { CLOCK_ERROR_MS, type TimedCommand } from "./timeline";
 const DELAY_MS_MAX = 5000;
 /** Commands that are this close were sent together, even if a trace began between them. */
 const SAME_ROUND_MS = 20;
+const LATE_MS_MIN = 100;
+/** The delay of a node is measured with this many commands. */
+const SAMPLE_MAX = 300;
 
 export interface Round {
   /** A `clean_up` is the release after a failed attempt. */
@@ -16,6 +19,35 @@ export interface Round {
   readonly at: number;
   /** By node. */
   readonly commands: Map<string, TimedCommand>;
+}
+
+/**
+ * A late node's first commands were sent before the trace began, and would be joined with later ones of their token.
+ *
+ * @param commands oldest first
+ */
+export function omitEarlierRounds(commands: readonly TimedCommand[], from: number): readonly TimedCommand[] {
+  const sample = commands.slice(0, SAMPLE_MAX).filter(({ isInTurn }) => !isInTurn);
+  const [reference = []] = [...groupedBy(sample, ({ node }) => node).values()].sort((a, b) => b.length - a.length);
+  const delays = new Map(
+    Array.from(
+      groupedBy(sample, ({ node }) => node),
+      ([node, own]) => {
+        const nearest = own.flatMap(({ at, token, role }) => {
+          const gaps = reference.flatMap((other) =>
+            other.token === token && other.role === role ? at - other.at : [],
+          );
+          return gaps.sort((a, b) => Math.abs(a) - Math.abs(b)).slice(0, 1);
+        });
+        return [node, nearest.length > 1 ? (findMedian(nearest) ?? 0) : undefined];
+      },
+    ),
+  );
+  const first = Math.min(...[...delays.values()].flatMap((ms) => ms ?? []));
+  return commands.filter(({ node, at }) => {
+    const delayMs = (delays.get(node) ?? first) - first;
+    return !(delayMs > LATE_MS_MIN && at < from + delayMs - SAME_ROUND_MS);
+  });
 }
 
 /**

@@ -445,6 +445,22 @@ describe("the join", () => {
     expect(rows).toHaveLength(2);
   });
 
+  test("does not join a late node's command from before the trace with the next attempt of its token", () => {
+    const { text } = playTrace({}, ({ client, wait, repeat }) => {
+      client(11).acquire("e", A);
+      client(11).release("e", A);
+      repeat(2, 1000, (index) => {
+        for (const action of ["acquire", "release"] as const) {
+          wait(1000);
+          client(11)[action]("abcd", token(1 + index));
+          wait(740);
+          client(11)[action]("e", token(1 + index));
+        }
+      });
+    });
+    expect(text).toMatch(/^The commands of 10.0.0.11 reach node e up to 750ms late[^\n]*$/);
+  });
+
   test("names who unlinks the key of a holder that renews, and counts no refusal", () => {
     const { text, rows } = playTrace({ before: onAll(A) }, ({ client, wait }) => {
       client(12).delete(ALL, "UNLINK");

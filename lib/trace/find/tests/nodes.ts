@@ -16,6 +16,8 @@ const WRITE_ERROR = /^(OOM|READONLY|MISCONF|NOREPLICAS|NOPERM)$/;
 const LOGIN_ERROR = /WRONGPASS|NOAUTH/;
 /** A node in a distant region is less late. */
 const SLOW_MS_MIN = 500;
+/** A node that a client is known to ask may be this late, even if the trace has not measured that. */
+const LATE_MS_MAX = 1700;
 
 /** A fair lock also refuses without a key, so one server needs rising errors, and several a node that grants. */
 export function rejectsWrites(facts: TraceFacts): readonly Found[] {
@@ -62,7 +64,7 @@ export const missesGrantedNodes = eachClient((client, facts) => {
     );
     const wasGranted = (node: string): boolean =>
       rounds.some(({ hold }) => hold?.keys.some((key) => key.node === node));
-    const nodes = listMissedNodes(rounds, facts.join).filter(wasGranted);
+    const nodes = listMissedNodes(rounds, facts.join, LATE_MS_MAX).filter(wasGranted);
     if (nodes.length === 0) continue;
     const level = variant === "extension" && nodes.length > countSpare(facts.join) ? "harm" : "fault";
     return { nodes, variant, level, items: listErrorCodes(nodes, facts).filter((code) => !LOGIN_ERROR.test(code)) };
@@ -144,9 +146,20 @@ function findLateNodes(rounds: readonly JudgedRound[], join: Join, leastMs: numb
   return { nodes: join.nodes.flatMap(({ node }, index) => (delays[index] ? node : [])), ms: Math.max(...delays) };
 }
 
-function listMissedNodes(rounds: JoinedClient["rounds"], { nodes }: Join): string[] {
-  return nodes.flatMap(({ node, isTracedThroughout }) =>
-    isTracedThroughout && !rounds.some(({ commands }) => commands.has(node)) ? node : [],
+/** The nodes that ran none of these rounds, although the trace lasted long enough for the first to arrive late. */
+function listMissedNodes(rounds: JoinedClient["rounds"], join: Join, lateMs = 0): string[] {
+  const missed = join.nodes.map(
+    ({ node, isTracedThroughout }) => isTracedThroughout && !rounds.some(({ commands }) => commands.has(node)),
+  );
+  const delays = missed.includes(true)
+    ? measureDelays(
+        join.clients.flatMap((client) => client.rounds),
+        join,
+      )
+    : [];
+  const remainingMs = join.until - (rounds[0]?.at ?? join.until);
+  return join.nodes.flatMap(({ node }, index) =>
+    missed[index] && remainingMs > Math.max(lateMs, 2 * (delays[index] ?? 0)) ? node : [],
   );
 }
 
