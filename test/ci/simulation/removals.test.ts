@@ -333,6 +333,10 @@ test.for(Object.entries(RARE_HISTORIES))("removals are true for %s", async ([, h
   expect(counts.confirmations).toBeGreaterThan(0);
 });
 
+test("a preview does not count the time before a write that only its own reading shows", async () => {
+  expect((await checkHistories([841104070])).findings).toEqual([]);
+});
+
 test("a restored key that its holder renews with the shown keys is deleted only as an exception", async () => {
   const { findings, counts } = await checkHistories([55000476]);
   expect(findings).toEqual([]);

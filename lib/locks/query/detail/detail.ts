@@ -77,7 +77,7 @@ export async function detailOf(
     holding: facts.holder?.holding ?? null,
     lastRenewedAt: lock.lastRenewedAt ?? null,
     mayNotBeLock: lock.certainty === "possible" && lock.nodes.some(({ type }) => type !== null),
-    watchedSince: findWatchedSince(facts, context),
+    watchedSince: findWatchedSince(facts, assessed.states, context),
     forceExpireUnfinished: facts.isForceExpireUnfinished || undefined,
     advice: advise(facts, assessment),
     stuck: lock.status === "stuck",

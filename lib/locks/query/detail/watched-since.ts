@@ -1,5 +1,7 @@
 import type { LockFacts } from "../../diagnose/assess/facts";
+import { hasExpiryMoved } from "../../holds/verdict/compare";
 import { toEpoch, type ViewContext } from "../../observe/context";
+import type { NodeKeyState } from "../../observe/mirror/key-state";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -7,8 +9,16 @@ const NEVER = Number.POSITIVE_INFINITY;
  * Since when the console has watched a lock's present hold without a gap, as Unix time in milliseconds; undefined if it
  * has not. The keys of a quorum are enough, or all of them if there are fewer.
  */
-export function findWatchedSince(facts: LockFacts, context: ViewContext): number | undefined {
+export function findWatchedSince(
+  facts: LockFacts,
+  states: readonly NodeKeyState[],
+  context: ViewContext,
+): number | undefined {
   const { resource, hold, holds, verdict, nodes } = facts;
+  const recorded = holds.at(-1)?.keys ?? [];
+  const current = recorded.map((old) => states.find(({ node }) => node === old.node) ?? old);
+  // This reading shows a write that the hold's record lacks, as while it awaits a second reading.
+  if (hold.renewals === 0 && hasExpiryMoved(recorded, current)) return undefined;
   const times = nodes()
     .filter(({ fingerprint }) => fingerprint !== null && fingerprint === verdict.fingerprint)
     .map(({ node }) => {
