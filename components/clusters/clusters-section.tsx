@@ -106,10 +106,10 @@ function State({ cluster, causes }: { readonly cluster: Cluster; readonly causes
 
 /** The most urgent issues, and why others may be missing. */
 function Attention({ cluster, causes: list }: Parameters<typeof State>[0]) {
-  const { causes, total, possible } = list;
+  const { causes, total, possible, traceWarnings } = list;
   const older = total === 0 ? describeOlderLocks(list) : null;
   const { databaseOutage } = cluster;
-  if (total === 0 && assessAllClear(cluster, possible > 0, older).isClear) {
+  if (total === 0 && !traceWarnings && assessAllClear(cluster, possible > 0, older).isClear) {
     return (
       <p className="flex items-center gap-1.5 text-ok">
         <CircleCheck aria-hidden className="size-4" />
@@ -134,6 +134,7 @@ function Attention({ cluster, causes: list }: Parameters<typeof State>[0]) {
         );
       })}
       {total > ISSUES_MAX && <li className="text-mute">and {total - ISSUES_MAX} more</li>}
+      {traceWarnings && <li className="text-risk">{countOf(traceWarnings.length, "warning")} from traces</li>}
       {databaseOutage?.rulesLoaded === false && <Caveat>Rules not loaded: issues may be missing or wrong</Caveat>}
       {older !== null && <Caveat>{older}</Caveat>}
       {possible > 0 && <Caveat>{countOf(possible, "possible lock")} to review</Caveat>}

@@ -103,6 +103,8 @@ function formatValue(name: string, value: unknown): string {
   if (typeof value === "boolean") return value ? "yes" : "no";
   if (typeof value === "number" && /(^m|M)s$/.test(name))
     return (value < 0 ? "-" : "") + formatDuration(Math.abs(value));
+  if (name === "harm" && isRecord(value))
+    return formatValue("kind", isRecord(value.finding) ? value.finding.kind : "none");
   if (isClient(value)) return escapeInvisible(`${value.name} on ${formatProcess(value)} (${value.status})`);
   if (isRecord(value) && !Array.isArray(value)) {
     return Object.entries(value)

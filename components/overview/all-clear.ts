@@ -7,6 +7,11 @@ interface AllClear {
 
 export const OLDER_LOCKS_PATH = "/locks?q=is:older_than_console";
 
+/** Pages count the warnings of traces as issues. */
+export function countIssues({ total, traceWarnings = [] }: IssueList): number {
+  return total + traceWarnings.length;
+}
+
 /** Such a lock may be an orphan, however short the time that the console has seen it. Null if there is none. */
 export function describeOlderLocks({
   olderThanConsole: count = 0,

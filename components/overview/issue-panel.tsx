@@ -8,6 +8,7 @@ import {
   type Issue,
   type IssueList,
   type LockDetail,
+  listOtherConclusions,
   offersRemoval,
   readableKey,
 } from "@/lib/contract";
@@ -288,7 +289,7 @@ function Evidence({ lock, issue }: { readonly lock: Timed<LockDetail>; readonly 
   return (
     <>
       {!showsDiagnosis(issue, lock) && <p className="font-semibold empty:hidden">{lock.diagnosis.headline}</p>}
-      <Conclusions of={lock.trace?.conclusions} />
+      <Conclusions of={listOtherConclusions(lock)} />
       {cycle.length > 0 && <DeadlockCycle cycle={cycle} />}
       <LockEvidence lock={lock} />
       <LockNotes lock={lock} />

@@ -3,9 +3,13 @@
 import clsx from "clsx";
 import { ChevronLeft } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import type { Cluster, IssueList } from "@/lib/contract";
+import { type Cluster, getLockPath, type IssueList, resourceIdOf } from "@/lib/contract";
 import { type Timed, useCluster, useFamilyTotal, useIssues, useReview } from "@/lib/web";
+import { TraceWarningCard } from "../locks/detail/trace-warning";
+import { PanelLink } from "../ui/panel";
+import { ResourceName } from "../ui/resource-name";
 import { Loaded, LoadingState } from "../ui/states";
+import { countIssues } from "./all-clear";
 import { describeCandidates } from "./candidates";
 import { DemonstrationButton, DemonstrationInvitation } from "./demonstration";
 import { FamilyTable } from "./family-table";
@@ -55,7 +59,7 @@ function Overview({ cluster, list }: Props): ReactNode {
   const candidates = describeCandidates(review, list.possible);
   const hasLocks = list.confirmed + list.possible + (total?.families ?? 0) > 0;
   const isFirstRun = useIsFirstRun(cluster, hasLocks);
-  const isInviting = list.total === 0 && isFirstRun;
+  const isInviting = countIssues(list) === 0 && isFirstRun;
   // The demonstration's issues come after a few seconds, and would push the families down.
   const { running } = cluster.demonstration;
   const awaitsIssue = running && !hasPanel;
@@ -121,6 +125,18 @@ function Overview({ cluster, list }: Props): ReactNode {
         </div>
       )}
       <div className={outsidePanel}>
+        {list.traceWarnings?.map(({ resource, ...warning }) => (
+          <TraceWarningCard key={`${warning.at} ${resource}`} of={warning}>
+            {" · "}
+            {resource === null ? (
+              "The lock's name is hidden"
+            ) : (
+              <PanelLink href={getLockPath(resourceIdOf(resource))}>
+                <ResourceName name={resource} />
+              </PanelLink>
+            )}
+          </TraceWarningCard>
+        ))}
         <FollowedList followed={list.followed.filter(({ resource }) => !selection.includes(resource))} />
         {isInviting === null && <LoadingState what="locks" />}
         {total !== undefined && !hasLocks && candidates === null && !running && (

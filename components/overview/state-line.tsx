@@ -21,7 +21,7 @@ import { NodePip } from "../nodes/quorum-meter";
 import { Link } from "../ui/link";
 import { PanelLink } from "../ui/panel";
 import { markLowerBound } from "../ui/time-left";
-import { assessAllClear, describeOlderLocks, mayHideLocks, OLDER_LOCKS_PATH } from "./all-clear";
+import { assessAllClear, countIssues, describeOlderLocks, mayHideLocks, OLDER_LOCKS_PATH } from "./all-clear";
 import { TracePauseNote } from "./trace-pause-note";
 
 type Props = {
@@ -37,10 +37,10 @@ const TONE_COLORS: Readonly<Record<string, string>> = { ok: "text-mute", risk: "
 
 /** Health, how busy the application is, the nodes and Acquire. */
 export function StateLine({ cluster, list, total, candidates, children }: Props): ReactNode {
-  const older = list.total === 0 ? describeOlderLocks(list) : null;
+  const older = countIssues(list) === 0 ? describeOlderLocks(list) : null;
   const { isClear, title } = assessAllClear(cluster, candidates !== null, older);
   const Icon = isClear ? Check : CircleQuestionMark;
-  const [worst] = list.causes;
+  const worst = list.causes[0]?.severity ?? (list.traceWarnings && "warning");
   const count = (of: (issue: Issue) => number): number => list.causes.reduce((sum, issue) => sum + of(issue), 0);
   const waiting = count((issue) => issue.waiting?.count ?? 0);
   // A node's failure can merge issues, but it does not lower the number of their locks, which Locks shows too.
@@ -62,7 +62,7 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
       className="relative flex flex-wrap items-center gap-x-4 gap-y-2 rounded-xl border border-line bg-panel min-h-14 px-4 py-2"
     >
       <h2
-        className={`flex items-center gap-1.5 font-semibold text-[18px] ${worst ? SEVERITY_COLORS[worst.severity].text : isClear ? "text-ok" : ""}`}
+        className={`flex items-center gap-1.5 font-semibold text-[18px] ${worst ? SEVERITY_COLORS[worst].text : isClear ? "text-ok" : ""}`}
       >
         {worst === undefined && <Icon aria-hidden className="size-5" />}
         {title === older ? (
@@ -74,7 +74,7 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
         ) : locking === "stopped" && n > 1 ? (
           "No quorum"
         ) : (
-          countOf(list.total, "issue")
+          countOf(countIssues(list), "issue")
         )}
       </h2>
       <p className="min-w-0 grow basis-44 xl:line-clamp-2 xl:basis-0 text-[13px] text-mute tabular-nums leading-[18px] max-sm:min-h-9 max-sm:content-center">

@@ -7,7 +7,7 @@ import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
 import { NodeText } from "../nodes/node-text";
-import { assessAllClear, describeOlderLocks, OLDER_LOCKS_PATH } from "../overview/all-clear";
+import { assessAllClear, countIssues, describeOlderLocks, OLDER_LOCKS_PATH } from "../overview/all-clear";
 import { describeCandidates } from "../overview/candidates";
 import { getIssueLook, issueFacts, issueTitle } from "../overview/issue-words";
 import { Link, useGoTo } from "../ui/link";
@@ -30,6 +30,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
   const state = useIssues();
   const isStale = staleBecause !== null || state.kind !== "ready";
   const { causes, total, possible } = isStale ? { causes: [], total: 0, possible: 0 } : state.data;
+  const warnings = isStale ? undefined : state.data.traceWarnings;
   const review = useReview().data;
   const candidates = isStale ? null : describeCandidates(review, possible);
   const older = isStale || total > 0 ? null : describeOlderLocks(state.data);
@@ -39,14 +40,14 @@ export function Wallboard({ cluster, staleBecause }: Props) {
     if (staleBecause !== null) return { look: "unknown", text: HEADLINES.unknown };
     if (locking !== "works") return { look: locking, text: HEADLINES[locking] };
     if (isStale) return { look: "unknown", text: HEADLINES.unknown };
-    if (total > 0) return { look: "works", text: countOf(total, "issue") };
+    if (countIssues(state.data) > 0) return { look: "works", text: countOf(countIssues(state.data), "issue") };
     const { isClear, title: text } = assessAllClear(cluster, candidates !== null, older);
     // The headline has room for a few words, so the sentence is below it.
     return { look: isClear ? "works" : "unknown", text: text === older ? "Check older locks" : text };
   };
   const { look, text } = summarize();
   // Nobody scrolls a wallboard, so notices take the place of issues.
-  const notices = [candidates, cluster.databaseOutage, mayLackLocks(cluster)].filter(Boolean).length;
+  const notices = [warnings, candidates, cluster.databaseOutage, mayLackLocks(cluster)].filter(Boolean).length;
   const shown = Math.max(1, ISSUES_MAX - notices);
   return (
     <div className={styles.wall} data-state={look} data-idle={useIsPointerIdle() || undefined}>
@@ -80,6 +81,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
           </li>
         ))}
         {total > shown && <li>and {total - shown} more</li>}
+        {warnings && <li>{countOf(warnings.length, "warning")} from traces: see the Overview</li>}
         {candidates !== null && (
           <li>
             <Link href={REVIEW_PATH} className="underline">

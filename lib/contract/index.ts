@@ -57,6 +57,7 @@ export {
 export * from "./logic/wording/situations";
 export * from "./logic/wording/trace-clients";
 export * from "./logic/wording/trace-commands";
+export * from "./logic/wording/trace-warning";
 export * from "./schemas/access/emergency";
 export * from "./schemas/access/login";
 export * from "./schemas/access/person";

@@ -8,6 +8,7 @@ export { IncidentLog } from "./diagnose/incidents/incident-log";
 export type { AssessedGroup } from "./diagnose/servers/node-servers";
 export { concealName } from "./diagnose/waits/conclusions";
 export { type FairQueue, readFairQueues } from "./diagnose/waits/fair-queues";
+export { findHarm } from "./diagnose/waits/trace-harms";
 export { deriveHolderMarks } from "./holds/holders/holder-marks";
 export {
   decideKey,

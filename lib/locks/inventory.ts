@@ -2,6 +2,7 @@ import {
   type ClientDetail,
   type ClientList,
   type Cluster,
+  type IssueList,
   includesFree,
   type LockList,
   type LockState,
@@ -31,6 +32,7 @@ import { KeyHistory } from "./query/key-history";
 import { NamesakeReader } from "./query/key-search/namesake-reader";
 import { KnownNames } from "./query/known-names";
 import { PageFeed, type PageView, pageOf } from "./query/page";
+import { listTraceWarnings } from "./query/trace-warnings";
 
 /** How long the start waits for the first scans. */
 const FIRST_READING_MS_MAX = 2000;
@@ -61,6 +63,7 @@ export class Inventory {
   readonly values: Pick<LockStore["holds"]["values"], "find">;
   /** What traces have concluded about each lock. */
   readonly conclusions: LockStore["conclusions"];
+  readonly harms: Pick<LockStore["harms"], "add">;
   readonly traces: Pick<LockStore["traces"], "listBlocking">;
   /** The family of a name, or the present family of a stored pattern. */
   readonly familyOf: (name: string) => string;
@@ -107,6 +110,7 @@ export class Inventory {
     this.eventLoopDelay = parts.delay;
     this.values = store.holds.values;
     this.conclusions = store.conclusions;
+    this.harms = store.harms;
     this.traces = store.traces;
     this.familyOf = this.record.familyOf;
   }
@@ -178,6 +182,10 @@ export class Inventory {
   async issues(cluster: Cluster | (() => Cluster), isFresh: boolean = true): Promise<IssuesNow> {
     if (isFresh) await this.freshness.freshen();
     return this.#issues.at(typeof cluster === "function" ? cluster() : cluster, this.freshness.context());
+  }
+
+  listTraceWarnings(reader: Reader): IssueList["traceWarnings"] {
+    return listTraceWarnings(this.#parts.store, this.names, reader, this.freshness.context().readAt);
   }
 
   /** The confirmed locks by family. @param isFresh as for `issues` */

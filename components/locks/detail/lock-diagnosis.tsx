@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import type { Blocker, LockDetail } from "@/lib/contract";
-import { describeOwners } from "@/lib/contract";
+import { advisesOnlyFix, describeOwners } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { NodeText } from "../../nodes/node-text";
 import { Conclusions, selectOtherConclusions } from "../trace/conclusions";
@@ -27,9 +27,11 @@ export function LockDiagnosis({ lock }: Props): ReactNode {
           <NodeText>{lock.diagnosis.headline || meaningOf(lock, lock.quorum === 1)}</NodeText>
         </h2>
         <LockWarnings lock={lock} />
-        <NextStep key={isBusyLock(lock) ? undefined : lock.holder?.fingerprint} advice={lock.advice}>
-          <CopyCommand advice={lock.advice} />
-        </NextStep>
+        {!advisesOnlyFix(lock) && (
+          <NextStep key={isBusyLock(lock) ? undefined : lock.holder?.fingerprint} advice={lock.advice}>
+            <CopyCommand advice={lock.advice} />
+          </NextStep>
+        )}
         <StepButtons lock={lock} />
       </div>
       {cycle.length > 0 && <DeadlockCycle cycle={cycle} />}

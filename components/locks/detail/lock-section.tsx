@@ -2,7 +2,7 @@
 
 import clsx from "clsx";
 import { type ReactNode, useState } from "react";
-import { type LockDetail, listRising, readableKey, selectRising } from "@/lib/contract";
+import { advisesOnlyFix, type LockDetail, listRising, readableKey, selectRising } from "@/lib/contract";
 import { type Timed, useCluster, useConnection, useHeldLocks, useLock } from "@/lib/web";
 import { RisingCounters } from "../../nodes/rising-counters";
 import { RunbookLink } from "../../rules/runbook-link";
@@ -30,6 +30,7 @@ import { ValidityWarnings } from "./lock-validity";
 import { NodeStates } from "./node-states";
 import { RelatedKeys } from "./related-keys";
 import { CopyCommand, StepButtons } from "./step-buttons";
+import { TraceWarningCard } from "./trace-warning";
 
 const CARD = "min-w-0 overflow-clip rounded-xl border border-line bg-panel";
 const OPENED = "order-last grid min-w-0 basis-full grid-cols-1 gap-3 py-2";
@@ -109,6 +110,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
   const hasNodeList = (nodes.length > 1 && !isUnseen) || nodes.some(({ reading }) => reading === "unknown");
   // The result of a trace that was started here leads the page. The key makes each new one open its tab.
   const ownTrace = useOwnTrace(lock);
+  const ownTraceEnd = ownTrace && ownTrace.startedAt + ownTrace.durationMs;
   const tabs = (
     <div key={ownTrace?.startedAt} className={CARD}>
       <LockTabs lock={lock} ownTrace={ownTrace} />
@@ -118,6 +120,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
     <>
       {ownTrace !== null && tabs}
       <LockServerFindings lock={lock} />
+      {lock.traceWarning && lock.traceWarning.at !== ownTraceEnd && <TraceWarningCard of={lock.traceWarning} />}
       {severity !== null && <LockDiagnosis lock={lock} />}
       <section aria-label="Facts" className={CARD}>
         {" "}
@@ -130,7 +133,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
           <RelatedKeys lock={lock} />
           {severity === null && <LockWarnings lock={lock} />}
           <div className="flex flex-wrap gap-x-5">
-            {severity === null && !(isMine && advice.action === "none") && (
+            {severity === null && !advisesOnlyFix(lock) && !(isMine && advice.action === "none") && (
               // Steps against one holder must not stay open for its successor.
               <Fold
                 key={advice.steps && lock.holder?.fingerprint}

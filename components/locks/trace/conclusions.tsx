@@ -1,10 +1,10 @@
 import type { ReactNode } from "react";
-import { CONCLUSION_IS_OUTDATED, type Conclusion, type LockDetail } from "@/lib/contract";
+import { CONCLUSION_IS_OUTDATED, type Conclusion, type LockDetail, listOtherConclusions } from "@/lib/contract";
 import { TimeAgo } from "../../ui/clock-time";
 
 /** Leaves out the conclusions of a trace whose answer is on the lock's page. */
-export function selectOtherConclusions({ trace }: LockDetail): readonly Conclusion[] {
-  return trace?.conclusions.filter(({ at }) => trace.answer === undefined || at !== trace.at) ?? [];
+export function selectOtherConclusions(lock: LockDetail): readonly Conclusion[] {
+  return listOtherConclusions(lock).filter(({ at }) => lock.trace?.answer === undefined || at !== lock.trace.at);
 }
 
 export function Conclusions({ of = [] }: { readonly of: readonly Conclusion[] | undefined }): ReactNode {

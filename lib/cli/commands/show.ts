@@ -10,6 +10,7 @@ import {
   describeFindings,
   describeNextStep,
   describeState,
+  describeTraceWarning,
   hasMoreSteps,
   labelStatus,
   type Scope,
@@ -65,7 +66,8 @@ export async function readLock(
 function printLock(lock: LockDetail, scope: Scope | null, hasValue: boolean, output: Output): void {
   const { resource, nodes, quorum, layout, revoked } = lock;
   output.print(`${formatName(resource)}: ${labelStatus(lock)}${scope === null ? "" : ` in ${scope.place}`}`);
-  for (const line of [...describeServerFindings(lock), ...describeDiagnosis(lock)]) output.print(plain(line));
+  for (const line of [...describeServerFindings(lock), ...describeTraceWarning(lock), ...describeDiagnosis(lock)])
+    output.print(plain(line));
   if (revoked) output.print("Revoked by an operator.");
   if (lock.holder !== null && !lock.looksLikeData) {
     const votes = quorum === 1 ? "" : `, on ${nodesText(lock)} nodes; quorum ${quorum}`;

@@ -11,6 +11,7 @@ import {
   describeNextStep,
   describeState,
   describeStatus,
+  describeTraceWarning,
   hasMoreSteps,
   type Scope,
 } from "../output/lock-text";
@@ -105,7 +106,7 @@ export async function explainLock(
     fields,
     offersTrace: [...traceFirst, ...next].some((line) => line.includes(" --trace")),
     print(rising) {
-      print(describeServerFindings(lock));
+      print([...describeServerFindings(lock), ...describeTraceWarning(lock)]);
       if (hasIssue) print(describeDiagnosis(lock));
       if (lock.status !== "free" || !isUnknown) print([`${formatName(lock.resource)}: ${describeStatus(lock)}`]);
       if (!hasIssue) print(describeDiagnosis(lock));
@@ -186,6 +187,7 @@ const JSON_FIELDS = [
   "holding",
   "alsoHeld",
   "restartWarning",
+  "traceWarning",
   "servers",
   "unfinishedWarning",
   "related",

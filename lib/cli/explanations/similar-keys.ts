@@ -196,11 +196,12 @@ export async function offerKeySearch(search: string, output: Output, session: Se
 
 /** For a lock without a quorum. On several masters, or beside rising errors, its own name is the first to trace. */
 export async function offerLockTrace(
-  { verdict, n, resource }: Pick<LockDetail, "verdict" | "n" | "resource">,
+  { verdict, n, resource, traceWarning }: LockDetail,
   hasErrors: boolean,
   output: Output,
   session: Session,
 ): Promise<void> {
+  if (traceWarning !== undefined) return;
   const isMinority = verdict === "split" || verdict === "leftover";
   if (isMinority || (verdict === "free" && (n > 1 || hasErrors))) await offerTrace(output, session, resource);
   if (verdict === "free" && !hasErrors) await offerTrace(output, session);

@@ -1,6 +1,7 @@
 // The lines that `show` and `why` print about one lock. The caller escapes their control characters.
 
 import {
+  advisesOnlyFix,
   CONCLUSION_IS_OUTDATED,
   describeHolder,
   describeRefused,
@@ -12,6 +13,7 @@ import {
   type LockDetail,
   type LockState,
   labelAdvice,
+  listOtherConclusions,
   noteFormerHolder,
   noteUnextendable,
   PURPOSES,
@@ -23,6 +25,11 @@ import { time } from "./text";
 export interface Scope {
   readonly place: string;
   readonly advice: string;
+}
+
+export function describeTraceWarning({ traceWarning: warning, readAt }: LockDetail): string[] {
+  if (warning === undefined) return [];
+  return [`Warning from a trace ${time(Math.max(0, readAt - warning.at))} ago: ${warning.text}`, `Fix: ${warning.fix}`];
 }
 
 export function describeDiagnosis(lock: LockDetail): string[] {
@@ -64,12 +71,13 @@ export function describeState(lock: LockDetail): string[] {
 }
 
 /** What the diagnosis does not have: the holders of a shared lock, the results of traces, and hints. */
-export function describeFindings({ sharers = [], trace, hints, alsoHeld, rule, readAt }: LockDetail): string[] {
+export function describeFindings(lock: LockDetail): string[] {
+  const { sharers = [], trace, hints, alsoHeld, rule, readAt } = lock;
   const lines = sharers.map(({ fingerprint, label, firstSeenAt }) => {
     const seenMs = readAt - firstSeenAt;
     return `Holder ${label ?? fingerprint}: ${seenMs < 1000 ? "age unknown" : `first seen ${time(seenMs)} ago`}`;
   });
-  for (const { at, text, isOutdated } of trace?.conclusions ?? [])
+  for (const { at, text, isOutdated } of listOtherConclusions(lock))
     lines.push(
       `Inferred from a trace ${time(readAt - at)} ago: ${text}${isOutdated ? ` ${CONCLUSION_IS_OUTDATED}` : ""}`,
     );
@@ -93,6 +101,7 @@ export function describeAdvice(lock: LockDetail, scope: Scope | null): string[] 
 /** Only the next step, with its check. The summary of a mutex without a concern would repeat the row "Unknown". */
 export function describeNextStep(lock: LockDetail, scope: Scope | null): string[] {
   const { advice } = lock;
+  if (advisesOnlyFix(lock)) return ["Advice: Apply the fix above."];
   // An older console sends no next step.
   if (advice.steps === undefined || advice.nextStep === undefined) return describeAdvice(lock, scope);
   const hasSummary = advice.action !== "none" || lock.purpose !== "mutex";

@@ -27,6 +27,7 @@ import { LockRow } from "./rows/row";
 import { AccessWatch } from "./waits/accesses";
 import { Conclusions } from "./waits/conclusions";
 import { QueueWatch } from "./waits/queues";
+import { TraceHarms } from "./waits/trace-harms";
 import { Traces } from "./waits/traces";
 import { WaitGraph } from "./waits/wait-graph";
 import { WaiterSampler } from "./waits/waiter-sampler";
@@ -59,6 +60,7 @@ export class LockStore {
   readonly neighbors = new Neighbors();
   readonly traces = new Traces();
   readonly conclusions = new Conclusions();
+  readonly harms = new TraceHarms();
   readonly rows: LockRows;
   readonly accesses: AccessWatch;
   readonly queues: QueueWatch;

@@ -107,6 +107,7 @@ export class RecordExchange {
     const { epochOffsetMs } = view;
     const entries = entriesByLock(entry);
     store.conclusions.note(entry);
+    store.harms.note(entry);
     for (const each of entries) store.holds.noteAction(each, epochOffsetMs, isStored);
     for (const resource of [...entries.map(({ target }) => target), ...store.traces.note(entry, epochOffsetMs)])
       if (store.rows.all.has(resource)) assessor.reassess(resource);

@@ -94,7 +94,10 @@ export class KnownNames {
   }
 
   maySee(reader: Reader, resource: string, known: KeyStanding): boolean {
-    const isData = this.#patterns.isMarkedAs("not_locks", resource);
-    return maySeeLock(reader, { resource, certainty: isData ? "data" : known });
+    return maySeeLock(reader, { resource, certainty: this.isMarkedAsData(resource) ? "data" : known });
+  }
+
+  isMarkedAsData(resource: string): boolean {
+    return this.#patterns.isMarkedAs("not_locks", resource);
   }
 }

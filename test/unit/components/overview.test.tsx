@@ -118,6 +118,18 @@ async function open(
 }
 
 describe("the Overview", () => {
+  it("counts the harm that traces found, and shows it with its fix and without a removal", async () => {
+    const warning = { kind: "lost_lock", text: "A client has lost the lock.", fix: "Stop it.", at: Date.now() };
+    const traceWarnings = ["first", null].map((resource) => ({ ...warning, resource }));
+    await open({ now: [] }, { list: { traceWarnings } });
+    expect(screen.getByRole("heading", { name: "2 issues" })).toBeTruthy();
+    const [named, hidden] = screen.getAllByRole("region", { name: "Trace warning" }) as [HTMLElement, HTMLElement];
+    expect(named.textContent).toMatch(/from a trace .*first.*has lost the lock\.Fix: Stop it\./);
+    expect(within(named).getByRole("link").getAttribute("href")).toContain("/locks/first");
+    expect(within(named).queryByRole("button")).toBeNull();
+    expect(hidden.textContent).toContain("name is hidden");
+  });
+
   it("lists idle families below busy ones, and a pause between holds moves no row", async () => {
     const { readAt } = held("first");
     const now = [

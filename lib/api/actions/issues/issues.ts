@@ -36,6 +36,7 @@ export async function readIssues(context: ActionContext, isFresh: boolean): Prom
     ...list,
     causes,
     gaps,
+    traceWarnings: inventory.listTraceWarnings(context.caller.person),
     followed: list.followed.filter(({ resource }) => maySee(resource)),
     ...(written === null && { notesUnavailable: true as const }),
     ...(!rules.isLoaded && { rulesUnavailable: true as const }),

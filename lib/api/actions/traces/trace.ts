@@ -22,10 +22,18 @@ import {
   traceSchema,
 } from "@/lib/contract";
 import { withLinkedSignal } from "@/lib/engine/core";
-import { concealName } from "@/lib/locks";
+import { concealName, findHarm } from "@/lib/locks";
 import { findShard, type Master, type TracedKey } from "@/lib/masters";
 import { adviseOnField } from "@/lib/masters/layouts";
-import { type Finding, findLastKey, listFindings, listNotes, type TraceFacts, toAnswer } from "@/lib/trace";
+import {
+  concealFinding,
+  type Finding,
+  findLastKey,
+  listFindings,
+  listNotes,
+  type TraceFacts,
+  toAnswer,
+} from "@/lib/trace";
 import type { ActionContext } from "../context";
 import { lockParamsSchema } from "../input";
 import { checkValueAccess, nameForAuditLog } from "../queries/key-value";
@@ -227,7 +235,7 @@ async function runTrace(
   const { inventory, layouts, masters, wallClock } = context.cluster;
   const target = resource === null ? ALL_KEYS : nameForAuditLog(resource, context);
   const intent = { action: "lock.traced", target, details: { durationMs: limits.durationMs } } as const;
-  const { traced, findings } = await asRunningTrace(context, resource, (running) =>
+  const { traced, findings, harm } = await asRunningTrace(context, resource, (running) =>
     recorded(context, intent, async () => {
       const onStart: Limits["onStart"] = (master, read) => {
         running.progress.set(master, { startedAt: Math.round(wallClock()), read });
@@ -280,6 +288,12 @@ async function runTrace(
       const isPublic = (each: { readonly resource: string; readonly confirms?: boolean }): boolean =>
         target === resource || each.confirms === true || locks.get(each.resource)?.certainty === "confirmed";
       const connections = new Set(keys.flatMap(({ clients }) => clients.map(({ address }) => address))).size;
+      const finding = keys[0] && findHarm(keys[0].facts, keys[0].found);
+      // A replica shows no failed command, so it disproves nothing.
+      const isProven = finding === null ? !all.isReplica : finding !== undefined;
+      const harm = resource !== null &&
+        isProven && { resource, at: startedAt + all.durationMs, finding: finding ?? null };
+      const storedHarm = harm && { ...harm, finding: harm.finding && concealFinding(harm.finding) };
       const details = {
         node,
         endedBy,
@@ -289,10 +303,15 @@ async function runTrace(
           isPublic(each) ? each : resource === null ? [] : { ...each, resource: target },
         ),
         conclusions: conclusions.map((each) => (isPublic(each) ? each : concealName(each))),
+        ...(storedHarm && { harm: isPublic(storedHarm) ? storedHarm : concealName(storedHarm) }),
       };
       const outcome = endedBy === "cancelled" ? "cancelled" : "traced";
       return {
-        answer: { traced: { ...all, keys, startedAt, conclusions, letters: running.letters, nodeNotes }, findings },
+        answer: {
+          traced: { ...all, keys, startedAt, conclusions, letters: running.letters, nodeNotes },
+          findings,
+          harm,
+        },
         outcome,
         details,
       };
@@ -301,6 +320,7 @@ async function runTrace(
   await yieldTurn();
   const described = resource === null ? null : describeKey(context, traced, traced.keys[0] as JudgedKey, false);
   inventory.conclusions.add(traced.conclusions);
+  if (harm) inventory.harms.add(harm);
   const run = { at: traced.startedAt + traced.durationMs, durationMs: traced.durationMs };
   for (const key of traced.keys)
     inventory.conclusions.runs.set(key.resource, {

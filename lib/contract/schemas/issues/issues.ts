@@ -5,6 +5,7 @@ import { serverFindingSchema } from "../cluster/servers";
 import { evidenceKindSchema } from "../history/past";
 import { holderClientSchema } from "../holders/clients";
 import { holderConnectionSchema } from "../holders/holder-connection";
+import { traceWarningSchema } from "../holders/trace-answer";
 import { certaintyCountFields } from "../locks/certainty";
 import { purposeSchema, verdictCountsSchema } from "../locks/states";
 import { epochMs, remainingMs } from "../numbers";
@@ -271,6 +272,15 @@ export const issueListSchema = z
         "Number of confirmed locks that have been held since before this console started, except those of leaders " +
           "and those that are left to expire. That is no issue. The search `is:older_than_console` lists them.",
       ),
+    traceWarnings: z
+      .array(
+        z.strictObject({
+          ...traceWarningSchema.shape,
+          resource: z.string().nullable().describe("Name of the lock; null if it is hidden, or stored only as a hash."),
+        }),
+      )
+      .optional()
+      .describe("The harm that traces found in the last hour, newest first. It is not in `total`, and sends no alert."),
     gaps: gapsSchema,
     followed: z
       .array(followedSchema)

@@ -10,6 +10,7 @@ import { holderClientSchema, holdingSchema, waitingClientSchema } from "../holde
 import { holderConnectionSchema, refusalsSchema, unknownHolderSchema } from "../holders/holder-connection";
 import { holderStateSchema } from "../holders/holder-state";
 import { lastTraceSchema } from "../holders/trace";
+import { traceWarningSchema } from "../holders/trace-answer";
 import { adviceSchema, diagnosisSchema } from "../issues/advice";
 import { severitySchema, waitingSchema } from "../issues/impact";
 import { epochMs, remainingMs } from "../numbers";
@@ -436,6 +437,7 @@ export const lockDetailSchema = lockSchema
       .string()
       .optional()
       .describe("Names the nodes that a force-expire missed, while its key remains or may remain there."),
+    traceWarning: traceWarningSchema.optional(),
     restartWarning: z
       .string()
       .optional()

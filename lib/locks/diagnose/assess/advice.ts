@@ -15,6 +15,7 @@ import {
   PURPOSES,
   RESTART_WAITERS,
   type ServerFinding,
+  type TraceWarning,
 } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { findConditionRow, listEvidenceKinds } from "./assess";
@@ -91,7 +92,8 @@ const OVERRIDING_ADVICE: readonly AdviceRow[] = [
   { when: ({ issue }) => issue?.isForceExpireUnfinished === true, advise: adviseOn("force_expire_unfinished") },
   { when: ({ issue }) => issue?.kind === "lost", advise: adviseOn("lost") },
   {
-    when: ({ issue, facts }) => issue?.kind === "expiring" && issue.severity === "critical" && !facts.isRevoked,
+    when: ({ issue, facts }) =>
+      issue?.kind === "expiring" && issue.severity === "critical" && !facts.isRevoked && !facts.traceWarning,
     advise: adviseOn("expiring"),
   },
   { when: ({ issue }) => issue?.kind === "two_holders", advise: adviseOn("two_holders") },
@@ -386,7 +388,9 @@ export function advise(facts: LockFacts, assessment: Assessment): Advice {
   const situation = toSituation(facts, assessment);
   const row = TABLE.find(({ when }) => when(situation));
   const own = row?.advise(situation) ?? withDoubt(adviseOnWorst(situation), situation);
-  const plan = row !== undefined && OVERRIDING_ADVICE.includes(row) ? own : addServerErrors(own, situation);
+  const isOverriding = row !== undefined && OVERRIDING_ADVICE.includes(row);
+  const plan = isOverriding ? own : addServerErrors(own, situation);
+  if (facts.traceWarning) return toAdvice(adviseAfterTrace(facts.traceWarning, plan, isOverriding, situation));
   const rules =
     assessment.issue !== null && facts.areRulesLoaded && !facts.isRevoked ? offerRules(facts, situation.raised) : null;
   const isMinority =
@@ -395,6 +399,20 @@ export function advise(facts: LockFacts, assessment: Assessment): Advice {
     return toAdvice({ ...plan, caveats: [...plan.caveats, TRACE_NODES.text], buttons: ["trace"] });
   const steps = [...plan.steps, ...(isMinority ? [TRACE_NODES] : []), ...(rules === null ? [] : [rules])];
   return toAdvice({ ...plan, steps: steps.length === 0 ? [] : [...steps, ...listTtlSteps(situation)] });
+}
+
+/** The fix of a trace's harmful finding leads, unless the lock's own plan is more urgent. No step asks for a trace. */
+function adviseAfterTrace({ text, fix }: TraceWarning, plan: Plan, isOverriding: boolean, situation: Situation): Plan {
+  const { issue, facts } = situation;
+  const steps = plan.steps.filter(({ buttons }) => !buttons?.some((button) => button === "trace"));
+  // The advice for expiries only asks for what the trace has answered.
+  const hasOtherIssue = issue !== null && issue.kind !== "expiring";
+  const isCritical = hasOtherIssue && issue.severity === "critical";
+  const isBlocked = facts.isRevoked || facts.fairQueue !== undefined || (situation.isFree && facts.hasSleepers);
+  if (isOverriding || isCritical || isBlocked || (hasOtherIssue && plan.action === "force_expire"))
+    return { ...plan, steps: steps.length === 0 && plan.steps.length > 0 ? [toStep(fix)] : steps };
+  const own = hasOtherIssue && steps.length > 0 ? { ...plan, steps } : investigate("");
+  return { ...own, action: "investigate", fact: text, steps: [toStep(fix), ...own.steps] };
 }
 
 /** The last step for a lock without a TTL: the library's option that sets one. */

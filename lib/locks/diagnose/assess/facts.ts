@@ -15,6 +15,7 @@ import type {
   Rule,
   ServerFinding,
   Severity,
+  TraceWarning,
   Waiting,
 } from "@/lib/contract";
 import type { Verdict } from "@/lib/engine/core";
@@ -137,7 +138,7 @@ export interface LockFacts extends MissedKeyFacts {
   /** A force-expire failed to wake the lock's waiters, and none has acquired since. Only set for one lock's detail. */
   readonly hasSleepers?: boolean;
   /**
-   * The stored holds and those in memory, oldest first, with Unix times. This field and the next five are only set for
+   * The stored holds and those in memory, oldest first, with Unix times. This field and the next six are only set for
    * one lock's detail.
    */
   readonly recentHolds?: readonly HoldRecord[];
@@ -145,6 +146,8 @@ export interface LockFacts extends MissedKeyFacts {
   readonly keepsExpiring?: boolean;
   /** The mistakes that traces have found in how the lock is used, unless a later one says otherwise. */
   readonly tracedMistakes?: readonly Conclusion["kind"][];
+  /** The harm that a recent trace has found. */
+  readonly traceWarning?: TraceWarning | undefined;
   /** A lock with this name is held in another database, or with another prefix. */
   readonly isAlsoHeld?: boolean;
   /** A lock has this key's name with a prefix or suffix, and the key itself is not taken for a second lock. */

@@ -39,9 +39,9 @@ interface Run extends Pick<Trace, "steps" | "durationMs"> {
   readonly commandList: (CommandList & Pick<Trace, "joined" | "answer">) | null;
 }
 
-/** Replaces a conclusion's lock name with its hash, for a name that not every reader of the audit log may see. */
-export function concealName(conclusion: StoredConclusion): StoredConclusion {
-  return { ...conclusion, resource: "", nameHash: hashName(conclusion.resource) };
+/** Replaces a lock's name with its hash, for a name that not every reader of the audit log may see. */
+export function concealName<Stored extends { readonly resource: string }>(stored: Stored): Stored {
+  return { ...stored, resource: "", nameHash: hashName(stored.resource) };
 }
 
 /** What traces have concluded about each lock, whoever holds it now. Times are Unix milliseconds. */
@@ -112,7 +112,7 @@ function countRows({ commandList }: Run): number {
 }
 
 /** Hashes a name as UTF-16, because UTF-8 would lose the unpaired surrogates of a binary name. */
-function hashName(resource: string): string {
+export function hashName(resource: string): string {
   return hash("sha256", Buffer.from(resource, "utf16le")).slice(0, 16);
 }
 

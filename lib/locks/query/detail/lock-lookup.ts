@@ -24,6 +24,7 @@ import { type AssessedLock, addHolderDetails, toLockState } from "../../diagnose
 import { LockStore } from "../../diagnose/lock-store";
 import type { NodeServers } from "../../diagnose/servers/node-servers";
 import { buildBlockingTree } from "../../diagnose/waits/blocking";
+import { toWarning } from "../../diagnose/waits/trace-harms";
 import { hasSharerOf } from "../../holds/sharers";
 import { CLIENTS_MS_MAX, type HolderFacts } from "../../observe/clients/directory";
 import type { ClientRegistry } from "../../observe/clients/registry";
@@ -219,12 +220,15 @@ export class LockLookup {
     const tracedMistakes = store.conclusions
       .listLatest(resource, context.readAt)
       .flatMap(({ kind, isOutdated }) => (isOutdated ? [] : kind));
+    const harm = this.#setup.names.isMarkedAsData(resource) ? undefined : store.harms.find(resource);
+    const traceWarning = toWarning(harm, context.readAt, showsAddresses) ?? undefined;
     const shownHolder = addHolderDetails(lock, states, undefined, shownTo).holder;
     const facts = {
       ...this.#addHistory(assessed, holds, context, reader),
       hasSleepers,
       hasExposedLocks: store.rows.groups.hasExposed(),
       tracedMistakes,
+      traceWarning,
       showsAddresses,
       holderName: shownHolder?.isValue ? shownHolder.label : null,
     };
@@ -246,6 +250,7 @@ export class LockLookup {
         identifications.some((node) => node?.state === "on"),
       ),
       trace: lastTrace,
+      traceWarning,
       traceMs: needsLongestTrace(facts) ? TRACE_MS_MAX : suggestTraceMs(holds.at(-1)),
     };
     return { ...described, facts: describeKeyFacts(facts, described) };

@@ -64,9 +64,15 @@ export const LOST: ConditionRow = {
             check: "the first holder is still working, and the work must not run twice",
             action: "stop it",
           },
-      LOSS_WORDS[facts.lost?.loss.cause ?? "deleted"].prevention,
+      describePrevention(facts),
     ),
 };
+
+/** The prevention of a deletion or a shortened TTL begins with a trace, so a trace's fix replaces it. */
+function describePrevention({ lost, traceWarning }: LockFacts): string {
+  const cause = lost?.loss.cause ?? "deleted";
+  return traceWarning && ["deleted", "shortened"].includes(cause) ? traceWarning.fix : LOSS_WORDS[cause].prevention;
+}
 
 export const DIFFERENT_MASTERS: ConditionRow = {
   kind: "different_masters",
