@@ -200,10 +200,13 @@ test("a late release is named although its client misses a node", async () => {
     await holder.send("abcd", "SET", key(), first, "NX", "PX", 200);
     await sleep(500);
     await other.acquire(ALL, second);
+    await sleep(50);
     await holder.release("abcd", first);
   });
   expect(said).toContain("Node e ran no command of 127.0.0.11");
-  expect(said).toMatch(/outlasts the TTL: \S+ passed without a renewal, with a TTL of 200ms. Renew the lock/);
+  expect(said).toMatch(
+    /outlasts the TTL: \S+ passed without a renewal, with a TTL of 200ms. Meanwhile, .* Renew the lock/,
+  );
 });
 
 test("a TTL in another unit on two nodes is named", async () => {
