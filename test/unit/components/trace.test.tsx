@@ -2,9 +2,11 @@ import { cleanup, screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it } from "vitest";
 import { LockSection } from "@/components/locks/detail/lock-section";
+import { TraceButton } from "@/components/locks/detail/unknown-holder";
 import { LastTrace } from "@/components/locks/trace/lock-trace";
 import { RefusedKeysButton } from "@/components/locks/trace/refused-keys";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { navigation } from "../../support/fakes/next-navigation";
 import { clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 import { until } from "../../support/until";
 
@@ -165,6 +167,23 @@ it("an empty trace links to the keys that contain its name, and offers no longer
   await screen.findByRole("link", { name: "app:job" });
   expect(screen.getByRole("tabpanel").textContent).toContain("Other keys got 12 commands");
   expect(screen.queryByRole("button", { name: "Trace for 30s…" })).toBeNull();
+});
+
+it("a trace that starts on another page opens the lock's page for its result", async () => {
+  stubApi({
+    "GET /cluster": () => [clusterOf()],
+    "GET /trace": () => [{ warnings: [] }],
+    "GET /locks/job": () => [lock],
+    "POST /locks/job/trace": () => [{ ...RUN, ...NO_ROWS, clients: [], conclusions: [], notes: ["No renewal."] }],
+  });
+  const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }));
+  show(<TraceButton lock={lock} />);
+  await userEvent.click(await screen.findByRole("button", { name: "Trace…" }));
+  await userEvent.click(await screen.findByRole("button", { name: "Start trace" }));
+  await expect.poll(() => navigation.push.mock.calls).toEqual([["/locks/job"]]);
+  cleanup();
+  show(<LockSection id="job" resource="job" />);
+  await screen.findByText("No renewal.");
 });
 
 it("a trace's result leaves the browser with its page, since it may have values", async () => {
