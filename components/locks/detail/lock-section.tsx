@@ -108,19 +108,21 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
   // The server cannot know that the reader is the holder.
   const isMine = findOwnHold(lock, useHeldLocks()) !== undefined;
   const hasNodeList = (nodes.length > 1 && !isUnseen) || nodes.some(({ reading }) => reading === "unknown");
-  // The result of a trace that was started here leads the page. The key makes each new one open its tab.
+  // A trace leads the page if it was started here, or in place of its warning. The key makes each new one open its tab.
   const ownTrace = useOwnTrace(lock);
-  const ownTraceEnd = ownTrace && ownTrace.startedAt + ownTrace.durationMs;
+  const shownTraceEnd = ownTrace ? ownTrace.startedAt + ownTrace.durationMs : lock.trace?.answer && lock.trace.at;
+  const replacesWarning = lock.traceWarning !== undefined && lock.traceWarning.at === shownTraceEnd;
+  const traceLeads = ownTrace !== null || replacesWarning;
   const tabs = (
-    <div key={ownTrace?.startedAt} className={CARD}>
+    <div key={ownTrace?.startedAt ?? "tabs"} className={CARD}>
       <LockTabs lock={lock} ownTrace={ownTrace} />
     </div>
   );
   return (
     <>
-      {ownTrace !== null && tabs}
+      {traceLeads && tabs}
       <LockServerFindings lock={lock} />
-      {lock.traceWarning && lock.traceWarning.at !== ownTraceEnd && <TraceWarningCard of={lock.traceWarning} />}
+      {lock.traceWarning && !replacesWarning && <TraceWarningCard of={lock.traceWarning} />}
       {severity !== null && <LockDiagnosis lock={lock} />}
       <section aria-label="Facts" className={CARD}>
         {" "}
@@ -163,7 +165,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
           <BlockingTree blocking={blocking} takenAt={takenAt} />
         </Panel>
       )}
-      {ownTrace === null && tabs}
+      {!traceLeads && tabs}
     </>
   );
 }

@@ -58,7 +58,10 @@ for (const nodes of ["abcde", "a"])
       await expectNoViolationsInBothThemes(page);
       await page.setViewportSize({ width: 390, height: 844 });
       await expect(finding).toBeInViewport();
+      await page.reload();
+      await expect(finding).toBeInViewport();
       await expect(lanes).toBeInViewport();
+      await expect(page.getByRole("region", { name: "Trace warning" })).toHaveCount(0);
       expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
     } finally {
       for (const cleanUp of cleanUps) await cleanUp();
