@@ -20,9 +20,9 @@ export {
   NO_TTL,
   provesSameHold,
   SAME_END_MS,
-} from "./holds/key-decision";
-export { isRemovedEngineToken } from "./holds/old-keys";
-export { entriesByLock, type StoredRecord } from "./holds/operator-actions";
+} from "./holds/removals/key-decision";
+export { isRemovedEngineToken } from "./holds/removals/old-keys";
+export { entriesByLock, type StoredRecord } from "./holds/removals/operator-actions";
 export { Inventory } from "./inventory";
 export type { InventoryOptions } from "./loop/options";
 export type { LockDifference } from "./loop/publisher";

@@ -28,7 +28,7 @@ import { Baselines, type ResourceFacts } from "./baselines/baselines";
 import { type HoldEntry, HoldTable } from "./hold-table";
 import { HoldLedger } from "./ledger";
 import type { Assessed, NodeKeys, Observation, Reading, Waiter } from "./observation";
-import { readAction } from "./operator-actions";
+import { readAction } from "./removals/operator-actions";
 import { listOverlaps, mayOverlap } from "./overlaps";
 import { Series } from "./series";
 import { hasSharerOf } from "./sharers";

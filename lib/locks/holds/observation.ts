@@ -15,7 +15,7 @@ import { earliestEnd, type KeyState, type NodeKeyState } from "../observe/mirror
 import type { KeyWrite } from "../observe/mirror/key-write";
 import type { ValueScope, ValueScopes } from "../recognize/value-scope";
 import type { TracedEnd } from "./holders/traced-hold";
-import type { Action, TokenRemoval } from "./operator-actions";
+import type { Action, TokenRemoval } from "./removals/operator-actions";
 import { type ExpiryRead, expiryOf } from "./renewal-times";
 import { measureTtl, type TtlRange } from "./ttl";
 import { hasExpiryMoved, hasSameKeys, isExtended } from "./verdict/compare";

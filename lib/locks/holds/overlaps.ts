@@ -13,7 +13,7 @@ import {
   TIMING_ERROR_MS,
   TRACED_ERROR_MS,
 } from "@/lib/contract";
-import { type Action, listRemovalActions } from "./operator-actions";
+import { type Action, listRemovalActions } from "./removals/operator-actions";
 import { type HoldState, isDispossessed, toRecord } from "./state";
 import { isUnseenLoss } from "./unseen-loss";
 import { findReturn } from "./validity";

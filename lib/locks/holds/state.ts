@@ -3,7 +3,7 @@ import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import type { NodeKeyState } from "../observe/mirror/key-state";
 import type { Departure } from "./departures";
 import type { EndInTrace, Reading } from "./observation";
-import type { TokenRemoval } from "./operator-actions";
+import type { TokenRemoval } from "./removals/operator-actions";
 import type { RenewalTimes } from "./renewal-times";
 import type { ResumedProblems } from "./watched";
 

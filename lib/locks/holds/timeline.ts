@@ -13,7 +13,7 @@ import {
   type VerdictChange,
 } from "@/lib/contract";
 import { describeLoss } from "./loss-words";
-import { describeAction } from "./operator-actions";
+import { describeAction } from "./removals/operator-actions";
 
 const EVENTS_MAX = 50;
 /**

@@ -12,7 +12,7 @@ import type { LockRows } from "../diagnose/rows/lock-rows";
 import type { LockRow } from "../diagnose/rows/row";
 import { compareAges, selectFirst } from "../diagnose/rows/traits";
 import type { TracedFinding } from "../diagnose/waits/traces";
-import { entriesByLock } from "../holds/operator-actions";
+import { entriesByLock } from "../holds/removals/operator-actions";
 import type { Parts } from "./wiring";
 
 /** What goes to the database and the audit log, and what comes back from them. Times outside lib/locks are Unix times. */

@@ -10,8 +10,8 @@ import {
   listForceExpires,
   NODE_CLOCK_ERROR_MS,
   type ReadKey,
-} from "../holds/old-keys";
-import { entriesByLock, readAction, type TokenRemoval } from "../holds/operator-actions";
+} from "../holds/removals/old-keys";
+import { entriesByLock, readAction, type TokenRemoval } from "../holds/removals/operator-actions";
 import { measureBelievedValidityMs } from "../holds/validity";
 import { epochOffsetOf, type ViewContext } from "../observe/context";
 import type { KeyFate, KeyQuery } from "../observe/mirror/continuity";

@@ -22,7 +22,7 @@ import type { Verdict } from "@/lib/engine/core";
 import type { Recognition } from "@/lib/masters/layouts";
 import type { ResourceFacts } from "../../holds/baselines/baselines";
 import type { ListConflict } from "../../holds/list-conflicts";
-import type { MissedKeyFacts } from "../../holds/old-keys";
+import type { MissedKeyFacts } from "../../holds/removals/old-keys";
 import type { Overlap } from "../../holds/overlaps";
 import type { RestartDoubt } from "../../holds/restart-doubt";
 import type { Occurrence, SeriesFacts } from "../../holds/series";

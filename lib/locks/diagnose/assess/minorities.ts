@@ -2,7 +2,7 @@
 
 import { groupedBy } from "@/lib/contract";
 import { ATTEMPT_MS } from "../../holds/attempts";
-import { findForceExpire, listForced } from "../../holds/forced-tokens";
+import { findForceExpire, listForced } from "../../holds/removals/forced-tokens";
 import { isHeld, type LockFacts } from "./facts";
 
 /** For how much longer the keys of a lock without a quorum count as attempts; 0 if any is more than that. */

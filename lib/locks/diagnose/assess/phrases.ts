@@ -10,7 +10,7 @@ import {
   PURPOSES,
   readableKey,
 } from "@/lib/contract";
-import { findForceExpire, listForced } from "../../holds/forced-tokens";
+import { findForceExpire, listForced } from "../../holds/removals/forced-tokens";
 import type { FairQueue } from "../waits/fair-queues";
 import { findRefusal } from "./actions";
 import type { LockFacts } from "./facts";

@@ -8,7 +8,7 @@
 
 import { type DoubleHolder, formatDuration, type HoldRecord, resourceIdOf } from "@/lib/contract";
 import { describeLoss, isCause, LOSS_WORDS, nameFormerHolder } from "../../holds/loss-words";
-import { describeAction } from "../../holds/operator-actions";
+import { describeAction } from "../../holds/removals/operator-actions";
 import type { Overlap } from "../../holds/overlaps";
 
 const CHECK = "Check what both clients did to the resource.";

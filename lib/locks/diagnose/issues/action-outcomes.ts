@@ -1,7 +1,7 @@
 // What followed the latest force-expires and revokes, according to the holds. Times are monotonic milliseconds.
 
 import { type Followed, groupedBy, type HoldRecord, type StillBlockedKind } from "@/lib/contract";
-import type { TokenRemoval } from "../../holds/operator-actions";
+import type { TokenRemoval } from "../../holds/removals/operator-actions";
 import { type HoldState, toRecord } from "../../holds/state";
 
 const SHOWN_MS = 60_000;

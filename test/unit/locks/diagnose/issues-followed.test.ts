@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type AuditEntry, createHold, type HoldRecord } from "@/lib/contract";
 import { listActionOutcomes, summarizeActions } from "@/lib/locks/diagnose/issues/action-outcomes";
-import { entriesByLock, readAction } from "@/lib/locks/holds/operator-actions";
+import { entriesByLock, readAction } from "@/lib/locks/holds/removals/operator-actions";
 import { createState } from "@/lib/locks/holds/state";
 
 const AT = 1_800_000_000_000;
