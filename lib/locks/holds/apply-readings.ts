@@ -19,14 +19,14 @@ import { endCondition } from "./apply-reports";
 import { doubtClosedConnection } from "./apply-traces";
 import { ATTEMPT_MS } from "./attempts";
 import { isTtlJump } from "./baselines/usual-ttls";
-import { hasToken, trackDepartures } from "./departures";
-import { decideEnd, replacesEnd } from "./ending";
-import { findEarliestEnd, findFate } from "./fates";
+import { hasToken, trackDepartures } from "./ending/departures";
+import { decideEnd, replacesEnd } from "./ending/ending";
+import { findEarliestEnd, findFate } from "./ending/fates";
 import { isHeld, type NodeKeys, type Observation, type Reading } from "./observation";
-import { hasOtherTtl, judgeOverwrite } from "./overwrite";
+import { hasOtherTtl, judgeOverwrite } from "./ending/overwrite";
 import { proveActivity, proveByReading, proveByRelease } from "./proven-span";
 import { advanceRenewals, isEarly, isOnSchedule, resumeRenewals } from "./renewal-times";
-import { isProbablySameHold } from "./same-hold";
+import { isProbablySameHold } from "./ending/same-hold";
 import { dateSharers, hasSharerOf } from "./sharers";
 import {
   append,

@@ -9,7 +9,7 @@
 
 import { driftMs } from "@/lib/engine/core";
 import type { HolderFacts, HoldReport } from "../observe/clients/directory";
-import { decideEndByRelease } from "./ending";
+import { decideEndByRelease } from "./ending/ending";
 import type { Assessed, Waiter } from "./observation";
 import { append, ENTRIES_MAX, type HoldDraft, isLasting } from "./state";
 import { WAIT_GAP_MS } from "./watched";

@@ -30,13 +30,13 @@ import { HoldLedger } from "./ledger";
 import type { Assessed, NodeKeys, Observation, Reading, Waiter } from "./observation";
 import { readAction } from "./removals/operator-actions";
 import { listOverlaps, mayOverlap } from "./overlaps";
-import { Series } from "./series";
+import { Series } from "./ending/series";
 import { hasSharerOf } from "./sharers";
 import { createEstimatedState, createState, type HoldState, isLasting, restoreState, toRecord } from "./state";
 import { type HoldEvent, step } from "./step";
 import { recallTtl } from "./ttl";
-import { createUnseenLoss } from "./unseen-loss";
-import { Vacancies } from "./vacancies";
+import { createUnseenLoss } from "./ending/unseen-loss";
+import { Vacancies } from "./ending/vacancies";
 import { findLostHold } from "./validity";
 
 /**

@@ -15,7 +15,7 @@ import {
 } from "@/lib/contract";
 import { type Action, listRemovalActions } from "./removals/operator-actions";
 import { type HoldState, isDispossessed, toRecord } from "./state";
-import { isUnseenLoss } from "./unseen-loss";
+import { isUnseenLoss } from "./ending/unseen-loss";
 import { findReturn } from "./validity";
 import { isRenewedOnMinority, type PlacementClaim } from "./verdict/claims";
 

@@ -1,7 +1,7 @@
 import { closeAsUnknown, createHold, type HoldRecord, type InferredHold, type Purpose } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import type { NodeKeyState } from "../observe/mirror/key-state";
-import type { Departure } from "./departures";
+import type { Departure } from "./ending/departures";
 import type { EndInTrace, Reading } from "./observation";
 import type { TokenRemoval } from "./removals/operator-actions";
 import type { RenewalTimes } from "./renewal-times";

@@ -12,7 +12,7 @@ import {
   type LockEvent,
   type VerdictChange,
 } from "@/lib/contract";
-import { describeLoss } from "./loss-words";
+import { describeLoss } from "./ending/loss-words";
 import { describeAction } from "./removals/operator-actions";
 
 const EVENTS_MAX = 50;

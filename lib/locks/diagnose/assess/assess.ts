@@ -12,7 +12,7 @@ import {
   PURPOSES,
   summarizeHolder,
 } from "@/lib/contract";
-import { isCause } from "../../holds/loss-words";
+import { isCause } from "../../holds/ending/loss-words";
 import type { ConditionRow } from "./conditions/row";
 import { ABANDONED, HOLDER_ABSENT } from "./conditions/stuck";
 import { CONDITIONS } from "./conditions/table";

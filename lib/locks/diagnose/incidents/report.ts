@@ -7,7 +7,7 @@
 //   that was already published is then corrected to a length of 0.
 
 import { type DoubleHolder, formatDuration, type HoldRecord, resourceIdOf } from "@/lib/contract";
-import { describeLoss, isCause, LOSS_WORDS, nameFormerHolder } from "../../holds/loss-words";
+import { describeLoss, isCause, LOSS_WORDS, nameFormerHolder } from "../../holds/ending/loss-words";
 import { describeAction } from "../../holds/removals/operator-actions";
 import type { Overlap } from "../../holds/overlaps";
 

@@ -3,7 +3,7 @@
 import type { TracedChange, TraceView } from "../../observe/context";
 import type { NodeKeyState } from "../../observe/mirror/key-state";
 import type { KeyEvent, KeyEvents } from "../../observe/traces/key-events";
-import { decideTracedEnd } from "../ending";
+import { decideTracedEnd } from "../ending/ending";
 import type { EntryCount } from "./entry-count";
 import { HoldConnections } from "./hold-connections";
 import { KeyHolds, type Outcome } from "./key-holds";

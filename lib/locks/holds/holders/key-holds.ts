@@ -7,7 +7,7 @@ import type { Layouts } from "@/lib/masters/layouts";
 import { unescapeBytes } from "@/lib/trace/effect";
 import type { EventOf, KeyEvent } from "../../observe/traces/key-events";
 import { findValueScope } from "../../recognize/value-scope";
-import { isLastTtl } from "../ending";
+import { isLastTtl } from "../ending/ending";
 import { describeValue } from "./attribution";
 import { EntryCount } from "./entry-count";
 import { createTracedHold, isFromHostOf, type TracedEnd, type TracedHold } from "./traced-hold";

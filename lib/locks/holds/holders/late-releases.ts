@@ -1,6 +1,6 @@
 import { pushBounded } from "@/lib/contract";
 import type { ServerTraceView } from "../../observe/traces/trace-views";
-import { decideTracedEnd, mayBeReleasedLate } from "../ending";
+import { decideTracedEnd, mayBeReleasedLate } from "../ending/ending";
 import type { HoldEntry } from "../hold-table";
 import { describeValue } from "./attribution";
 import type { HoldersSetup } from "./setup";

@@ -9,7 +9,7 @@ import type { KeyState } from "../../observe/mirror/key-state";
 import type { FollowedKey } from "../../observe/traces/trace-views";
 import { findAlarmingClose } from "../apply-traces";
 import type { HoldEntry } from "../hold-table";
-import { isProbablySameHold } from "../same-hold";
+import { isProbablySameHold } from "../ending/same-hold";
 import type { HoldState } from "../state";
 import { findWriter } from "./attribution";
 import { followConnection } from "./follow-connection";

@@ -6,7 +6,7 @@ import { quorumOf } from "@/lib/engine/core";
 import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { unescapeBytes } from "@/lib/trace/effect";
 import { RecentMap } from "../../common/recent-map";
-import { decideTracedEnd } from "../ending";
+import { decideTracedEnd } from "../ending/ending";
 import type { HoldEntry } from "../hold-table";
 import { linkHolds } from "./matches";
 import type { HoldersSetup } from "./setup";

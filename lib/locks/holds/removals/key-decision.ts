@@ -4,7 +4,7 @@
 import { EXPIRY_TOLERANCE_MS } from "@/lib/masters";
 import type { KeyFate } from "../../observe/mirror/continuity";
 import { isProbablyUnique, type ValueScope } from "../../recognize/value-scope";
-import { judgeSameHold } from "../same-hold";
+import { judgeSameHold } from "../ending/same-hold";
 
 export const NO_TTL = -1;
 /** The keys of one acquire or renewal expire within this time of each other, also if a node is slow. */

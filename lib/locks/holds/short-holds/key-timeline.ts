@@ -4,7 +4,7 @@
 
 import type { KeyState, TimedKeyReading } from "../../observe/mirror/key-state";
 import { findValueScope } from "../../recognize/value-scope";
-import { isProbablySameHold } from "../same-hold";
+import { isProbablySameHold } from "../ending/same-hold";
 
 /**
  * Messages and replies use two connections, so a message that arrives this soon after a reply may be of an earlier

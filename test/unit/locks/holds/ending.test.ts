@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createHold } from "@/lib/contract";
-import type { Departure } from "@/lib/locks/holds/departures";
-import { decideEnd, isLastTtl } from "@/lib/locks/holds/ending";
+import type { Departure } from "@/lib/locks/holds/ending/departures";
+import { decideEnd, isLastTtl } from "@/lib/locks/holds/ending/ending";
 import type { TracedEnd } from "@/lib/locks/holds/holders/traced-hold";
 import { createState, type HoldState } from "@/lib/locks/holds/state";
 

@@ -6,7 +6,7 @@
 
 import { describeClient, readableKey } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { describeLoss, LOSS_WORDS, nameFormerHolder } from "../../../holds/loss-words";
+import { describeLoss, LOSS_WORDS, nameFormerHolder } from "../../../holds/ending/loss-words";
 import { describeMasterListOverlap, USE_SAME_MASTERS } from "../../incidents/report";
 import { isHeld, type LockFacts } from "../facts";
 import { investigate } from "../plan";

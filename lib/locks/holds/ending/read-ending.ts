@@ -6,9 +6,9 @@
 // nodes, two flushed nodes leave it held, and a third ends it.
 
 import { type HoldRecord, INCIDENT_CAUSES, type IncidentCause, type Loss, type LossCause } from "@/lib/contract";
-import type { ServerDisruption } from "../observe/servers/server-disruption";
+import type { ServerDisruption } from "../../observe/servers/server-disruption";
 import { type Fate, findFate } from "./fates";
-import type { Ending, HoldState } from "./state";
+import type { Ending, HoldState } from "../state";
 
 /** A release reaches all nodes within this time. */
 const RELEASE_MS = 2000;

@@ -4,7 +4,7 @@
 // demonstration that has ended, raise no issue. A hold's `releasedAt` is set only by a release after its keys had gone.
 
 import { findExactTtl, type HoldRecord, type IsRetired, OTHER_PATTERNS } from "@/lib/contract";
-import { RecentMap } from "../common/recent-map";
+import { RecentMap } from "../../common/recent-map";
 
 /** The number of expiries or crashes that makes a series. A series ends after `LASTS_MS` without another one. */
 const SERIES_MIN = 3;

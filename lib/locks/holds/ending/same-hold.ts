@@ -3,8 +3,8 @@
 // likely a later hold is to repeat the value. The scopes range from `engine`, a token that is new for each acquire,
 // through `unique`, `random` and `reusable`, such as a process ID, to `constant`, such as `1`.
 
-import type { KeyFate } from "../observe/mirror/continuity";
-import type { ValueScope } from "../recognize/value-scope";
+import type { KeyFate } from "../../observe/mirror/continuity";
+import type { ValueScope } from "../../recognize/value-scope";
 
 /**
  * Whether the key is still in the same hold. `probably` is enough to continue a recorded hold. `decideKey`, which

@@ -2,9 +2,9 @@
 
 import { escapeGlob, type HoldRecord, type Rule } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { selectDeciding, toEpoch, type ViewContext } from "../observe/context";
-import type { NodeKeyState } from "../observe/mirror/key-state";
-import type { HoldEntry } from "./hold-table";
+import { selectDeciding, toEpoch, type ViewContext } from "../../observe/context";
+import type { NodeKeyState } from "../../observe/mirror/key-state";
+import type { HoldEntry } from "../hold-table";
 
 const LASTS_MS = 24 * 3_600_000;
 const VACANCIES_MAX = 1000;

@@ -6,7 +6,7 @@
 // `isAfterGap` refer to such a stall, and not to the disruption of kind `gap`, which is a break in tracking.
 
 import { driftMs } from "@/lib/engine/core";
-import { CATCH_UP_MS, isGap } from "../observe/event-loop-delay";
+import { CATCH_UP_MS, isGap } from "../../observe/event-loop-delay";
 import {
   EXPIRY_CHANGE_MS_MIN,
   earliestEnd,
@@ -15,9 +15,9 @@ import {
   type KeyState,
   latestEnd,
   type NodeKeyState,
-} from "../observe/mirror/key-state";
+} from "../../observe/mirror/key-state";
 import { isLastTtl } from "./ending";
-import type { NodeKeys } from "./observation";
+import type { NodeKeys } from "../observation";
 
 /** A key that has gone, or will go early because its TTL was shortened. */
 export interface Departure {

@@ -12,13 +12,13 @@ import {
   type KeyState,
   latestEnd,
   type NodeKeyState,
-} from "../observe/mirror/key-state";
-import { isTtlJump } from "./baselines/usual-ttls";
-import { isHeld, type Reading } from "./observation";
-import { LONGER_TTL_FACTOR } from "./renewal-times";
+} from "../../observe/mirror/key-state";
+import { isTtlJump } from "../baselines/usual-ttls";
+import { isHeld, type Reading } from "../observation";
+import { LONGER_TTL_FACTOR } from "../renewal-times";
 import { isProbablySameHold } from "./same-hold";
-import { type HoldState, isLasting } from "./state";
-import { MERGE_EVENTS_MS } from "./timeline";
+import { type HoldState, isLasting } from "../state";
+import { MERGE_EVENTS_MS } from "../timeline";
 
 /** The counts by their fingerprints, since the mirror keeps no values. Zero may mean that the lock is free. */
 const COUNTS = new Map<string, number>(

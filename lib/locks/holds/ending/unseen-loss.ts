@@ -3,8 +3,8 @@
 // equals `startedAt`), while its holder relied on it until `releasedAt`. Times are monotonic milliseconds.
 
 import { createHold, type HoldRecord } from "@/lib/contract";
-import type { HoldReport } from "../observe/clients/directory";
-import { createState, type HoldState } from "./state";
+import type { HoldReport } from "../../observe/clients/directory";
+import { createState, type HoldState } from "../state";
 
 /**
  * @param report the client's report of the late release

@@ -12,7 +12,7 @@
 // may have been of another database. A *wipe* is a restart, failover or flush.
 
 import type { HoldRecord, IncidentCause } from "@/lib/contract";
-import type { ServerDisruption } from "../observe/servers/server-disruption";
+import type { ServerDisruption } from "../../observe/servers/server-disruption";
 import type { Departure } from "./departures";
 
 /** The allowed error of an expiry, since a TTL is rounded to milliseconds. */
