@@ -10,7 +10,7 @@ import {
 } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { findResemblance } from "@/lib/masters/layouts";
-import { listFormerHolders, measureHolderValidityMs, measureValidityMs } from "../holds/validity";
+import { listFormerHolders, measureHolderValidityMs, measureValidityMs } from "../holds/validity/validity";
 import type { LockKnowledge } from "../holds/verdict/claims";
 import { layoutOf, rounded } from "../holds/verdict/view";
 import { epochOffsetOf, selectDeciding, toEpoch, type ViewContext } from "../observe/context";

@@ -4,7 +4,7 @@ import { Holds } from "../holds/holds";
 import { ListConflicts } from "../holds/list-conflicts";
 import { toNodeKeys, toReading } from "../holds/observation";
 import type { Overlap } from "../holds/overlaps";
-import { findLostHold } from "../holds/validity";
+import { findLostHold } from "../holds/validity/validity";
 import { hasExpiryMoved, hasOtherCountdown } from "../holds/verdict/compare";
 import { Placements } from "../holds/verdict/placements";
 import { completeReading, keepLastKnown, unifyFingerprints } from "../holds/verdict/view";

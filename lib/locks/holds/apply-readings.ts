@@ -25,7 +25,7 @@ import { findEarliestEnd, findFate } from "./ending/fates";
 import { isHeld, type NodeKeys, type Observation, type Reading } from "./observation";
 import { hasOtherTtl, judgeOverwrite } from "./ending/overwrite";
 import { proveActivity, proveByReading, proveByRelease } from "./proven-span";
-import { advanceRenewals, isEarly, isOnSchedule, resumeRenewals } from "./renewal-times";
+import { advanceRenewals, isEarly, isOnSchedule, resumeRenewals } from "./validity/renewal-times";
 import { isProbablySameHold } from "./ending/same-hold";
 import { dateSharers, hasSharerOf } from "./sharers";
 import {
@@ -39,7 +39,7 @@ import {
   NONE,
 } from "./state";
 import { MERGE_EVENTS_MS } from "./timeline";
-import { isLowerBound, type TtlRange } from "./ttl";
+import { isLowerBound, type TtlRange } from "./validity/ttl";
 import { FRESH_MS, recallProblems } from "./watched";
 
 /**

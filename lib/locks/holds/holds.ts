@@ -34,10 +34,10 @@ import { Series } from "./ending/series";
 import { hasSharerOf } from "./sharers";
 import { createEstimatedState, createState, type HoldState, isLasting, restoreState, toRecord } from "./state";
 import { type HoldEvent, step } from "./step";
-import { recallTtl } from "./ttl";
+import { recallTtl } from "./validity/ttl";
 import { createUnseenLoss } from "./ending/unseen-loss";
 import { Vacancies } from "./ending/vacancies";
-import { findLostHold } from "./validity";
+import { findLostHold } from "./validity/validity";
 
 /**
  * The delay after which an ended hold is counted, when an operator's action and the fate of its holder are known. A

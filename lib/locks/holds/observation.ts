@@ -16,8 +16,8 @@ import type { KeyWrite } from "../observe/mirror/key-write";
 import type { ValueScope, ValueScopes } from "../recognize/value-scope";
 import type { TracedEnd } from "./holders/traced-hold";
 import type { Action, TokenRemoval } from "./removals/operator-actions";
-import { type ExpiryRead, expiryOf } from "./renewal-times";
-import { measureTtl, type TtlRange } from "./ttl";
+import { type ExpiryRead, expiryOf } from "./validity/renewal-times";
+import { measureTtl, type TtlRange } from "./validity/ttl";
 import { hasExpiryMoved, hasSameKeys, isExtended } from "./verdict/compare";
 import { type JudgedLock, longestRemaining } from "./verdict/view";
 

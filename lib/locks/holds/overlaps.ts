@@ -16,7 +16,7 @@ import {
 import { type Action, listRemovalActions } from "./removals/operator-actions";
 import { type HoldState, isDispossessed, toRecord } from "./state";
 import { isUnseenLoss } from "./ending/unseen-loss";
-import { findReturn } from "./validity";
+import { findReturn } from "./validity/validity";
 import { isRenewedOnMinority, type PlacementClaim } from "./verdict/claims";
 
 /** A holder that stops within this time of an operator's action did what its notice asked. */

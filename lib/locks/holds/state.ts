@@ -4,7 +4,7 @@ import type { NodeKeyState } from "../observe/mirror/key-state";
 import type { Departure } from "./ending/departures";
 import type { EndInTrace, Reading } from "./observation";
 import type { TokenRemoval } from "./removals/operator-actions";
-import type { RenewalTimes } from "./renewal-times";
+import type { RenewalTimes } from "./validity/renewal-times";
 import type { ResumedProblems } from "./watched";
 
 /** How many of its latest items `append` keeps in a list of a hold. */

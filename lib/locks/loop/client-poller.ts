@@ -2,7 +2,7 @@ import type { HoldRecord, ServerEvent } from "@/lib/contract";
 import { waitAtMost } from "@/lib/engine/core";
 import type { QueueReader } from "../diagnose/waits/queues";
 import type { HoldState } from "../holds/state";
-import { listFormerHolders } from "../holds/validity";
+import { listFormerHolders } from "../holds/validity/validity";
 import { CLIENTS_MS_MAX, type HoldReport } from "../observe/clients/directory";
 import { TURN_MS } from "../observe/pace";
 import { createQueueReader } from "../query/detail/waiters";

@@ -12,7 +12,7 @@ import {
   type ReadKey,
 } from "../holds/removals/old-keys";
 import { entriesByLock, readAction, type TokenRemoval } from "../holds/removals/operator-actions";
-import { measureBelievedValidityMs } from "../holds/validity";
+import { measureBelievedValidityMs } from "../holds/validity/validity";
 import { epochOffsetOf, type ViewContext } from "../observe/context";
 import type { KeyFate, KeyQuery } from "../observe/mirror/continuity";
 import { earliestEnd } from "../observe/mirror/key-state";

@@ -13,7 +13,7 @@ import {
 } from "@/lib/contract";
 import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
 import { isHeld } from "../../holds/observation";
-import { listFormerHolders } from "../../holds/validity";
+import { listFormerHolders } from "../../holds/validity/validity";
 import type { PlacementClaim } from "../../holds/verdict/claims";
 import type { Period } from "../../holds/verdict/compare";
 import { findNextHolderExpiry, readingAt } from "../../holds/verdict/view";

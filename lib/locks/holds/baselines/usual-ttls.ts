@@ -1,5 +1,5 @@
 import { RecentMap } from "../../common/recent-map";
-import { isLowerBound, type TtlRange } from "../ttl";
+import { isLowerBound, type TtlRange } from "../validity/ttl";
 import { HOLDS_MIN } from "./normal-holds";
 import { Sample } from "./sample";
 

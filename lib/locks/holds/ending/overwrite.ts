@@ -15,7 +15,7 @@ import {
 } from "../../observe/mirror/key-state";
 import { isTtlJump } from "../baselines/usual-ttls";
 import { isHeld, type Reading } from "../observation";
-import { LONGER_TTL_FACTOR } from "../renewal-times";
+import { LONGER_TTL_FACTOR } from "../validity/renewal-times";
 import { isProbablySameHold } from "./same-hold";
 import { type HoldState, isLasting } from "../state";
 import { MERGE_EVENTS_MS } from "../timeline";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { measureBelievedValidityMs } from "@/lib/locks/holds/validity";
+import { measureBelievedValidityMs } from "@/lib/locks/holds/validity/validity";
 import { contextAt, newLockStore, statesAt } from "../diagnose/lock-store-rig";
 
 /** What is known of `t`'s promise at 3000 after these readings, one a second. */

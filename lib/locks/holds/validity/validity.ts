@@ -5,10 +5,10 @@
 
 import { findValidUntil, type HoldRecord, type Loss } from "@/lib/contract";
 import { driftMs, type Verdict } from "@/lib/engine/core";
-import type { HolderFacts } from "../observe/clients/directory";
-import type { ViewContext } from "../observe/context";
-import { isHeld } from "./observation";
-import { type HoldState, isDispossessed, isLasting, toRecord } from "./state";
+import type { HolderFacts } from "../../observe/clients/directory";
+import type { ViewContext } from "../../observe/context";
+import { isHeld } from "../observation";
+import { type HoldState, isDispossessed, isLasting, toRecord } from "../state";
 
 /**
  * How long a lost hold stays an issue at most, unless its client still reports it. A release often cannot be seen after

@@ -1,8 +1,8 @@
 // Redis tells only what remains of a TTL. The TTL that a client set follows from that and the time of the write.
 
 import { findExactTtl, type HoldRecord, TIMING_ERROR_MS } from "@/lib/contract";
-import { earliestEnd, latestEnd } from "../observe/mirror/key-state";
-import type { KeyWrite } from "../observe/mirror/key-write";
+import { earliestEnd, latestEnd } from "../../observe/mirror/key-state";
+import type { KeyWrite } from "../../observe/mirror/key-write";
 
 /** The TTL lies between these. They are equal if it is known. */
 export interface TtlRange {

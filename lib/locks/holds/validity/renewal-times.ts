@@ -5,9 +5,9 @@
 
 import { findExactTtl, type HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { RecentMap } from "../common/recent-map";
-import { EXPIRY_CHANGE_MS_MIN, earliestEnd, latestEnd, type NodeKeyState } from "../observe/mirror/key-state";
-import { type Quantiles, Sample } from "./baselines/sample";
+import { RecentMap } from "../../common/recent-map";
+import { EXPIRY_CHANGE_MS_MIN, earliestEnd, latestEnd, type NodeKeyState } from "../../observe/mirror/key-state";
+import { type Quantiles, Sample } from "../baselines/sample";
 
 /** Intervals between renewals that are kept per lock, and how many are needed to expect the next one. */
 const INTERVALS_MAX = 8;

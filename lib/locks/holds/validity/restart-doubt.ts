@@ -4,8 +4,8 @@
 import type { Reading } from "@/lib/contract";
 import { quorumOf, type Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
-import type { ViewContext } from "../observe/context";
-import type { NodeKeyState } from "../observe/mirror/key-state";
+import type { ViewContext } from "../../observe/context";
+import type { NodeKeyState } from "../../observe/mirror/key-state";
 
 /** A restart is recent for the longest TTL that is known of the lock, and at least for this long. */
 const RECENT_MS_MIN = 10 * 60_000;
