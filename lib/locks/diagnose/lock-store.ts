@@ -1,9 +1,9 @@
 import { type HoldRecord, type LockState, type Reader, selectConnection, shiftHold } from "@/lib/contract";
 import type { Failures } from "../common/failures";
 import { Holds } from "../holds/holds";
-import { ListConflicts } from "../holds/list-conflicts";
+import { ListConflicts } from "../holds/overlaps/list-conflicts";
 import { toNodeKeys, toReading } from "../holds/observation";
-import type { Overlap } from "../holds/overlaps";
+import type { Overlap } from "../holds/overlaps/overlaps";
 import { findLostHold } from "../holds/validity/validity";
 import { hasExpiryMoved, hasOtherCountdown } from "../holds/verdict/compare";
 import { Placements } from "../holds/verdict/placements";

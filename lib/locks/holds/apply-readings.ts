@@ -24,7 +24,7 @@ import { decideEnd, replacesEnd } from "./ending/ending";
 import { findEarliestEnd, findFate } from "./ending/fates";
 import { isHeld, type NodeKeys, type Observation, type Reading } from "./observation";
 import { hasOtherTtl, judgeOverwrite } from "./ending/overwrite";
-import { proveActivity, proveByReading, proveByRelease } from "./proven-span";
+import { proveActivity, proveByReading, proveByRelease } from "./overlaps/proven-span";
 import { advanceRenewals, isEarly, isOnSchedule, resumeRenewals } from "./validity/renewal-times";
 import { isProbablySameHold } from "./ending/same-hold";
 import { dateSharers, hasSharerOf } from "./sharers";

@@ -29,7 +29,7 @@ import { type HoldEntry, HoldTable } from "./hold-table";
 import { HoldLedger } from "./ledger";
 import type { Assessed, NodeKeys, Observation, Reading, Waiter } from "./observation";
 import { readAction } from "./removals/operator-actions";
-import { listOverlaps, mayOverlap } from "./overlaps";
+import { listOverlaps, mayOverlap } from "./overlaps/overlaps";
 import { Series } from "./ending/series";
 import { hasSharerOf } from "./sharers";
 import { createEstimatedState, createState, type HoldState, isLasting, restoreState, toRecord } from "./state";

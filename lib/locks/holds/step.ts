@@ -10,7 +10,7 @@ import { applyAssessment, applyClaim, applyLateRelease, applySettling, applyWait
 import { applyConnections, applyRefusals, applyTracedStart, findAlarmingClose } from "./apply-traces";
 import { copyState } from "./copy";
 import type { Observation } from "./observation";
-import { proveActivity, proveByReport } from "./proven-span";
+import { proveActivity, proveByReport } from "./overlaps/proven-span";
 import { append, type HoldDraft, type HoldState, isLasting } from "./state";
 
 export type HoldEvent =

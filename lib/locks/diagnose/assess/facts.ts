@@ -21,9 +21,9 @@ import type {
 import type { Verdict } from "@/lib/engine/core";
 import type { Recognition } from "@/lib/masters/layouts";
 import type { ResourceFacts } from "../../holds/baselines/baselines";
-import type { ListConflict } from "../../holds/list-conflicts";
+import type { ListConflict } from "../../holds/overlaps/list-conflicts";
 import type { MissedKeyFacts } from "../../holds/removals/old-keys";
-import type { Overlap } from "../../holds/overlaps";
+import type { Overlap } from "../../holds/overlaps/overlaps";
 import type { RestartDoubt } from "../../holds/validity/restart-doubt";
 import type { Occurrence, SeriesFacts } from "../../holds/ending/series";
 import type { HoldState } from "../../holds/state";

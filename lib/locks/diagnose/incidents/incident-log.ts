@@ -2,7 +2,7 @@ import { countDrops, type DoubleHolder, type HoldRecord, isExpectedOverlap, isPo
 import type { Clocks } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { RecentMap } from "../../common/recent-map";
-import type { Overlap } from "../../holds/overlaps";
+import type { Overlap } from "../../holds/overlaps/overlaps";
 import { describeOverlap } from "./report";
 
 /**

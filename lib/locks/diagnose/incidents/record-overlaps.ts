@@ -1,5 +1,5 @@
 import type { Failures } from "../../common/failures";
-import { listOverlaps } from "../../holds/overlaps";
+import { listOverlaps } from "../../holds/overlaps/overlaps";
 import type { ViewContext } from "../../observe/context";
 import type { Patterns } from "../../observe/mirror/patterns";
 import type { LockRules } from "../../recognize/rules";

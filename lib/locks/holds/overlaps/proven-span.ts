@@ -8,9 +8,9 @@
 
 import { type HoldRecord, TIMING_ERROR_MS } from "@/lib/contract";
 import { quorumWaitMs } from "@/lib/engine/core";
-import type { HoldReport } from "../observe/clients/directory";
-import type { Reading } from "./observation";
-import type { HoldDraft } from "./state";
+import type { HoldReport } from "../../observe/clients/directory";
+import type { Reading } from "../observation";
+import type { HoldDraft } from "../state";
 
 const ALWAYS = Number.POSITIVE_INFINITY;
 /**

@@ -13,11 +13,11 @@ import {
   TIMING_ERROR_MS,
   TRACED_ERROR_MS,
 } from "@/lib/contract";
-import { type Action, listRemovalActions } from "./removals/operator-actions";
-import { type HoldState, isDispossessed, toRecord } from "./state";
-import { isUnseenLoss } from "./ending/unseen-loss";
-import { findReturn } from "./validity/validity";
-import { isRenewedOnMinority, type PlacementClaim } from "./verdict/claims";
+import { type Action, listRemovalActions } from "../removals/operator-actions";
+import { type HoldState, isDispossessed, toRecord } from "../state";
+import { isUnseenLoss } from "../ending/unseen-loss";
+import { findReturn } from "../validity/validity";
+import { isRenewedOnMinority, type PlacementClaim } from "../verdict/claims";
 
 /** A holder that stops within this time of an operator's action did what its notice asked. */
 const NOTICE_MS = 2000;

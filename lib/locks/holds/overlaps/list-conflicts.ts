@@ -3,11 +3,11 @@
 // monotonic milliseconds.
 
 import { append, type ClientIdentity, createHold, groupedBy, type HoldRecord } from "@/lib/contract";
-import type { Client, Hold } from "../observe/clients/client";
-import { allowsTwoQuorums, countSharedAtMost } from "../observe/clients/server-lists";
-import type { Holds } from "./holds";
+import type { Client, Hold } from "../../observe/clients/client";
+import { allowsTwoQuorums, countSharedAtMost } from "../../observe/clients/server-lists";
+import type { Holds } from "../holds";
 import { findReportedOverlap, type Overlap } from "./overlaps";
-import { isDispossessed } from "./state";
+import { isDispossessed } from "../state";
 
 /** The age up to which a client's report counts as current. Clients report once a second. */
 const FRESH_REPORT_MS = 3000;
