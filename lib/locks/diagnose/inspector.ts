@@ -9,7 +9,7 @@ import {
 import { quorumOf, type Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { Failures } from "../common/failures";
-import { measureTokenAgeMs } from "../holds/attempts";
+import { measureTokenAgeMs } from "../holds/verdict/attempts";
 import type { ResourceFacts } from "../holds/baselines/baselines";
 import { findForcedClaims, findMarkerProof, hasReturned, listForced } from "../holds/removals/forced-tokens";
 import { Holds } from "../holds/holds";

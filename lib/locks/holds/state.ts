@@ -5,7 +5,7 @@ import type { Departure } from "./ending/departures";
 import type { EndInTrace, Reading } from "./observation";
 import type { TokenRemoval } from "./removals/operator-actions";
 import type { RenewalTimes } from "./validity/renewal-times";
-import type { ResumedProblems } from "./watched";
+import type { ResumedProblems } from "./apply/watched";
 
 /** How many of its latest items `append` keeps in a list of a hold. */
 export const ENTRIES_MAX = 10;

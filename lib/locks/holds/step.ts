@@ -5,10 +5,10 @@
 
 import type { Hold, HoldRecord } from "@/lib/contract";
 import type { ServerDisruption } from "../observe/servers/server-disruption";
-import { applyAbsence, applyDisruptions, applyReading, explainEnd } from "./apply-readings";
-import { applyAssessment, applyClaim, applyLateRelease, applySettling, applyWaiters } from "./apply-reports";
-import { applyConnections, applyRefusals, applyTracedStart, findAlarmingClose } from "./apply-traces";
-import { copyState } from "./copy";
+import { applyAbsence, applyDisruptions, applyReading, explainEnd } from "./apply/apply-readings";
+import { applyAssessment, applyClaim, applyLateRelease, applySettling, applyWaiters } from "./apply/apply-reports";
+import { applyConnections, applyRefusals, applyTracedStart, findAlarmingClose } from "./apply/apply-traces";
+import { copyState } from "./apply/copy";
 import type { Observation } from "./observation";
 import { proveActivity, proveByReport } from "./overlaps/proven-span";
 import { append, type HoldDraft, type HoldState, isLasting } from "./state";

@@ -9,7 +9,7 @@ import { MeasurementRecorder } from "@/lib/history";
 import { IncidentLog, Scheduler } from "@/lib/locks";
 import { LateReleases } from "@/lib/locks/holds/holders/late-releases";
 import { createTracedHold } from "@/lib/locks/holds/holders/traced-hold";
-import { HoldLedger } from "@/lib/locks/holds/ledger";
+import { HoldLedger } from "@/lib/locks/holds/records/ledger";
 import { createState } from "@/lib/locks/holds/state";
 import { ConnectionUse } from "@/lib/locks/observe/traces/connection-use";
 import { ServerKeys } from "@/lib/locks/observe/traces/server-keys";

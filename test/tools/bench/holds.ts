@@ -11,7 +11,7 @@ import { addFigures, addHold, createFigures } from "@/lib/history/holds/figures"
 import { encodeHold } from "@/lib/history/holds/hold-rows";
 import { createSlice, type Slice, STEPS_MS, writeSlices } from "@/lib/history/holds/stats-rows";
 import { trimStore } from "@/lib/history/recording/trim";
-import { HoldBudget } from "@/lib/locks/holds/budget";
+import { HoldBudget } from "@/lib/locks/holds/records/budget";
 import { startPostgres } from "../../support/servers/postgres";
 import { type BenchRow, median, rounded } from "./support/bench";
 import { benchWords, numberOf } from "./support/bench-words";

@@ -1,7 +1,7 @@
 // The tokens of a lock that have no quorum, and whether they may still be attempts.
 
 import { groupedBy } from "@/lib/contract";
-import { ATTEMPT_MS } from "../../holds/attempts";
+import { ATTEMPT_MS } from "../../holds/verdict/attempts";
 import { findForceExpire, listForced } from "../../holds/removals/forced-tokens";
 import { isHeld, type LockFacts } from "./facts";
 

@@ -7,7 +7,7 @@ import { type HoldRecord, PURPOSES, type Purpose } from "@/lib/contract";
 import type { Recognition } from "@/lib/masters/layouts";
 import type { Families } from "../../recognize/families";
 import type { LockRules } from "../../recognize/rules";
-import { findAgeLimits } from "../age-limits";
+import { findAgeLimits } from "./age-limits";
 import { findRenewalTiming, type RenewalTiming, type Unrenewed, UsualIntervals } from "../validity/renewal-times";
 import type { HoldState } from "../state";
 import type { TtlRange } from "../validity/ttl";

@@ -18,7 +18,7 @@ import { isHeld, type Reading } from "../observation";
 import { LONGER_TTL_FACTOR } from "../validity/renewal-times";
 import { isProbablySameHold } from "./same-hold";
 import { type HoldState, isLasting } from "../state";
-import { MERGE_EVENTS_MS } from "../timeline";
+import { MERGE_EVENTS_MS } from "../records/timeline";
 
 /** The counts by their fingerprints, since the mirror keeps no values. Zero may mean that the lock is free. */
 const COUNTS = new Map<string, number>(

@@ -4,7 +4,7 @@ import { escapeGlob, type HoldRecord, type Rule } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { selectDeciding, toEpoch, type ViewContext } from "../../observe/context";
 import type { NodeKeyState } from "../../observe/mirror/key-state";
-import type { HoldEntry } from "../hold-table";
+import type { HoldEntry } from "../records/hold-table";
 
 const LASTS_MS = 24 * 3_600_000;
 const VACANCIES_MAX = 1000;

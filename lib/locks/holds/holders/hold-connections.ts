@@ -4,7 +4,7 @@
 
 import type { RecordedConnection } from "@/lib/contract";
 import { isProbablyUnique } from "../../recognize/value-scope";
-import type { HoldEntry } from "../hold-table";
+import type { HoldEntry } from "../records/hold-table";
 import { isLasting } from "../state";
 import { hasSameExpiry, isCertainAcquire } from "./attribution";
 import { type HoldMatcher, TRACE_LAG_MS } from "./matches";

@@ -1,7 +1,7 @@
 import { pushBounded } from "@/lib/contract";
 import type { ServerTraceView } from "../../observe/traces/trace-views";
 import { decideTracedEnd, mayBeReleasedLate } from "../ending/ending";
-import type { HoldEntry } from "../hold-table";
+import type { HoldEntry } from "../records/hold-table";
 import { describeValue } from "./attribution";
 import type { HoldersSetup } from "./setup";
 import type { UnreleasedHold } from "./unreleased-holds";

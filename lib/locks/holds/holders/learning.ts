@@ -10,7 +10,7 @@ import { RecentMap } from "../../common/recent-map";
 import type { KeyContent } from "../../observe/mirror/key-state";
 import { CONTENDED_HOLDS_MIN, mayProve, mayProveByContention, PROOFS } from "../../recognize/proofs";
 import type { LockRules } from "../../recognize/rules";
-import { findAlarmingClose } from "../apply-traces";
+import { findAlarmingClose } from "../apply/apply-traces";
 import type { Holds } from "../holds";
 import type { HoldState } from "../state";
 import { describeValue } from "./attribution";

@@ -6,7 +6,7 @@
 import type { TracedChange } from "../../observe/context";
 import type { KeyState, NodeKeyState } from "../../observe/mirror/key-state";
 import type { FollowedKey } from "../../observe/traces/trace-views";
-import type { HoldEntry } from "../hold-table";
+import type { HoldEntry } from "../records/hold-table";
 import { hasOtherRandomId } from "../ending/overwrite";
 import { isLasting } from "../state";
 import { findTracedHold } from "./attribution";

@@ -2,7 +2,7 @@
 
 import { hostOf } from "@/lib/contract";
 import type { Thread } from "@/lib/masters/layouts";
-import type { HoldEntry } from "../hold-table";
+import type { HoldEntry } from "../records/hold-table";
 import type { EntryCount } from "./entry-count";
 
 /** A connection that acquired or renewed the key. Values are as MONITOR prints them. */

@@ -7,7 +7,7 @@ import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { unescapeBytes } from "@/lib/trace/effect";
 import { RecentMap } from "../../common/recent-map";
 import { decideTracedEnd } from "../ending/ending";
-import type { HoldEntry } from "../hold-table";
+import type { HoldEntry } from "../records/hold-table";
 import { linkHolds } from "./matches";
 import type { HoldersSetup } from "./setup";
 import type { TracedEnd, TracedHold } from "./traced-hold";

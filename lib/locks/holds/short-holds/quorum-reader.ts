@@ -3,7 +3,7 @@
 
 import { quorumOf } from "@/lib/engine/core";
 import type { KeyState } from "../../observe/mirror/key-state";
-import { type Attempts, SKEW_MS } from "../attempts";
+import { type Attempts, SKEW_MS } from "../verdict/attempts";
 import type { Span } from "./decode";
 import { keyContinuesHold } from "./key-timeline";
 

@@ -2,7 +2,7 @@
 // on one node, inferred from the arrival times of that node's tracking messages. With five nodes, similar spans on
 // three of them are one hold.
 
-import { SKEW_MS } from "../attempts";
+import { SKEW_MS } from "../verdict/attempts";
 import type { Span } from "./decode";
 
 /** The lengths of one hold on two nodes differ by at most this, plus half of the length. */

@@ -10,7 +10,7 @@ import type { Mirror } from "../../observe/mirror/mirror";
 import type { Proof } from "../../recognize/confirmations";
 import type { FamilyRecord, FamilyRecords } from "../../recognize/family-records";
 import { isCoveredByCycles } from "../../recognize/proofs";
-import { SKEW_MS } from "../attempts";
+import { SKEW_MS } from "../verdict/attempts";
 import type { Holds } from "../holds";
 import type { HoldState } from "../state";
 import { decode, type Span } from "./decode";

@@ -6,7 +6,7 @@
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../../observe/context";
 import { earliestEnd, isRenewed, type KeyState, type NodeKeyState } from "../../observe/mirror/key-state";
-import { type AgeContext, ATTEMPT_MS, type Attempts, measureTokenAgeMs } from "../attempts";
+import { type AgeContext, ATTEMPT_MS, type Attempts, measureTokenAgeMs } from "./attempts";
 
 /**
  * What the readings so far prove about where a token's client locks: on a majority of the nodes, or on one server. This

@@ -3,7 +3,7 @@
 
 import type { LockState } from "@/lib/contract";
 import { earliestEnd, type KeyState, type NodeKeyState } from "../../observe/mirror/key-state";
-import { type AgeContext, ATTEMPT_MS, measureKeyAgeMs } from "../attempts";
+import { type AgeContext, ATTEMPT_MS, measureKeyAgeMs } from "./attempts";
 
 /** One RedLock writes its keys within this time, unless it waits for a node. */
 const ONE_ACQUIRE_MS = 1000;

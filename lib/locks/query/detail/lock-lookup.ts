@@ -25,7 +25,7 @@ import { LockStore } from "../../diagnose/lock-store";
 import type { NodeServers } from "../../diagnose/servers/node-servers";
 import { buildBlockingTree } from "../../diagnose/waits/blocking";
 import { toWarning } from "../../diagnose/waits/trace-harms";
-import { hasSharerOf } from "../../holds/sharers";
+import { hasSharerOf } from "../../holds/apply/sharers";
 import { CLIENTS_MS_MAX, type HolderFacts } from "../../observe/clients/directory";
 import type { ClientRegistry } from "../../observe/clients/registry";
 import { epochOffsetOf, type ViewContext } from "../../observe/context";

@@ -1,7 +1,7 @@
 // A holder has two of three nodes from 100 ms to 900 ms, and some readings fail.
 
 import { expect, test } from "vitest";
-import { Attempts } from "@/lib/locks/holds/attempts";
+import { Attempts } from "@/lib/locks/holds/verdict/attempts";
 import { QuorumReader } from "@/lib/locks/holds/short-holds/quorum-reader";
 import type { KeyState } from "@/lib/locks/observe/mirror/key-state";
 

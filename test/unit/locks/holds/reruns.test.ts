@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { groupEvents } from "@/components/history/entries";
 import { createHold, type DoubleHolder, explainOverlaps } from "@/lib/contract";
-import { HoldBudget, type HoldClass } from "@/lib/locks/holds/budget";
+import { HoldBudget, type HoldClass } from "@/lib/locks/holds/records/budget";
 import { Series } from "@/lib/locks/holds/ending/series";
 
 const MINUTE_MS = 60_000;

@@ -6,7 +6,7 @@
 // - `isRevoked`: an operator replaced the token with a marker, which blocks all clients until it expires.
 
 import { atLeast, formatDuration } from "@/lib/contract";
-import { ANNOUNCED_MS_MAX } from "../../../holds/age-limits";
+import { ANNOUNCED_MS_MAX } from "../../../holds/baselines/age-limits";
 import { hasBlocked } from "../../../holds/baselines/expectations";
 import { BLOCKING_STUCK_MS } from "../../../holds/baselines/hold-limits";
 import {

@@ -1,5 +1,5 @@
 import type { HoldRecord } from "@/lib/contract";
-import type { HoldDraft, HoldState } from "./state";
+import type { HoldDraft, HoldState } from "../state";
 
 /**
  * A mutable copy of a hold's state and record. Lists are shared, since they are replaced and never changed. The fields

@@ -1,8 +1,8 @@
 import { crc32 } from "node:zlib";
 import { findValidUntil, type HoldRecord } from "@/lib/contract";
-import { RecentMap } from "../common/recent-map";
-import type { TracedHold } from "./holders/traced-hold";
-import { type HoldState, isDispossessed, NONE } from "./state";
+import { RecentMap } from "../../common/recent-map";
+import type { TracedHold } from "../holders/traced-hold";
+import { type HoldState, isDispossessed, NONE } from "../state";
 
 /**
  * The size limits of the three tiers of past holds, roughly in holds. All past holds of a name are in one tier:

@@ -13,20 +13,20 @@
 
 import { createHold, findExactTtl, type HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { isRenewed } from "../observe/mirror/key-state";
-import type { ServerDisruption } from "../observe/servers/server-disruption";
+import { isRenewed } from "../../observe/mirror/key-state";
+import type { ServerDisruption } from "../../observe/servers/server-disruption";
 import { endCondition } from "./apply-reports";
 import { doubtClosedConnection } from "./apply-traces";
-import { ATTEMPT_MS } from "./attempts";
-import { isTtlJump } from "./baselines/usual-ttls";
-import { hasToken, trackDepartures } from "./ending/departures";
-import { decideEnd, replacesEnd } from "./ending/ending";
-import { findEarliestEnd, findFate } from "./ending/fates";
-import { isHeld, type NodeKeys, type Observation, type Reading } from "./observation";
-import { hasOtherTtl, judgeOverwrite } from "./ending/overwrite";
-import { proveActivity, proveByReading, proveByRelease } from "./overlaps/proven-span";
-import { advanceRenewals, isEarly, isOnSchedule, resumeRenewals } from "./validity/renewal-times";
-import { isProbablySameHold } from "./ending/same-hold";
+import { ATTEMPT_MS } from "../verdict/attempts";
+import { isTtlJump } from "../baselines/usual-ttls";
+import { hasToken, trackDepartures } from "../ending/departures";
+import { decideEnd, replacesEnd } from "../ending/ending";
+import { findEarliestEnd, findFate } from "../ending/fates";
+import { isHeld, type NodeKeys, type Observation, type Reading } from "../observation";
+import { hasOtherTtl, judgeOverwrite } from "../ending/overwrite";
+import { proveActivity, proveByReading, proveByRelease } from "../overlaps/proven-span";
+import { advanceRenewals, isEarly, isOnSchedule, resumeRenewals } from "../validity/renewal-times";
+import { isProbablySameHold } from "../ending/same-hold";
 import { dateSharers, hasSharerOf } from "./sharers";
 import {
   append,
@@ -37,9 +37,9 @@ import {
   isDispossessed,
   isLasting,
   NONE,
-} from "./state";
-import { MERGE_EVENTS_MS } from "./timeline";
-import { isLowerBound, type TtlRange } from "./validity/ttl";
+} from "../state";
+import { MERGE_EVENTS_MS } from "../records/timeline";
+import { isLowerBound, type TtlRange } from "../validity/ttl";
 import { FRESH_MS, recallProblems } from "./watched";
 
 /**

@@ -12,8 +12,8 @@ import {
   type LockEvent,
   type VerdictChange,
 } from "@/lib/contract";
-import { describeLoss } from "./ending/loss-words";
-import { describeAction } from "./removals/operator-actions";
+import { describeLoss } from "../ending/loss-words";
+import { describeAction } from "../removals/operator-actions";
 
 const EVENTS_MAX = 50;
 /**

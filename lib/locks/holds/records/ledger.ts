@@ -11,7 +11,7 @@ import {
 } from "@/lib/contract";
 import { HoldBudget, type HoldClass } from "./budget";
 import type { HoldEntry } from "./hold-table";
-import { createEstimatedState, toRecord } from "./state";
+import { createEstimatedState, toRecord } from "../state";
 
 /** The size limit of each queue of statistics. A CLI command never calls `take`, so its queues are never emptied. */
 const ENDED_MAX = 50_000;

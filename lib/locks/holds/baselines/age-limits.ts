@@ -1,6 +1,6 @@
 import type { AgeLimits, HoldRecord } from "@/lib/contract";
 import type { Recognition } from "@/lib/masters/layouts";
-import { type Expectation, findHoldLimits, type HoldLimits, NO_LIMITS } from "./baselines/hold-limits";
+import { type Expectation, findHoldLimits, type HoldLimits, NO_LIMITS } from "./hold-limits";
 
 /** The longest TTL that, if it is never renewed, is taken as the intended length of the hold. */
 export const ANNOUNCED_MS_MAX = 60 * 60_000;

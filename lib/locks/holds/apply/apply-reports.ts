@@ -8,10 +8,10 @@
 // without an orderly shutdown, as in a crash; it is unrelated to a hold that lost its keys.
 
 import { driftMs } from "@/lib/engine/core";
-import type { HolderFacts, HoldReport } from "../observe/clients/directory";
-import { decideEndByRelease } from "./ending/ending";
-import type { Assessed, Waiter } from "./observation";
-import { append, ENTRIES_MAX, type HoldDraft, isLasting } from "./state";
+import type { HolderFacts, HoldReport } from "../../observe/clients/directory";
+import { decideEndByRelease } from "../ending/ending";
+import type { Assessed, Waiter } from "../observation";
+import { append, ENTRIES_MAX, type HoldDraft, isLasting } from "../state";
 import { WAIT_GAP_MS } from "./watched";
 
 /** A holder that dies within this time of its process's start has crashed, rather than been replaced. */

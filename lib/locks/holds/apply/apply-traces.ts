@@ -4,8 +4,8 @@
 // monotonic milliseconds.
 
 import { type HoldRecord, type RecordedConnection, selectConnection } from "@/lib/contract";
-import type { Observation } from "./observation";
-import type { HoldDraft } from "./state";
+import type { Observation } from "../observation";
+import type { HoldDraft } from "../state";
 
 /**
  * Sets the hold's start to the traced acquire. Two kinds of hold keep their start: one on several masters, whose start

@@ -2,10 +2,10 @@
 // too few for a quorum. Some libraries keep those keys while they retry, and set their TTL again. Times are monotonic
 // milliseconds.
 
-import { RecentMap } from "../common/recent-map";
-import type { ViewContext } from "../observe/context";
-import type { NodeKeyState } from "../observe/mirror/key-state";
-import type { HoldState } from "./state";
+import { RecentMap } from "../../common/recent-map";
+import type { ViewContext } from "../../observe/context";
+import type { NodeKeyState } from "../../observe/mirror/key-state";
+import type { HoldState } from "../state";
 
 /** Keys on a minority are an attempt until they have lasted this long. */
 export const ATTEMPT_MS = 5000;
