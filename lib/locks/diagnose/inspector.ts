@@ -9,15 +9,15 @@ import {
 import { quorumOf, type Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { Failures } from "../common/failures";
-import { measureTokenAgeMs } from "../holds/verdict/attempts";
 import type { ResourceFacts } from "../holds/baselines/baselines";
-import { findForcedClaims, findMarkerProof, hasReturned, listForced } from "../holds/removals/forced-tokens";
 import { Holds } from "../holds/holds";
 import type { ListConflicts } from "../holds/overlaps/list-conflicts";
-import { gatherMissedKeys } from "../holds/removals/old-keys";
 import { findRenewedOverlap, type Overlap, recallRenewedOverlap } from "../holds/overlaps/overlaps";
+import { findForcedClaims, findMarkerProof, hasReturned, listForced } from "../holds/removals/forced-tokens";
+import { gatherMissedKeys } from "../holds/removals/old-keys";
 import { findRestartDoubts } from "../holds/validity/restart-doubt";
 import { findLostHold } from "../holds/validity/validity";
+import { measureTokenAgeMs } from "../holds/verdict/attempts";
 import { claimsAfter, isRenewedOnMinority, type LockKnowledge, type PlacementClaim } from "../holds/verdict/claims";
 import { type Period, spreadOf, unevenPeriod } from "../holds/verdict/compare";
 import { listDoubtfulOwners, measureOwnerDoubtMs } from "../holds/verdict/owners";

@@ -1,8 +1,8 @@
 import { type HoldRecord, type LockState, type Reader, selectConnection, shiftHold } from "@/lib/contract";
 import type { Failures } from "../common/failures";
 import { Holds } from "../holds/holds";
-import { ListConflicts } from "../holds/overlaps/list-conflicts";
 import { toNodeKeys, toReading } from "../holds/observation";
+import { ListConflicts } from "../holds/overlaps/list-conflicts";
 import type { Overlap } from "../holds/overlaps/overlaps";
 import { findLostHold } from "../holds/validity/validity";
 import { hasExpiryMoved, hasOtherCountdown } from "../holds/verdict/compare";

@@ -23,21 +23,21 @@ import type { LockRules } from "../recognize/rules";
 import { ValueScopes } from "../recognize/value-scope";
 import { beginHold, continuesHold } from "./apply/apply-readings";
 import { findAlarmingClose } from "./apply/apply-traces";
-import { Attempts } from "./verdict/attempts";
+import { hasSharerOf } from "./apply/sharers";
 import { Baselines, type ResourceFacts } from "./baselines/baselines";
+import { Series } from "./ending/series";
+import { createUnseenLoss } from "./ending/unseen-loss";
+import { Vacancies } from "./ending/vacancies";
+import type { Assessed, NodeKeys, Observation, Reading, Waiter } from "./observation";
+import { listOverlaps, mayOverlap } from "./overlaps/overlaps";
 import { type HoldEntry, HoldTable } from "./records/hold-table";
 import { HoldLedger } from "./records/ledger";
-import type { Assessed, NodeKeys, Observation, Reading, Waiter } from "./observation";
 import { readAction } from "./removals/operator-actions";
-import { listOverlaps, mayOverlap } from "./overlaps/overlaps";
-import { Series } from "./ending/series";
-import { hasSharerOf } from "./apply/sharers";
 import { createEstimatedState, createState, type HoldState, isLasting, restoreState, toRecord } from "./state";
 import { type HoldEvent, step } from "./step";
 import { recallTtl } from "./validity/ttl";
-import { createUnseenLoss } from "./ending/unseen-loss";
-import { Vacancies } from "./ending/vacancies";
 import { findLostHold } from "./validity/validity";
+import { Attempts } from "./verdict/attempts";
 
 /**
  * The delay after which an ended hold is counted, when an operator's action and the fate of its holder are known. A

@@ -1,11 +1,11 @@
 import { closeAsUnknown, createHold, type HoldRecord, type InferredHold, type Purpose } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import type { NodeKeyState } from "../observe/mirror/key-state";
+import type { ResumedProblems } from "./apply/watched";
 import type { Departure } from "./ending/departures";
 import type { EndInTrace, Reading } from "./observation";
 import type { TokenRemoval } from "./removals/operator-actions";
 import type { RenewalTimes } from "./validity/renewal-times";
-import type { ResumedProblems } from "./apply/watched";
 
 /** How many of its latest items `append` keeps in a list of a hold. */
 export const ENTRIES_MAX = 10;

@@ -1,8 +1,8 @@
 // The tokens of a lock that have no quorum, and whether they may still be attempts.
 
 import { groupedBy } from "@/lib/contract";
-import { ATTEMPT_MS } from "../../holds/verdict/attempts";
 import { findForceExpire, listForced } from "../../holds/removals/forced-tokens";
+import { ATTEMPT_MS } from "../../holds/verdict/attempts";
 import { isHeld, type LockFacts } from "./facts";
 
 /** For how much longer the keys of a lock without a quorum count as attempts; 0 if any is more than that. */

@@ -8,8 +8,8 @@
 
 import { type DoubleHolder, formatDuration, type HoldRecord, resourceIdOf } from "@/lib/contract";
 import { describeLoss, isCause, LOSS_WORDS, nameFormerHolder } from "../../holds/ending/loss-words";
-import { describeAction } from "../../holds/removals/operator-actions";
 import type { Overlap } from "../../holds/overlaps/overlaps";
+import { describeAction } from "../../holds/removals/operator-actions";
 
 const CHECK = "Check what both clients did to the resource.";
 export const USE_SAME_MASTERS =

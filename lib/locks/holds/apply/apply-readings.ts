@@ -15,19 +15,15 @@ import { createHold, findExactTtl, type HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { isRenewed } from "../../observe/mirror/key-state";
 import type { ServerDisruption } from "../../observe/servers/server-disruption";
-import { endCondition } from "./apply-reports";
-import { doubtClosedConnection } from "./apply-traces";
-import { ATTEMPT_MS } from "../verdict/attempts";
 import { isTtlJump } from "../baselines/usual-ttls";
 import { hasToken, trackDepartures } from "../ending/departures";
 import { decideEnd, replacesEnd } from "../ending/ending";
 import { findEarliestEnd, findFate } from "../ending/fates";
-import { isHeld, type NodeKeys, type Observation, type Reading } from "../observation";
 import { hasOtherTtl, judgeOverwrite } from "../ending/overwrite";
-import { proveActivity, proveByReading, proveByRelease } from "../overlaps/proven-span";
-import { advanceRenewals, isEarly, isOnSchedule, resumeRenewals } from "../validity/renewal-times";
 import { isProbablySameHold } from "../ending/same-hold";
-import { dateSharers, hasSharerOf } from "./sharers";
+import { isHeld, type NodeKeys, type Observation, type Reading } from "../observation";
+import { proveActivity, proveByReading, proveByRelease } from "../overlaps/proven-span";
+import { MERGE_EVENTS_MS } from "../records/timeline";
 import {
   append,
   createState,
@@ -38,8 +34,12 @@ import {
   isLasting,
   NONE,
 } from "../state";
-import { MERGE_EVENTS_MS } from "../records/timeline";
+import { advanceRenewals, isEarly, isOnSchedule, resumeRenewals } from "../validity/renewal-times";
 import { isLowerBound, type TtlRange } from "../validity/ttl";
+import { ATTEMPT_MS } from "../verdict/attempts";
+import { endCondition } from "./apply-reports";
+import { doubtClosedConnection } from "./apply-traces";
+import { dateSharers, hasSharerOf } from "./sharers";
 import { FRESH_MS, recallProblems } from "./watched";
 
 /**

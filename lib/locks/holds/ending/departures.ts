@@ -16,8 +16,8 @@ import {
   latestEnd,
   type NodeKeyState,
 } from "../../observe/mirror/key-state";
-import { isLastTtl } from "./ending";
 import type { NodeKeys } from "../observation";
+import { isLastTtl } from "./ending";
 
 /** A key that has gone, or will go early because its TTL was shortened. */
 export interface Departure {

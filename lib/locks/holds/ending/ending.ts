@@ -7,8 +7,8 @@
 import { type HoldRecord, type Loss, TIMING_ERROR_MS } from "@/lib/contract";
 import type { ServerDisruption } from "../../observe/servers/server-disruption";
 import type { TracedEnd } from "../holders/traced-hold";
-import { findReadEnd, type ReadEnd } from "./read-ending";
 import type { Ending, HoldState } from "../state";
+import { findReadEnd, type ReadEnd } from "./read-ending";
 
 /** `seenAt` is when its keys went. `endedAt` is earlier if its holder released by setting a last TTL. */
 type End = ReadEnd & Pick<HoldRecord, "seenAt">;

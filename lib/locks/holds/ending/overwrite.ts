@@ -15,10 +15,10 @@ import {
 } from "../../observe/mirror/key-state";
 import { isTtlJump } from "../baselines/usual-ttls";
 import { isHeld, type Reading } from "../observation";
+import { MERGE_EVENTS_MS } from "../records/timeline";
+import { type HoldState, isLasting } from "../state";
 import { LONGER_TTL_FACTOR } from "../validity/renewal-times";
 import { isProbablySameHold } from "./same-hold";
-import { type HoldState, isLasting } from "../state";
-import { MERGE_EVENTS_MS } from "../records/timeline";
 
 /** The counts by their fingerprints, since the mirror keeps no values. Zero may mean that the lock is free. */
 const COUNTS = new Map<string, number>(

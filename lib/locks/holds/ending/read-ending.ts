@@ -7,8 +7,8 @@
 
 import { type HoldRecord, INCIDENT_CAUSES, type IncidentCause, type Loss, type LossCause } from "@/lib/contract";
 import type { ServerDisruption } from "../../observe/servers/server-disruption";
-import { type Fate, findFate } from "./fates";
 import type { Ending, HoldState } from "../state";
+import { type Fate, findFate } from "./fates";
 
 /** A release reaches all nodes within this time. */
 const RELEASE_MS = 2000;

@@ -6,8 +6,8 @@
 import type { TracedChange } from "../../observe/context";
 import type { KeyState, NodeKeyState } from "../../observe/mirror/key-state";
 import type { FollowedKey } from "../../observe/traces/trace-views";
-import type { HoldEntry } from "../records/hold-table";
 import { hasOtherRandomId } from "../ending/overwrite";
+import type { HoldEntry } from "../records/hold-table";
 import { isLasting } from "../state";
 import { findTracedHold } from "./attribution";
 import type { HoldersSetup, HoldsByKey } from "./setup";

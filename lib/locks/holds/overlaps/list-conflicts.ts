@@ -6,8 +6,8 @@ import { append, type ClientIdentity, createHold, groupedBy, type HoldRecord } f
 import type { Client, Hold } from "../../observe/clients/client";
 import { allowsTwoQuorums, countSharedAtMost } from "../../observe/clients/server-lists";
 import type { Holds } from "../holds";
-import { findReportedOverlap, type Overlap } from "./overlaps";
 import { isDispossessed } from "../state";
+import { findReportedOverlap, type Overlap } from "./overlaps";
 
 /** The age up to which a client's report counts as current. Clients report once a second. */
 const FRESH_REPORT_MS = 3000;

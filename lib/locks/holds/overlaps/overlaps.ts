@@ -13,9 +13,9 @@ import {
   TIMING_ERROR_MS,
   TRACED_ERROR_MS,
 } from "@/lib/contract";
+import { isUnseenLoss } from "../ending/unseen-loss";
 import { type Action, listRemovalActions } from "../removals/operator-actions";
 import { type HoldState, isDispossessed, toRecord } from "../state";
-import { isUnseenLoss } from "../ending/unseen-loss";
 import { findReturn } from "../validity/validity";
 import { isRenewedOnMinority, type PlacementClaim } from "../verdict/claims";
 

@@ -9,9 +9,9 @@ import {
   pushBounded,
   shiftHold,
 } from "@/lib/contract";
+import { createEstimatedState, toRecord } from "../state";
 import { HoldBudget, type HoldClass } from "./budget";
 import type { HoldEntry } from "./hold-table";
-import { createEstimatedState, toRecord } from "../state";
 
 /** The size limit of each queue of statistics. A CLI command never calls `take`, so its queues are never emptied. */
 const ENDED_MAX = 50_000;

@@ -8,10 +8,10 @@ import type { Confirmation } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../../observe/context";
 import { earliestEnd, type NodeKeyState } from "../../observe/mirror/key-state";
-import { EXPIRY_READING_ERROR_MS } from "./old-keys";
-import { isRemoved, type TokenRemoval } from "./operator-actions";
 import { type HoldState, NONE } from "../state";
 import type { PlacementClaim } from "../verdict/claims";
+import { EXPIRY_READING_ERROR_MS } from "./old-keys";
+import { isRemoved, type TokenRemoval } from "./operator-actions";
 
 /** The force-expires and revokes that removed a token from at least one node, newest first. */
 type Forced = readonly TokenRemoval[];

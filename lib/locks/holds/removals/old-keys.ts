@@ -8,9 +8,9 @@
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../../observe/context";
 import { earliestEnd, type NodeKeyState } from "../../observe/mirror/key-state";
+import type { HoldState } from "../state";
 import { decideKey, type KeyDecision, type KeyRecord, NO_TTL, SAME_END_MS } from "./key-decision";
 import type { TokenRemoval } from "./operator-actions";
-import type { HoldState } from "../state";
 
 /** Covers round trips and clock differences between two readings of one expiry. */
 export const EXPIRY_READING_ERROR_MS = 1000;

@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { AuditEntry } from "@/lib/contract";
-import { HoldBudget } from "@/lib/locks/holds/records/budget";
 import { Holds } from "@/lib/locks/holds/holds";
 import type { NodeKeys, Reading } from "@/lib/locks/holds/observation";
-import type { HoldState } from "@/lib/locks/holds/state";
+import { HoldBudget } from "@/lib/locks/holds/records/budget";
 import { describeTimeline } from "@/lib/locks/holds/records/timeline";
+import type { HoldState } from "@/lib/locks/holds/state";
 import type { HolderFacts } from "@/lib/locks/observe/clients/directory";
 import { statesAt } from "../diagnose/lock-store-rig";
 

@@ -1,8 +1,8 @@
 // A holder has two of three nodes from 100 ms to 900 ms, and some readings fail.
 
 import { expect, test } from "vitest";
-import { Attempts } from "@/lib/locks/holds/verdict/attempts";
 import { QuorumReader } from "@/lib/locks/holds/short-holds/quorum-reader";
+import { Attempts } from "@/lib/locks/holds/verdict/attempts";
 import type { KeyState } from "@/lib/locks/observe/mirror/key-state";
 
 const KEY = { type: "string", fingerprint: "0a1b2c3d", valueKind: "token", recognition: null } as KeyState;

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { groupEvents } from "@/components/history/entries";
 import { createHold, type DoubleHolder, explainOverlaps } from "@/lib/contract";
-import { HoldBudget, type HoldClass } from "@/lib/locks/holds/records/budget";
 import { Series } from "@/lib/locks/holds/ending/series";
+import { HoldBudget, type HoldClass } from "@/lib/locks/holds/records/budget";
 
 const MINUTE_MS = 60_000;
 

@@ -7,8 +7,8 @@
 
 import { type Evidence, formatDuration, nameServers } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { ATTEMPT_MS } from "../../../holds/verdict/attempts";
 import { measureHolderValidityMs } from "../../../holds/validity/validity";
+import { ATTEMPT_MS } from "../../../holds/verdict/attempts";
 import { hasUnexplained, isHeld, type LockFacts } from "../facts";
 import { RECHECK_MS_MIN, UNEVEN_MS } from "../limits";
 import { measureAttemptsLeftMs } from "../minorities";
