@@ -4,7 +4,7 @@
 // A *use* is what one command or script did to the key. It has *effects*, such as `create` (write if absent), `update`
 // (write if present), `write` (in any case), `join` and `leave` (add or remove a member), `compare` (read the holder)
 // or `probe` (ask whether the key exists). Its `address` names the connection, its `unit` the transaction or single
-// call, and `script.tokens` the arguments that may be tokens. A `tenure` is a `ReplayedHold`.
+// call, and `script.tokens` the arguments that may be tokens.
 
 import type { Effect } from "../parse/commands";
 import { hasEffect, isInvalid, isLikeRefusedScript, type KeyUse, mayBeToken } from "../parse/key-uses";
@@ -46,7 +46,7 @@ export interface Step {
   /** `missed`: a release or renewal came when the key was gone or had another holder. */
   readonly kind: "acquired" | "refused" | "renewed" | "deleted" | "missed";
   readonly use: KeyUse;
-  readonly tenure: ReplayedHold;
+  readonly hold: ReplayedHold;
   /** The client read or compared the key's value before it acted. */
   readonly isChecked: boolean;
   /** The connection's last refusal, which an earlier `replay` returned, was part of this renewal and does not count. */
@@ -233,15 +233,15 @@ export class KeyModel {
    * Drops the references to a hold whose late releases and renewals no longer matter. Its values stay known, so that
    * such commands are not mistaken for refusals.
    */
-  forget(tenure: ReplayedHold): void {
-    for (const value of tenure.values) if (this.#byValue.get(value) === tenure) this.#byValue.set(value, null);
+  forget(hold: ReplayedHold): void {
+    for (const value of hold.values) if (this.#byValue.get(value) === hold) this.#byValue.set(value, null);
   }
 
   #forgetOldest(): void {
     // The tokens of refused clients go first, so that a late holder is still recognized.
-    for (const [value, tenure] of this.#byValue) {
+    for (const [value, hold] of this.#byValue) {
       if (this.#byValue.size <= this.#rememberedMax) break;
-      if (tenure === null) this.#byValue.delete(value);
+      if (hold === null) this.#byValue.delete(value);
     }
     const ofHold = this.latest ? [this.latest.values, this.latest.addresses] : [];
     for (const entries of [this.#byValue, this.#comparing, this.#refusedIn, this.#attempts, this.#acquiring, ...ofHold])
@@ -280,7 +280,7 @@ export class KeyModel {
    */
   #applyEffect(effect: Effect, use: KeyUse, isChecked: boolean): void {
     const { kind, value = "", ttlMs, only, field } = effect;
-    const note = (step: Step["kind"], tenure: ReplayedHold): void => this.#note({ kind: step, use, tenure, isChecked });
+    const note = (step: Step["kind"], hold: ReplayedHold): void => this.#note({ kind: step, use, hold, isChecked });
     // A script that compares and then deletes or sets the TTL has found its token, which proves that the key existed.
     const isProven = use.script !== null && hasEffect(use, "compare") && (kind === "delete" || kind === "expire");
     const held = isProven ? this.#assumeHeld(use.at) : this.#findHeld(use.at);
@@ -336,10 +336,10 @@ export class KeyModel {
     } else if (kind === "delete" || kind === "leave" || (ttlMs !== undefined && ttlMs <= 0)) {
       // A TTL of 0 or less deletes too. A `leave` counts if it names a holder or none is known, and ends the hold when
       // no holder remains.
-      const tenure = held ?? this.latest;
-      if (tenure === undefined || (kind === "leave" && !tenure.values.delete(value) && tenure.values.size > 0)) return;
-      if (tenure.lastTtl === "possible") tenure.lastTtl = undefined;
-      this.#note({ kind: held ? "deleted" : "missed", use, tenure, isChecked: isChecked || kind === "leave" });
+      const hold = held ?? this.latest;
+      if (hold === undefined || (kind === "leave" && !hold.values.delete(value) && hold.values.size > 0)) return;
+      if (hold.lastTtl === "possible") hold.lastTtl = undefined;
+      this.#note({ kind: held ? "deleted" : "missed", use, hold, isChecked: isChecked || kind === "leave" });
       if (held && (kind !== "leave" || held.values.size === 0)) Object.assign(held, { until: use.at, isDeleted: true });
     } else if (kind === "write" || kind === "join") this.#applyWrite(effect, use, note);
     else if (
@@ -373,8 +373,8 @@ export class KeyModel {
       else if (refusedIn !== undefined) {
         // The step bypasses `#note`, which would record this connection as the holder's.
         if (refusedIn !== use.unit) this.lateTtls += 1;
-        this.#steps.push({ kind: "renewed", use, tenure: held, isChecked });
-      } else if (this.#acquiredIn !== use.unit) this.#noteRenewal({ kind: "renewed", use, tenure: held, isChecked });
+        this.#steps.push({ kind: "renewed", use, hold: held, isChecked });
+      } else if (this.#acquiredIn !== use.unit) this.#noteRenewal({ kind: "renewed", use, hold: held, isChecked });
       this.#lacksTtl = false;
     }
   }
@@ -384,18 +384,18 @@ export class KeyModel {
    * The refusal of that attempt is withdrawn.
    */
   #noteRenewal(step: Step): void {
-    const { use, tenure, isChecked } = step;
+    const { use, hold, isChecked } = step;
     const attempt = isChecked && use.script === null ? this.#attempts.get(use.address) : undefined;
     this.#attempts.delete(use.address);
     const isOwn =
       attempt !== undefined &&
       use.at - attempt.use.at <= RENEWAL_MS_MAX &&
-      (tenure.values.size === 0 || tenure.values.has(attempt.value));
+      (hold.values.size === 0 || hold.values.has(attempt.value));
     const refusal = isOwn ? this.#steps.findLastIndex((each) => each.use === attempt.use) : -1;
     if (refusal !== -1) this.#steps.splice(refusal, 1);
     if (isOwn) {
-      tenure.values.add(attempt.value);
-      this.#byValue.set(attempt.value, tenure);
+      hold.values.add(attempt.value);
+      this.#byValue.set(attempt.value, hold);
     }
     this.#note(isOwn && refusal === -1 ? { ...step, withdrawsRefusal: true } : step);
   }
@@ -404,7 +404,7 @@ export class KeyModel {
    * Applies a `write` or a `join`. It continues the current hold (`isKept`) if it adds a member, or is the holder's own
    * write (`isOwn`). Otherwise it starts a new hold.
    */
-  #applyWrite(effect: Effect, use: KeyUse, note: (step: Step["kind"], tenure: ReplayedHold) => void): void {
+  #applyWrite(effect: Effect, use: KeyUse, note: (step: Step["kind"], hold: ReplayedHold) => void): void {
     const { kind, value = "", ttlMs } = effect;
     // A marker such as `__write__`, which a lock may keep beside its holder's token, is no holder.
     if (kind === "join" && !mayBeToken(value) && use.script?.tokens.length) return;
@@ -419,30 +419,30 @@ export class KeyModel {
     const isHandover =
       held && !isKept && isComparing && mayBeToken(value) && !startsWithToken(value, use.script?.tokens ?? []);
     if (isHandover) held.isDeleted = true;
-    const tenure = held && isKept ? held : this.#startByWrite(effect, use, held);
-    tenure.values.add(value);
-    if (ttlMs !== undefined) tenure.until = use.at + ttlMs;
+    const hold = held && isKept ? held : this.#startByWrite(effect, use, held);
+    hold.values.add(value);
+    if (ttlMs !== undefined) hold.until = use.at + ttlMs;
     if (isHandover) {
-      this.#handedOver = tenure;
+      this.#handedOver = hold;
       note("deleted", held);
       return;
     }
     // The next waiter's first write after a hand-over is its acquire, although the key already has its token.
-    const isClaim = tenure === this.#handedOver && tenure.addresses.size === 0;
+    const isClaim = hold === this.#handedOver && hold.addresses.size === 0;
     // Outside a script, only the holder's `write` is a step. Any other unconditional write may just store data.
-    if (use.script !== null || (isOwn && kind === "write")) note(isOwn && !isClaim ? "renewed" : "acquired", tenure);
+    if (use.script !== null || (isOwn && kind === "write")) note(isOwn && !isClaim ? "renewed" : "acquired", hold);
   }
 
   /** Starts the hold of a written value. The previous hold has not lapsed if the write may be its heartbeat. */
   #startByWrite({ value = "", ttlMs, isSwap }: Effect, use: KeyUse, held: ReplayedHold | undefined): ReplayedHold {
-    const tenure = this.#startHold(use.at, ttlMs === undefined ? (held?.until ?? NEVER) : use.at + ttlMs, [value]);
-    tenure.writer = use.address;
+    const hold = this.#startHold(use.at, ttlMs === undefined ? (held?.until ?? NEVER) : use.at + ttlMs, [value]);
+    hold.writer = use.address;
     const [previous] = held?.values ?? [];
     if (held && !isSwap && use.script === null && compareHolders(previous, value) !== "different") {
       held.isLapsed = false;
-      tenure.followsLapse = held.followsLapse;
+      hold.followsLapse = held.followsLapse;
     }
-    return tenure;
+    return hold;
   }
 
   /**
@@ -460,9 +460,9 @@ export class KeyModel {
     const known = isAttempt ? undefined : tokens.find((token) => this.#byValue.has(token));
     const own = known === undefined ? undefined : this.#byValue.get(known);
     if (own && own === held) own.addresses.add(use.address);
-    else if (own) this.#note({ kind: "missed", use, tenure: own, isChecked: true });
+    else if (own) this.#note({ kind: "missed", use, hold: own, isChecked: true });
     else if (known === undefined && isLikeRefusedScript(use) && (held || this.#isNearExpiry(use.at)))
-      this.#note({ kind: "refused", use, tenure: this.#assumeHeld(use.at), isChecked: false });
+      this.#note({ kind: "refused", use, hold: this.#assumeHeld(use.at), isChecked: false });
   }
 
   /**
@@ -514,7 +514,7 @@ export class KeyModel {
       before.until = Math.min(before.until, from);
       before.isLapsed = !before.isDeleted && (before.lastTtl !== "set" || isDisplaced);
     }
-    const tenure = {
+    const hold = {
       from,
       until,
       isDeleted: false,
@@ -523,24 +523,24 @@ export class KeyModel {
       values: new Set(values),
       addresses: new Set<string>(),
     };
-    for (const value of values) this.#byValue.set(value, tenure);
-    this.latest = tenure;
+    for (const value of values) this.#byValue.set(value, hold);
+    this.latest = hold;
     this.#isUnsure = false;
     this.#lacksTtl = false;
-    return tenure;
+    return hold;
   }
 
   /** Records a step. The commands of one script are merged, so that it does not repeat a step for the same hold. */
   #note(step: Step): void {
-    const { kind, use, tenure } = step;
+    const { kind, use, hold } = step;
     const last = this.#steps.at(-1);
-    if (last?.use === use && last.tenure === tenure) {
+    if (last?.use === use && last.hold === hold) {
       if (last.kind === "refused" && kind === "renewed") this.#steps.pop();
       else if (kind === "renewed" || kind === "missed" || (kind === last.kind && kind !== "refused")) return;
     }
     if (kind === "acquired" && use.script !== null) this.#acquiring.add(use.script.id);
     if (kind === "acquired") this.#acquiredIn = use.unit;
-    if (kind === "acquired" || kind === "renewed") tenure.addresses.add(use.address);
+    if (kind === "acquired" || kind === "renewed") hold.addresses.add(use.address);
     this.#isAnchored ||= kind === "acquired" || kind === "deleted";
     this.#steps.push(step);
   }

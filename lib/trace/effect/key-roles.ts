@@ -1,7 +1,7 @@
 // Decides which connections hold one key and which wait for it. Timed and continuous traces both use it.
 //
 // A *use* is what one command or script did to the key, as a list of *effects*, such as `create` (write if absent) or
-// `compare` (read the holder). A *step* is the inferred outcome of a use, and its field `tenure` is the hold that
+// `compare` (read the holder). A *step* is the inferred outcome of a use, and its field `hold` is the hold that
 // it concerns. The step is `missed` if it is a release or renewal that came too late. Some steps mislead: a client
 // that sends `SETNX` and then `EXPIRE` whatever the reply seems to renew the lock, although it is waiting. `KeyRoles`
 // ignores such steps.
@@ -36,7 +36,7 @@ export class KeyRoles {
   /** When an attempt without a TTL, such as `SETNX`, was last refused. */
   #refusedWithoutTtlAt = Number.NEGATIVE_INFINITY;
   /** The connections whose acquire or renewal of the latest hold was accepted. */
-  #holders: { readonly tenure: ReplayedHold; readonly addresses: Map<string, true> } | null = null;
+  #holders: { readonly hold: ReplayedHold; readonly addresses: Map<string, true> } | null = null;
 
   /**
    * Updates the roles with one step.
@@ -44,16 +44,16 @@ export class KeyRoles {
    * @returns false if the step must be ignored: a refusal of the holder's own attempt, or a renewal that may be a
    * refused client's `EXPIRE`
    */
-  add({ kind, use, tenure, withdrawsRefusal }: Step, at: number): boolean {
+  add({ kind, use, hold, withdrawsRefusal }: Step, at: number): boolean {
     const { address } = use;
     // Only a renewal has `withdrawsRefusal`. Its holder renews by trying to acquire, reading the value and setting the
     // TTL. The attempt was counted as a refusal before it was known to be the holder's, and that is undone here.
     if (withdrawsRefusal && this.#refused?.delete(address)) this.retries?.noteAcquire(address, null);
-    if (kind === "refused") return this.#noteRefusal(use, tenure, at);
+    if (kind === "refused") return this.#noteRefusal(use, hold, at);
     if (kind === "renewed" && !this.mayRenew(use, at)) return false;
-    if (kind === "acquired") this.noteAcquire(address, [...tenure.values]);
+    if (kind === "acquired") this.noteAcquire(address, [...hold.values]);
     else if (kind !== "missed" && this.#refused?.has(address)) this.#refused.set(address, false);
-    if (kind === "acquired" || kind === "renewed") this.#addHolder(address, tenure);
+    if (kind === "acquired" || kind === "renewed") this.#addHolder(address, hold);
     return true;
   }
 
@@ -90,24 +90,24 @@ export class KeyRoles {
     const isWaiting = this.#refused?.get(address) === true;
     // `current.addresses` can include connections whose renewal `add` ignored; `#holders` has only the accepted ones.
     // Threads can share a connection, so an accepted holder may also be refused.
-    const isAccepted = this.#holders?.tenure === current && this.#holders?.addresses.has(address);
+    const isAccepted = this.#holders?.hold === current && this.#holders?.addresses.has(address);
     // All connections over a Unix socket have one address, so the refusal may have been another client's.
     const isShared = address.startsWith("unix:");
     if (current?.addresses.has(address) && (isAccepted || isShared || !isWaiting)) return "holder";
     return isWaiting ? "waiter" : "other";
   }
 
-  #addHolder(address: string, tenure: ReplayedHold): void {
-    if (this.#holders?.tenure !== tenure) this.#holders = { tenure, addresses: new Map() };
+  #addHolder(address: string, hold: ReplayedHold): void {
+    if (this.#holders?.hold !== hold) this.#holders = { hold, addresses: new Map() };
     setBounded(this.#holders.addresses, address, true, CONNECTIONS_MAX);
   }
 
   /** Marks a connection as waiting. @returns false, and marks nothing, if the attempt was the holder's own */
-  #noteRefusal(use: KeyUse, tenure: ReplayedHold, at: number): boolean {
+  #noteRefusal(use: KeyUse, hold: ReplayedHold, at: number): boolean {
     const created = use.effects.find(({ kind }) => kind === "create");
     const token = (created ? [created.value ?? ""] : use.script?.tokens)?.find(mayBeToken) ?? null;
     // Some holders renew by trying to acquire first. Here the token and the connection already show the holder.
-    if (token !== null && tenure.values.has(token) && tenure.addresses.has(use.address)) return false;
+    if (token !== null && hold.values.has(token) && hold.addresses.has(use.address)) return false;
     if (created?.ttlMs === Number.POSITIVE_INFINITY) this.#refusedWithoutTtlAt = at;
     this.#refused ??= new Map();
     setBounded(this.#refused, use.address, true, CONNECTIONS_MAX);

@@ -1,6 +1,6 @@
 // Summarizes what a trace tells about one key. MONITOR shows commands but not their replies, so the
 // key's *uses* (what one command or script did to it) are *replayed* on a model of the key. That gives *steps*: the
-// inferred outcomes, such as `acquired` or `refused`, each with the hold that it concerns (`tenure`). A script is
+// inferred outcomes, such as `acquired` or `refused`, each with the hold that it concerns (`hold`). A script is
 // *opaque* if MONITOR printed none of its commands. Times are milliseconds since the start of the trace.
 
 import { escapeBytes } from "../parse/calls";
@@ -197,10 +197,10 @@ export class KeyTrace {
     const last = read && isField ? { ...read, values: [] } : read;
     const wasReplayed = this.#replay !== undefined;
     const { model, totals, first, wasRead, firstUses } = this.#replayShare(1, last, durationMs);
-    const steps = totals.latest.flatMap(({ kind, use: { at, address }, tenure }) => {
+    const steps = totals.latest.flatMap(({ kind, use: { at, address }, hold }) => {
       if (kind === "missed") return [];
-      const isHolding = (kind === "acquired" || kind === "renewed") && tenure.addresses.has(address);
-      return { at, address, kind, ...(isHolding && { until: Math.max(at, Math.min(tenure.until, durationMs)) }) };
+      const isHolding = (kind === "acquired" || kind === "renewed") && hold.addresses.has(address);
+      return { at, address, kind, ...(isHolding && { until: Math.max(at, Math.min(hold.until, durationMs)) }) };
     });
     // Whether the key exists at the end. If the final reading failed, the start of the trace decides.
     const isThere = after === null ? first !== null : last !== null;

@@ -63,7 +63,7 @@ export class LockCommands {
       values: own === undefined ? [...compared, ...(use.script?.tokens ?? [])] : [own],
       ttlMs: use.effects.findLast(({ ttlMs }) => ttlMs !== undefined)?.ttlMs,
       script: use.script && { id: `${use.script.id} ${sent.inner[0]?.name}`, hasTtl: use.script.hasTtl },
-      key: steps.findLast(({ kind }) => kind === "acquired" || kind === "refused")?.tenure ?? held,
+      key: steps.findLast(({ kind }) => kind === "acquired" || kind === "refused")?.hold ?? held,
       row: this.list.length < ROWS_MAX ? { sent, effect } : null,
     });
   }

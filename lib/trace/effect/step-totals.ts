@@ -1,5 +1,5 @@
 // Sums up the steps of one key in bounded memory. A *step* is the inferred outcome of a command or script, such as an
-// acquire or a refusal, and its `tenure` is the hold that it concerns. Times are milliseconds since the start of the
+// acquire or a refusal, and its `hold` is the hold that it concerns. Times are milliseconds since the start of the
 // trace.
 
 import { hasEffect, type KeyUse, mayBeToken } from "../parse/key-uses";
@@ -55,9 +55,9 @@ export class StepTotals {
     for (const step of steps) this.#addStep(step);
     // Nobody releases a cooldown, and a flag for pending work is cleared by a consumer that never sets it.
     this.isReleased ||= steps.some(
-      ({ kind, use, isChecked, tenure }) =>
+      ({ kind, use, isChecked, hold }) =>
         kind === "deleted" &&
-        (isChecked || this.#getUser(use.address).hasContended || [...tenure.values].some(mayBeToken)),
+        (isChecked || this.#getUser(use.address).hasContended || [...hold.values].some(mayBeToken)),
     );
     this.deletes.add(steps);
     this.latest = this.latest.slice(-STEPS_MAX);
@@ -70,13 +70,13 @@ export class StepTotals {
   }
 
   #addStep(step: Step): void {
-    const { kind, use, tenure, isChecked } = step;
+    const { kind, use, hold, isChecked } = step;
     const user = this.#getUser(use.address);
-    const isHolder = tenure.addresses.has(use.address);
+    const isHolder = hold.addresses.has(use.address);
     user.hasContended ||= kind !== "deleted";
     if (kind === "missed") {
-      if (tenure.isDeleted || !(isChecked || isHolder) || this.#late.has(tenure)) return;
-      this.#late.add(tenure);
+      if (hold.isDeleted || !(isChecked || isHolder) || this.#late.has(hold)) return;
+      this.#late.add(hold);
       this.lateHolders += 1;
       return;
     }
@@ -88,7 +88,7 @@ export class StepTotals {
     if (kind !== "refused") return;
     user.refused = extendSpan(user.refused, use.at);
     this.refused = extendSpan(this.refused, use.at);
-    if (this.lastRefusal?.tenure !== tenure) this.refusingHolds += 1;
+    if (this.lastRefusal?.hold !== hold) this.refusingHolds += 1;
     this.lastRefusal = step;
   }
 

@@ -3,7 +3,7 @@
 //
 // - A *use* is what one command or script did to the key, as a list of *effects* such as `create` or `delete`.
 // - `MONITOR` shows no replies, so the model infers them as *steps*: acquired, refused, renewed, deleted or missed. A
-//   step's `tenure` is the hold that it concerns, and `KeyRoles` decides which steps count.
+//   step's `hold` is the hold that it concerns, and `KeyRoles` decides which steps count.
 // - An *own action* is a revoke or a force-expire by a console.
 // - A *thread* is a holder or waiter whose token names a client and one of its threads, as Redisson's tokens do.
 // - The *latest value* is the model's latest hold, `#model.latest`. Its `until` is its expiry or deletion time.
@@ -274,15 +274,15 @@ export class TracedKey {
    * @param wasAbsent according to the model, which may have missed the key
    */
   #reportNewValue(use: KeyUse, steps: readonly KeyStep[], wasAbsent: boolean, events: KeyEvent[]): void {
-    const tenure = this.#model.latest;
+    const hold = this.#model.latest;
     const [rivals, followsDelete] = [this.#refusedNearExpiry, this.#isKnownAbsent];
     this.#refusedNearExpiry = [];
     this.#isKnownAbsent = false;
     this.#beginValue(this.usedAt);
-    if (tenure === undefined || hasEffect(use, "count", "change")) this.isUnderstood = false;
-    if (tenure === undefined) return;
+    if (hold === undefined || hasEffect(use, "count", "change")) this.isUnderstood = false;
+    if (hold === undefined) return;
     const [{ address }, values] = [use, this.#values];
-    const isAcquire = steps.some((step) => step.kind === "acquired" && step.tenure === tenure);
+    const isAcquire = steps.some((step) => step.kind === "acquired" && step.hold === hold);
     // An unconditional write over a held key may come from a client that is then refused, as with GETSET.
     const isWrite = wasAbsent && use.script === null && hasEffect(use, "write", "join");
     if (!(isAcquire || isWrite) || isOwnAction(use)) {
@@ -322,18 +322,18 @@ export class TracedKey {
    * @param hasAcquired its command was already reported as the acquire of a new value
    */
   #reportStep(step: KeyStep, hasAcquired: boolean, events: KeyEvent[]): void {
-    const { kind, use, tenure } = step;
-    const isOfLatest = tenure === this.#model.latest;
+    const { kind, use, hold } = step;
+    const isOfLatest = hold === this.#model.latest;
     const isReentry = kind === "acquired" && !hasAcquired && use.script !== null;
     const mayRenew = isReentry && this.#roles.mayRenew(use, this.usedAt);
     if (step.withdrawsRefusal && this.#roles.wasRefused(use.address)) events.push({ kind: "refusal_withdrawn" });
     const isAccepted = this.#roles.add(step, this.usedAt);
     if (kind === "deleted" || (kind === "missed" && isRelease(use))) {
-      const token = listCompared(use).find((each) => tenure.values.has(each) && !this.#releasedAt.has(each));
+      const token = listCompared(use).find((each) => hold.values.has(each) && !this.#releasedAt.has(each));
       if (token !== undefined) setBounded(this.#releasedAt, token, this.usedAt, REMEMBERED_MAX);
     } else if (kind === "refused") {
       events.push({ kind, isByOther: isAccepted, isOfLatest });
-      this.#reportRace(use, tenure, events);
+      this.#reportRace(use, hold, events);
     } else if (isOfLatest && (mayRenew || (kind === "renewed" && isAccepted))) this.#reportRenewal(use, events);
     else if (isOfLatest && kind === "renewed") events.push({ kind: "extended_by_refused" });
     if (isOfLatest && kind === "acquired" && !hasAcquired) events.push({ kind: "claimed" });
@@ -344,10 +344,10 @@ export class TracedKey {
    * expiry is kept, and reported as `raced` with the next acquire. One soon after an acquire that closely followed an
    * expiry is reported at once.
    */
-  #reportRace(refused: KeyUse, tenure: ReplayedHold, events: KeyEvent[]): void {
-    if (tenure.until - refused.at <= EXPIRY_ERROR_MS)
+  #reportRace(refused: KeyUse, hold: ReplayedHold, events: KeyEvent[]): void {
+    if (hold.until - refused.at <= EXPIRY_ERROR_MS)
       this.#refusedNearExpiry = [...this.#refusedNearExpiry.slice(-REMEMBERED_MAX), refused];
-    if (tenure.from - this.#expiredAt <= EXPIRY_ERROR_MS && refused.at - tenure.from <= SECOND_COMMAND_MS)
+    if (hold.from - this.#expiredAt <= EXPIRY_ERROR_MS && refused.at - hold.from <= SECOND_COMMAND_MS)
       events.push(describeRace(refused));
   }
 

@@ -43,13 +43,13 @@ export class MismatchedReleaseFinder {
     const isAttempt = effect?.kind === "refused" || hasEffect(use, "create", "write", "update");
     for (const each of [value, ...(isAttempt ? given : [])])
       if (each !== undefined) setBounded(this.#known, each, true, KEPT_MAX);
-    for (const { kind, tenure, isChecked } of steps) {
+    for (const { kind, hold, isChecked } of steps) {
       // A client that sends the key's own random ID has acquired it before the trace.
       const isOwner =
         kind === "refused" && value !== undefined && given.includes(value) && listRandomIds(value).length > 0;
-      if (kind === "acquired" || isOwner) this.#acquirer = { hold: tenure, address, wasRefused: false };
+      if (kind === "acquired" || isOwner) this.#acquirer = { hold, address, wasRefused: false };
       else if (kind === "refused" && this.#acquirer?.address === address) this.#acquirer.wasRefused = true;
-      else if ((kind === "deleted" || kind === "missed") && isChecked && !isOwnAction(use)) this.#matched.add(tenure);
+      else if ((kind === "deleted" || kind === "missed") && isChecked && !isOwnAction(use)) this.#matched.add(hold);
     }
     const acquirer = this.#acquirer;
     if (!isRelease || effect?.kind !== "mismatch" || value === undefined || isOwnAction(use)) return;

@@ -47,11 +47,11 @@ export function findMutualDeletes(steps: readonly Step[], findName: FindName): U
 
 function listDeletions(steps: readonly Step[]): Deletion[] {
   const acquirers = new Map<ReplayedHold, string>();
-  return steps.flatMap(({ kind, use: { at, address }, tenure, isChecked }) => {
-    if (kind === "acquired") acquirers.set(tenure, address);
+  return steps.flatMap(({ kind, use: { at, address }, hold, isChecked }) => {
+    if (kind === "acquired") acquirers.set(hold, address);
     if (kind !== "deleted" || isChecked) return [];
-    const acquirer = acquirers.get(tenure);
-    return acquirer === undefined && tenure.from > 0 ? [] : { at, deleter: address, acquirer };
+    const acquirer = acquirers.get(hold);
+    return acquirer === undefined && hold.from > 0 ? [] : { at, deleter: address, acquirer };
   });
 }
 

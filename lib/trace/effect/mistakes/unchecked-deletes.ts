@@ -2,7 +2,7 @@
 // connections, so a deletion from another connection is reported only with further evidence.
 //
 // The input is a list of *steps* (`turn` in the code): the inferred outcomes of the traced commands on one key. A
-// step's `tenure` is the hold that it concerns, with the `addresses` of the connections that acquired or renewed it. A
+// step's `hold` is the hold that it concerns, with the `addresses` of the connections that acquired or renewed it. A
 // hold has *lapsed* if the next one began without its deletion. A step is `missed` if it is a release or renewal that
 // came when the key was gone or had another holder.
 
@@ -60,8 +60,8 @@ export class UncheckedDeleteFinder {
   }
 
   add(steps: readonly Step[]): void {
-    const deletion = steps.findLast(({ kind, tenure }) => kind === "deleted" && tenure.values.size > 0);
-    if (deletion) this.isByWorkers ||= isReleasedByWorker(deletion.use.key, [...deletion.tenure.values][0]);
+    const deletion = steps.findLast(({ kind, hold }) => kind === "deleted" && hold.values.size > 0);
+    if (deletion) this.isByWorkers ||= isReleasedByWorker(deletion.use.key, [...deletion.hold.values][0]);
     this.#window = dropIdleRefusals(this.#window).concat(steps);
     if (this.#window.length <= 3 * CONTEXT_STEPS) return;
     this.judge(this.#window.at(-CONTEXT_STEPS)?.use.at);
@@ -110,32 +110,32 @@ function findUncheckedDeletes(
   const turns = linkByConnection(steps);
   const deletions = turns.filter(({ kind, isChecked }) => kind === "deleted" && !isChecked);
   // The holds whose holder later found its key gone.
-  const missed = new Set(steps.flatMap(({ kind, tenure }) => (kind === "missed" ? tenure : [])));
+  const missed = new Set(steps.flatMap(({ kind, hold }) => (kind === "missed" ? hold : [])));
   const usuallyChecks = steps.some(({ kind, isChecked }) => kind === "deleted" && isChecked);
   // The holds whose connection went on to its next attempt without a release. A connection that belongs to a single
   // client would release first.
-  const unreleased = new Set(turns.flatMap((turn) => (isHolding(turn) && isAttempt(turn.next) ? turn.tenure : [])));
+  const unreleased = new Set(turns.flatMap((turn) => (isHolding(turn) && isAttempt(turn.next) ? turn.hold : [])));
   // The clients seem to use pools if a deletion that no holder missed fits no single connection: either the holder's
   // connection went on to its next attempt without a release, or the deleting connection had neither held the lock nor
   // cleaned up after a refusal.
   const isPooled = deletions.some(
     (turn) =>
-      !missed.has(turn.tenure) &&
-      (unreleased.has(turn.tenure) || (isFromNonHolder(turn) && !isHolding(turn.before) && !isCleanUp(turn))),
+      !missed.has(turn.hold) &&
+      (unreleased.has(turn.hold) || (isFromNonHolder(turn) && !isHolding(turn.before) && !isCleanUp(turn))),
   );
 
   const suspect = (turn: LinkedStep): Suspicion | null => {
-    const { tenure, use, before } = turn;
+    const { hold, use, before } = turn;
     // The holder's own release or renewal found the key gone.
-    const isMissed = missed.has(tenure);
+    const isMissed = missed.has(hold);
     // The deletion came from another client if the holder missed its key. It may have if its connection is not one of
     // the hold's, which a pool also explains.
-    const isByHolder = tenure.addresses.has(use.address) || tenure.writer === use.address;
+    const isByHolder = hold.addresses.has(use.address) || hold.writer === use.address;
     const isSure = isMissed || !isByHolder;
     // `expired`: a late holder deleted its successor's lock. Either this connection's previous hold had lapsed, or the
     // hold before this one had, and the holder missed its key or the connection has no earlier step.
-    const hasLapsed = before !== undefined && before.kind !== "refused" && before.tenure.isLapsed;
-    if (isSure && (hasLapsed || (tenure.followsLapse && (isMissed || before === undefined)))) return "expired";
+    const hasLapsed = before !== undefined && before.kind !== "refused" && before.hold.isLapsed;
+    if (isSure && (hasLapsed || (hold.followsLapse && (isMissed || before === undefined)))) return "expired";
     if (isByWorkers) return null;
     // `refused`: a refused client deleted the lock. Unless the holder missed its key, the timing must be that of a
     // cleanup, and the clients must not seem to use pools.
@@ -154,8 +154,8 @@ function findUncheckedDeletes(
 function linkByConnection(steps: readonly Step[]): LinkedStep[] {
   const latest = new Map<string, LinkedStep>();
   return steps.map((step) => {
-    const { kind, use, tenure, isChecked } = step;
-    const turn = { kind, use, tenure, isChecked, before: latest.get(use.address) };
+    const { kind, use, hold, isChecked } = step;
+    const turn = { kind, use, hold, isChecked, before: latest.get(use.address) };
     if (turn.before) turn.before.next = turn;
     latest.set(step.use.address, turn);
     return turn;
@@ -168,11 +168,11 @@ function linkByConnection(steps: readonly Step[]): LinkedStep[] {
  */
 function isCleanUp({ use, before: refusal, next }: LinkedStep): boolean {
   if (refusal?.kind !== "refused") return false;
-  const { tenure, before: earlier } = refusal;
+  const { hold, before: earlier } = refusal;
   // The trace has just begun and has not seen the holder, so what looks like a refusal may have been an acquire.
-  if (tenure.addresses.size === 0 && refusal.use.at < UNSURE_START_MS) return false;
+  if (hold.addresses.size === 0 && refusal.use.at < UNSURE_START_MS) return false;
   const delayMs = use.at - refusal.use.at;
-  if (delayMs > Math.min(CLEAN_UP_MS_MAX, Math.max(AT_ONCE_MS, 2 * (refusal.use.at - tenure.from)))) return false;
+  if (delayMs > Math.min(CLEAN_UP_MS_MAX, Math.max(AT_ONCE_MS, 2 * (refusal.use.at - hold.from)))) return false;
   // After a single refusal, the short delay is enough. A client that was retrying must also have stopped retrying, and
   // have deleted much sooner than its next attempt was due.
   if (earlier?.kind !== "refused") return true;
@@ -182,8 +182,8 @@ function isCleanUp({ use, before: refusal, next }: LinkedStep): boolean {
 }
 
 /** Whether the hold's connections are known, and the step came from none of them. */
-function isFromNonHolder({ tenure, use }: Step): boolean {
-  return tenure.addresses.size > 0 && !tenure.addresses.has(use.address);
+function isFromNonHolder({ hold, use }: Step): boolean {
+  return hold.addresses.size > 0 && !hold.addresses.has(use.address);
 }
 
 function isHolding(step: Step | undefined): boolean {
