@@ -1,6 +1,6 @@
 import { type FormEvent, type ReactNode, useState } from "react";
 import { ALERT_CAUSES, matchSilencedLocks, mayChange, readableKey, suggestPattern } from "@/lib/contract";
-import { formatDuration, muteAlerts, useAlerts, useCluster, useMe } from "@/lib/web";
+import { formatDuration, silenceAlerts, useAlerts, useCluster, useMe } from "@/lib/web";
 import { DatabaseNotice } from "../locks/database-notice";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
@@ -70,7 +70,7 @@ export function SilenceDialog({ resources, family, alertId }: Props): ReactNode 
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     act(async () => {
-      await muteAlerts(durationMs, { ...(field && { [field]: value }), reason: reason.trim() || undefined });
+      await silenceAlerts(durationMs, { ...(field && { [field]: value }), reason: reason.trim() || undefined });
       closeOverlay();
     });
   };

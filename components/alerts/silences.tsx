@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { ALERT_CAUSES, type AlertList } from "@/lib/contract";
-import { unmuteAlerts } from "@/lib/web";
+import { endSilence } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
@@ -12,12 +12,12 @@ import { CAUSE_WORDS } from "./cause-words";
 
 type RowProps = { readonly silence: AlertList["mutes"][number]; readonly alerts: AlertList["alerts"] };
 
-export function Silences({ list: { mutes, alerts } }: { readonly list: AlertList }): ReactNode {
-  if (mutes.length === 0) return null;
+export function Silences({ list: { mutes: silences, alerts } }: { readonly list: AlertList }): ReactNode {
+  if (silences.length === 0) return null;
   return (
     <Panel title="Silences">
       <ul className="divide-y divide-line">
-        {mutes.map((silence) => (
+        {silences.map((silence) => (
           <SilenceRow key={silence.id} silence={silence} alerts={alerts} />
         ))}
       </ul>
@@ -41,12 +41,7 @@ function SilenceRow({ silence, alerts }: RowProps): ReactNode {
         </p>
         <Problem text={problem} />
       </div>
-      <Button
-        size="small"
-        disabled={isBusy}
-        disabledReason={blocked}
-        onClick={() => act(() => unmuteAlerts(silence.id))}
-      >
+      <Button size="small" disabled={isBusy} disabledReason={blocked} onClick={() => act(() => endSilence(silence.id))}>
         End silence
       </Button>
     </li>

@@ -12,7 +12,7 @@ import { measureRoom, Outbox, type OutboxOptions, withNews, withResults } from "
 import { markUnconfirmed, observeProblems } from "./problems";
 import { type Channel, isSuperseded, progress, resolveAll } from "./progress";
 import { isAlertSilenced } from "./silences";
-import { type AlertState, type Message, type Mute, readState, type StoredAlert } from "./state";
+import { type AlertState, type Message, readState, type Silence, type StoredAlert } from "./state";
 import type { StateFileOptions } from "./state-file";
 import { StateRow } from "./state-row";
 import { type Webhook, webhooksById } from "./webhook";
@@ -23,7 +23,7 @@ export const EVERY_MS = 5000;
 const MISSED_MAX = 3;
 /** Tries to change the stored state while other consoles do. */
 const TRIES_MAX = 10;
-const MUTES_MAX = 100;
+const SILENCES_MAX = 100;
 
 /** Browsers show notifications of all causes that last for so long, milliseconds. */
 const BROWSERS: Channel = { id: "browsers", causes: ALERT_CAUSES, afterMs: 30_000 };
@@ -139,21 +139,21 @@ export class Alerts {
   }
 
   /** @throws AppError when there are too many */
-  mute(mute: Mute): Promise<void> {
+  addSilence(silence: Silence): Promise<void> {
     return this.#change((state) => {
-      const mutes = state.mutes.filter((each) => !isRepeatOf(each, mute));
-      if (mutes.length >= MUTES_MAX)
-        throw new AppError("invalid_request", `Limit of ${MUTES_MAX} silences reached. End one, or use a pattern.`);
-      return { ...state, mutes: [...mutes, mute] };
+      const silences = state.mutes.filter((each) => !isRepeatOf(each, silence));
+      if (silences.length >= SILENCES_MAX)
+        throw new AppError("invalid_request", `Limit of ${SILENCES_MAX} silences reached. End one, or use a pattern.`);
+      return { ...state, mutes: [...silences, silence] };
     });
   }
 
-  /** @returns the mute that was ended; null when there is none */
-  async unmute(id: string): Promise<Mute | null> {
-    let ended: Mute | null = null;
+  /** @returns the silence that was ended; null when there is none */
+  async removeSilence(id: string): Promise<Silence | null> {
+    let ended: Silence | null = null;
     await this.#change((state) => {
-      ended = state.mutes.find((mute) => mute.id === id) ?? null;
-      return ended === null ? null : { ...state, mutes: state.mutes.filter((mute) => mute !== ended) };
+      ended = state.mutes.find((silence) => silence.id === id) ?? null;
+      return ended === null ? null : { ...state, mutes: state.mutes.filter((silence) => silence !== ended) };
     });
     return ended;
   }
@@ -201,10 +201,10 @@ export class Alerts {
     // After a step back, locks look younger than they are, which is no sign that they have recovered.
     const seenHere = stepMs < 0 ? new Set<string>() : memory.seenHere;
     const maintenance = maintenanceIn(cluster, state.maintenance);
-    const mutes = state.mutes.filter(({ until }) => until > now);
+    const silences = state.mutes.filter(({ until }) => until > now);
     const observed = observeProblems(facts, {
       alerts: before,
-      mutes,
+      mutes: silences,
       maintenance,
       seenHere,
       overflowing: previous?.overflowing,
@@ -217,8 +217,8 @@ export class Alerts {
       resendsAlone: form === "alertmanager" && !isStored,
       room: measureRoom(state.messages, id),
     }));
-    const isMuted = (alert: StoredAlert): boolean => isAlertSilenced(alert, mutes);
-    const { alerts, news } = progress(before, observed, { channels: [BROWSERS, ...channels], isMuted, now });
+    const isSilenced = (alert: StoredAlert): boolean => isAlertSilenced(alert, silences);
+    const { alerts, news } = progress(before, observed, { channels: [BROWSERS, ...channels], isSilenced, now });
     const messages = withNews(
       state.messages,
       news.filter(({ channel }) => channel !== BROWSERS.id),
@@ -282,8 +282,8 @@ export class Alerts {
       const isStored = snapshot.failure === null;
       this.#latest = before;
       const messages = withResults(before.messages, results, this.#options.wallClock());
-      const mutes = this.#silenceTimers.selectRunning(before.mutes, this.#options);
-      const state = change({ ...before, messages, mutes }, isStored);
+      const silences = this.#silenceTimers.selectRunning(before.mutes, this.#options);
+      const state = change({ ...before, messages, mutes: silences }, isStored);
       if (!(await this.#row.save(snapshot, state))) continue;
       if (!isStored) this.#aloneUntil = this.#options.clock.now() + MISSED_MAX * EVERY_MS;
       if (state === null) return;
@@ -297,6 +297,6 @@ export class Alerts {
 }
 
 /** A client that got no response sends the same silence again. Ending one of the two would leave the alerts silenced. */
-function isRepeatOf(a: Mute, b: Mute): boolean {
+function isRepeatOf(a: Silence, b: Silence): boolean {
   return (["person", "cause", "node", "until", "reason"] as const).every((field) => a[field] === b[field]);
 }

@@ -1,5 +1,5 @@
 import type { Clocks } from "@/lib/engine/core";
-import type { Mute, StoredAlert } from "./state";
+import type { Silence, StoredAlert } from "./state";
 
 /** A smaller difference between two clocks is drift, skew or rounding. */
 export const STEP_MS_MIN = 2000;
@@ -31,7 +31,7 @@ export class SilenceTimers {
   #endsAt: ReadonlyMap<string, number> = new Map();
 
   /** Starts the timers of new silences. @returns those whose time has not run out */
-  selectRunning(silences: readonly Mute[], { clock, wallClock }: Clocks): Mute[] {
+  selectRunning(silences: readonly Silence[], { clock, wallClock }: Clocks): Silence[] {
     const now = clock.now();
     this.#endsAt = new Map(
       silences.map(({ id, at, until }) => [id, this.#endsAt.get(id) ?? now + until - Math.max(at, wallClock())]),

@@ -15,9 +15,9 @@ const PROCESS_KINDS: readonly IssueFacts["kind"][] = ["client", "deadlock"];
  */
 export function continueAlerts(
   issues: readonly IssueFacts[],
-  { alerts, mutes }: Pick<Before, "alerts" | "mutes">,
+  { alerts, mutes: silences }: Pick<Before, "alerts" | "mutes">,
 ): IssueFacts[] {
-  const isSilenced = ({ id }: StoredAlert): boolean => mutes.some(({ cause }) => cause === id);
+  const isSilenced = ({ id }: StoredAlert): boolean => silences.some(({ cause }) => cause === id);
   const isQuiet = (alert: StoredAlert): boolean => isSilenced(alert) || alert.scope?.isSilenced === true;
   const active = alerts.filter((alert) => countTold(alert) > 0 || (alert.goneAt === null && isSilenced(alert)));
   const byId = new Map(issues.map((issue) => [issue.id, issue]));

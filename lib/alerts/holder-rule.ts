@@ -14,7 +14,7 @@ import {
 import { describeLock, type Facts, type IssueFacts, isAnswering, listAlertingIssues, type Rule } from "./facts";
 import { shownName } from "./lock-rules";
 import { describeScope } from "./silences";
-import type { Mute, Problem } from "./state";
+import type { Problem, Silence } from "./state";
 
 /** A second holder is a problem at least for this time, milliseconds: it is reported up to a minute after it began. */
 const LASTS_MS = 90_000;
@@ -26,7 +26,7 @@ const TWO_PRIMARIES = "two_holders-primaries-";
 
 /** A second client held a lock before the time of the first one was over. Those with the same reason are one problem: one restart can cause hundreds. */
 export const twoHolders: Rule = {
-  find(facts, { mutes }) {
+  find(facts, { mutes: silences }) {
     const { incidents, now, isRetired } = facts;
     const current = incidents.filter(
       (incident) =>
@@ -42,10 +42,10 @@ export const twoHolders: Rule = {
     const claimed = listClaimed(facts, current);
     const problems = [...groupedBy(current, ({ cause }) => cause.kind)].map(([kind, group]) => {
       const joined = claimed.filter(({ incident }) => incident?.cause.kind === kind).map(({ resource }) => resource);
-      return problemOf(kind, group, joined, mutes);
+      return problemOf(kind, group, joined, silences);
     });
     const apart = claimed.filter(({ incident }) => incident === undefined);
-    return [...problems, ...describeRisk(apart, mutes), ...listTwoPrimaries(facts.cluster)];
+    return [...problems, ...describeRisk(apart, silences), ...listTwoPrimaries(facts.cluster)];
   },
   isOver({ id, nodes, until, holders }, { now, isRetired, cluster }) {
     if (id.startsWith(TWO_PRIMARIES))
@@ -97,7 +97,7 @@ function listClaimed(facts: Facts, incidents: readonly DoubleHolder[]): Claimed[
     });
 }
 
-function describeRisk(claimed: readonly Claimed[], silences: readonly Mute[]): Problem[] {
+function describeRisk(claimed: readonly Claimed[], silences: readonly Silence[]): Problem[] {
   const [first] = claimed;
   if (first === undefined) return [];
   const names = claimed.map(({ resource }) => resource);
@@ -131,7 +131,7 @@ function problemOf(
   kind: string,
   incidents: [DoubleHolder, ...DoubleHolder[]],
   claimed: readonly string[],
-  silences: readonly Mute[],
+  silences: readonly Silence[],
 ): Problem {
   const proven = incidents.filter((incident) => !isPossibleOverlap(incident));
   const first = proven[0] ?? incidents[0];

@@ -69,8 +69,8 @@ function stateOf({ nextAt, failure }: Pick<Message, "nextAt" | "failure">): Aler
 
 /** Checks another process's alerts against current facts, for display only. They may come from a backup or a crashed console. */
 export function recheckAlerts(state: AlertState, facts: Facts): AlertState {
-  const mutes = state.mutes.filter(({ until }) => until > facts.now);
-  const observed = observeProblems(facts, { ...state, mutes, seenHere: new Set() });
+  const silences = state.mutes.filter(({ until }) => until > facts.now);
+  const observed = observeProblems(facts, { ...state, mutes: silences, seenHere: new Set() });
   const alerts = state.alerts.map((alert) => {
     if (alert.goneAt !== null) return alert;
     const problem = observed.problems.find(({ id }) => id === alert.id);

@@ -15,10 +15,10 @@ const PAGE = "/nodes";
 
 /** Too few nodes are available to any client. */
 export const noQuorum: Rule = {
-  find({ cluster, issues, now }, { mutes }) {
+  find({ cluster, issues, now }, { mutes: silences }) {
     const { canLose, available, n, quorum } = assessAvailability(cluster);
     const missing = missingIn(cluster);
-    if (canLose >= 0 || missing.every(({ id }) => mutes.some(({ node, until }) => node === id && until > now)))
+    if (canLose >= 0 || missing.every(({ id }) => silences.some(({ node, until }) => node === id && until > now)))
       return [];
     const doubt = describeUnknownRoles(cluster);
     const impact = `Clients cannot acquire locks while ${n === 1 ? `the ${missing[0]?.shards ? "Redis Cluster" : "server"} is` : "these nodes are"} unavailable to them too.`;
@@ -118,8 +118,8 @@ function isQuarantined({ condition }: ClusterNode): boolean {
 }
 
 /** Whether people know that the node is away. */
-function isAway({ id }: ClusterNode, { now }: Facts, { maintenance, mutes }: Before): boolean {
-  return maintenance.includes(id) || mutes.some(({ node, until }) => node === id && until > now);
+function isAway({ id }: ClusterNode, { now }: Facts, { maintenance, mutes: silences }: Before): boolean {
+  return maintenance.includes(id) || silences.some(({ node, until }) => node === id && until > now);
 }
 
 function missingIn({ nodes }: Cluster): ClusterNode[] {

@@ -45,7 +45,7 @@ const RETURNED_CALM_MS = 10_000;
 /** What decides which messages are due. */
 interface Terms {
   readonly channels: readonly Channel[];
-  readonly isMuted: (alert: StoredAlert) => boolean;
+  readonly isSilenced: (alert: StoredAlert) => boolean;
   /** Epoch milliseconds. */
   readonly now: number;
 }
@@ -54,7 +54,7 @@ interface Terms {
  * Compares the alerts with what is seen now.
  *
  * A problem that lasts for `afterMs` is one message, and its end another one. One that returns must be gone twice as long each time before its end is a
- * message, so that a problem that comes and goes sends few. While an alert is muted nothing is due; what has changed until then is due afterwards.
+ * message, so that a problem that comes and goes sends few. While an alert is silenced nothing is due; what has changed until then is due afterwards.
  *
  * An alert whose locks are all silenced does not fire, but still resolves where it had fired. It fires again when a silence ends or another lock joins it.
  */
@@ -63,7 +63,7 @@ export function progress(
   observed: ObservedProblems,
   terms: Terms,
 ): { readonly alerts: StoredAlert[]; readonly news: News[] } {
-  const { channels, isMuted, now } = terms;
+  const { channels, isSilenced, now } = terms;
   const problems = new Map(observed.problems.map((problem) => [problem.id, problem]));
   const known = new Set(alerts.map(({ id }) => id));
   const silenced = new Set(alerts.filter(({ scope }) => scope?.isSilenced).map(({ id }) => id));
@@ -84,7 +84,7 @@ export function progress(
         delayedFrom: Math.max(alert.since, alert.cause === "one_failure_away" ? outageEndedAt : 0),
         now,
       });
-      return { alert, due: !isMuted(alert) || (due === "ended" && channel.resolvesWhileSilenced) ? due : null };
+      return { alert, due: !isSilenced(alert) || (due === "ended" && channel.resolvesWhileSilenced) ? due : null };
     });
     return { id: channel.id, ...notify(channel, steps, now) };
   });

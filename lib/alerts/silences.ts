@@ -1,10 +1,10 @@
 import { matchSilencedLocks } from "@/lib/contract";
-import type { Mute, Problem, StoredAlert } from "./state";
+import type { Problem, Silence, StoredAlert } from "./state";
 
 const RESOURCES_MAX = 12;
 
 /** Whether a silence of all alerts, of this type of alert or of this very alert applies. */
-export function isAlertSilenced(alert: StoredAlert, silences: readonly Mute[]): boolean {
+export function isAlertSilenced(alert: StoredAlert, silences: readonly Silence[]): boolean {
   return silences.some(({ cause, node }) => node === null && [null, alert.cause, alert.id].includes(cause));
 }
 
@@ -21,7 +21,7 @@ export function describeScope(
 }
 
 /** For display: also reflects silences that began or ended since the alert was last observed. */
-export function areLocksSilenced({ scope }: StoredAlert, silences: readonly Mute[]): boolean {
+export function areLocksSilenced({ scope }: StoredAlert, silences: readonly Silence[]): boolean {
   if (scope === undefined || scope.count === 0) return false;
   const { resources, count, isSilenced } = scope;
   return resources.every(matchSilencedLocks(silences)) && (resources.length === count || isSilenced);

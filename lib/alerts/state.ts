@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { ALERT_CAUSES, muteSchema, occurrenceSchema, successorSchema } from "@/lib/contract";
+import { ALERT_CAUSES, occurrenceSchema, silenceSchema, successorSchema } from "@/lib/contract";
 
 // What is stored about the alerts of one cluster: one JSON document, so that a change is written whole or not at all.
 
@@ -130,7 +130,8 @@ const stateSchema = z.object({
   leader: z.string().nullable(),
   beat: z.number(),
   alerts: z.array(alertSchema),
-  mutes: z.array(muteSchema.strip()),
+  /** The silences, under their stored name. */
+  mutes: z.array(silenceSchema.strip()),
   /** Nodes that were taken out for maintenance, until they vote again. */
   maintenance: z.array(z.string()),
   /** Oldest first. */
@@ -142,7 +143,7 @@ export type StoredAlert = z.infer<typeof alertSchema>;
 export type Ending = z.infer<typeof endingSchema>;
 export type Told = z.infer<typeof toldSchema>;
 export type Message = z.infer<typeof messageSchema>;
-export type Mute = z.infer<typeof muteSchema>;
+export type Silence = z.infer<typeof silenceSchema>;
 export type AlertState = z.infer<typeof stateSchema>;
 
 /** @param text as it was stored; null when nothing was */

@@ -72,10 +72,10 @@ async function mergeSilences(to: StoreDatabase, { name, value }: ValueRow): Prom
   const existing = alertStateSchema.parse(JSON.parse(row.value));
   const backup = alertStateSchema.parse(JSON.parse(value));
   const ended = await readEndedSilences(to);
-  const mutes = [...existing.mutes, ...findMissing(backup.mutes, existing.mutes)].filter(
+  const silences = [...existing.mutes, ...findMissing(backup.mutes, existing.mutes)].filter(
     ({ id, until }) => until > Date.now() && !ended.has(id),
   );
-  await update.set({ value: JSON.stringify({ ...existing, mutes }) }).execute();
+  await update.set({ value: JSON.stringify({ ...existing, mutes: silences }) }).execute();
   const alerts = findMissing(backup.alerts, existing.alerts).length;
   const deliveries = findMissing(backup.messages, existing.messages).length;
   if (alerts + deliveries === 0) return [];

@@ -50,7 +50,7 @@ export { exportHistory } from "./exports/export-history";
 export { type ExportedFile, type ExportFormat, exportLocks } from "./exports/export-locks";
 export { type LabSeen, useLabRun } from "./lab/lab-stream";
 export { commandLabRun, isRunOn, startLabRun, stopLabRun, takeOverLabRun, useKeptRun, useLab } from "./lab/use-lab";
-export { muteAlerts, sendTest, unmuteAlerts, useAlerts } from "./queries/use-alerts";
+export { endSilence, sendTest, silenceAlerts, useAlerts } from "./queries/use-alerts";
 export { useAction, useAudit, useRecordProblem } from "./queries/use-audit";
 export { useClient, useClients } from "./queries/use-clients";
 export {

@@ -10,7 +10,7 @@ import {
   stopLabRun,
   takeOverLabRun,
 } from "./demo/lab";
-import { endMute, listAlerts, mute, testWebhook } from "./issues/alerts";
+import { addSilence, listAlerts, removeSilence, testWebhook } from "./issues/alerts";
 import { listIssues, readIssue } from "./issues/issues";
 import { addNote, endNote, listNotes } from "./issues/notes";
 import { bootstrap } from "./nodes/bootstrap";
@@ -106,8 +106,8 @@ export const ENDPOINT_GROUPS = {
       listIssues,
       readIssue,
       listAlerts,
-      addSilence: mute,
-      removeSilence: endMute,
+      addSilence,
+      removeSilence,
       testWebhook,
     },
   },

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { type AlertState, type Message, type Mute, readState } from "@/lib/alerts/state";
+import { type AlertState, type Message, readState, type Silence } from "@/lib/alerts/state";
 import { StateRow } from "@/lib/alerts/state-row";
 import type { Rule } from "@/lib/contract";
 import { createBackup, FIRST_CLUSTER, restoreBackup, Store, StoredRules, type StorePlace } from "@/lib/database";
@@ -31,7 +31,7 @@ const PENDING: Message = {
   failure: null,
 };
 
-function createSilence(id: string, until = Date.now() + 3_600_000): Mute {
+function createSilence(id: string, until = Date.now() + 3_600_000): Silence {
   return { id, at: 1, until, person: "ann", reason: null, cause: null, node: null };
 }
 

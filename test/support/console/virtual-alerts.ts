@@ -142,7 +142,7 @@ export class VirtualAlerts {
       list,
       silence(forMs, cause) {
         const at = wallClock();
-        return alerts.mute({
+        return alerts.addSilence({
           id: "silence",
           at,
           until: at + forMs,
@@ -178,7 +178,7 @@ export class VirtualAlerts {
       await Promise.allSettled(this.#replies.splice(0));
       await setImmediate();
       // Changes run in order, so one without an effect waits for those before it.
-      for (const alerts of [...this.#running]) await alerts.unmute("none");
+      for (const alerts of [...this.#running]) await alerts.removeSilence("none");
     } while (this.#replies.length > 0);
   }
 

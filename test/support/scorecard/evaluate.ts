@@ -29,7 +29,7 @@ export async function evaluate(
   const { alerts } = progress(state.alerts, observeProblems(facts, { ...state, seenHere: new Set() }), {
     now,
     channels,
-    isMuted: () => false,
+    isSilenced: () => false,
   });
   return readState(JSON.stringify({ ...state, alerts }));
 }

@@ -77,7 +77,7 @@ test("nothing is sent during a silence, and what lasts is sent when it is ended"
   world.voting = 2;
   await world.advance();
   expect(await list()).toMatchObject({ alerts: [{ isSilenced: true }], deliveries: [] });
-  expect(await alerts.unmute("silence")).toMatchObject({ person: "ann" });
+  expect(await alerts.removeSilence("silence")).toMatchObject({ person: "ann" });
   await world.advance();
   expect(world.events).toEqual(["began"]);
 });

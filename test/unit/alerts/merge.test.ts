@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { mergeStates } from "@/lib/alerts/merge";
-import { type Message, type Mute, readState } from "@/lib/alerts/state";
+import { type Message, readState, type Silence } from "@/lib/alerts/state";
 
 const EMPTY = readState(null);
 
@@ -50,7 +50,15 @@ test.for<[string, Message[], Message[], string[]]>([
 });
 
 test("an ended silence stays ended, and new ones are kept", () => {
-  const silence = (id: string): Mute => ({ id, person: "ann", reason: null, cause: null, node: null, at: 0, until: 9 });
+  const silence = (id: string): Silence => ({
+    id,
+    person: "ann",
+    reason: null,
+    cause: null,
+    node: null,
+    at: 0,
+    until: 9,
+  });
   const state = (...ids: string[]) => ({ ...EMPTY, mutes: ids.map(silence) });
   expect(mergeStates(state("ended"), state("ended", "ours"), state("theirs"))).toEqual(state("theirs", "ours"));
 });

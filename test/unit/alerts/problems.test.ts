@@ -6,7 +6,7 @@ import { withNews } from "@/lib/alerts/outbox";
 import { observeProblems } from "@/lib/alerts/problems";
 import { progress } from "@/lib/alerts/progress";
 import { isAlertSilenced } from "@/lib/alerts/silences";
-import { type Mute, readState, type StoredAlert } from "@/lib/alerts/state";
+import { readState, type Silence, type StoredAlert } from "@/lib/alerts/state";
 import { type Cluster, type ClusterNode, codedIdOf, type Issue, type LockState } from "@/lib/contract";
 import {
   causeOf,
@@ -50,13 +50,13 @@ function alertIn(now: Facts): StoredAlert {
 const isOver = (alert: StoredAlert, now: Facts, before: Partial<Before> = {}) =>
   observeProblems(now, { ...NOTHING, alerts: [alert], ...before }).isOver(alert);
 
-const muteOf = (node: string): Mute => ({
+const muteOf = (node: string): Silence => ({
   ...{ id: "1", at: NOW, until: NOW + 1, person: "ann", reason: null, cause: null, node },
 });
 
 describe("when issues merge", () => {
   /** @returns evaluates the locks by issue ID, and gives the messages */
-  function watch(mutes: Mute[] = []): (issues: Record<string, string[]>) => string[] {
+  function watch(mutes: Silence[] = []): (issues: Record<string, string[]>) => string[] {
     let alerts: StoredAlert[] = [];
     return (issues) => {
       const causes = Object.entries(issues).map(([id, names]) => {
@@ -70,7 +70,7 @@ describe("when issues merge", () => {
       });
       const next = progress(alerts, observeProblems(facts({ causes }), { ...NOTHING, alerts, mutes }), {
         channels: [{ id: "chat", causes: ["stuck"], afterMs: 0 }],
-        isMuted: (alert) => isAlertSilenced(alert, mutes),
+        isSilenced: (alert) => isAlertSilenced(alert, mutes),
         now: NOW,
       });
       alerts = readState(JSON.stringify({ ...readState(null), alerts: next.alerts })).alerts;
@@ -88,7 +88,7 @@ describe("when issues merge", () => {
   });
 
   test.each(["stuck-a", "lock:a"])("the silence of %s covers its lock and no other", (cause) => {
-    const mutes: Mute[] = [];
+    const mutes: Silence[] = [];
     const see = watch(mutes);
     see({ a: ["a"] });
     mutes.push({ ...muteOf(""), node: null, cause });
@@ -353,7 +353,7 @@ test("an alert states the connection, and only webhooks and operators get its ho
   });
   const { alerts, news } = progress([], observeProblems(now, NOTHING), {
     channels: [{ id: "chat", causes: ["stuck"], afterMs: 0 }],
-    isMuted: () => false,
+    isSilenced: () => false,
     now: NOW,
   });
   const state = readState(JSON.stringify({ ...readState(null), alerts, messages: withNews([], news, NOW) }));

@@ -24,8 +24,8 @@ function told(plan: string, problem = PROBLEM): readonly string[] {
     const [seen, seconds, muted] = part.split(" ");
     for (const end = now + Number(seconds) * 1000; now < end; now += 5000) {
       const observed: ObservedProblems = { problems: seen === "there" ? [problem] : [], isOver: () => seen === "gone" };
-      const isMuted = () => muted !== undefined;
-      const after = progress(alerts, observed, { channels: [CHAT], isMuted, now });
+      const isSilenced = () => muted !== undefined;
+      const after = progress(alerts, observed, { channels: [CHAT], isSilenced, now });
       alerts = after.alerts;
       for (const { event } of after.news) messages.push(`${event} ${now / 1000}`);
     }
@@ -73,7 +73,7 @@ test("no quorum replaces one failure away, without an all-clear or a new message
     const after = progress(
       alerts,
       { problems, isOver: () => cause !== "no_quorum" },
-      { channels, isMuted: () => false, now },
+      { channels, isSilenced: () => false, now },
     );
     alerts = after.alerts;
     messages.push(...after.news.map(({ event, alert }) => `${event} ${alert.id}`));
@@ -92,7 +92,11 @@ test("an alert that returns keeps the time at which it first began", () => {
   let alerts: readonly StoredAlert[] = [];
   const times = [true, true, false, true, false, true].map((isSeen, index) => {
     const observed: ObservedProblems = { problems: isSeen ? [PROBLEM] : [], isOver: () => !isSeen };
-    ({ alerts } = progress(alerts, observed, { channels: [CHAT], isMuted: () => false, now: 1000 + index * 60_000 }));
+    ({ alerts } = progress(alerts, observed, {
+      channels: [CHAT],
+      isSilenced: () => false,
+      now: 1000 + index * 60_000,
+    }));
     return alerts[0]?.firstSince;
   });
   expect(times).toEqual([undefined, undefined, undefined, 1000, 1000, 1000]);
@@ -102,7 +106,7 @@ test("an alert that returns lists its earlier occurrences for an hour, and at mo
   let alerts: StoredAlert[] = [];
   const listAt = (now: number, isSeen: boolean) => {
     const observed = { problems: isSeen ? [PROBLEM] : [], isOver: () => !isSeen };
-    ({ alerts } = progress(alerts, observed, { channels: [CHAT], isMuted: () => false, now }));
+    ({ alerts } = progress(alerts, observed, { channels: [CHAT], isSilenced: () => false, now }));
     return alertListOf({ ...readState(null), alerts }, new Map(), { now, browsers: CHAT.id }).alerts[0];
   };
   listAt(0, true);
@@ -121,7 +125,7 @@ test("an outage that is too short for any message is listed for an hour, as is t
   const listAt = (seconds: number, problems: readonly Problem[]) => {
     const now = seconds * 1000;
     const observed = { problems, isOver: () => problems.length === 0 };
-    const after = progress(alerts, observed, { channels: [CHAT], isMuted: () => false, now });
+    const after = progress(alerts, observed, { channels: [CHAT], isSilenced: () => false, now });
     expect(after.news).toEqual([]);
     alerts = after.alerts;
     return alertListOf({ ...readState(null), alerts }, new Map(), { now, browsers: CHAT.id }).alerts;

@@ -90,7 +90,7 @@ describe("without the database", () => {
     expect((await list()).alerts).toMatchObject([{ isSilenced: true }]);
     world.isDatabaseDown = false;
     await expectEvents();
-    await alerts.unmute("silence");
+    await alerts.removeSilence("silence");
     await expectEvents("began");
   });
 

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { progress } from "@/lib/alerts/progress";
 import { describeScope, isAlertSilenced } from "@/lib/alerts/silences";
-import type { Mute, Problem, StoredAlert } from "@/lib/alerts/state";
+import type { Problem, Silence, StoredAlert } from "@/lib/alerts/state";
 import { encodeLockScope, matchSilencedLocks } from "@/lib/contract";
 
-function silence(scope: Parameters<typeof encodeLockScope>[0]): Mute {
+function silence(scope: Parameters<typeof encodeLockScope>[0]): Silence {
   return { id: "s", at: 0, until: 1, person: "ann", reason: null, node: null, cause: encodeLockScope(scope) };
 }
 
@@ -22,7 +22,7 @@ const STUCK: Problem = {
 
 test("a group notifies unless all of its locks are silenced, and still resolves", () => {
   let alerts: StoredAlert[] = [];
-  const observe = (names: string[], silences: Mute[]): string[] => {
+  const observe = (names: string[], silences: Silence[]): string[] => {
     const problems =
       names.length === 0
         ? []
@@ -36,7 +36,7 @@ test("a group notifies unless all of its locks are silenced, and still resolves"
             },
           ];
     const channels = [{ id: "chat", causes: [STUCK.cause], afterMs: 0 }];
-    const next = progress(alerts, { problems, isOver: () => true }, { channels, isMuted: () => false, now: 0 });
+    const next = progress(alerts, { problems, isOver: () => true }, { channels, isSilenced: () => false, now: 0 });
     alerts = next.alerts;
     return next.news.map(({ event }) => event);
   };

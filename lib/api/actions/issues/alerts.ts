@@ -19,8 +19,8 @@ import { type ActionContext, type Caller, keyFilterOf, share } from "../context"
 import { resourceSchema } from "../input";
 import { recorded } from "../record";
 
-/** A mute that nobody ends would hide a problem for ever, milliseconds. */
-const MUTE_MS_MAX = 30 * 24 * 60 * 60 * 1000;
+/** The longest silence. One that nobody ends would otherwise hide a problem forever. */
+const SILENCE_MS_MAX = 30 * 24 * 60 * 60 * 1000;
 
 /** `checkScope` checks the permission, because a scope need not be a lock name. */
 const BY_SCOPE = { names: (): string[] => [] };
@@ -32,7 +32,7 @@ const HIDDEN_ALERT = {
   page: "/",
 };
 
-const muteBodySchema = z
+const silenceBodySchema = z
   .strictObject({
     until: momentSchema.describe("When the silence ends, in ISO 8601 or as Unix time in ms; at most 30 days ahead."),
     cause: z
@@ -71,11 +71,11 @@ export const listAlerts = endpoint("GET /alerts", {
   run: (_, context: ActionContext) => share(context, ["alerts"], () => alertsNow(context)),
 });
 
-export const mute = endpoint("POST /alerts/mutes", {
+export const addSilence = endpoint("POST /alerts/mutes", {
   summary: "Silence a lock, a pattern, a node, an alert type or all alerts",
   changes: BY_SCOPE,
   role: "operator",
-  body: muteBodySchema,
+  body: silenceBodySchema,
   answer: alertListSchema,
   async run({ body }, context: ActionContext) {
     const { until, node = null, reason = null } = body;
@@ -83,7 +83,7 @@ export const mute = endpoint("POST /alerts/mutes", {
     const scope = decodeLockScope(cause);
     checkScope(cause, context.caller);
     const at = Math.round(context.cluster.wallClock());
-    if (until <= at || until > at + MUTE_MS_MAX) {
+    if (until <= at || until > at + SILENCE_MS_MAX) {
       throw refusedField("body", "until", until, "must be a time within the next 30 days");
     }
     const id = context.cluster.newId();
@@ -95,14 +95,14 @@ export const mute = endpoint("POST /alerts/mutes", {
       details,
     } as const;
     return recorded(context, intent, async () => {
-      await context.cluster.alerts.mute({ id, at, until, person: context.caller.actor, reason, cause, node });
+      await context.cluster.alerts.addSilence({ id, at, until, person: context.caller.actor, reason, cause, node });
       const answer = await alertsNow(context);
       return { answer, outcome: "muted", details: { ...details, ...describeAlert(cause, answer) } };
     });
   },
 });
 
-export const endMute = endpoint("DELETE /alerts/mutes/{mute}", {
+export const removeSilence = endpoint("DELETE /alerts/mutes/{mute}", {
   summary: "End a silence",
   changes: BY_SCOPE,
   role: "operator",
@@ -118,7 +118,7 @@ export const endMute = endpoint("DELETE /alerts/mutes/{mute}", {
       details: { id: params.mute },
     } as const;
     return recorded(context, intent, async () => {
-      const ended = await context.cluster.alerts.unmute(params.mute);
+      const ended = await context.cluster.alerts.removeSilence(params.mute);
       if (ended === null) throw new AppError("not_found", "Silence not found. It may have expired.");
       const { cause, node, person } = ended;
       const answer = await alertsNow(context);

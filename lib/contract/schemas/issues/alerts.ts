@@ -70,7 +70,7 @@ const alertSchema = z
   .meta({ title: "Alert" });
 
 /** A silence, as stored. */
-export const muteSchema = z.strictObject({
+export const silenceSchema = z.strictObject({
   id: z.string().describe("Silence ID."),
   at: epochMs.describe("When the silence was created (Unix time in ms)."),
   until: epochMs.describe("When the silence ends (Unix time in ms)."),
@@ -107,7 +107,7 @@ export const alertListSchema = z
     alerts: z.array(alertSchema).describe("Ongoing alerts, then those of the last hour."),
     mutes: z
       .array(
-        muteSchema
+        silenceSchema
           .extend({
             resource: z.string().optional().describe("The silenced resource; absent for other scopes."),
             pattern: z.string().optional().describe("Glob pattern of the silenced resources; absent for other scopes."),

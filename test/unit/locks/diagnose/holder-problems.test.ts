@@ -79,7 +79,7 @@ function watch(holders: Record<string, string>, waiters: Record<string, string> 
     });
     const next = progress(alerts, observed, {
       channels: [{ id: "hook", causes: ["stuck"], afterMs: 0 }],
-      isMuted: () => false,
+      isSilenced: () => false,
       now,
     });
     alerts = next.alerts;
