@@ -89,7 +89,9 @@ export const RULES: readonly Rule[] = [
     test: holders.isDeletedByOther,
     sentence: ({ Who, whom, count, clients = [], others = [] }) =>
       `${Who} deleted ${clients.length > 1 && others.some((each) => clients.includes(each)) ? "each other's keys" : `the keys of ${whom}`}${count > 0 ? ", and then held the lock at the same time" : ""}.`,
-    fix({ variant, items: [command], pick }) {
+    fix({ level, variant, items: [command], pick }) {
+      if (level === "guess")
+        return `That may be the holder's own release, through a pool or a worker. Otherwise two clients could work at once: ${COMPARE}.`;
       const sends = `${pick("it sends", "each sends")} ${command} without comparing the token`;
       if (variant === "late") return `After its own TTL has run out, ${sends}. ${LONGER_TTL}, and ${COMPARE}.`;
       return variant === "refused"
@@ -103,7 +105,7 @@ export const RULES: readonly Rule[] = [
     level: "fault",
     test: totals.ofMistake("unchecked_delete", ({ count, after }, { durationMs: ms }) => ({
       ...{ count, ms, variant: after },
-      level: after === "refused" || after === "other" ? "fault" : "harm",
+      level: after === "expired" || after === "overwritten" ? "harm" : "fault",
     })),
     sentence: ({ count, ms = 0, variant = "" }) =>
       `The lock was deleted without comparing the token (at least ${countOf(count, "time")} in ${formatMs(ms)}), apparently by ${DELETERS[variant]?.who}, so two clients could work at once.`,
@@ -224,8 +226,8 @@ export const RULES: readonly Rule[] = [
     level: "harm",
     supersedes: ["late_holder", "expired", "failing_script"],
     test: holders.keepsExtending,
-    sentence: ({ Who, count, pick }) =>
-      `${Who} ${pick("has", "have")} lost the lock, and may still be working: ${pick("its", "their")} last ${count} extensions failed, and no release followed.`,
+    sentence: ({ Who, count, level, pick }) =>
+      `${Who} ${level === "guess" ? "may have" : pick("has", "have")} lost the lock, and may still be working: ${pick("its", "their")} last ${count} extensions failed, and no release followed.`,
     fix: "Make the client check the result of each extension, and stop its work or acquire again when one fails.",
   },
   {
@@ -235,13 +237,13 @@ export const RULES: readonly Rule[] = [
     supersedes: ["split_vote"],
     test: nodes.missesNodes,
     sentence(found) {
-      const { Where, who, count, level, variant, pick } = found;
+      const { Where, who, count, variant, pick } = found;
       const all = count === 1 ? "its attempt had no" : `none of ${pick("its", "their")} ${count} attempts had a`;
       const kept =
         variant === "kept"
           ? ` ${pick("It kept its", "Each kept its")} keys, so it may count only the other nodes.`
           : "";
-      return `${Where} ran no command of ${who}${level === "harm" ? `, so ${all} quorum` : ""}.${kept}${describeErrors(found)}`;
+      return `${Where} ran no command of ${who}${count > 0 ? `, so ${all} quorum` : ""}.${kept}${describeErrors(found)}`;
     },
     fix: "Check the client's list of masters, and its login and network path to these nodes.",
   },

@@ -428,6 +428,59 @@ describe.each(Object.entries(CASES))("%s", (kind, { setup, healthy, says, play }
   });
 });
 
+describe("a program that may be healthy", () => {
+  const takeTurns = (stage: Stage, acquire: (index: number) => void, release: (index: number) => void): void =>
+    stage.repeat(6, 700, (index) => {
+      acquire(index);
+      stage.wait(100);
+      release(index);
+    });
+  const PROGRAMS: Record<string, (stage: Stage) => void> = {
+    "releases with DEL through a pool": (stage) =>
+      takeTurns(
+        stage,
+        (index) => stage.client(11, { port: index % 3 }).acquire(ALL, token(index)),
+        (index) => stage.client(11, { port: (index + 2) % 3 }).delete(ALL),
+      ),
+    "releases with DEL on another host": (stage) =>
+      takeTurns(
+        stage,
+        (index) => stage.client(11 + (index % 2)).acquire(ALL, "1"),
+        (index) => stage.client(12 - (index % 2)).delete(ALL),
+      ),
+    "shortens the TTL instead of a release": (stage) =>
+      takeTurns(
+        stage,
+        (index) => stage.client(11).acquire(ALL, token(index)),
+        (index) => stage.client(11).extend(ALL, token(index), 500),
+      ),
+    "sends EXPIRE for a key that it never had": ({ client, repeat }) =>
+      repeat(4, 300, () => client(11).send(ALL, ["EXPIRE", KEY, 30])),
+  };
+
+  test.each(Object.entries(PROGRAMS))("gets at most a guess if it %s", (_, play) => {
+    for (const setup of [{}, ONE]) {
+      const { findings, text } = playTrace(setup, play);
+      expect(findings.map(({ level }) => level).join(), text).not.toMatch(/harm|fault/);
+    }
+  });
+
+  test("gets no harm if it locks on one of several nodes, and ends its holds as ShedLock does", () => {
+    const { findings, text } = playTrace({}, (stage) =>
+      takeTurns(
+        stage,
+        (index) => stage.client(11 + (index % 2)).acquire("a", token(index)),
+        (index) => stage.client(11 + (index % 2)).send("a", ["SET", KEY, token(10 + index), "XX", "PX", 500]),
+      ),
+    );
+    expect(
+      findings.map(({ level }) => level),
+      text,
+    ).not.toContain("harm");
+    expect(text).toMatch(/so none of their 6 attempts had a quorum. Each kept its keys/);
+  });
+});
+
 describe("the join", () => {
   test.each([
     ["over ::1 and 127.0.0.1", { ...onAll("127.0.0.1"), a: "[::1]" }],

@@ -7,14 +7,16 @@ import { distinct, type Found, type TraceFacts } from "../finding";
 
 export type Test = (facts: TraceFacts) => readonly Found[];
 
-/** Tests each client. Clients with the same nodes and wording share one finding, whose count is their sum. */
+/** Tests each client. Clients with the same level, nodes and wording share one finding, whose count is their sum. */
 export function eachClient(test: (client: JoinedClient, facts: TraceFacts) => Found | null): Test {
   return (facts) => {
     const all = facts.join.clients.flatMap((client) => {
       const found = test(client, facts);
       return found === null ? [] : { ...found, clients: [client.label] };
     });
-    const groups = groupedBy(all, (each) => JSON.stringify([each.nodes, each.variant, each.items, each.databases]));
+    const groups = groupedBy(all, (each) =>
+      JSON.stringify([each.level, each.nodes, each.variant, each.items, each.databases]),
+    );
     return Array.from(groups.values(), (alike) => ({
       ...alike[0],
       clients: alike.flatMap(({ clients }) => clients),

@@ -33,7 +33,8 @@ export function findOverlaps(facts: TraceFacts): Overlap[] {
       // The holders of a semaphore or a read lock share one key.
       !second.keys.some((key) => earlier.keys.includes(key)) &&
       from < findEnd(earlier) &&
-      (facts.join.nodes.length > 1 || findLateUse(earlier, from, facts) !== undefined);
+      (listNodes({ keys: [...earlier.keys, ...second.keys] }).length > 1 ||
+        findLateUse(earlier, from, facts) !== undefined);
     return isOverlap ? { first: earlier, second } : [];
   });
 }
@@ -43,7 +44,8 @@ export function findOverlaps(facts: TraceFacts): Overlap[] {
  * be a pool's or a worker's release of another hold. So on one server it counts only if that node's totals show a mistake.
  */
 function findLateUse(hold: JoinedHold, after: number, { join, totals }: TraceFacts): JudgedRound | undefined {
-  const trustsConnections = isJoined(join) || totals?.mistakes.some(({ kind }) => kind === "unchecked_delete");
+  const trustsConnections =
+    (isJoined(join) && listNodes(hold).length > 1) || totals?.mistakes.some(({ kind }) => kind === "unchecked_delete");
   return hold.uses.find(
     ({ at, commands }) =>
       at > after &&
@@ -57,8 +59,8 @@ function findLateUse(hold: JoinedHold, after: number, { join, totals }: TraceFac
 export interface Deletion {
   readonly round: JudgedRound;
   readonly hold: JoinedHold;
-  /** The holder used the lock afterward. */
-  readonly isProven: boolean;
+  /** The holder's next use of the lock. */
+  readonly use: JudgedRound | undefined;
 }
 
 /** The rounds that deleted keys of a hold whose client still counted on them. */
@@ -74,28 +76,36 @@ export function findDeletions(facts: TraceFacts): Deletion[] {
           : [],
       );
       if (hold === undefined || hold.token === round.token || round.at >= findEnd(hold)) return [];
-      const isProven = findLateUse(hold, round.at, facts) !== undefined;
-      return isProven || overlapped.has(hold) ? { round, hold, isProven } : [];
+      const use = findLateUse(hold, round.at, facts);
+      return use !== undefined || overlapped.has(hold) ? { round, hold, use } : [];
     }),
   );
 }
 
-/** `count` is the number of holds that the deleting client overlapped. */
+/**
+ * `count` is the number of holds that the deleting client overlapped. A pool or a worker also releases what another
+ * connection has acquired, but then no command misses its key.
+ */
 export function isDeletedByOther(facts: TraceFacts): readonly Found[] {
   const deletions = new Map(findDeletions(facts).map((each) => [each.round, each]));
-  const overlaps = deletions.size === 0 ? [] : findOverlaps(facts);
+  const overlaps = groupedBy(findOverlaps(facts), ({ second }) => facts.join.owners.get(second.token));
   return eachClient((client, { join }) => {
     const own = client.rounds.flatMap((round) => deletions.get(round) ?? []);
     const [{ round } = {}] = own;
     if (round === undefined) return null;
-    const proven = new Set(own.flatMap(({ hold, isProven }) => (isProven ? hold : [])));
+    const used = new Set(own.flatMap(({ hold, use }) => (use ? hold : [])));
     const isLate = round.hold !== undefined && round.at > round.hold.validUntil;
+    const variant = isLate ? "late" : round.kind === "clean_up" ? "refused" : "other";
+    const isMissed = own.some(({ use }) => use !== undefined && listDone(use).length < use.commands.size);
+    const isOtherHost = own.some(({ hold }) => join.owners.get(hold.token)?.host !== client.host);
+    const level =
+      isMissed || (isOtherHost && isLate) ? "harm" : isOtherHost && variant === "refused" ? "fault" : "guess";
     return {
+      level,
+      variant,
       others: distinct(own.map(({ hold }) => nameOwner(hold.token, join))),
-      variant: isLate ? "late" : round.kind === "clean_up" ? "refused" : "other",
       items: [listDone(round).some(({ script }) => script) ? "a script" : (listDone(round)[0]?.name ?? "DEL")],
-      count: overlaps.filter(({ first, second }) => proven.has(first) && join.owners.get(second.token) === client)
-        .length,
+      count: level === "guess" ? 0 : (overlaps.get(client) ?? []).filter(({ first }) => used.has(first)).length,
     };
   })(facts);
 }
@@ -159,8 +169,8 @@ export function usesSeparateNodes(facts: TraceFacts): readonly Found[] {
   return shown.length === 0 ? [] : [{ clients, items: shown.map((hold) => joinWithAnd(listNodes(hold))) }];
 }
 
-/** A standby also fails to extend, but then tries to acquire. */
-export const keepsExtending = eachClient(({ rounds }) => {
+/** A standby also fails to extend, but then tries to acquire. A cache also sends EXPIRE for a key that it does not have. */
+export const keepsExtending = eachClient(({ rounds }, { join }) => {
   const isFailed = ({ kind, outcome, commands }: JudgedRound): boolean =>
     kind === "write"
       ? [...commands.values()].every(({ isDone, key, ttlMs }) => !isDone && !key && Number.isFinite(ttlMs))
@@ -169,7 +179,9 @@ export const keepsExtending = eachClient(({ rounds }) => {
   const count = rounds.length - before - 1;
   const wasReleased = rounds[before]?.kind === "release" || rounds[before]?.kind === "clean_up";
   // A client that sets the TTL after each refused attempt has not held the lock.
-  return count < 2 || wasReleased || rounds[before]?.outcome === "failed" ? null : { count };
+  if (count < 2 || wasReleased || rounds[before]?.outcome === "failed") return null;
+  const isHolder = rounds.some(({ kind, hold }) => kind === "extension" || hold !== undefined);
+  return { count, level: isHolder && join.omittedCommands === 0 ? "harm" : "guess" };
 });
 
 /** The nodes on which the first hold's key had gone within its TTL. */

@@ -18,6 +18,8 @@ const LOGIN_ERROR = /WRONGPASS|NOAUTH/;
 const SLOW_MS_MIN = 500;
 /** A node that a client is known to ask may be this late, even if the trace has not measured that. */
 const LATE_MS_MAX = 1700;
+/** Each client needs the delays of all rounds. */
+const usualDelays = new WeakMap<Join, readonly (number | undefined)[]>();
 
 /** A fair lock also refuses without a key, so one server needs rising errors, and several a node that grants. */
 export function rejectsWrites(facts: TraceFacts): readonly Found[] {
@@ -42,6 +44,7 @@ export function rejectsWrites(facts: TraceFacts): readonly Found[] {
   return [{ nodes: rejecting, items: listCodes(rejecting), level: isCause ? "harm" : "fault" }];
 }
 
+/** `count` is the number of attempts, if the other nodes are too few for a quorum. */
 export const missesNodes = eachClient((client, facts) => {
   const attempts = listRounds(client, "attempt");
   const nodes = listMissedNodes(client.rounds, facts.join);
@@ -51,8 +54,10 @@ export const missesNodes = eachClient((client, facts) => {
     [...commands.values()].filter(({ isDone }) => !isDone).length > spare;
   if (nodes.length === 0 || client.isOneServer || attempts.every(isHopeless)) return null;
   const variant = attempts.some(({ outcome }) => outcome === "may_hold") ? "kept" : undefined;
-  const level = nodes.length > spare ? "harm" : "fault";
-  return { nodes, level, variant, count: attempts.length, items: listErrorCodes(nodes, facts) };
+  const count = nodes.length > spare ? attempts.length : 0;
+  // A client that keeps its keys may lock on fewer nodes by design.
+  const level = count > 0 && variant === undefined ? "harm" : "fault";
+  return { nodes, level, variant, count, items: listErrorCodes(nodes, facts) };
 });
 
 /** The nodes that had granted the lock, but ran none of a client's extensions, or none of its releases. */
@@ -151,12 +156,14 @@ function listMissedNodes(rounds: JoinedClient["rounds"], join: Join, lateMs = 0)
   const missed = join.nodes.map(
     ({ node, isTracedThroughout }) => isTracedThroughout && !rounds.some(({ commands }) => commands.has(node)),
   );
-  const delays = missed.includes(true)
-    ? measureDelays(
-        join.clients.flatMap((client) => client.rounds),
-        join,
-      )
-    : [];
+  if (!missed.includes(true)) return [];
+  const delays =
+    usualDelays.get(join) ??
+    measureDelays(
+      join.clients.flatMap((client) => client.rounds),
+      join,
+    );
+  usualDelays.set(join, delays);
   const remainingMs = join.until - (rounds[0]?.at ?? join.until);
   return join.nodes.flatMap(({ node }, index) =>
     missed[index] && remainingMs > Math.max(lateMs, 2 * (delays[index] ?? 0)) ? node : [],

@@ -1,5 +1,6 @@
 // The tests that use what this lock's clients sent besides their commands on it.
 
+import { groupedBy } from "@/lib/contract";
 import { toHost } from "../../effect";
 import type { Join, JoinedClient } from "../../join/join";
 import { distinct, type Found, type TraceFacts } from "../finding";
@@ -17,11 +18,12 @@ export function mayBeDeadlocked({ join }: TraceFacts): readonly Found[] {
   };
   const waiters = new Set(join.clients.filter(isWaiting));
   if (holder === undefined || waiters.size === 0) return [];
+  const byHost = groupedBy(join.clients, ({ host }) => host);
   for (const { node, otherLocks = [] } of join.nodes) {
     const byAddress = mapConnections(node, join);
     // A pool may use another connection for each lock.
     const findClient = (address: string): JoinedClient | undefined => {
-      const [only, second] = join.clients.filter(({ host }) => host === toHost(address));
+      const [only, second] = byHost.get(toHost(address)) ?? [];
       return byAddress.get(address) ?? (second === undefined ? only : undefined);
     };
     for (const { name, attempts, renewers } of otherLocks) {

@@ -49,9 +49,11 @@ export const hasExpired = ofTotals((totals, { join }) => {
   return count > 0 && { count };
 });
 
+/** A holder also shortens the TTL instead of a release, to keep the lock for a least time. */
 export const hasShortenedTtl = ofTotals((totals, facts) => {
   const isShortened = !totals.hasLastTtl && totals.commands.some(({ effect }) => effect?.kind === "shortened_ttl");
-  return isShortened && (hasExpired(facts)[0] ?? false);
+  const count = countExpiries(totals, facts.join);
+  return isShortened && count > 0 && { count, level: totals.lateHolders > 0 ? "fault" : "remark" };
 });
 
 export const isRejected = ofTotals(({ commands }) => {
