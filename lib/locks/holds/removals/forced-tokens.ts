@@ -3,6 +3,9 @@
 // value. A `TokenRemoval` is the audit log's entry for either. It has the result on each node, and `tokenExpiresAt`:
 // when the token would have expired, or null without a TTL. That field is missing if the value is a constant such as
 // `1`, or if the key may be data. Only old-keys.ts uses such removals.
+//
+// The examples continue one history. Five masters, a to e, have the token T, whose *end* (expiry time) is 10:30. At
+// 10:00 a force-expire deletes it from b to e, while a is down.
 
 import type { Confirmation } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
@@ -38,10 +41,17 @@ export function findMarkerProof(forced: Forced, fingerprint: string | null): Con
 }
 
 /**
- * Whether a holder has written its token again after an operator removed it. Both must be true:
- * - The value identifies one holder (`namesHolder`). Otherwise it may just belong to the next hold.
- * - A node from which the token was removed has it in a later reading, with a different expiry. A key with the old
- *   expiry may come from a restored snapshot.
+ * Whether a holder has written its token again after an operator removed it.
+ *
+ * | History                                                  | Returned | Why                                        |
+ * |----------------------------------------------------------|----------|--------------------------------------------|
+ * | 10:01 b has T with the end 10:31                         | yes      | T was removed there, and has a new end.    |
+ * | 10:01 b has T with the end 10:30, to within a second     | no       | It may come from a restored snapshot.      |
+ * | T had no TTL; 10:01 b has T without one                  | no       | It may come from a restored snapshot.      |
+ * | 10:01 a returns with T and the end 10:31                 | no       | T was never removed there.                 |
+ * | b's latest reading was sent at 09:59                     | no       | It is older than the removal.              |
+ * | 09:50 a hold with T was released; 10:01 b has a new end  | no       | A process may use T for each of its holds. |
+ * | T names no holder (`namesHolder`); 10:01 b has a new end | no       | It may belong to the next hold.            |
  */
 export function hasReturned(
   holds: readonly HoldState[],
@@ -51,7 +61,6 @@ export function hasReturned(
   const token = listForced(holds).find((each) => each.fingerprint === fingerprint);
   if (token === undefined) return false;
   const own = holds.filter(({ record }) => record.fingerprint === fingerprint);
-  // A hold with this value was released normally, so a process or thread may use the value for each of its holds.
   const isReused = own.some(({ record, tokenRemovals }) => record.end === "released" && tokenRemovals.length === 0);
   if (isReused || !own.some(({ namesHolder }) => namesHolder)) return false;
   return states.some(({ node, key, silent }) => {
@@ -62,10 +71,19 @@ export function hasReturned(
 }
 
 /**
- * Returns a *claim* for each force-expired token that is still on some master and was on at least two, counting those
- * from which it was deleted. The claim tells the verdict that the token's client needs a majority, so that a key left
- * on one node is not taken for the lock of a single-server client. Its kind is `majority` if the token was on a quorum,
- * and otherwise `several`. Its `at` would date a renewal that proved it, so it is negative infinity here.
+ * The *claims* of force-expired tokens. A claim tells the verdict that the token's client needs a majority, so that a
+ * key left on one node is not taken for the lock of a single-server client. It counts the masters that have the token,
+ * and those from which it was deleted.
+ *
+ * | History                                                 | Claim    | Why                           |
+ * |---------------------------------------------------------|----------|-------------------------------|
+ * | 10:01 a returns with T                                  | majority | T was on a quorum.            |
+ * | T was only on a and b; 10:01 a returns with T           | several  | T was on two masters.         |
+ * | T was only on b; 10:01 b restarts with T                | none     | T was on one master.          |
+ * | 10:01 a returns without T                               | none     | No key is left to judge.      |
+ * | T's library locks on one server; 10:01 a returns with T | none     | Its client needs no majority. |
+ *
+ * A claim's `at` would date a renewal that proved it, so it is negative infinity here.
  */
 export function findForcedClaims(
   forced: Forced,
@@ -78,7 +96,7 @@ export function findForcedClaims(
   return [...new Set(tokens.flatMap(({ fingerprint }) => fingerprint ?? []))].flatMap(
     (fingerprint): PlacementClaim[] => {
       const present = masters.filter(({ key }) => key?.fingerprint === fingerprint);
-      // No claim is made if the token is on no master, or if its library is known to lock on one server.
+      // This is also true if no master has the token.
       if (present.every(({ key }) => key?.recognition?.locksOn === "one_server")) return [];
       const results = tokens.flatMap((token) => (token.fingerprint === fingerprint ? token.nodes : []));
       const deleted = results.filter(isRemoved).map(({ node }) => node);

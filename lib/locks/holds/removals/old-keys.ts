@@ -4,6 +4,10 @@
 // - A force-expire *missed* a node that it selected, and on which the key may have stayed.
 // - It *cleared* a node on which it deleted the value, or found none.
 // - A *finish* is a force-expire of old keys only. It can clear nodes, but stores no records.
+// - A key's *end* is its expiry time.
+//
+// The examples continue one history. Five nodes, a to e, have run since 09:00, and have the value `worker-7` with the
+// end 10:30. At 10:00 a force-expire clears b to e, and misses a, which is down.
 
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../../observe/context";
@@ -53,6 +57,19 @@ export interface ClassifiedKey extends ReadKey {
 }
 
 /**
+ * Gives each node's key its age. Only an old key may be deleted by a finish.
+ *
+ * | After the force-expire at 10:00                              | Age     | Why                                   |
+ * |--------------------------------------------------------------|---------|---------------------------------------|
+ * | 10:01 a is still down                                        | unknown | It cannot be read.                    |
+ * | 10:01 a returns with the end 10:30                           | old     | It has the recorded value and end.    |
+ * | 10:01 a returns with the end 10:45                           | unknown | It was renewed, or is a later hold's. |
+ * | 10:01 a returns with the end 10:30; 10:02 it reports a write | unknown | A later hold can have the same end.   |
+ * | 10:01 b restarts from a snapshot, with the end 10:30         | old     | The restart undid the deletion.       |
+ * | 10:01 b has the value again, without a restart               | newer   | A client wrote it after the deletion. |
+ * | The key had no TTL; 10:01 a returns with it                  | unknown | There is no end to compare.           |
+ * | An engine token without a TTL; 10:01 a returns with it       | old     | No later hold can have that token.    |
+ *
  * @param removals of this lock, in any order
  * @param target a fingerprint whose force-expire counts first, where several have missed a node that cannot be read
  */
@@ -112,15 +129,36 @@ function isCleared(result: NodeResult | undefined): boolean {
   return result !== undefined && !isMissed(result);
 }
 
-/** Only a restart can bring a key back, from a snapshot or a log that lacks the deletion. */
+/**
+ * Whether the key was written after the force-expire had found its node without it. Only a restart can bring a key
+ * back, from a snapshot or a log that lacks the deletion.
+ *
+ * | History                                                       | Newer | Why                                |
+ * |---------------------------------------------------------------|-------|------------------------------------|
+ * | 10:01 b has the value again                                   | yes   | b has not restarted.               |
+ * | 10:01 b restarts, and has the value                           | no    | It may have been restored.         |
+ * | b started under a second before 10:00; 10:01 it has the value | no    | It may have started after 10:00.   |
+ * | 10:01 a returns with the value                                | no    | a was not cleared.                 |
+ * | 10:00 b had another value; 10:01 it has `worker-7`            | yes   | b did not have this value.         |
+ * | 10:00 b had another value; 10:01 it has `worker-8`            | no    | That may be the value that it had. |
+ */
 function isNewerThan(key: ReadKey, removal: TokenRemoval): boolean {
   const result = findResult(removal, key.node);
-  // A node that had another value may have had this one.
   const hadNoSuchKey = isCleared(result) && (result?.result !== "changed" || removal.fingerprint === key.fingerprint);
   return hadNoSuchKey && key.startedAt < removal.at - EXPIRY_READING_ERROR_MS;
 }
 
-/** A restart can undo the deletion, whose own report is no later write. */
+/**
+ * Whether a client is known to have written the key since the force-expire's record of its node.
+ *
+ * | History                                                        | Written | Why                                  |
+ * |----------------------------------------------------------------|---------|--------------------------------------|
+ * | 10:01 a returns, and reports no write                          | no      | No write is known.                   |
+ * | 09:58 a's record; 09:59 a reports a write; it does not restart | yes     | The record's time counts, not 10:00. |
+ * | 10:00 b reports the deletion; 10:01 it restarts with the key   | no      | That report was the force-expire's.  |
+ * | 10:01 b restarts with the key; 10:02 it reports a write        | yes     | The write followed the restart.      |
+ * | 10:01 b has the value again; 10:02 it restarts with that key   | yes     | The key was back before the restart. |
+ */
 function isWrittenSince({ node, writtenAt, foundAt, startedAt }: ReadKey, removal: TokenRemoval): boolean {
   const wasBackBeforeRestart = isCleared(findResult(removal, node)) && foundAt > removal.at && foundAt < startedAt;
   const undoneUntil = Math.min(startedAt, removal.at + EXPIRY_READING_ERROR_MS);
@@ -156,8 +194,17 @@ function decideAgain(
 }
 
 /**
- * Whether a later hold may have this key's end too, as with a fixed end such as midnight. Another node shows that: it
- * was spared or cleared and has such a key, or has a restored one that may be part of a quorum.
+ * Whether the nodes show that a later hold may have this key's end too, as with a fixed end such as midnight. In the
+ * examples, a returns at 10:02 with the end 10:30, and the question is about its key.
+ *
+ * | The other nodes                                     | Later hold | Why                                      |
+ * |-----------------------------------------------------|------------|------------------------------------------|
+ * | 10:01 b gets the value, with the end 10:30          | yes        | b's key is newer, and has the same end.  |
+ * | 10:01 b gets the value, with the end 10:45          | no         | That hold has another end.               |
+ * | 10:00 e was spared and missed; it has the end 10:30 | yes        | e's key was not the previewed hold's.    |
+ * | 10:01 b restarts with the end 10:30                 | no         | a and b are no quorum.                   |
+ * | 10:01 b and c restart with the end 10:30            | yes        | a, b and c may be a later hold's quorum. |
+ * | 10:01 b restarts with the end 10:30; c is down      | yes        | c may complete that quorum.              |
  */
 function mayBeLaterHold(
   key: ReadKey,
@@ -178,8 +225,16 @@ function mayBeLaterHold(
 }
 
 /**
- * The latest force-expire that missed a node, unless a later one has cleared it or its keys have expired. A key without
- * a TTL is never renewed, so a write there ends it too.
+ * The latest force-expire that missed the key's node, and may still have a key there.
+ *
+ * | History                                     | Unfinished | Why                                            |
+ * |---------------------------------------------|------------|------------------------------------------------|
+ * | 10:01 a is still down                       | yes        | It may have the key.                           |
+ * | 10:31 a is still down                       | no         | The keys ended at 10:30.                       |
+ * | 10:05 a finish clears a                     | no         | A later force-expire cleared it.               |
+ * | The preview spared a's key                  | no         | The force-expire was not aimed at it.          |
+ * | The key had no TTL; 12:00 a is still down   | yes        | Such a key never ends.                         |
+ * | The key had no TTL; 10:02 a reports a write | no         | Such a key is not renewed, so it was replaced. |
  */
 function findUnfinished(forceExpires: readonly TokenRemoval[], key: ReadKey, now: number): TokenRemoval | undefined {
   const { node } = key;

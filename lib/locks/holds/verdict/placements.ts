@@ -42,7 +42,20 @@ const LOCKS_MAX = 200;
 export class Placements {
   readonly #counts = new RecentMap<Counts>(PATTERNS_MAX);
 
-  /** Counts a lock by the number of its nodes. @param before as it was judged before */
+  /**
+   * Counts a lock by the number of its nodes. Each example is the history of one token.
+   *
+   * | History                                       | Counted as    | Why                                        |
+   * |-----------------------------------------------|---------------|--------------------------------------------|
+   * | 10:00 on three nodes                          | several       | It is on more than one node.               |
+   * | 10:00 on three nodes; 10:01 on one            | several       | Losing keys does not change its placement. |
+   * | 10:00 `held` on one node                      | one           | Its client may use one server.             |
+   * | 10:00 `held` on one node; 10:01 on three      | several       | The first reading saw only part of it.     |
+   * | 10:00 `held` on one node; 10:01 renewed there | one, extended | Its client needs no majority.              |
+   * | 10:00 `leftover` on one node                  | nothing       | That verdict already assumes a majority.   |
+   *
+   * @param before the lock as it was last judged
+   */
   observe(family: string, before: Judged | undefined, now: Judged): void {
     const { fingerprint, recognition, votes, verdict } = now;
     if (fingerprint === null || recognition?.locksOn !== "either") return;
@@ -54,14 +67,21 @@ export class Placements {
     if (hasSpread) counts.one = Math.max(0, counts.one - 1);
     if (isExtended) counts.extended += 1;
     if (votes > 1) counts.several += 1;
-    // A `leftover` verdict follows from assuming a majority, so it is no evidence against that.
     else if (known === null && verdict !== "leftover") counts.one += 1;
     if (counts.one + counts.several <= LOCKS_MAX) return;
     counts.one /= 2;
     counts.several /= 2;
   }
 
-  /** Whether the verdict of a lock on a minority contradicts the usual placement that has been learned since. */
+  /**
+   * Whether the verdict of a lock on a minority contradicts the usual placement that has been learned since.
+   *
+   * | History                                                                                 | Outdated |
+   * |-----------------------------------------------------------------------------------------|----------|
+   * | 10:00 `held` on one node; 10:05 the usual placement becomes `majority`                  | yes      |
+   * | 10:00 `leftover` or `split`; 10:05 the usual placement is no longer `majority`          | yes      |
+   * | 10:00 `held` on one node; 10:01 renewed there, which is a claim; 10:05 it is `majority` | no       |
+   */
   isOutdated(family: string, { verdict, votes, states, recognition, claims }: Judged): boolean {
     const isOnMinority = votes > 0 && votes < quorumOf(states.length);
     if (!isOnMinority || recognition?.locksOn !== "either" || claims.length > 0) return false;
@@ -69,7 +89,19 @@ export class Placements {
     return isMajority ? verdict === "held" : verdict === "leftover" || verdict === "split";
   }
 
-  /** Where the locks of this family and layout are usually taken; null if too few were seen, or if they differ. */
+  /**
+   * Where the locks of this family and layout are usually taken; null if that is unknown.
+   *
+   * | Locks counted                                   | Placement  | Why                                   |
+   * |-------------------------------------------------|------------|---------------------------------------|
+   * | 4 on several nodes                              | null       | They are too few.                     |
+   * | 5 on one node                                   | one_server | None was on several.                  |
+   * | 5 on several nodes                              | majority   | All were on several.                  |
+   * | 4 on several nodes, 1 on one                    | null       | Too few were on several.              |
+   * | 6 on several nodes, 2 on one                    | majority   | Three quarters were on several.       |
+   * | 6 on several nodes, 3 on one                    | null       | Under three quarters were on several. |
+   * | 20 on several nodes, 1 on one and renewed there | null       | Some client needs no majority.        |
+   */
   ruleOf(family: string, layoutId: string): "majority" | "one_server" | null {
     const { several = 0, one = 0, extended = 0 } = this.#counts.get(nameOf(family, layoutId)) ?? {};
     if (several + one < LOCKS_MIN) return null;
