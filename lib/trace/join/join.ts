@@ -88,9 +88,13 @@ export function joinAttempts(input: JoinInput): Join {
   const owners = new Map<string, JoinedClient>();
   const lastUses = new Map<string, { at: number; gapMs: number }>();
   const unusedKeys = groupedBy(startKeys, ({ token }) => token ?? "");
+  const oneServerTokens = new Set<string>();
   const judge = (token: string, rounds: JudgedRound[], askedCount: number): JudgedRound[] => {
-    const setup = { nodeCount: nodes.length, askedCount, errorMs, listUntraced, isOneServer: input.isOneServer(token) };
-    holds.push(...judgeRounds(token, rounds, { ...setup, startKeys: unusedKeys.get(token) ?? [] }));
+    const isOneServer = input.isOneServer(token);
+    if (isOneServer) oneServerTokens.add(token);
+    const keys = unusedKeys.get(token) ?? [];
+    const setup = { nodeCount: nodes.length, askedCount, errorMs, listUntraced, isOneServer, startKeys: keys };
+    holds.push(...judgeRounds(token, rounds, setup));
     unusedKeys.delete(token);
     const times = rounds.flatMap(({ kind, at }) => (kind === "attempt" ? at : []));
     const gapMs = times.reduce((most, at, index) => Math.max(most, at - (times[index - 1] ?? at)), 0);
@@ -114,7 +118,7 @@ export function joinAttempts(input: JoinInput): Join {
         host,
         isInferred:
           nodes.length > 1 && rounds.some(({ token, kind }) => kind !== "write" && token.startsWith(INFERRED)),
-        isOneServer: [...byToken.keys()].some(input.isOneServer),
+        isOneServer: [...byToken.keys()].some((token) => oneServerTokens.has(token)),
         rounds: rounds
           .filter((round) => round.kind !== "unclear" && round.at >= from && round.at <= until && isWhole(round))
           .sort((a, b) => a.at - b.at),

@@ -87,9 +87,17 @@ export function createTimeline(streams: readonly CommandStream[]): Timeline {
       const { key, value, expiresAt } = commands.start;
       startValues.set(Object.assign(toKey(key), { expiresAt: expiresAt && expiresAt + offsetMs }), value);
     }
+    // The fields are written out, since a spread is slow for the commands of a busy lock.
     return commands.list.map(
       (each): TimedCommand => ({
-        ...each,
+        address: each.address,
+        role: each.role,
+        name: each.name,
+        isDone: each.isDone,
+        values: each.values,
+        ttlMs: each.ttlMs,
+        script: each.script,
+        row: each.row,
         node,
         database,
         at: each.at + offsetMs,
@@ -99,7 +107,10 @@ export function createTimeline(streams: readonly CommandStream[]): Timeline {
     );
   });
   all.sort((a, b) => a.at - b.at);
-  const ours = new Set(all.flatMap(({ database, values }) => (database === null ? values.filter(mayBeToken) : [])));
+  const compared = streams.some(({ database }) => database !== null) ? all : [];
+  const ours = new Set(
+    compared.flatMap(({ database, values }) => (database === null ? values.filter(mayBeToken) : [])),
+  );
   const isOurs = ({ database, values }: TimedCommand): boolean =>
     database === null || values.some((each) => ours.has(each));
   const others = groupedBy(

@@ -10,7 +10,7 @@ import { type Letters, toCommandList } from "./trace-commands";
 import { interpretRows } from "./trace-conclusions";
 
 /** A join blocks the console, and a page asks for one several times a second. The final answer joins more. */
-const JOINED_COMMANDS_MAX = 1500;
+const JOINED_COMMANDS_MAX = 750;
 
 type Joined = Pick<TraceFacts, "join" | "rising" | "nodesWithoutReplica">;
 
