@@ -127,7 +127,7 @@ test("operators and webhooks learn where a holder is, and viewers only whether i
   expect((await expire({ dryRun: true })).answer).toMatchObject({
     connection: { name: NAME },
     mayBeConnected: true,
-    warnings: [{ kind: "connection_open" }],
+    warnings: [{ kind: "connection_open" }, { kind: "may_return" }],
   });
   expect((await expire({ skipConnected: true })).error.code).toBe("status_changed");
   socket.destroy();

@@ -14,6 +14,7 @@ const warningSchema = z
         "holder_not_notified",
         "no_ttl",
         "unchecked_release",
+        "may_return",
         "waiters_not_woken",
         "queue_blocked",
         "connection_open",

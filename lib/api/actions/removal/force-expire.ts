@@ -97,6 +97,11 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
   },
 });
 
+const MAY_RETURN: Warning = {
+  kind: "may_return",
+  text: "If the holder is still running, the lock can return: some libraries recreate a deleted key when they renew it.",
+};
+
 interface Deletion {
   readonly results: NodeResult[];
   /** The nodes on which waiters could not be woken, each with the reason. */
@@ -170,6 +175,8 @@ function reportDeletion(
   const keysFreeMs = freeFromMs(target, results);
   const queueFreeMs = queue === undefined ? 0 : queue.clearsInMs;
   const warnings = [...cautions.warnings];
+  if (dryRun && !oldKeysOnly && context.cluster.layouts.mayReturn(target.identity?.recognition.id ?? ""))
+    warnings.push(MAY_RETURN);
   if (wakeFailures.length > 0) warnings.push(warnOfWakeFailures(wakeFailures.sort()));
   if (queue !== undefined) warnings.push({ kind: "queue_blocked", text: explainFairQueue(queue) });
   const answer = {

@@ -16,7 +16,6 @@ import { CHECK_UNIT } from "../../diagnose/assess/phrases";
 export function hintsOf(lock: LockState, layouts: Layouts): string[] {
   const hints: string[] = [];
   const layoutId = lock.layout?.id ?? "";
-  const holding = lock.nodes.flatMap(({ node, reading }) => (reading === "token" ? [node] : []));
   const isOneServer = layouts.isOneServer(layoutId);
   const alone = lock.nodes.flatMap(({ node, reading, isEnough }) =>
     reading === "token" && (isOneServer || isEnough) ? [node] : [],
@@ -43,11 +42,6 @@ export function hintsOf(lock: LockState, layouts: Layouts): string[] {
   const unread = lock.nodes.flatMap(({ node, reading }) => (reading === "unknown" ? [node] : []));
   if (lock.verdict === "free" && unread.length > 0) {
     hints.push(`A key may remain on ${nameServers(unread, lock.nodes).join(", ")}, which could not be read.`);
-  }
-  if (layouts.mayReturn(layoutId) && holding.length > 0) {
-    hints.push(
-      "Some libraries that write such keys recreate a deleted one when they renew it, so a force-expired lock can return while its holder is running.",
-    );
   }
   return hints;
 }

@@ -39,6 +39,16 @@ const silence = (...names: string[]) => {
 const valueOn = (index: number) => masters[index]?.keys.get("stuck")?.value;
 
 describe("force-expire", () => {
+  test.each([
+    ["lock:a", "3f2b8c1e-7d4a-4b6f-9a1c-5e8d2f7b3c90", true],
+    ["redlock:a", "3f2b8c1e-7d4a-4b6f-9a1c-5e8d2f7b3c90", true],
+    ["lock:a", TOKEN, false],
+  ])("warns in the preview of %s = %s that its library may recreate the key: %s", async (name, value, isWarned) => {
+    for (const master of masters) master.put(name, value, 10_000);
+    const { warnings = [] } = await expire({ dryRun: true, fingerprint: fingerprintOf(value) as string }, name);
+    expect(warnings.some(({ text }) => text.includes("the lock can return"))).toBe(isWarned);
+  });
+
   test("with two silent nodes is partial, and says when their keys die by themselves", async () => {
     silence("d", "e");
     const answer = await expire();

@@ -15,13 +15,8 @@ describe("hints", () => {
     expect(hintsOf(leftover, KNOWN_LAYOUTS).join()).not.toContain("one server");
   });
 
-  test("warn of a client whose holder sets a deleted key anew", () => {
-    const hintsFor = (id: string, more: object = {}) =>
-      hintsOf({ ...lockView("r", more), layout: layoutOf(id) }, KNOWN_LAYOUTS).join();
-    expect(hintsFor("redlock-uuid")).toContain("can return");
-    expect(hintsFor("redlock-key")).toContain("can return");
-    expect(hintsFor("redlock-hex")).not.toContain("can return");
-    expect(hintsFor("redlock-uuid", { verdict: "free", remaining: [null] })).not.toContain("can return");
+  test("leave what matters only before a force-expire to its preview", () => {
+    expect(hintsOf({ ...lockView("r", {}), layout: layoutOf("redlock-uuid") }, KNOWN_LAYOUTS)).toEqual([]);
   });
 
   test("repeat nothing that the other fields say", () => {
