@@ -11,7 +11,16 @@ import { ClockTime } from "../ui/clock-time";
 import { Duration } from "../ui/time-left";
 import { Unknown } from "../ui/tooltip";
 import { useIsNarrow } from "../ui/use-media";
-import { buildChart, type Column, formatValue, METRICS, type MetricName, type Series, sum } from "./metrics";
+import {
+  buildChart,
+  type Column,
+  chooseUnit,
+  formatPattern,
+  METRICS,
+  type MetricName,
+  type Series,
+  sum,
+} from "./metrics";
 
 /** Lightness, chroma and hue. Green, amber and red are reserved for states. */
 const COLORS = ["0.55 0.17 265", "0.76 0.11 215", "0.62 0.16 335", "0.78 0.1 295", "0.52 0.08 215"];
@@ -32,6 +41,11 @@ function findGap({ values, isObserved }: Column): (typeof GAPS)[keyof typeof GAP
   return values === null ? GAPS[isObserved ? "unknown" : "unobserved"] : null;
 }
 
+function describeUnknownWaits([first, ...others]: Stats["patterns"]): string {
+  const more = others.length > 0 ? ` and ${countOf(others.length, "other family")}` : "";
+  return `The wait for ${formatPattern(first?.pattern ?? "")}${more} is unknown: those clients do not report it.`;
+}
+
 /** One stacked column per step. The legend has the values of the whole range, or of the chosen step. */
 export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly metric: MetricName }): ReactNode {
   const { at } = useRange();
@@ -40,15 +54,16 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
   const { series, columns } = buildChart(stats, metric);
   const scale = timeScaleOf({ from: columns[0]?.at ?? stats.from, to }, useZone());
   const highest = Math.max(0, ...columns.map(({ values }) => sum(values ?? [])));
-  const height = scaleLinear({ domain: [0, highest || 1], range: [0, 100] }).nice(3);
+  const unit = chooseUnit(METRICS[metric].units, highest);
+  const height = scaleLinear({ domain: [0, highest / unit.size || 1], range: [0, 100] }).nice(3);
   const ticks = height.ticks(3).filter((tick) => metric !== "expired" || Number.isInteger(tick));
   const chosen = columns.find((column) => at !== null && column.at <= at && at < column.at + stepMs);
-  const unknown = patterns.filter((pattern) => METRICS[metric].amount(pattern) === null).length;
+  const unknown = patterns.filter((pattern) => METRICS[metric].amount(pattern) === null);
   const gaps = columns.map(findGap);
-  const isUnknown = unknown > 0 && unknown === patterns.length;
+  const isUnknown = unknown.length > 0 && unknown.length === patterns.length;
   return (
     <div className="grid gap-x-6 gap-y-2 lg:grid-cols-[minmax(0,1fr)_17rem]">
-      <div className="relative ml-9 h-40">
+      <div className="relative ml-15 h-40">
         <div aria-hidden>
           <TimeAxis scale={scale} count={Math.min(isNarrow ? 3 : 8, Math.max(2, columns.length))} />
         </div>
@@ -60,8 +75,9 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
                 className="absolute inset-x-0 border-line border-t"
                 style={{ bottom: `${height(tick)}%` }}
               >
-                <span className="absolute right-full -translate-y-1/2 pr-1.5 text-[12px] text-mute tabular-nums">
+                <span className="absolute right-full -translate-y-1/2 whitespace-nowrap pr-1.5 text-[12px] text-mute tabular-nums">
                   {tick.toLocaleString("en-US", { notation: "compact", maximumSignificantDigits: 3 })}
+                  {unit.suffix}
                 </span>
               </span>
             ))}
@@ -86,7 +102,10 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
                   {series.map((each, index) => (
                     <i
                       key={each.pattern}
-                      style={{ height: `${height(values[index] ?? 0)}%`, background: getColor(each, series) }}
+                      style={{
+                        height: `${height((values[index] ?? 0) / unit.size)}%`,
+                        background: getColor(each, series),
+                      }}
                     />
                   ))}
                 </span>
@@ -105,7 +124,7 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
         <p className="text-mute">
           {chosen === undefined ? (
             <>
-              {metric === "expired" ? "Total" : "Average"} since <ClockTime at={scale.from} />
+              {metric === "holds" ? "Average" : "Total"} since <ClockTime at={scale.from} />
             </>
           ) : (
             <>
@@ -127,7 +146,7 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
                   {each.name}
                 </span>{" "}
                 <span className="ml-auto tabular-nums">
-                  {value === undefined ? <Unknown reason="Not measured in this step" /> : formatValue(value)}
+                  {value === undefined ? <Unknown reason="Not measured in this step" /> : METRICS[metric].format(value)}
                 </span>
               </li>
             );
@@ -141,7 +160,7 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
               </li>
             ))}
         </ul>
-        {unknown > 0 && !isUnknown && <p className="text-mute">Unknown for {countOf(unknown, "family")}</p>}
+        {unknown.length > 0 && !isUnknown && <p className="wrap-anywhere text-mute">{describeUnknownWaits(unknown)}</p>}
       </section>
     </div>
   );

@@ -1,7 +1,28 @@
-import { OTHER_PATTERNS, type PatternStats, readableKey, type Stats } from "@/lib/contract";
+import { formatDuration, OTHER_PATTERNS, type PatternStats, readableKey, type Stats } from "@/lib/contract";
 
 export const METRIC_NAMES = ["waiting", "holds", "expired"] as const;
 export type MetricName = (typeof METRIC_NAMES)[number];
+
+interface Unit {
+  readonly suffix: string;
+  readonly size: number;
+}
+
+const TIME_UNITS: Metric["units"] = [
+  { suffix: "h", size: 3_600_000 },
+  { suffix: "m", size: 60_000 },
+  { suffix: "s", size: 1000 },
+  { suffix: "ms", size: 1 },
+];
+const RATE_UNITS: Metric["units"] = [
+  { suffix: "/min", size: 1 },
+  { suffix: "/h", size: 1 / 60 },
+  { suffix: "/day", size: 1 / (24 * 60) },
+];
+
+export function chooseUnit(units: Metric["units"], value: number): Unit {
+  return value === 0 ? units[0] : (units.find(({ size }) => value >= size) ?? units.at(-1) ?? units[0]);
+}
 
 interface Metric {
   readonly label: string;
@@ -9,24 +30,39 @@ interface Metric {
   amount(counts: Pick<PatternStats, "holds" | "expired" | "waitMs">): number | null;
   /** The value in the chart. */
   value(amount: number, observedMs: number): number;
+  /** A value with a unit that suits it. */
+  format(value: number): string;
+  /** For the chart's axis, largest first. The first that the highest value reaches is used, or else the last. */
+  readonly units: readonly [Unit, ...Unit[]];
   /** Shown when every value is zero. */
   readonly none: string;
 }
 
 export const METRICS: Readonly<Record<MetricName, Metric>> = {
   waiting: {
-    label: "Waiters",
+    label: "Total wait",
     amount: ({ waitMs }) => waitMs,
-    value: (waitMs, observedMs) => waitMs / observedMs,
+    value: (waitMs) => waitMs,
+    format: (waitMs) => (waitMs === 0 ? "0s" : formatDuration(waitMs)),
+    units: TIME_UNITS,
     none: "No known waiters",
   },
   holds: {
-    label: "Holds per minute",
+    label: "Hold rate",
     amount: ({ holds }) => holds,
     value: (holds, observedMs) => (60_000 * holds) / observedMs,
+    format: formatRate,
+    units: RATE_UNITS,
     none: "No hold ended",
   },
-  expired: { label: "Expired", amount: ({ expired }) => expired, value: (expired) => expired, none: "No hold expired" },
+  expired: {
+    label: "Expired",
+    amount: ({ expired }) => expired,
+    value: (expired) => expired,
+    format: (expired) => expired.toLocaleString("en-US"),
+    units: [{ suffix: "", size: 1 }],
+    none: "No hold expired",
+  },
 };
 
 /** Highest first; unknown comes after zero. */
@@ -93,8 +129,12 @@ export function formatPattern(pattern: string): string {
 }
 
 /** A small value keeps two digits, so that it does not read as zero. */
-export function formatValue(value: number): string {
-  return value.toLocaleString("en-US", value < 10 ? { maximumSignificantDigits: 2 } : { maximumFractionDigits: 0 });
+function formatRate(perMinute: number): string {
+  const { suffix, size } = chooseUnit(RATE_UNITS, perMinute);
+  const rate = perMinute / size;
+  return (
+    rate.toLocaleString("en-US", rate < 10 ? { maximumSignificantDigits: 2 } : { maximumFractionDigits: 0 }) + suffix
+  );
 }
 
 /** Rounds neither a few to 0% nor most to 100%. */

@@ -14,14 +14,14 @@ afterEach(clearBrowser);
 const minute = (ago: number): number => NOW - ago * 60_000;
 
 describe("the chart of Insights", () => {
-  it("starts at the first observed step, divides by the observed time, and has no value for what is unknown", () => {
+  it("starts at the first observed step, divides holds by the observed time, and has no value for what is unknown", () => {
     const steps = [
       { at: minute(4), holds: 30, expired: 0, waitMs: 60_000 },
       { at: minute(1), holds: 6, expired: 0, waitMs: null },
     ];
     const observed = [4, 2, 1].map((ago) => ({ at: minute(ago), ms: ago === 4 ? 30_000 : 60_000 }));
     const stats = statsOf([patternOf("orders:*", { waitMs: 60_000, steps })], { observed });
-    expect(buildChart(stats, "waiting").columns.map(({ values }) => values)).toEqual([[2], null, [0], null]);
+    expect(buildChart(stats, "waiting").columns.map(({ values }) => values)).toEqual([[60_000], null, [0], null]);
     expect(buildChart(stats, "holds").columns.map(({ values }) => values)).toEqual([[60], null, [0], [6]]);
   });
 
@@ -136,6 +136,19 @@ describe("the Insights page", () => {
     expect(screen.getByRole("row", { name: /polled/ }).textContent).toMatch(/≥\s?100.*≥\s?10%/);
     expect(screen.getByRole("button", { name: /About the figures/ })).toBeTruthy();
     expect(screen.getByRole("row", { name: /leader/ }).textContent).not.toMatch(/saturated|~/);
+  });
+
+  it.each([
+    ["waiting", /orders:\* 474ms.*The wait for mail:\* is unknown: those clients do not report it\./],
+    ["holds", /mail:\* 2\/minorders:\* 12\/day/],
+  ])("gives each figure of %s a unit that suits it, and says what is unknown", async (metric, text) => {
+    const patterns = [
+      patternOf("orders:*", { holds: 1, waitMs: 474 }),
+      patternOf("mail:*", { holds: 240, waitMs: null }),
+    ];
+    const observed = Array.from({ length: 120 }, (_, ago) => ({ at: minute(ago + 1), ms: 60_000 }));
+    open(statsOf(patterns, { observed }), `?by=${metric}`);
+    expect((await screen.findByRole("region", { name: "Legend" })).textContent).toMatch(text);
   });
 
   it("does not call a minute unobserved whose waiters are unknown", async () => {
