@@ -5,12 +5,15 @@ import { useEffect, useEffectEvent, useState } from "react";
 import {
   countOf,
   DEFAULT_SORT,
+  findExactName,
   findNameStart,
   foldsData,
+  getLockPath,
   isNameSearch,
   listQuery,
   nameInSearch,
   PRESETS,
+  resourceIdOf,
   splitExclusions,
   splitSearch,
 } from "@/lib/contract";
@@ -25,7 +28,7 @@ import {
   useSearchText,
 } from "@/lib/web";
 import { Button } from "../../ui/button";
-import { Panel } from "../../ui/panel";
+import { Panel, PanelLink } from "../../ui/panel";
 import { FailedState, LoadingState } from "../../ui/states";
 import { AcquireButton } from "../acquire/acquire-dialog";
 import { ExactKeyLine } from "../exact-key";
@@ -78,6 +81,9 @@ export function LocksSection() {
   const [matched, setMatched] = useState<string | null>(null);
   if (matched !== named && !state.isPending && state.data?.total) setMatched(named);
   const exactKey = useExactKey(page === undefined || state.isPending ? "" : search.q, page?.rows ?? []);
+  const exactName = findExactName(search.q);
+  const hasKey = exactKey !== undefined || page?.rows.some(({ resource }) => resource === exactName);
+  const offeredName = hasKey || /[*?]/.test(search.q) ? null : exactName;
   const { q: wanted, exclude } = splitSearch(search.q);
   const hints = searchHints(
     `${wanted} ${splitExclusions(exclude).join(" ")}`,
@@ -165,6 +171,11 @@ export function LocksSection() {
             }
             footer={
               <>
+                {offeredName !== null && (
+                  <p className="px-4 py-2">
+                    <PanelLink href={getLockPath(resourceIdOf(offeredName))}>Open or trace this exact name</PanelLink>
+                  </p>
+                )}
                 {likeData > 0 && (
                   <p className="px-4 py-2 text-[13px] text-mute">
                     {data === null ? "Not listed" : "Listed"}: {countOf(likeData, "key")} named like sessions or other

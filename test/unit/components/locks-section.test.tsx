@@ -38,6 +38,18 @@ describe("the list of locks", () => {
     expect((await screen.findByTitle(/^since 2025/)).textContent.trim()).toBe("–");
   });
 
+  it.each([
+    ["orders:7", [], "/locks/orders%3A7"],
+    ["orders:4", [held], "/locks/orders%3A4"],
+    ["orders:42", [held], undefined],
+    ["orders:*", [], undefined],
+    ["is:stuck", [], undefined],
+  ])("offers the page of a searched name that has no key: %s", async (q, locks, path) => {
+    open(list(lockList(locks)), `?q=${q}`);
+    await screen.findByRole("group", { name: "Filter" });
+    expect(screen.queryByRole("link", { name: "Open or trace this exact name" })?.getAttribute("href")).toBe(path);
+  });
+
   it("counts a free lock that it lists", async () => {
     const free = lockView("free", ["-", "-", "-", "-", "?"], { resource: "orders:43" });
     open(list(lockList([held, free])));
