@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from "react";
 import { type LockState, readableKey } from "@/lib/contract";
 import { type LockPage, useIsMuted, useLockPage } from "@/lib/web";
-import { VERDICT_LOOKS } from "../locks/verdicts";
+import { isRaceWinner, VERDICT_LOOKS } from "../locks/verdicts";
 
 /** Shortest time between two announcements, so that a screen reader can read other text. */
 const QUIET_MS = 5000;
@@ -19,7 +19,7 @@ export function Announcer() {
   useEffect(() => {
     if (page === undefined) return;
     if (before.current !== null) pending.current.push(...verdictChanges(before.current, page));
-    before.current = new Map([...page.known].map(([id, { verdict }]) => [id, verdict]));
+    before.current = new Map([...page.known].map(([id, lock]) => [id, getShownVerdict(lock)]));
   }, [page]);
   useEffect(() => {
     if (isMuted) return;
@@ -41,12 +41,18 @@ export function verdictChanges(
   before: ReadonlyMap<string, LockState["verdict"]>,
   { known }: Pick<LockPage, "known">,
 ): string[] {
-  return [...known.values()].flatMap(({ id, verdict, status, resource, certainty }) => {
+  return [...known.values()].flatMap((lock) => {
+    const { id, status, resource, certainty } = lock;
+    const verdict = getShownVerdict(lock);
     const was = before.get(id);
     return was === undefined || was === verdict || (certainty === "possible" && verdict !== "free")
       ? []
       : [`${readableKey(resource)} is now ${status === "lost" ? status : VERDICT_LOOKS[verdict].word}`];
   });
+}
+
+function getShownVerdict(lock: LockState): LockState["verdict"] {
+  return isRaceWinner(lock) ? "held" : lock.verdict;
 }
 
 function summary(changes: readonly string[]): string {

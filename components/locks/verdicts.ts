@@ -83,9 +83,20 @@ export function isPossibleLock({ certainty, verdict }: LockState): boolean {
   return certainty === "possible" && verdict !== "free";
 }
 
+type Rated = { readonly status: LockStatusKind; readonly severity: Severity | null; readonly votes?: number };
+
+/**
+ * A new hold with a bare quorum while all nodes are up, as contending clients often get. Pages call it held until it
+ * has lasted long enough to be a warning. With one node, "at risk" has no severity either, but is a real risk.
+ */
+export function isRaceWinner({ status, severity, votes = 0 }: Rated): boolean {
+  return status === "at_risk" && severity === null && votes > 1;
+}
+
 /** An unknown state keeps its own color, whatever its severity. */
-export function getLockLook({ status, severity }: { status: LockStatusKind; severity: Severity | null }): VerdictLook {
-  const look = LOCK_STATUS_LOOKS[status];
+export function getLockLook(lock: Rated): VerdictLook {
+  const { status, severity } = lock;
+  const look = LOCK_STATUS_LOOKS[isRaceWinner(lock) ? "held" : status];
   return severity === null || status === "possibly_held" ? look : { ...look, ...SEVERITY_COLORS[severity] };
 }
 
@@ -117,6 +128,7 @@ export function meaningOf(lock: LockState, isSingleNode: boolean): string {
 function explainVerdict(lock: LockState, isSingleNode: boolean): string {
   const { verdict, layout, renewals } = lock;
   if (isSingleNode) return SINGLE_NODE_MEANINGS[verdict] ?? "Its holder is unknown.";
+  if (isRaceWinner(lock)) return VERDICT_LOOKS.held.meaning;
   if (!isHeldByOneKey(lock)) return VERDICT_LOOKS[verdict].meaning;
   if (renewals > 0) return "Held: its client extended it although the key is on one server only.";
   const client = nameLibrary(layout) ?? "its client";

@@ -13,7 +13,7 @@ import { driftMs } from "@/lib/engine/core";
 import { formatDuration, type Timed } from "@/lib/web";
 import { NodeText } from "../../nodes/node-text";
 import { TimeLeft } from "../../ui/time-left";
-import { marginSentence, silentNodes } from "../verdicts";
+import { isRaceWinner, marginSentence, silentNodes } from "../verdicts";
 import { Tile } from "./tile";
 
 /** The keys of one acquire may expire this far apart, since they are set one after the other. Milliseconds. */
@@ -32,7 +32,7 @@ export function ValidityTile({ lock }: Props): ReactNode {
   const isAvailable = freeForOthersMs(lock) === 0 && noteFormerHolder(lock) === null;
   const isOneKeyEnough = verdict === "held" && lock.margin === null;
   const needed = isAssumedHeld(lock)
-    ? `, assumed ${lock.owners ? "one holder" : "enough"}`
+    ? `; assumed to ${lock.owners ? "have one holder" : "need no quorum"}`
     : isOneKeyEnough
       ? ""
       : `, ${quorum} needed`;
@@ -70,7 +70,7 @@ export function ValidityTile({ lock }: Props): ReactNode {
 export function ValidityWarnings({ lock }: Props): ReactNode {
   const { verdict, heldForAtLeastMs: held, nextChance } = lock;
   const free = freeForOthersMs(lock);
-  const hasNoSpare = lock.quorum > 1 && (lock.margin ?? 2) <= 1;
+  const hasNoSpare = lock.quorum > 1 && (lock.margin ?? 2) <= 1 && !isRaceWinner(lock);
   const hasEnd = Boolean(free) && describeRenewing(lock) === null;
   const mayOutlast = silentNodes(lock).length > 0 && deadZone(lock) !== null;
   // The tile and the nodes' rows already explain a lock in doubt.

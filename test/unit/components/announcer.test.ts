@@ -13,3 +13,8 @@ it("announces changed verdicts in words, but neither new nor vanished locks", ()
   );
   expect(verdictChanges(before, lockPageOf(lockList(now), 0))).toEqual(["orders:42 is now at risk"]);
 });
+
+it("does not announce that a contender has won with a bare quorum", () => {
+  const page = lockPageOf(lockList([lockView("at_risk", HELD_SPECS, { severity: null })]), 0);
+  expect(verdictChanges(new Map([["orders%3A42", "held"]]), page)).toEqual([]);
+});

@@ -22,6 +22,15 @@ describe("the lock status", () => {
     expect(tooltip.textContent).toContain("loses the quorum if one more node loses the key");
   });
 
+  it.each([
+    ["a new hold that won a race", 3, null, "held"],
+    ["a bare quorum that has lasted, or with a node down", 3, "warning", "at risk"],
+    ["a lock on the only node, which cannot be extended", 1, null, "at risk"],
+  ] as const)("of %s is right", (_, votes, severity, word) => {
+    show(<LockStatus lock={lockView("at_risk", HELD_SPECS, { votes, severity })} />);
+    expect(screen.getByRole("button").textContent).toBe(word);
+  });
+
   it("says of a client that locks on one server that no majority is asked", async () => {
     const layout = { id: "shedlock", label: "ShedLock", confidence: "certain", isOneServer: true } as const;
     show(<LockStatus lock={lockView("held", [["1c77d0ab", 60_000], "-", "-"], { layout, margin: null })} />);
