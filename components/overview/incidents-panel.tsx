@@ -40,7 +40,7 @@ function Latest({ incidents: all, since, historyUnavailable }: IncidentList) {
   if (incidents.length === 0 && historyUnavailable) return <p className="text-mute">Incident history unavailable</p>;
   // This list is read less often than the state of the nodes.
   if (incidents.length === 0 && cluster !== undefined && clusterStatus(cluster).locking === "stopped")
-    return <p className="text-mute">The current outage is not listed yet</p>;
+    return <p className="text-mute">An outage is in progress</p>;
   if (incidents.length === 0) {
     return (
       <p className="text-mute">

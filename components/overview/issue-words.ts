@@ -262,7 +262,7 @@ const PREDICATES: Readonly<Record<Issue["kind"] | "suspect" | "blocking" | "may_
   no_expiry: ["never expires", "never expire"],
   no_leader: ["has no leader", "have no leader"],
   unclear: ["has an unknown holder", "have unknown holders"],
-  leftover: ["was left on too few nodes", "were left on too few nodes"],
+  leftover: ["has keys on some nodes, but no quorum", "have keys on some nodes, but no quorum"],
   expiring: ["expires before its release"],
   at_risk: ["has no spare node", "have no spare node"],
   expiry: ["has an unusual TTL", "have an unusual TTL"],

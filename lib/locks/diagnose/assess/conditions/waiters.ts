@@ -118,7 +118,7 @@ export const CLIENTS_REFUSED: ConditionRow = {
   },
   advice: (facts) =>
     investigate(
-      `Clients were refused during a trace.${facts.hold.renewals === 0 ? " Unless the key is meant to refuse duplicates, its" : " The"} holder may be slow, hung or gone.`,
+      `Clients were refused during a trace. The holder may be slow, hung or gone.${facts.hold.renewals === 0 ? " If this is an idempotency key, the refusals are normal." : ""}`,
       ...listHolderSteps(facts),
     ),
 };
