@@ -11,7 +11,7 @@ type Props = { readonly family: FamilySummary; readonly missesLocks: boolean; re
 /** The cell that counts a family's held locks, and its other statuses. Only the worst of those has room for a badge. */
 export function FamilyCounts({ family, missesLocks, isOneName }: Props): ReactNode {
   const { unconfirmed = 0, statuses = [], severity, purpose } = family;
-  const held = missesLocks ? family.held : family.held - unconfirmed;
+  const held = missesLocks ? (family.heldBeforeOutage ?? family.held) : family.held - unconfirmed;
   // In an outage, `possibly_held` is the status of nearly every lock, and the column's header says so.
   const [worst, ...others] = statuses.filter(
     (each) =>

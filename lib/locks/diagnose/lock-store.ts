@@ -22,6 +22,7 @@ import { LockInspector, type LockStoreOptions, type TalliedReading } from "./ins
 import { addHolderDetails, markUnreadNodes, toLockState } from "./lock-state";
 import { Neighbors } from "./neighbors";
 import { BaselineCheck } from "./rows/baseline-check";
+import { HeldBeforeOutage } from "./rows/held-before-outage";
 import { LockRows } from "./rows/lock-rows";
 import { LockRow } from "./rows/row";
 import { AccessWatch } from "./waits/accesses";
@@ -61,6 +62,7 @@ export class LockStore {
   readonly traces = new Traces();
   readonly conclusions = new Conclusions();
   readonly harms = new TraceHarms();
+  readonly heldBeforeOutage = new HeldBeforeOutage();
   readonly rows: LockRows;
   readonly accesses: AccessWatch;
   readonly queues: QueueWatch;

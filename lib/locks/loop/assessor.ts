@@ -97,6 +97,7 @@ export class Assessor {
     const signature = `${encodeNodeStates(nodes, context)} ${problems}`;
     if (signature !== this.#nodesSignature) backlog.addAll();
     this.#nodesSignature = signature;
+    store.heldBeforeOutage.update(store.rows.groups, nodes, context);
     this.handleHoldEvents();
     for (const resource of publisher.takeFailed()) this.reassess(resource);
     for (const resource of mirror.expire(view.recentGap)) backlog.add(resource);

@@ -1,6 +1,7 @@
 import { FAMILY_LOCKS_MAX, type FamilySummary, groupedBy, LOCK_STATUSES, PURPOSES, rankSeverity } from "@/lib/contract";
 import { RecentMap } from "../common/recent-map";
 import type { LockStore } from "../diagnose/lock-store";
+import { mayBeHeld } from "../diagnose/rows/held-before-outage";
 import type { LockRow } from "../diagnose/rows/row";
 import type { RowGroup } from "../diagnose/rows/row-groups";
 import { countStatuses } from "../diagnose/rows/status-counts";
@@ -15,7 +16,7 @@ type Traits = Pick<FamilySummary, "library" | "purpose">;
 export interface HeldFamily
   extends Traits,
     Pick<FamilySummary, "family" | "held" | "unconfirmed" | "problems" | "worst" | "statuses" | "status" | "severity">,
-    Pick<FamilySummary, "oldestSince" | "isAgeLowerBound"> {
+    Pick<FamilySummary, "heldBeforeOutage" | "oldestSince" | "isAgeLowerBound"> {
   /** The median duration of the family's normal holds, which excludes stuck ones; null without a baseline. */
   readonly normalMs: number | null;
   readonly oldestResource: string | undefined;
@@ -41,7 +42,9 @@ export class HeldFamilies {
     const byFamily = new Map<string, RowGroup[]>(
       groupedBy(confirmed, ({ first }) => holds.families.find(first.family)),
     );
-    for (const [family] of this.#traits.entries())
+    const before = [...(this.#store.heldBeforeOutage.byFamily ?? [])];
+    const heldBefore = groupedBy(before, ([family]) => holds.families.find(family));
+    for (const [family] of [...this.#traits.entries(), ...heldBefore])
       if (!byFamily.has(family) && holds.families.find(family) === family) byFamily.set(family, []);
     return Array.from(byFamily, ([family, groups]) => {
       const count = (test: (row: LockRow) => boolean): number =>
@@ -56,10 +59,13 @@ export class HeldFamilies {
         purpose: worst?.purpose ?? known?.purpose ?? "mutex",
       };
       if (worst !== undefined) this.#traits.set(family, traits);
+      const held = count(mayBeHeld);
+      const wereHeld = heldBefore.get(family)?.reduce((sum, [, locks]) => sum + locks, 0) ?? 0;
       return {
         ...traits,
         family,
-        held: count(mayBeHeld),
+        held,
+        heldBeforeOutage: wereHeld > held ? wereHeld : undefined,
         unconfirmed: count((row) => mayBeHeld(row) && row.verdict === "possibly_held"),
         problems: count(({ severity }) => severity !== null),
         status: worst?.status ?? "free",
@@ -78,10 +84,6 @@ export class HeldFamilies {
 
 function toLibrary({ recognition }: LockRow): Traits["library"] {
   return recognition && { id: recognition.id, label: recognition.label, confidence: recognition.confidence };
-}
-
-function mayBeHeld({ verdict, wasNotHeld, revoked }: LockRow): boolean {
-  return !revoked && (verdict === "held" || verdict === "at_risk" || (verdict === "possibly_held" && !wasNotHeld));
 }
 
 function compareUrgency(a: LockRow, b: LockRow): number {

@@ -10,9 +10,9 @@ export function useBusyFirst(list: FamilyList | undefined): readonly FamilySumma
   // `lastHeldAt` can fall back after a release, until the statistics include that hold.
   const busyAt = useRef<ReadonlyMap<string, number>>(new Map());
   busyAt.current = new Map(
-    families.map(({ id, held, severity, lastHeldAt }) => [
+    families.map(({ id, held, heldBeforeOutage = held, severity, lastHeldAt }) => [
       id,
-      held > 0 || severity !== null ? readAt : Math.max(lastHeldAt ?? 0, busyAt.current.get(id) ?? 0),
+      heldBeforeOutage > 0 || severity !== null ? readAt : Math.max(lastHeldAt ?? 0, busyAt.current.get(id) ?? 0),
     ]),
   );
   const isIdle = ({ id }: FamilySummary): boolean => readAt - (busyAt.current.get(id) ?? 0) > IDLE_MS;

@@ -14,9 +14,11 @@ export function useIdleFamilies(list: FamilyList | undefined, isFrozen: boolean)
   const { families = [], readAt = 0 } = list ?? {};
   const before = useRef({ activeAt: new Map<string, number>(), folded: [] as readonly string[] });
   const activeAt = new Map(
-    families.map(({ id, family, held, severity }) => [
+    families.map(({ id, family, held, heldBeforeOutage = held, severity }) => [
       id,
-      held > 0 || severity !== null || family.includes("*") ? readAt : (before.current.activeAt.get(id) ?? 0),
+      heldBeforeOutage > 0 || severity !== null || family.includes("*")
+        ? readAt
+        : (before.current.activeAt.get(id) ?? 0),
     ]),
   );
   const idle = [...activeAt].flatMap(([id, at]) => (readAt - at > IDLE_MS ? id : []));

@@ -38,3 +38,17 @@ test("a responsive client names those that it blocks, once its lock has an issue
   expect(await readAt(4)).toMatchObject({ blocks: [] });
   expect(await readAt(60)).toMatchObject({ status: "responsive", waits: 0, blocks: ["mail"] });
 });
+
+test("locks that end during an outage stay counted until it is over", async () => {
+  const { simulation, inventory } = await start();
+  const worker = simulation.worker("billing");
+  simulation.at(1, () => worker.acquire("orders", { ttl: 20 }).acquire("report", { ttl: 1080 }));
+  simulation.at(10, () => simulation.pauseNodes("abc", 50));
+  const countAt = async (time: number) => {
+    await simulation.advanceTo(time);
+    const families = await simulation.clock.until(inventory.listFamilies(true));
+    return Object.fromEntries(families.map(({ family, held, heldBeforeOutage }) => [family, [held, heldBeforeOutage]]));
+  };
+  expect(await countAt(50)).toEqual({ orders: [0, 1], report: [1, undefined] });
+  expect(await countAt(80)).toEqual({ report: [1, undefined] });
+});

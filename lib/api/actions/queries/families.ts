@@ -39,7 +39,7 @@ export async function readFamilies(
   const isLock = inventory.names.createKeyFilter({ role: "viewer", patterns: null });
   const all = [...new Set([...listed.keys(), ...byFamily.keys()])].flatMap((family): FamilySummary[] => {
     const { resources, normalMs, oldestResource: _, ...now } = listed.get(family) ?? { ...FREE, family };
-    const isListed = resources.length + now.problems > 0;
+    const isListed = resources.length + now.problems + (now.heldBeforeOutage ?? 0) > 0;
     if (!isListed && !(byFamily.has(family) && isLock(family))) return [];
     const trend = byFamily.get(family) ?? quiet;
     const typicalMs = normalMs === null ? trend.typicalMs : Math.round(normalMs);
@@ -72,6 +72,8 @@ export async function readFamilies(
     return { oldest, worstLock: worst && summarizeLock(worst) };
   };
   const rates = all.flatMap(({ perSecond }) => perSecond ?? []);
+  const totalHeld = named.reduce((sum, { held }) => sum + held, 0);
+  const totalBefore = named.reduce((sum, { held, heldBeforeOutage = held }) => sum + heldBeforeOutage, 0);
   return {
     readAt,
     families: shown.map((each) => ({
@@ -82,7 +84,8 @@ export async function readFamilies(
     matches: matches.length,
     total: {
       families: named.length,
-      held: named.reduce((sum, { held }) => sum + held, 0),
+      held: totalHeld,
+      ...(totalBefore > totalHeld && { heldBeforeOutage: totalBefore }),
       unconfirmed: named.reduce((sum, { unconfirmed = 0 }) => sum + unconfirmed, 0),
       perSecond: rates.length === 0 ? null : Number(rates.reduce((sum, rate) => sum + rate, 0).toPrecision(3)),
     },

@@ -39,6 +39,9 @@ const familySummarySchema = z
     family: z.string(),
     held: count.describe("Number of locks that are held now, or were when their nodes could last be read."),
     unconfirmed: count.optional().describe("Number of the `held` locks that too few nodes can confirm now."),
+    heldBeforeOutage: count
+      .optional()
+      .describe("Number of locks that were held when the current outage began; absent unless it exceeds `held`."),
     problems: count.describe("Number of locks with an issue, including free ones."),
     status: lockStatusSchema.describe("Status of the family's worst lock; `free` without a lock."),
     severity: severitySchema.nullable().describe("Severity of the family's worst lock; null without an issue."),
@@ -102,6 +105,7 @@ export const familyListSchema = z
         families: count.describe("Number of families."),
         held: count.describe("Number of locks that are held now, or may be."),
         unconfirmed: familySummarySchema.shape.unconfirmed,
+        heldBeforeOutage: familySummarySchema.shape.heldBeforeOutage,
         perSecond: z.number().nonnegative().nullable().describe("Recent acquires per second; null while unknown."),
       })
       .describe("Totals of all families."),
