@@ -3,13 +3,14 @@
 import clsx from "clsx";
 import { ChevronLeft } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import { type Cluster, getLockPath, type IssueList, resourceIdOf } from "@/lib/contract";
-import { type Timed, useCluster, useFamilyTotal, useIssues, useReview } from "@/lib/web";
+import { type Cluster, getLockPath, type IssueList, isOverlapAlert, resourceIdOf } from "@/lib/contract";
+import { type Timed, useAlerts, useCluster, useFamilyTotal, useIssues, useReview } from "@/lib/web";
+import { Fold } from "../locks/detail/fold";
 import { TraceWarningCard } from "../locks/detail/trace-warning";
 import { PanelLink } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Loaded, LoadingState } from "../ui/states";
-import { countIssues } from "./all-clear";
+import { countIssues, mayHideLocks } from "./all-clear";
 import { describeCandidates } from "./candidates";
 import { DemonstrationButton, DemonstrationInvitation } from "./demonstration";
 import { FamilyTable } from "./family-table";
@@ -18,6 +19,7 @@ import { IncidentsPanel } from "./incidents-panel";
 import { IssueCards } from "./issue-cards";
 import { IssuePanel } from "./issue-panel";
 import { OtherDatabasesNotice } from "./other-databases";
+import { OverlapCard } from "./overlap-card";
 import { PossibleRows } from "./possible-rows";
 import { ServerKeys } from "./server-keys";
 import { StateLine } from "./state-line";
@@ -54,6 +56,8 @@ function Overview({ cluster, list }: Props): ReactNode {
   const isCovering = isOpen && !isOnlyOutage;
   // On a phone, an open issue replaces the rest of the page.
   const outsidePanel = clsx("grid grid-cols-1 gap-3", isCovering && "max-md:hidden");
+  const overlaps = useAlerts().data?.alerts.filter((alert) => alert.endedAt === null && isOverlapAlert(alert)) ?? [];
+  const isInOutage = mayHideLocks(cluster);
   const total = useFamilyTotal();
   const review = useReview().data;
   const candidates = describeCandidates(review, list.possible);
@@ -76,15 +80,25 @@ function Overview({ cluster, list }: Props): ReactNode {
     choose(id, "push");
     setOpenCount(openCount + 1);
   };
+  const footer = (
+    <>
+      <PossibleRows groups={review?.groups ?? []} />
+      <OtherDatabasesNotice cluster={cluster} />
+      {hasFooter && <IncidentsPanel />}
+    </>
+  );
   return (
     <>
       <div className={outsidePanel}>
-        <StateLine cluster={cluster} list={list} total={total} candidates={candidates}>
+        <StateLine cluster={cluster} list={list} total={total} overlaps={overlaps.length} candidates={candidates}>
           {isInviting === false && <DemonstrationButton cluster={cluster} />}
         </StateLine>
+        {overlaps.map((alert) => (
+          <OverlapCard key={alert.id} alert={alert} />
+        ))}
       </div>
       <UnreadNotice cluster={cluster} />
-      <DiscoveryNote cluster={cluster} />
+      {!isInOutage && <DiscoveryNote cluster={cluster} />}
       {awaitsIssue && (
         <p className="grid min-h-14 place-items-center rounded-xl border border-line bg-panel text-mute md:min-h-47">
           The demonstration's next issue will appear here.
@@ -144,9 +158,14 @@ function Overview({ cluster, list }: Props): ReactNode {
         )}
         {isInviting && <DemonstrationInvitation cluster={cluster} />}
         <FamilyTable cluster={cluster} />
-        <PossibleRows groups={review?.groups ?? []} />
-        <OtherDatabasesNotice cluster={cluster} />
-        {hasFooter && <IncidentsPanel />}
+        {isInOutage ? (
+          <Fold label="Notices and incidents">
+            <DiscoveryNote cluster={cluster} />
+            {footer}
+          </Fold>
+        ) : (
+          footer
+        )}
       </div>
     </>
   );

@@ -28,6 +28,8 @@ type Props = {
   readonly cluster: Cluster;
   readonly list: IssueList;
   readonly total: FamilyList["total"] | undefined;
+  /** The number of firing alerts about overlaps. Each counts as a critical issue. */
+  readonly overlaps: number;
   /** See `describeCandidates`. */
   readonly candidates: string | null;
   readonly children: ReactNode;
@@ -36,11 +38,12 @@ type Props = {
 const TONE_COLORS: Readonly<Record<string, string>> = { ok: "text-mute", risk: "text-risk", unk: "text-unk" };
 
 /** Health, how busy the application is, the nodes and Acquire. */
-export function StateLine({ cluster, list, total, candidates, children }: Props): ReactNode {
-  const older = countIssues(list) === 0 ? describeOlderLocks(list) : null;
+export function StateLine({ cluster, list, total, overlaps, candidates, children }: Props): ReactNode {
+  const issues = countIssues(list) + overlaps;
+  const older = issues === 0 ? describeOlderLocks(list) : null;
   const { isClear, title } = assessAllClear(cluster, candidates !== null, older);
   const Icon = isClear ? Check : CircleQuestionMark;
-  const worst = list.causes[0]?.severity ?? (list.traceWarnings && "warning");
+  const worst = overlaps > 0 ? "critical" : (list.causes[0]?.severity ?? (list.traceWarnings && "warning"));
   const count = (of: (issue: Issue) => number): number => list.causes.reduce((sum, issue) => sum + of(issue), 0);
   const waiting = count((issue) => issue.waiting?.count ?? 0);
   // A node's failure can merge issues, but it does not lower the number of their locks, which Locks shows too.
@@ -48,7 +51,10 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   // The lists call a lost lock "lost", whatever its verdict is.
   const unknown = count(({ kind, counts }) => (kind === "lost" ? 0 : counts.possibly_held));
   const figures = [
-    affected > 0 && `${markLowerBound(countOf(affected, "lock"), list.total > list.causes.length)} affected`,
+    // An outage affects every lock, also those that have ended since. `describeHeld` counts them.
+    affected > 0 &&
+      !mayHideLocks(cluster) &&
+      `${markLowerBound(countOf(affected, "lock"), list.total > list.causes.length)} affected`,
     waiting > 0 && `${waiting.toLocaleString("en-US")} waiting`,
     total && describeHeld(total, cluster),
     unknown > 0 && !mayHideLocks(cluster) && `${unknown.toLocaleString("en-US")} unknown`,
@@ -74,7 +80,7 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
         ) : locking === "stopped" && n > 1 ? (
           "No quorum"
         ) : (
-          countOf(countIssues(list), "issue")
+          countOf(issues, "issue")
         )}
       </h2>
       <p className="min-w-0 grow basis-44 xl:line-clamp-2 xl:basis-0 text-[13px] text-mute tabular-nums leading-[18px] max-sm:min-h-9 max-sm:content-center">
@@ -109,12 +115,14 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   );
 }
 
-function describeHeld({ families, held, unconfirmed = 0 }: FamilyList["total"], cluster: Cluster): string {
+function describeHeld(total: FamilyList["total"], cluster: Cluster): string {
+  const { families, held, unconfirmed = 0, heldBeforeOutage = held } = total;
   const format = (locks: number): string =>
     markLowerBound(locks.toLocaleString("en-US"), cluster.gaps?.includes("new_names") ?? true);
-  if (mayHideLocks(cluster))
-    return held ? `${format(held)} held before the outage, not yet expired` : "Held locks unknown";
-  return families === 0 ? "No confirmed locks" : `${format(held - unconfirmed)} held`;
+  if (!mayHideLocks(cluster)) return families === 0 ? "No confirmed locks" : `${format(held - unconfirmed)} held`;
+  if (heldBeforeOutage === 0) return "Held locks unknown";
+  const ended = heldBeforeOutage > held ? `, ${(heldBeforeOutage - held).toLocaleString("en-US")} ended since` : "";
+  return `${format(heldBeforeOutage)} held before the outage${ended}`;
 }
 
 /** The states that a node's square shows without a word. */

@@ -109,13 +109,14 @@ test("without a quorum, the counts are those from before the outage", async ({ p
   const down = servers.slice(2);
   await down[0]?.shutDown();
   await untilVoting(2);
-  await expectOverview(page, 2, "held before the outage, not yet expired", "Held before the outage");
+  await expectOverview(page, 2, "held before the outage", "Held before the outage");
   const issue = page.getByRole("article", { name: "3 nodes are down" });
   await expect(issue.getByRole("heading")).toHaveText("3 nodes are down, so no lock can be acquired or extended");
   await expect(issue).toContainText(`Restore at least 1 node. ${RESTART_WARNING}`);
   await expect(issue.getByRole("listitem")).toHaveText([new RegExp(`^${nameNodes(down)} down for .*refused$`)]);
   await expect(issue.getByRole("link", { name: `${LOCKS.length} locks: unknown` })).toBeVisible();
-  await expect(region(page, "Incidents")).toContainText(/Ongoing|not listed yet/);
+  await page.getByRole("button", { name: "Notices and incidents" }).click();
+  await expect(region(page, "Incidents")).toContainText(/Ongoing|in progress/);
 
   await expectLockPage(page, down);
   await expect(region(page, "Per-node state").locator("p")).toHaveCount(0);

@@ -6,6 +6,7 @@ import { FollowedList, followedWords } from "@/components/overview/followed-list
 import { OverviewSection } from "@/components/overview/overview-section";
 import {
   type Advice,
+  type Alert,
   type Cluster,
   codedIdOf,
   type FamilySummary,
@@ -77,6 +78,7 @@ async function open(
     cluster = clusterOf(),
     families = { now: [familyOf("order:*", { held: 2, perSecond: 0.2, minutes: [0.2] })] },
     events = [],
+    alerts = [],
     list = {},
     advice = lockDetail().advice,
     family = lockDetail(held("first")).family,
@@ -84,6 +86,7 @@ async function open(
     family?: LockDetail["family"];
     advice?: Advice;
     events?: HistoryEvent[];
+    alerts?: Alert[];
     list?: Partial<IssueList>;
     url?: string;
     families?: { now: FamilySummary[] };
@@ -97,6 +100,7 @@ async function open(
         families: families.now.length,
         held: 2,
         unconfirmed: families.now[0]?.unconfirmed,
+        heldBeforeOutage: families.now[0]?.heldBeforeOutage,
         perSecond: 0.2,
       };
       return [{ readAt: held("first").readAt, families: families.now, matches: total.families, total }];
@@ -105,6 +109,7 @@ async function open(
     "GET /locks/second": () => [lockDetail(held("second"))],
     "GET /causes": () => [causeList(causes.now, list)],
     "GET /incidents": () => [{ since: incidentOf().at, incidents: [] }],
+    "GET /alerts": () => [{ readAt: 3, alerts, mutes: [], webhooks: [], deliveries: [] }],
     "GET /audit": () => [{ entries: [], nextCursor: null }],
     "GET /history": ({ query }) => [
       {
@@ -117,7 +122,44 @@ async function open(
   await screen.findByRole("region", { name: "State" });
 }
 
+function stopThreeNodes(cluster = clusterOf()): Cluster {
+  const nodes = cluster.nodes.map((node, at) => (at < 2 ? node : { ...node, state: "down" as const, voting: false }));
+  return { ...cluster, nodes, voting: 2, canLose: -1 };
+}
+
 describe("the Overview", () => {
+  it("still counts the locks that have ended during an outage", async () => {
+    const now = [familyOf("order:*", { held: 0, heldBeforeOutage: 4 })];
+    await open({ now: [first] }, { cluster: stopThreeNodes(), families: { now } });
+    expect((await screen.findByRole("row", { name: /order:/ })).textContent).toContain("4 held before");
+    const state = screen.getByRole("region", { name: "State" }).textContent;
+    expect(state).toContain("No quorum4 held before the outage, 2 ended since");
+  });
+
+  it("folds notices and incidents during an outage", async () => {
+    const problems = [{ kind: "other_database" as const, node: "a", message: "Database 1 has keys." }];
+    const cluster = clusterOf({ reading: { complete: true, problems } });
+    await open({ now: [first] }, { cluster: stopThreeNodes(cluster) });
+    await screen.findByRole("table", { name: "Families" });
+    const listFolded = () => screen.queryAllByRole("region", { name: /Incidents|Other databases/ });
+    expect(listFolded()).toEqual([]);
+    await press("Notices and incidents");
+    expect(listFolded()).toHaveLength(2);
+  });
+
+  it("shows an overlap above the warnings while its alert fires, and counts it", async () => {
+    const alert = { cause: "two_holders", text: "", nextStep: "Stop one.", page: "/", since: 1, raisedAt: 1 } as const;
+    const alerts = [
+      { ...alert, id: "two_holders-restarted", title: "Two clients held a lock", endedAt: null },
+      { ...alert, id: "two_holders-flushed", title: "An earlier overlap", endedAt: 2 },
+      { ...alert, id: "two_holders-lost", title: "A risk, which is an issue", endedAt: null },
+    ];
+    await open({ now: [{ ...first, severity: "warning" }] }, { alerts });
+    expect((await screen.findByRole("region", { name: "Overlap" })).textContent).toContain("Stop one.");
+    const headings = screen.getAllByRole("heading", { level: 2 }).map(({ textContent }) => textContent);
+    expect(headings.slice(0, 3)).toEqual(["2 issues", "Two clients held a lock", expect.stringMatching(/^first/)]);
+  });
+
   it("counts the harm that traces found, and shows it with its fix and without a removal", async () => {
     const warning = { kind: "lost_lock", text: "A client has lost the lock.", fix: "Stop it.", at: Date.now() };
     const traceWarnings = ["first", null].map((resource) => ({ ...warning, resource }));

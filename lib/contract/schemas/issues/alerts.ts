@@ -174,3 +174,8 @@ export type AlertCause = (typeof ALERT_CAUSES)[number];
 export type Successor = z.infer<typeof successorSchema>;
 export type Alert = z.infer<typeof alertSchema>;
 export type AlertList = z.infer<typeof alertListSchema>;
+
+/** Whether an alert is about overlaps that happened. The other alerts of its type are about the risk of one. */
+export function isOverlapAlert({ id, cause }: Alert): boolean {
+  return cause === "two_holders" && !/^two_holders-(lost|primaries)/.test(id);
+}
