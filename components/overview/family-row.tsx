@@ -90,7 +90,13 @@ export function FamilyRow({ family, list, missesLocks, lone, isExpanded, onToggl
       </td>
       {held === 0 && !lock && lastHeldAt !== null && status !== "lost" ? (
         <td className="flex min-h-6 items-center gap-1 text-[13px] text-mute max-lg:col-span-full">
-          last held <ClockTime at={lastHeldAt} />
+          {family.heldBeforeOutage ? (
+            "ended"
+          ) : (
+            <>
+              last held <ClockTime at={lastHeldAt} />
+            </>
+          )}
         </td>
       ) : (
         <HoldCell lock={lock && timedWithin(list, lock)} oldest={oldest} isOneOfMany={!isOneName} />

@@ -90,7 +90,13 @@ function Overview({ cluster, list }: Props): ReactNode {
   return (
     <>
       <div className={outsidePanel}>
-        <StateLine cluster={cluster} list={list} total={total} overlaps={overlaps.length} candidates={candidates}>
+        <StateLine
+          cluster={cluster}
+          list={list}
+          total={total}
+          overlaps={overlaps.length}
+          candidates={isInOutage ? null : candidates}
+        >
           {isInviting === false && <DemonstrationButton cluster={cluster} />}
         </StateLine>
         {overlaps.map((alert) => (

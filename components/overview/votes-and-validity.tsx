@@ -1,10 +1,11 @@
 import type { ReactNode } from "react";
-import { type FamilySummary, findUnconfirmedValidity } from "@/lib/contract";
-import type { Timed } from "@/lib/web";
+import { type FamilySummary, findUnconfirmedValidity, noteUnextendable } from "@/lib/contract";
+import { type Timed, useCluster } from "@/lib/web";
 import { LockPips, measurePips } from "../locks/pips";
 import { ValidityBar } from "../locks/validity-bar";
 import { UnconfirmedValidity } from "../locks/validity-note";
 import { TimeLeft } from "../ui/time-left";
+import { mayHideLocks } from "./all-clear";
 
 type Props = {
   readonly lock: Timed<NonNullable<FamilySummary["oldest"]>>;
@@ -21,6 +22,9 @@ function measureVotes(nodeCount: number): number {
 export function VotesAndValidity({ lock, note = null }: Props): ReactNode {
   const { verdict, heldForAtLeastMs: remainingMs, fullMs, takenAt } = lock;
   const unconfirmed = findUnconfirmedValidity(lock);
+  const cluster = useCluster().data;
+  // The outage's headline already says that no lock can be extended.
+  const isExplained = cluster !== undefined && mayHideLocks(cluster) && noteUnextendable(lock) !== null;
   return (
     <span className="flex min-w-0 items-center gap-2.5 whitespace-nowrap tabular-nums">
       <span style={{ width: measureVotes(lock.nodes.length) }} className="flex shrink-0 max-[23rem]:w-auto!">
@@ -39,7 +43,7 @@ export function VotesAndValidity({ lock, note = null }: Props): ReactNode {
           </span>
         </>
       ) : unconfirmed !== null ? (
-        <UnconfirmedValidity {...unconfirmed} takenAt={takenAt} />
+        <UnconfirmedValidity {...unconfirmed} caption={isExplained ? "" : unconfirmed.caption} takenAt={takenAt} />
       ) : (
         <span className="text-mute">{verdict === "possibly_held" ? "validity unknown" : "not held"}</span>
       )}

@@ -136,11 +136,13 @@ describe("the Overview", () => {
     expect(state).toContain("No quorum4 held before the outage, 2 ended since");
   });
 
-  it("folds notices and incidents during an outage", async () => {
+  it("shows only the outage and the table, and folds notices and incidents", async () => {
+    const oldest = lockView("possibly_held", [["8f3a91c2", 9000], "-", "?", "?", "?"], { holderValidityMs: 9000 });
+    const families = { now: [familyOf("a:*", { held: 1, oldest })] };
     const problems = [{ kind: "other_database" as const, node: "a", message: "Database 1 has keys." }];
     const cluster = clusterOf({ reading: { complete: true, problems } });
-    await open({ now: [first] }, { cluster: stopThreeNodes(cluster) });
-    await screen.findByRole("table", { name: "Families" });
+    await open({ now: [first] }, { cluster: stopThreeNodes(cluster), families });
+    expect((await screen.findByRole("table", { name: "Families" })).textContent).toMatch(/\ds $/);
     const listFolded = () => screen.queryAllByRole("region", { name: /Incidents|Other databases/ });
     expect(listFolded()).toEqual([]);
     await press("Notices and incidents");
