@@ -22,7 +22,7 @@ export function UnconfirmedValidity({ remainingMs, caption, takenAt }: CellProps
   return (
     <span className="block leading-[15px]">
       <TimeLeft remainingMs={remainingMs} takenAt={takenAt} never="unlimited" over="elapsed" />{" "}
-      <span className="block whitespace-normal text-[11px] text-risk leading-3">{caption}</span>
+      <span className="block whitespace-normal text-[11px] text-risk leading-3 empty:hidden">{caption}</span>
     </span>
   );
 }
