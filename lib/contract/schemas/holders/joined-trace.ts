@@ -124,7 +124,7 @@ export const joinedTraceSchema = z
           .meta({ title: "JoinedClient" }),
       )
       .describe("The clients that wrote the key, or tried to."),
-    timeline: timelineSchema.optional(),
+    timeline: timelineSchema.optional().describe("What each client did over time."),
     notes: z.array(z.string()).describe("What the table leaves out."),
   })
   .meta({ title: "JoinedTrace" })
