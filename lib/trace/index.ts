@@ -8,4 +8,4 @@ export { isComplete, summarize } from "./answer/summary";
 export { concealFinding, listFindings, selectFindings, wordFinding } from "./find/find";
 export type { Finding, TraceFacts } from "./find/finding";
 export { findLastKey } from "./find/tests/totals";
-export { type Join, joinAttempts } from "./join/join";
+export { joinAttempts } from "./join/join";

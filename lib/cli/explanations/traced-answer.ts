@@ -53,12 +53,21 @@ export function explainWithTrace(
   lock: LockDetail,
   trace: Trace,
   { values, output }: Arguments,
+  session: Session,
 ): Explanation {
   const isVerbose = values.verbose === true;
   const answer = readTraceAnswer(trace);
   const { level = "remark" } = answer.findings[0] ?? {};
+  const { clients = [], notes: tableNotes = [] } = trace.joined ?? {};
+  // The reading describes one moment, which says little about a lock that is taken and released.
+  const isInUse =
+    clients.some(({ rows }) => rows.some(({ kind, quorums }) => kind === "attempt" && quorums > 0)) &&
+    clients.some(({ rows }) => rows.some(({ kind }) => kind === "release"));
   // A lock with an issue of its own still needs its advice, unless the trace has found the harm.
-  const leads = level === "harm" || (level !== "remark" && lock.diagnosis.headline === null);
+  const leads =
+    level === "harm" || ((level !== "remark" || (isInUse && !isVerbose)) && lock.diagnosis.headline === null);
+  const hasTable = clients.length > 0 && (leads || isVerbose);
+  const warnings = answer.warnings.filter((note) => hasTable || clients.length > 0 || !tableNotes.includes(note));
   const print = (lines: readonly string[]): void => lines.map(plain).forEach(output.print);
   return {
     fields: { ...read.fields, trace: { ...answer, joined: trace.joined } },
@@ -71,10 +80,13 @@ export function explainWithTrace(
         ({ kind }) => leads || !(kind in CONCLUSION_LABELS || IN_READING.includes(kind)),
       );
       print(formatTraceAnswer({ ...answer, findings }, isVerbose));
-      if (trace.joined?.clients.length && (leads || isVerbose))
-        print(["", ...formatJoinedTrace(trace.joined, trace.startedAt, null)]);
+      if (trace.joined && hasTable) print(["", ...formatJoinedTrace(trace.joined, trace.startedAt, null)]);
       print([describeTracedNodes(trace)]);
-      for (const note of [...answer.warnings, ...(isVerbose ? answer.details : [])]) output.note(plain(note));
+      if (clients.length === 0 && lock.verdict === "free")
+        print([
+          `If a client is refused all the same, list the keys that it asks for: ${session.formatCommand(["trace"])}`,
+        ]);
+      for (const note of [...warnings, ...(isVerbose ? answer.details : [])]) output.note(plain(note));
     },
   };
 }

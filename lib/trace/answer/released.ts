@@ -8,6 +8,7 @@ const FINDINGS_MAX = 3;
 const JOINED_KINDS: Readonly<Record<string, JoinedTrace["findings"][number]["kind"]>> = {
   shared_token: "overlap",
   deleted_by_other: "overlap",
+  overwritten_by_other: "overlap",
   separate_nodes: "overlap",
   outlasts_ttl: "overlap",
   lost_keys: "overlap",

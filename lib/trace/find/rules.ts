@@ -76,10 +76,19 @@ export const RULES: readonly Rule[] = [
     kind: "unconditional_write",
     example: "B sends SET without NX while A holds the key",
     level: "harm",
-    supersedes: [...LOSS, "deleted_by_other", "overwrites"],
+    supersedes: [...LOSS, "deleted_by_other", "overwritten_by_other", "overwrites"],
     test: totals.ofMistake("unconditional_write"),
     sentence: () => "Two clients wrote this key without NX, one over the other's value, so both could work at once.",
     fix: "Acquire with SET key token NX PX milliseconds.",
+  },
+  {
+    kind: "overwritten_by_other",
+    example: "A acquires with NX, B sends SET without it, and A's release finds B's value",
+    level: "harm",
+    supersedes: [...LOSS, "overwrites"],
+    test: holders.isOverwritten,
+    sentence: ({ Who, whom }) => `${Who} wrote over the key of ${whom}, so both could work at once.`,
+    fix: "Make it acquire with SET key token NX PX milliseconds, and not work if that is refused.",
   },
   {
     kind: "deleted_by_other",
@@ -208,7 +217,10 @@ export const RULES: readonly Rule[] = [
       const overlap = count === 0 ? "" : ` Meanwhile, ${pick(whom, "another holder")} had the lock.`;
       return `The work of ${who} outlasts the TTL: ${times}.${overlap}`;
     },
-    fix: `${LONGER_TTL}.`,
+    fix: ({ items: [longer] }) =>
+      longer === undefined
+        ? `${LONGER_TTL}.`
+        : `${LONGER_TTL}. Another client sets ${longer}, so check the unit, and the host's clock if it sends an absolute time.`,
   },
   {
     kind: "lost_keys",
@@ -218,7 +230,7 @@ export const RULES: readonly Rule[] = [
     test: holders.losesKeys,
     sentence: ({ Who, whom, where, nodes: lost = [] }) =>
       `${Who} and ${whom} may have held the lock at the same time. The first had lost its key${lost.length > 0 ? ` on ${where}` : ""} within its TTL.`,
-    fix: "Find what removed the key: an eviction, a flush, a restart or a deletion. History lists what the console saw.",
+    fix: "Find what removed the key: an eviction, a flush, a restart, an overwrite or a deletion. History lists what the console saw.",
   },
   {
     kind: "lost_lock",
@@ -329,6 +341,14 @@ export const RULES: readonly Rule[] = [
     sentence: ({ count, ms = 0 }) =>
       `The TTL was set in a second step (${countOf(count, "time")} in ${formatMs(ms)}), so a crash in between leaves a lock that never expires, and a client that sets it after a refusal keeps the lock alive.`,
     fix: "Set both at once, with SET key token NX PX milliseconds.",
+  },
+  {
+    kind: "removed_ttl",
+    example: "A renews with SET key token XX",
+    level: "fault",
+    test: totals.hasRemovedTtl,
+    sentence: ({ Who }) => `${Who} removed the lock's TTL with SET, so the lock never expires if its holder crashes.`,
+    fix: "Renew with PEXPIRE, or add PX to that SET.",
   },
   {
     kind: "late_holder",

@@ -12,7 +12,7 @@ const RENEWAL_SHARE_MIN = 0.25;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * - may_hold: it kept a majority of the nodes that its client asks, which are fewer than all
+ * - may_hold: it kept a majority of the nodes that its client asks, which are fewer than all; or it extended fewer keys
  * - too_late: its keys were on a majority only after its client had begun to release them, or its TTL had passed
  * - unknown: nodes that were not traced may have completed a quorum
  */
@@ -98,7 +98,7 @@ export function judgeRounds(token: string, rounds: readonly JudgedRound[], setup
       hold = { token, outcome, from, keys, validUntil, usedAt: from, isReleased: false, uses: [] };
       holds.push(hold);
     } else if (round.kind === "extension") {
-      const needed = hold?.outcome === "may_hold" ? quorumOf(setup.askedCount) : quorum;
+      const needed = hold?.outcome === "may_hold" ? Math.min(quorumOf(setup.askedCount), hold.keys.length) : quorum;
       const mayHaveQuorum = done.length + countMissing(round, setup) >= needed;
       // Some holders then write their key to the nodes that lack it, and ask no others.
       const isRefill = done.length > 0 && done.every(({ at, key }) => key?.from === at);
@@ -171,9 +171,14 @@ function judgeAttempt(
     retry.at - (releasedAt < retry.at ? releasedAt : round.at) < Math.min(RETRY_MS_MAX, RENEWAL_SHARE_MIN * ttlMs);
   const keptMs = Math.min(...grants.map(({ until }) => until)) - setup.errorMs - round.at;
   const isKept = setup.askedCount === 1 || keptMs > 2 * spreadMs + WORK_MS_MIN;
-  const ownStart = findStart(quorumOf(setup.askedCount));
+  // A client that extends its keys twice, without asking for more, counts on them.
+  const isExtended =
+    !round.token.startsWith(INFERRED) &&
+    next.length > 1 &&
+    next.slice(0, 2).every((each) => each.kind === "extension" && listDone(each).length === grants.length);
+  const ownStart = findStart(isExtended ? Math.max(1, grants.length) : quorumOf(setup.askedCount));
   if (grants.length + countMissing(round, setup) >= quorum) return { outcome: "unknown", from: round.at };
-  return ownStart !== undefined && isKept && !isRetried
+  return ownStart !== undefined && isKept && (isExtended || !isRetried)
     ? { outcome: "may_hold", from: ownStart }
     : { outcome: "failed", from: round.at };
 }

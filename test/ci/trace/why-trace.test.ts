@@ -59,6 +59,17 @@ test("a healthy lock gets the reading with its holder, the exit code of why, and
   expect(code).toBe(plain.code);
 });
 
+test("a lock that is taken and released gets the table of its clients, and no advice about one moment", async () => {
+  const [holder, token] = [await connectFrom("127.0.0.11", cli.servers, "lock:busy"), randomUUID()];
+  const { out } = await why(["lock:busy"], async () => {
+    await holder.acquire(ALL, token);
+    await holder.release(ALL, token);
+  });
+  expect(out).toMatch(/^lock:busy: free\n127.0.0.11 had a quorum\./m);
+  expect(out).toMatch(/1 attempt .*kept for/);
+  expect(out).not.toMatch(/Advice|another name/);
+});
+
 test("it answers without a trace if that could fill a node's memory, or is refused", async () => {
   const limit = (value: string) => admins[0]?.config("SET", "client-output-buffer-limit", `pubsub ${value}`);
   await limit("0 0 0");

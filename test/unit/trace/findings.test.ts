@@ -53,6 +53,31 @@ const CASES: Record<string, Case> = {
       });
     },
   },
+  overwritten_by_other: {
+    says: /^10.0.0.12 wrote over the key of 10.0.0.11/,
+    play({ client, repeat, wait }, isFault) {
+      repeat(3, 300, (index) => {
+        client(11).acquire(ALL, token(index));
+        wait(100);
+        if (!isFault) client(11).release(ALL, token(index));
+        client(12).overwrite(ALL, token(10 + index));
+        wait(100);
+        if (isFault) client(11).release(ALL, token(index));
+        client(12).release(ALL, token(10 + index));
+      });
+    },
+  },
+  removed_ttl: {
+    says: /^10.0.0.11 removed the lock's TTL with SET/,
+    play({ client, wait }, isFault) {
+      client(11).acquire(ALL, A);
+      wait(300);
+      client(11).send(ALL, ["EVALSHA", "renew", 1, KEY, A], ["get", KEY], ["set", KEY, A, "XX"]);
+      if (!isFault) client(11).send(ALL, ["PEXPIRE", KEY, 10_000]);
+      wait(300);
+      client(11).release(ALL, A);
+    },
+  },
   deleted_by_other: {
     says: /^10.0.0.12 deleted the keys of 10.0.0.11, and then held the lock at the same time. After a refused attempt, it sends DEL/,
     play({ client, wait }, isFault) {
@@ -481,7 +506,33 @@ describe("a program that may be healthy", () => {
   });
 });
 
+test("a client whose TTL is far shorter than another's is told to check its unit and clock", () => {
+  const { text } = playTrace({}, ({ client, wait }) => {
+    client(11).acquire(ALL, A, 30);
+    wait(300);
+    client(12).acquire(ALL, B, 30_000);
+    wait(300);
+    client(11).release(ALL, A);
+  });
+  expect(text).toMatch(/^The work of 10.0.0.11 outlasts the TTL.*Another client sets 30s, so check the unit/);
+});
+
 describe("the join", () => {
+  test("takes clients that extend their keys on a minority for holders, not for a split vote", () => {
+    const { findings, text } = playTrace({}, ({ client, repeat }) => {
+      client(11).acquire("ab", A);
+      client(12).acquire("abcd", B);
+      repeat(3, 500, () => {
+        client(11).extend("ab", A);
+        client(12).extend("cd", B);
+      });
+      client(11).release(ALL, A);
+      client(12).release(ALL, B);
+    });
+    expect(findings[0]?.kind, text).toBe("separate_nodes");
+    expect(text).not.toMatch(/split/);
+  });
+
   test.each([
     ["over ::1 and 127.0.0.1", { ...onAll("127.0.0.1"), a: "[::1]" }],
     ["over a Unix socket", { ...onAll("127.0.0.1"), a: "unix:/run/redis.sock" }],

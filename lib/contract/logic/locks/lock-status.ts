@@ -16,7 +16,7 @@ export const LOCK_STATUS_TABLE = {
   split: {
     label: "split",
     meaning:
-      "The nodes have different tokens, and none has a quorum. Nobody holds the lock, but its keys may block everyone.",
+      "The nodes have different tokens, and none has a quorum. No client that requires one holds the lock, but its keys may block everyone.",
     action: "Wait for the keys to expire, or check that no process relies on them and force-expire them.",
   },
   stuck: {

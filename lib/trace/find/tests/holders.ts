@@ -3,11 +3,14 @@
 import { groupedBy, joinWithAnd } from "@/lib/contract";
 import { toHost } from "../../effect";
 import type { Join } from "../../join/join";
+import { formatMs } from "../../join/measures";
 import type { JoinedHold, JudgedRound } from "../../join/outcomes";
 import { findTtlMs, listDone } from "../../join/rounds";
 import { CLOCK_ERROR_MS } from "../../join/timeline";
 import { distinct, type Found, isJoined, type TraceFacts } from "../finding";
-import { eachClient, nameOwner } from "./each-client";
+import { eachClient, listRounds, nameOwner } from "./each-client";
+
+const LONGER_TTL_RATIO = 10;
 
 export interface Overlap {
   readonly first: JoinedHold;
@@ -110,6 +113,21 @@ export function isDeletedByOther(facts: TraceFacts): readonly Found[] {
   })(facts);
 }
 
+/** The clients whose write replaced the key of a holder that still used the lock afterward. */
+export function isOverwritten(facts: TraceFacts): readonly Found[] {
+  const { holds, owners } = facts.join;
+  const byKey = new Map(holds.flatMap((hold) => hold.keys.map((key) => [key, hold] as const)));
+  return eachClient((client) => {
+    const writes = client.rounds.flatMap((round) => (round.kind === "write" ? listDone(round) : []));
+    const others = writes.flatMap(({ key, at, name }) => {
+      const hold = key?.until === at && !key.isDeleted && name !== "removal" ? byKey.get(key) : undefined;
+      const isLost = hold && owners.get(hold.token) !== client && findLateUse(hold, at, facts) !== undefined;
+      return isLost ? [nameOwner(hold.token, facts.join)] : [];
+    });
+    return others.length === 0 ? null : { others: distinct(others) };
+  })(facts);
+}
+
 /** A hold that is handed to another host is no fault: only one of them releases it. */
 export function sharesToken({ join }: TraceFacts): readonly Found[] {
   const grants = join.clients.flatMap((client) =>
@@ -129,7 +147,10 @@ export function sharesToken({ join }: TraceFacts): readonly Found[] {
   return sharing.length === 0 ? [] : [{ clients: distinct(sharing).sort() }];
 }
 
-/** `ms` is the time from the last renewal to the late use; without `ttlMs`, from the end of the TTL. */
+/**
+ * `ms` is the time from the last renewal to the late use; without `ttlMs`, from the end of the TTL. `items` has the TTL
+ * of another client, if that is far longer.
+ */
 export function outlastsTtl(facts: TraceFacts): readonly Found[] {
   const { join } = facts;
   const late = join.holds.flatMap((hold) => {
@@ -147,7 +168,12 @@ export function outlastsTtl(facts: TraceFacts): readonly Found[] {
   const holds = new Set(late.map((each) => each.hold));
   const seconds = findOverlaps(facts).flatMap(({ first, second }) => (holds.has(first) ? second : []));
   const others = distinct(seconds.map(({ token }) => nameOwner(token, join)));
-  return [{ clients, others, count: seconds.length, ms: use.at - hold.validUntil + (ttlMs ?? 0), ttlMs }];
+  const [longerMs] = join.clients
+    .flatMap((client) => (clients.includes(client.label) ? [] : listRounds(client, "attempt").slice(0, 1)))
+    .flatMap((round) => findTtlMs(round) ?? [])
+    .filter((ms) => ttlMs !== undefined && Number.isFinite(ms) && ms >= LONGER_TTL_RATIO * ttlMs);
+  const items = longerMs === undefined ? [] : [formatMs(longerMs)];
+  return [{ clients, others, items, count: seconds.length, ms: use.at - hold.validUntil + (ttlMs ?? 0), ttlMs }];
 }
 
 export function losesKeys(facts: TraceFacts): readonly Found[] {

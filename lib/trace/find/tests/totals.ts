@@ -56,6 +56,15 @@ export const hasShortenedTtl = ofTotals((totals, facts) => {
   return isShortened && count > 0 && { count, level: totals.lateHolders > 0 ? "fault" : "remark" };
 });
 
+/** PERSIST is deliberate, and a client may set the TTL again with its next command. */
+export const hasRemovedTtl = ofTotals(({ commands }) => {
+  const removals = commands.filter(
+    ({ effect, sent }) => effect?.kind === "removed_ttl" && [sent, ...sent.inner].some(({ name }) => name === "SET"),
+  );
+  const isSetAgain = commands.some(({ sent }) => [sent, ...sent.inner].some(({ name }) => name.includes("EXPIRE")));
+  return removals.length > 0 && !isSetAgain && { clients: listSenders(removals) };
+});
+
 export const isRejected = ofTotals(({ commands }) => {
   const rows = commands.filter(({ effect }) => effect?.kind === "invalid");
   const calls = rows.map(({ sent }) => sent.inner.find(({ isInvalid }) => isInvalid) ?? sent);
