@@ -84,6 +84,8 @@ export interface PrimaryPast {
 /** One Sentinel's account of the primary. */
 export interface SentinelView {
   readonly configEpoch: number;
+  /** The number of Sentinels that must agree that the primary is down. */
+  readonly quorum?: number | undefined;
   /** When it began to know this server as the primary: its `role-reported-time`. */
   readonly roleSince: number;
   readonly startedAt: number | null;

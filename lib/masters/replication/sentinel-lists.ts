@@ -103,7 +103,6 @@ function toView(master: unknown, info: unknown, primary: string): SentinelView[]
   const now = systemClock.now();
   const { uptimeMs } = parseServerInfo(String(info), now, now);
   const roleSince = now - Number(field("role-reported-time"));
-  return [
-    { configEpoch: Number(field("config-epoch")), roleSince, startedAt: uptimeMs === null ? null : now - uptimeMs },
-  ];
+  const startedAt = uptimeMs === null ? null : now - uptimeMs;
+  return [{ configEpoch: Number(field("config-epoch")), quorum: Number(field("quorum")), roleSince, startedAt }];
 }

@@ -60,7 +60,7 @@ test("out of memory, a read-only replica, and a user without permission, each wi
   await c.call("ACL", "SETUSER", "default", "-set");
   expect(await acquire("other")).toMatchObject({ outcome: "not_acquired" });
   await untilReason("a", /^Would refuse: out of memory: raise maxmemory/);
-  await untilReason("b", /^Read-only replica\..*use an independent master/);
+  await untilReason("b", /^Replica\..*use an independent master/);
   await untilReason("c", /^Would refuse: no permission \(.*grant its user/);
   expect((await detail(ownName())).nextChance).toMatchObject({
     inMs: null,

@@ -13,7 +13,7 @@ const EARLY_END = {
 };
 const SHARED_LIMIT = "The nodes share the size limit, so a trace of one node (--node in a terminal) can last longer.";
 const ON_REPLICA =
-  "This node is a replica. It sees only the writes that succeeded, all from its primary's address, and no refused attempts or reads. To see the clients, connect to the primary.";
+  "This node is a replica. Of its primary's clients, it sees only the writes that succeeded, all from the primary's address. To see those clients, connect to the primary.";
 
 /** The nodes start together, but wait at most this long for a slow one. */
 const START_WAIT_MS = 3000;

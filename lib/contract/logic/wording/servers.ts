@@ -41,7 +41,7 @@ export function listServerNotes({ role, problem, isNeverPromoted, isWritable, re
     isOtherPrimary({ role }) && "Accepts writes",
     role === "unrelated" && "Does not replicate this primary",
     problem !== undefined && `Not read: ${problem}`,
-    isNeverPromoted && "Never promoted",
+    isNeverPromoted && "Excluded from failovers",
     isWritable && "Accepts writes",
     refused,
   ].filter((note) => typeof note === "string");

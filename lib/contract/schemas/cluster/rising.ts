@@ -57,6 +57,8 @@ const ERROR_MEANINGS: ReadonlyMap<string, string> = new Map(
     OOM: "writes are refused because maxmemory is reached",
     NOSCRIPT: "a client calls a script that the server does not have, and must load it again",
     READONLY: "a client writes to a replica; one that counts replicas as voters gets only the primary's vote",
+    TRYAGAIN:
+      "a slot is migrating, and a command has keys on both sides; if that lasts, finish the migration with redis-cli --cluster fix",
     MOVED:
       "a client sends keys to the wrong member of a Redis Cluster; unless slots are moving, use one client for the whole Cluster",
     CROSSSLOT: "one command has keys from several hash slots",

@@ -50,7 +50,15 @@ const serverSchema = z
 export const serverFindingSchema = z
   .strictObject({
     kind: z
-      .enum(["two_primaries", "writable_replica", "refused_writes", "no_replica", "failover", "empty_start"])
+      .enum([
+        "two_primaries",
+        "no_failover",
+        "writable_replica",
+        "refused_writes",
+        "no_replica",
+        "failover",
+        "empty_start",
+      ])
       .meta({ title: "ServerFindingKind" })
       .describe("What was found."),
     severity: z

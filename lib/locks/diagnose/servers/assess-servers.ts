@@ -5,6 +5,7 @@
 // |---|---|---|
 // | Another server with the primary's data is a primary too | two_primaries | Critical after 30s |
 // | There are replicas, and none that can be promoted keeps up | no_replica | A warning after 30s |
+// | The primary cannot be read, and the replicas that can have no link to it | no_failover | No, the node's own is |
 // | A replica's READONLY errors are rising | refused_writes | No |
 //
 // A failover is no finding here, since how long it matters depends on the lock.
@@ -48,6 +49,7 @@ export function assessServers(group: GroupReading, moment: Moment, before: reado
   const candidates = replicas.filter(({ isNeverPromoted }) => !isNeverPromoted);
   const findings: ServerFinding[] = [];
   if (servers.some(isOtherPrimary)) findings.push(date(describeTwoPrimaries(servers), "critical"));
+  if (awaitsFailover(group)) findings.push(describeNoFailover(group, candidates));
   findings.push(...replicas.flatMap((replica) => describeRefusedWrites(replica, group.primary.address)));
   if (lacksReplica(group, replicas, candidates)) {
     const knownMs = candidates.length === 0 ? 0 : Math.min(...candidates.map(({ lagMs = 0 }) => lagMs));
@@ -66,6 +68,31 @@ export function assessServers(group: GroupReading, moment: Moment, before: reado
 function lacksReplica({ primary }: GroupReading, replicas: readonly Server[], candidates: readonly Server[]): boolean {
   if (primary.info?.role !== "primary" || replicas.length === 0) return false;
   return candidates.every((replica) => replica.sync !== undefined && !isKeepingUp(replica));
+}
+
+/** A replica that is still linked shows that only the console has lost the primary. */
+function awaitsFailover({ primary, others }: GroupReading): boolean {
+  const read = others.flatMap(({ info }) => info ?? []);
+  return primary.info === null && read.length > 0 && read.every(({ link }) => link?.state === "down");
+}
+
+function describeNoFailover(group: GroupReading, candidates: readonly Server[]): ServerFinding {
+  const restart = `Or start ${group.primary.address} again; if it has no data, its replicas lose theirs.`;
+  return {
+    kind: "no_failover",
+    headline: `The primary ${group.primary.address} cannot be read, and no replica has taken over`,
+    effect: `Its replicas have lost it too, so clients probably cannot acquire${group.shard ? ", and the whole Cluster may refuse commands" : ""}.`,
+    nextStep: `${adviseOnFailover(group, candidates)} ${restart}`,
+  };
+}
+
+function adviseOnFailover({ sentinels = [] }: GroupReading, candidates: readonly Server[]): string {
+  if (candidates.length === 0)
+    return "Its replicas are excluded from failovers, by replica-priority 0 or cluster-replica-no-failover. Allow the promotion of one, which loses the writes that it lacks.";
+  const quorum = Math.max(0, ...sentinels.map((each) => each.quorum ?? 0));
+  if (quorum > sentinels.length)
+    return `A failover needs ${quorum} Sentinels, and the console reaches ${sentinels.length}. Check them with SENTINEL CKQUORUM, and restore those that are down.`;
+  return "Unless a failover is under way, check the logs of the replicas, and of any Sentinels.";
 }
 
 function describeTwoPrimaries(servers: readonly Server[]): ServerFinding {

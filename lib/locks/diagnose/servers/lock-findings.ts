@@ -6,8 +6,11 @@ import { DEMOTION_DISCARDS } from "./assess-servers";
 
 /** A failover or a start is recent for the longest TTL that is known of the lock, and at least for this long. */
 const RECENT_MS_MIN = 10 * 60_000;
+/** Servers that are started together have uptimes within this of each other. */
+const STARTS_APART_MS = 3000;
 const ORDER: readonly ServerFinding["kind"][] = [
   "two_primaries",
+  "no_failover",
   "writable_replica",
   "refused_writes",
   "no_replica",
@@ -37,11 +40,13 @@ export function listLockFindings(
     const failover = group.failover && isRecent(group.failover.at) ? [describeFailover(group, group.failover)] : [];
     const own = group.findings.flatMap((finding) => {
       if (finding.kind === "two_primaries") return describeTwoPrimaries(finding, group);
+      if (finding.kind === "no_failover") return finding;
       // A client of any other key can cause these errors.
       if (finding.kind === "refused_writes") return hasKey === false || failover.length > 0 ? finding : [];
       return isFirstCopy(servers) && finding.severity === undefined ? [] : describeNoReplica(finding, group);
     });
-    const isEmptyStart = hasKey === false && emptySince !== undefined && isRecent(emptySince);
+    const isEmptyStart =
+      (hasKey === false || hasOlderReplicas(servers)) && emptySince !== undefined && isRecent(emptySince);
     const emptyStart = isEmptyStart ? [describeEmptyStart(servers, emptySince)] : [];
     return [
       ...own,
@@ -51,6 +56,12 @@ export function listLockFindings(
     ];
   });
   return findings.sort((a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind));
+}
+
+/** Replicas that have run for longer than their primary suggest that it has restarted. */
+export function hasOlderReplicas([primary, ...replicas]: readonly Server[]): boolean {
+  const limitMs = (primary?.uptimeMs ?? Number.POSITIVE_INFINITY) + STARTS_APART_MS;
+  return replicas.length > 0 && replicas.every(({ uptimeMs = 0 }) => uptimeMs > limitMs);
 }
 
 /** Every new replica begins with a copy, which is over in seconds for a small data set. */

@@ -3,7 +3,7 @@
 import { isKeepingUp, isOtherPrimary, type LockServers, type LockState, type Server } from "@/lib/contract";
 import { sleep } from "@/lib/engine/core";
 import { type KeyOnServer, type KeyReading, toKeySample } from "@/lib/masters";
-import { type LockOnGroup, listLockFindings } from "../../diagnose/servers/lock-findings";
+import { hasOlderReplicas, type LockOnGroup, listLockFindings } from "../../diagnose/servers/lock-findings";
 import type { AssessedGroup, NodeServers } from "../../diagnose/servers/node-servers";
 import { hasStartedEmpty } from "../../observe/servers/replacement";
 import type { Sources } from "../../observe/sources";
@@ -26,14 +26,20 @@ export async function readLockServers(
   lock: LockState,
   readsKeys: boolean,
 ): Promise<LockServers | undefined> {
-  const own = setup.servers.assess().filter(({ reading }) => reading.shard?.covers(lock.resource) ?? true);
+  // Another shard's outage can stop the whole Redis Cluster.
+  const isUnread = lock.nodes.some(({ reading }) => reading === "unknown");
+  const isConcerned = ({ reading, group }: AssessedGroup): boolean =>
+    (reading.shard?.covers(lock.resource) ?? true) ||
+    (isUnread && group.findings.some(({ kind }) => kind === "no_failover"));
+  const own = setup.servers.assess().filter(isConcerned);
   const reading = own.map(async (assessed) => {
     const { master, group } = assessed;
     const state = lock.nodes.find(({ node }) => node === master.id)?.reading ?? "unknown";
     const uptimeMs = group.servers[0]?.uptimeMs;
     const status = master.status();
+    const isNews = !setup.hasHolds || hasOlderReplicas(group.servers);
     const isEmpty =
-      !setup.hasHolds && own.length === 1 && group.slots === undefined && !group.hasFormerId && hasStartedEmpty(status);
+      isNews && own.length === 1 && group.slots === undefined && !group.hasFormerId && hasStartedEmpty(status);
     return {
       ...group,
       node: master.id,

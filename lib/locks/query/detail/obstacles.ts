@@ -91,7 +91,7 @@ function findNodeObstacle({ quarantined }: Reading, node: NodeState | undefined)
   if (node.state === "loading") return barred("Loading its dataset: cannot grant locks yet.");
   if (node.condition === "unsafe" || node.condition === "config_mismatch" || node.condition === "clock") {
     return barred(
-      `${node.role === "replica" ? "Read-only replica. " : ""}The console cannot acquire on this node: ${node.faults.join(" ")}`,
+      `${node.role === "replica" ? "Replica. " : ""}The console cannot acquire on this node: ${node.faults.join(" ")}`,
     );
   }
   // `refusesGrants` says why a node that replies would grant no lock. With `needsGuard` (a master behind Sentinels,

@@ -301,8 +301,13 @@ test("a new name for the same primary is no failover", () => {
 });
 
 describe("for one lock", () => {
-  function say(state: string, lock: Partial<LockOnGroup> = {}, key?: NonNullable<Server["key"]>["value"], ttlMs = 0) {
-    const group = assess(STATES[state]?.[0] ?? {});
+  function say(
+    state: string | Partial<GroupReading>,
+    lock: Partial<LockOnGroup> = {},
+    key?: NonNullable<Server["key"]>["value"],
+    ttlMs = 0,
+  ) {
+    const group = assess(typeof state === "string" ? (STATES[state]?.[0] ?? {}) : state);
     const servers = group.servers.map((each, index) =>
       index > 0 && key ? { ...each, key: { value: key, remainingMs: 1 } } : each,
     );
@@ -357,6 +362,28 @@ describe("for one lock", () => {
     expect(say(NONE, { emptySince: NOW - MINUTE, hasKey: false })).toMatchObject([{ kind: "empty_start" }]);
     expect(say(NONE, { emptySince: NOW - MINUTE })).toEqual([]);
     expect(say(NONE, { emptySince: NOW - 60 * MINUTE, hasKey: false })).toEqual([]);
+  });
+
+  test("a start without data also concerns a held lock if the replicas are older than their primary", () => {
+    const withUptime = (seconds: number) => ({
+      primary: primary([line(R1)], { uptime_in_seconds: 60 }),
+      others: [replica(R1, { uptime_in_seconds: seconds })],
+    });
+    expect(say(withUptime(600), { emptySince: NOW - MINUTE })).toMatchObject([{ kind: "empty_start" }]);
+    expect(say(withUptime(61), { emptySince: NOW - MINUTE })).toEqual([]);
+  });
+
+  test("a primary that its replicas have lost too is named, with what keeps them from taking over", () => {
+    const dead = (more: Fields, rest = {}) => ({ primary: unread(P, true), others: [replica(R1, more)], ...rest });
+    const view = { configEpoch: 0, quorum: 3, roleSince: 0, startedAt: 0 };
+    expect(say(dead(DOWN, { sentinels: [view, view] }), { hasKey: null })).toMatchObject([
+      {
+        kind: "no_failover",
+        nextStep: expect.stringMatching(/^A failover needs 3 Sentinels, and the console reaches 2/),
+      },
+    ]);
+    expect(say(dead({ ...DOWN, slave_priority: 0 }), { hasKey: null })[0]?.nextStep).toMatch(/excluded from failovers/);
+    expect(say(dead({}), { hasKey: null })).toEqual([]);
   });
 
   test("a key on a writable replica excludes nobody", () => {
