@@ -31,10 +31,8 @@ export function JoinedTable({ trace, startedAt }: Props): ReactNode {
             <tr>
               <ColumnHead>Client</ColumnHead>
               <ColumnHead>Sent</ColumnHead>
-              {nodes.map(({ node }) => (
-                <ColumnHead key={node}>
-                  <NodeName id={node} />
-                </ColumnHead>
+              {nodes.map(({ node, server }) => (
+                <ColumnHead key={node}>{server ?? <NodeName id={node} />}</ColumnHead>
               ))}
               <ColumnHead>Result</ColumnHead>
             </tr>

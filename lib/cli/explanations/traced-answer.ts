@@ -6,6 +6,7 @@ import {
   describeTracedNodes,
   type LockDetail,
   readTraceAnswer,
+  summarizeReplicas,
   TRACE_MS_DEFAULT,
   type Trace,
 } from "@/lib/contract";
@@ -73,7 +74,9 @@ export function explainWithTrace(
     fields: { ...read.fields, trace: { ...answer, joined: trace.joined } },
     offersTrace: false,
     print(rising) {
-      if (leads) print([...describeServerFindings(lock), `${formatName(lock.resource)}: ${describeStatus(lock)}`]);
+      const replicas = summarizeReplicas(lock.servers?.groups.flatMap(({ servers }) => servers) ?? []);
+      const status = `${formatName(lock.resource)}: ${describeStatus(lock)}${replicas === null ? "" : `; ${replicas}`}`;
+      if (leads) print([...describeServerFindings(lock), status]);
       else read.print(rising);
       // The reading has the holder, the waiters and the conclusions already.
       const findings = answer.findings.filter(
@@ -82,7 +85,8 @@ export function explainWithTrace(
       print(formatTraceAnswer({ ...answer, findings }, isVerbose));
       if (trace.joined && hasTable) print(["", ...formatJoinedTrace(trace.joined, trace.startedAt, null)]);
       print([describeTracedNodes(trace)]);
-      if (clients.length === 0 && lock.verdict === "free")
+      if (clients.length === 0 && rising.length > 0) print(["A trace does not show commands that the server rejects."]);
+      else if (clients.length === 0 && lock.verdict === "free")
         print([
           `If a client is refused all the same, list the keys that it asks for: ${session.formatCommand(["trace"])}`,
         ]);

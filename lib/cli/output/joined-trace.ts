@@ -8,6 +8,7 @@ import {
   GROUP_NODE_LABELS,
   type JoinedRow,
   type JoinedTrace,
+  nameServer,
   type TraceCommand,
   toTraceCells,
 } from "@/lib/contract";
@@ -19,7 +20,7 @@ export function formatJoinedTrace(
   startedAt: number,
   conceal: ((command: TraceCommand) => TraceCommand) | null,
 ): string[] {
-  const header = ["CLIENT", "SENT", ...nodes.map(({ node }) => node), "RESULT"];
+  const header = ["CLIENT", "SENT", ...nodes.map(nameServer), "RESULT"];
   // The lines after a row are not part of the table's columns.
   const rows: { cells: string[]; below?: readonly string[] }[] = [{ cells: header }];
   const listGroups = ({ groups }: JoinedRow): typeof rows =>

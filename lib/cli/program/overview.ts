@@ -4,7 +4,7 @@ export const OVERVIEW = `Usage: redlock-console [COMMAND] [OPTIONS]
 Without a command, starts the console, with five local Redis servers if no nodes are configured.
 
 Inspect a lock:
-  why NAME            show its value and what to do; --trace adds its clients; part of a name is enough
+  why NAME            show its value and what to do; --trace adds clients; part of a name is enough
   show NAME           show its key on each node
   trace [NAME]        list clients' commands for 5s or --duration; --yes skips its question
   holds NAME          list who held it, and how each hold ended

@@ -85,7 +85,7 @@ function describeResult(rounds: readonly JudgedRound[], join: Join): string {
   const [quorums, possible, unknown] = [select("quorum"), select("may_hold"), select("unknown")];
   const parts = [
     quorums.length > 0 && `${quorums.length} ${join.nodes.length === 1 ? "granted" : "had a quorum"}`,
-    possible.length > 0 && `${possible.length} had a majority of the nodes that it asks`,
+    possible.length > 0 && `${possible.length} had no quorum, but may have counted as held`,
     unknown.length > 0 && `quorum unknown for ${unknown.length}`,
   ].filter(Boolean);
   if (parts.length === 0) parts.push(describeFailure(rounds, join));

@@ -66,7 +66,7 @@ interface TableSetup {
 }
 
 export function toJoinedTrace(
-  { wallClock }: ClusterServices,
+  { wallClock, masters }: ClusterServices,
   facts: TraceFacts,
   found: readonly Finding[],
   { resource, showsValues, letters, notes }: TableSetup,
@@ -76,6 +76,7 @@ export function toJoinedTrace(
   return {
     nodes: facts.join.nodes.map(({ node, period, isTracedThroughout }) => ({
       node,
+      server: findShard(masters.find(({ id }) => id === node)?.status(), resource)?.address,
       traced: isTracedThroughout ? "throughout" : period === null ? "no" : "partly",
     })),
     findings: listJoinedFindings(found),

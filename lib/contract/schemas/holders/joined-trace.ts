@@ -95,6 +95,7 @@ export const joinedTraceSchema = z
       .array(
         z.strictObject({
           node: z.string(),
+          server: z.string().optional().describe("In a Redis Cluster: address of the primary of the key's shard."),
           traced: z.enum(["throughout", "partly", "no"]).describe("How much of the trace covered this node."),
         }),
       )

@@ -24,7 +24,7 @@ export function deletionRefusal(facts: Facts): string | null {
   // INFO has this number only while the setting is on, so at least one replica is needed.
   if (replicasInTime !== null && replicasInTime < (replicasNeeded ?? 1) && checksReplicasInScripts(facts)) {
     const needed = replicasNeeded === null ? "is set" : `is ${replicasNeeded}`;
-    return `min-replicas-to-write ${needed} and ${replicasInTime} replicas are in sync, so it refuses writes: its replicas are down, or it is cut off and one of them was promoted. Check their ROLE, and restore replication. Lowering the setting on a cut-off master lets two clients hold one lock`;
+    return `min-replicas-to-write ${needed} and ${replicasInTime} ${replicasInTime === 1 ? "replica is" : "replicas are"} in sync, so it refuses writes: its replicas are down, or it is cut off and one of them was promoted. Check their ROLE, and restore replication. Lowering the setting on a cut-off master lets two clients hold one lock`;
   }
   return null;
 }

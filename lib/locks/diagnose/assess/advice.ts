@@ -280,6 +280,7 @@ const MINORITY_ADVICE: readonly AdviceRow[] = [
 ];
 
 const WITHOUT_CONDITION: readonly AdviceRow[] = [
+  adviseOnServers(({ kind }) => kind === "empty_start"),
   { when: ({ conditions }) => hasUnexplained(conditions, "leftover"), advise: adviseOn("leftover") },
   {
     when: ({ facts }) => facts.isInOutage,

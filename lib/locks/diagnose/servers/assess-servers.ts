@@ -86,9 +86,9 @@ function describeNoFailover(group: GroupReading, candidates: readonly Server[]):
   };
 }
 
-function adviseOnFailover({ sentinels = [] }: GroupReading, candidates: readonly Server[]): string {
+function adviseOnFailover({ sentinels = [], shard }: GroupReading, candidates: readonly Server[]): string {
   if (candidates.length === 0)
-    return "Its replicas are excluded from failovers, by replica-priority 0 or cluster-replica-no-failover. Allow the promotion of one, which loses the writes that it lacks.";
+    return `Its replicas are excluded from failovers by ${shard ? "cluster-replica-no-failover" : "replica-priority 0"}. Change that on one of them; its promotion loses the writes that it lacks.`;
   const quorum = Math.max(0, ...sentinels.map((each) => each.quorum ?? 0));
   if (quorum > sentinels.length)
     return `A failover needs ${quorum} Sentinels, and the console reaches ${sentinels.length}. Check them with SENTINEL CKQUORUM, and restore those that are down.`;
