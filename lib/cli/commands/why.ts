@@ -115,5 +115,5 @@ async function addTrace(before: Meant, given: Arguments): Promise<Meant> {
   const isUsed = trace.commands.length > 0 || Boolean(trace.joined?.clients.length);
   const naming = isUsed ? { ...MEANT, isMatch: before.naming.isMatch === true } : before.naming;
   const read = await explainLock(lock, past, naming, given, session);
-  return { ...before, lock, ...explainWithTrace(read, lock, trace, given, session) };
+  return { ...before, lock, ...(await explainWithTrace(read, lock, trace, given, session)) };
 }

@@ -20,6 +20,7 @@ import { formatName } from "../resource";
 import type { Session } from "../session";
 import { findChangeRefusal } from "../suggestions/command-refusal";
 import type { Explanation } from "./explain-lock";
+import { formatRising } from "./rising";
 
 const IN_READING = ["silent_holder", "no_refusal"];
 
@@ -49,26 +50,26 @@ export async function traceLock(
 }
 
 /** @param read the explanation of `lock`, as it was read after the trace */
-export function explainWithTrace(
+export async function explainWithTrace(
   read: Explanation,
   lock: LockDetail,
   trace: Trace,
   { values, output }: Arguments,
   session: Session,
-): Explanation {
+): Promise<Explanation> {
   const isVerbose = values.verbose === true;
   const answer = readTraceAnswer(trace);
   const { level = "remark" } = answer.findings[0] ?? {};
   const { clients = [], notes: tableNotes = [] } = trace.joined ?? {};
-  // The reading describes one moment, which says little about a lock that is taken and released.
-  const isInUse =
-    clients.some(({ rows }) => rows.some(({ kind, quorums }) => kind === "attempt" && quorums > 0)) &&
-    clients.some(({ rows }) => rows.some(({ kind }) => kind === "release"));
+  // The reading describes one moment, which says little about a lock that changes hands.
+  const rows = clients.flatMap((client) => client.rows);
+  const acquires = rows.reduce((sum, { kind, quorums }) => sum + (kind === "attempt" ? quorums : 0), 0);
+  const isInUse = acquires > 1 || (acquires > 0 && rows.some(({ kind }) => kind === "release"));
   // A lock with an issue of its own still needs its advice, unless the trace has found the harm.
-  const leads =
-    level === "harm" || ((level !== "remark" || (isInUse && !isVerbose)) && lock.diagnosis.headline === null);
+  const leads = level === "harm" || ((level !== "remark" || isInUse) && lock.diagnosis.headline === null);
   const hasTable = clients.length > 0 && (leads || isVerbose);
   const warnings = answer.warnings.filter((note) => hasTable || clients.length > 0 || !tableNotes.includes(note));
+  const errors = await formatRising(trace.rising, session);
   const print = (lines: readonly string[]): void => lines.map(plain).forEach(output.print);
   return {
     fields: { ...read.fields, trace: { ...answer, joined: trace.joined } },
@@ -84,7 +85,7 @@ export function explainWithTrace(
       );
       print(formatTraceAnswer({ ...answer, findings }, isVerbose));
       if (trace.joined && hasTable) print(["", ...formatJoinedTrace(trace.joined, trace.startedAt, null)]);
-      print([describeTracedNodes(trace)]);
+      print([describeTracedNodes(trace), ...(leads && level === "remark" ? errors : [])]);
       if (clients.length === 0 && rising.length > 0) print(["A trace does not show commands that the server rejects."]);
       else if (clients.length === 0 && lock.verdict === "free")
         print([

@@ -140,7 +140,7 @@ export const RULES: readonly Rule[] = [
     fix: ({ variant }) =>
       variant === "comparison"
         ? "IFEQ needs Redis 8.4 or Valkey 8.1. On an older server, compare the token in a script."
-        : "Correct the arguments of the command marked invalid. A TTL must be a whole number above zero.",
+        : "Correct its arguments. A TTL must be a whole number above zero.",
   },
   {
     kind: "nodes_reject",
