@@ -57,8 +57,13 @@ describe("force-expire", () => {
     await settled();
     expect(await detail("restored")).toMatchObject({ forceExpireUnfinished: true, advice: { action: "force_expire" } });
     await server("d").client.pexpireat("restored", expiresAt + 30_000);
-    const { advice } = await detail("restored");
-    expect(advice.action, advice.reason).toBe("none");
+    // The key on e is still the old one.
+    const { advice, forceExpireUnfinished } = await detail("restored");
+    expect([advice.action, forceExpireUnfinished]).toEqual(["investigate", undefined]);
+    expect(advice.reason).toContain("Leave the current holder alone.");
+    await server("e").client.pexpireat("restored", expiresAt + 30_000);
+    await settled();
+    expect((await detail("restored")).advice.reason).not.toMatch(/force-expire/i);
   });
 
   test("still warns of the old holder when it is repeated for a node that has returned", async () => {
