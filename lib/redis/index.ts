@@ -3,10 +3,37 @@
 import type * as engine from "@/lib/engine/redis";
 import type * as masters from "@/lib/masters";
 import { toKeySample } from "@/lib/masters";
-import type * as trace from "@/lib/trace/effect";
+import * as trace from "@/lib/trace/effect";
 
 export * from "@/lib/engine/redis";
 export * from "@/lib/masters";
+// These were released as parts of lib/masters.
+export {
+  affectsAllKeys,
+  type Call,
+  type CommandRole,
+  copyText,
+  copyUse,
+  hasEffect,
+  isOwnAction,
+  KeyRoles,
+  type KeyUse,
+  type LockCommand,
+  type LockCommands,
+  listCompared,
+  listKeyUses,
+  type Mistake,
+  mayBeToken,
+  type ReplayedHold,
+  SATURATED_SHARE,
+  SECOND_COMMAND_MS,
+  type SentArgument,
+  type SentCommand,
+  type SentValue,
+  type Span,
+  toHost,
+  unescapeBytes,
+} from "@/lib/trace/effect";
 
 // Programs also write a `Master` of their own. Members that are newer than the first release are optional here, so that those still compile.
 
@@ -38,3 +65,14 @@ export const asSighting = toKeySample;
 
 /** @deprecated The released name of `ReplayedHold`. */
 export type Tenure = trace.ReplayedHold;
+
+export interface KeyStep extends trace.KeyStep {
+  /** @deprecated The released name of `hold`. */
+  readonly tenure: trace.ReplayedHold;
+}
+
+export class KeyModel extends trace.KeyModel {
+  override replay(...args: Parameters<trace.KeyModel["replay"]>): KeyStep[] {
+    return super.replay(...args).map((step) => ({ ...step, tenure: step.hold }));
+  }
+}

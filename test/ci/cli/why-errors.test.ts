@@ -38,14 +38,14 @@ async function askUntil(servers: readonly TestServer[], name: string, line: RegE
   return answer;
 }
 
-test("the errors of the nodes that lack a holder's key are shown, and no others", async () => {
+test("the errors of the nodes that lack a holder's key are shown, and no error elsewhere that cannot fail a release", async () => {
   const servers = await startMasters();
   const token = randomBytes(20).toString("hex");
   for (const { client } of servers.slice(0, 3)) await client.set("lock:feed", token, "EX", 600);
   for (const server of servers.slice(3)) keepSending(server, (client) => client.auth("worker", "wrong"));
-  keepSending(servers[0] as TestServer, (client) => client.evalsha("f".repeat(40), 0));
+  keepSending(servers[0] as TestServer, (client) => client.hget("lock:feed", "field"));
   const answer = await askUntil(servers, "lock:feed", /^WRONGPASS errors: .* on \S+, \S+: /m);
-  expect(answer).not.toContain("NOSCRIPT");
+  expect(answer).not.toContain("WRONGTYPE");
 });
 
 test("the advice for a missing key is the remedy of the errors", async () => {

@@ -2,6 +2,7 @@
 
 import { expect, onTestFinished, test } from "vitest";
 import { alertListSchema } from "@/lib/contract";
+import { getCluster } from "@/lib/server";
 import { callApi, dataOf } from "../../support/console/api";
 import { OTHER_TOKEN, replicaViews, TOKEN } from "../../support/console/replica-views";
 import { settled } from "../../support/console/settled";
@@ -59,6 +60,9 @@ test("two primaries with a holder each are shown with both keys, send an alert, 
   const { url, primary, unlink, untilPromoted } = await startBehindSentinels();
   const views = await open(url, { REDLOCK_KEY_PATTERNS: "lock:*" });
   await unlink();
+  // A loss is proven only if the console has read the primary's offset between the unlinking and the acquire.
+  await (await getCluster()).masters[0]?.probe();
+  await settled();
   repeat(() => primary.client.set(LOCK, TOKEN, "PX", 15_000));
   await until(async () => (await views.lock(LOCK)).verdict === "held", "the first holder");
   await settled();
