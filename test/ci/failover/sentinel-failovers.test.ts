@@ -59,11 +59,13 @@ test("a client that keeps writing to the former primary is told to reconnect, an
 test("two primaries with a holder each are shown with both keys, send an alert, and keep the lost lock's issue", async () => {
   const { url, primary, unlink, untilPromoted } = await startBehindSentinels();
   const views = await open(url, { REDLOCK_KEY_PATTERNS: "lock:*" });
+  await primary.client.set("lock:other", TOKEN, "PX", 600_000);
+  await settled();
   await unlink();
   // A loss is proven only if the console has read the primary's offset between the unlinking and the acquire.
   await (await getCluster()).masters[0]?.probe();
   await settled();
-  repeat(() => primary.client.set(LOCK, TOKEN, "PX", 15_000));
+  await primary.client.set(LOCK, TOKEN, "PX", 30_000);
   await until(async () => (await views.lock(LOCK)).verdict === "held", "the first holder");
   await settled();
   await primary.client.call("ACL", "SETUSER", "sentinel", "-@all");
@@ -73,6 +75,8 @@ test("two primaries with a holder each are shown with both keys, send an alert, 
   await expect
     .poll(async () => (await views.lock(LOCK)).servers?.findings[0])
     .toMatchObject({ headline, severity: "critical" });
+  // A renewal that is still unread when the console leaves that server could have been a release.
+  repeat(() => primary.client.set(LOCK, TOKEN, "PX", 15_000));
   const why = await views.direct("why", LOCK);
   expect(why.startsWith(headline), why).toBe(true);
   expect(why).toMatch(/ primary +has the key +\d.*former primary +another value +\d/s);

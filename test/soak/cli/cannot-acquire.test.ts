@@ -99,7 +99,7 @@ describe("a lock without a key", () => {
     await expect
       .poll(async () => JSON.parse(await readJson()).rising)
       .toMatchObject([{ counter: "errorstat_NOSCRIPT" }]);
-    const traced = await askUntil(server.url, /EVALSHA.*These scripts ran no command.*NOSCRIPT errors: /s, trace());
+    const traced = await askUntil(server.url, /EVALSHA.*These scripts ran no command.*NOSCRIPT errors/s, trace());
     expect(traced).not.toContain("saw no command");
     const { why } = await watch(server.url);
     await until(async () => /^NOSCRIPT errors: /m.test(await why()), "the console to show the errors");

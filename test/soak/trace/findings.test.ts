@@ -76,10 +76,10 @@ test("three masters that are out of memory reject the script's write", async () 
   expect(out).toMatch(/^Nodes c, d and e granted no attempt.*OOM/m);
 });
 
-test("a scheduler that renews a missing key has lost the lock", async () => {
+test("a scheduler that renews a missing key with a bare PEXPIRE may have lost the lock", async () => {
   const { servers, nodes } = await startServers(1);
   const scheduler = connect(servers[0]?.url ?? "", "scheduler");
-  expect(await why(nodes, () => scheduler.pexpire(KEY, 30_000))).toMatch(/^scheduler has lost the lock/m);
+  expect(await why(nodes, () => scheduler.pexpire(KEY, 30_000))).toMatch(/^scheduler may have lost the lock/m);
 });
 
 test("a server before Redis 8.4 rejects IFEQ", async () => {
