@@ -263,20 +263,27 @@ async function withConsole(settings, use) {
 const only = process.argv[2];
 const dataFolder = await mkdtemp(join(tmpdir(), "redlock-console-screenshots-"));
 const browser = await chromium.launch({ executablePath: requireProgram("chromium"), args: ARGS });
-try {
-  await mkdir(FOLDER, { recursive: true });
+
+/** Each tab has its own storage, and so none of the locks that another has acquired. */
+async function openTab() {
   const tab = await browser.newPage({
     colorScheme: "light",
     viewport: { width: 1280, height: 860 },
     reducedMotion: "reduce",
   });
   tab.setDefaultTimeout(120_000);
+  return tab;
+}
+
+try {
+  await mkdir(FOLDER, { recursive: true });
   if (only !== "servers")
     await withConsole({}, async () => {
+      const tab = await openTab();
       if (only !== "animation") await takeScreenshots(tab);
       await recordQuorumLoss(tab);
     });
-  if (only !== "animation") await photographServers(tab);
+  if (only !== "animation") await photographServers(await openTab());
 } finally {
   await browser.close();
   await rm(dataFolder, { recursive: true, force: true });
