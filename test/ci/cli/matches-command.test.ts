@@ -191,10 +191,11 @@ if (IS_SOAK)
     });
     await admin.set(name, "4242", "EX", 61);
     const tracing = cli.run(["trace", name, "--yes", "--duration", "30s"], { REDLOCK_NODES: cli.nodes[0] ?? "" });
-    const { err } = await traceDuring(admin, tracing, async () => {
+    const { out, err } = await traceDuring(admin, tracing, async () => {
       for (const client of [...clients, ...clients]) await client.expire(name, 61);
     });
-    expect(err).toMatch(/pool.*two leaders.*PIDs.*may be waiting/s);
+    expect(err).toMatch(/pool.*two leaders.*PIDs/s);
+    expect(out).toContain("clients may be waiting");
     for (const { stream } of clients) expect(err).toContain(`sport = :${stream.localPort}`);
   });
 
