@@ -49,10 +49,10 @@ test("traces the primary although its replica is listed first", async () => {
   expect(result.clients.map(({ role }) => role)).toEqual(["waiter"]);
 });
 
-test("with only a replica, says that refused attempts are hidden", async () => {
+test("with only a replica, says that it sees only the successful writes of the primary", async () => {
   const { replica } = await startPair();
   const { notes } = await (await connectConsole(replica.url))(50);
-  expect(notes).toEqual([expect.stringMatching(/is a replica.*no refused attempts/)]);
+  expect(notes).toEqual([expect.stringMatching(/is a replica.*sees only the writes that succeeded/)]);
 });
 
 test("is incomplete if the server has not delivered its lines when the time is over", async () => {
