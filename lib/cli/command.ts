@@ -66,6 +66,8 @@ interface CommandWords {
 export interface Command extends CommandWords {
   /** It changes nothing, so it may choose a cluster by itself. */
   readonly isRead?: true | ((words: readonly string[]) => boolean);
+  /** With this option, a read also acts on the nodes. It then needs a clear target and an audit log, as a change does. */
+  readonly actionOption?: string;
   /** It lists locks, so all keys are read first. The others read only the keys that they name. */
   readonly readsAll?: true;
   /** @returns the exit code */

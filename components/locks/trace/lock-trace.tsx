@@ -11,6 +11,7 @@ import {
   hasInvalidCommands,
   hasWaiterCount,
   type LockDetail,
+  listOtherRising,
   NO_COMMANDS,
   readTraceAnswer,
   resourceIdOf,
@@ -176,7 +177,7 @@ export function OwnTrace({ trace, children }: { readonly trace: Trace; readonly 
           <NodeText>{describeTracedNodes(trace)}</NodeText> Ended <TimeAgo at={startedAt + durationMs} />.
         </p>
       </Answer>
-      {answer.findings.every(({ level }) => level === "remark") && <RisingCounters rising={trace.rising} />}
+      <RisingCounters rising={listOtherRising(trace)} />
       <TracedCommands trace={trace} startedAt={startedAt}>
         {clients.length > 0 && <Connections clients={clients} />}
       </TracedCommands>

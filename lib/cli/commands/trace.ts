@@ -9,6 +9,7 @@ import {
   hasInvalidCommands,
   type JoinedTrace,
   type LockDetail,
+  listOtherRising,
   lockWord,
   nameServer,
   type RefusedKeys,
@@ -122,19 +123,18 @@ export const trace: Command = {
     const answer = await request;
     const lock = untilHolder && resource !== null ? await session.readLock(resource) : null;
     const connection = lock === null ? undefined : (lock.holder?.connection ?? null);
-    const rising = await formatRising(answer.rising, session);
+    const rising = await formatRising(listOtherRising(answer), session);
     const joined = "clients" in answer && coversAll && answer.joined?.clients.length ? answer.joined : null;
     const isEmpty = "clients" in answer && answer.clients.length === 0 && !answer.commands?.length && joined === null;
     // The trace has ended at once, so it says nothing about the key's use.
     const wasHolderKnown = isEmpty && Boolean(connection);
     const isVerbose = values.verbose === true;
-    const { findings, warnings: limits, details } = readTraceAnswer(answer);
-    const isExplained = findings.some(({ level }) => level !== "remark");
+    const { warnings: limits, details } = readTraceAnswer(answer);
     output.answer({ ...answer, connection }, () => {
       if ("refused" in answer) for (const line of formatRefused(answer)) output.print(line);
       else if (joined !== null) printJoined(answer, joined, printer, isVerbose, output);
       else if (!wasHolderKnown) printTrace(answer, printer, isVerbose, output);
-      for (const line of isExplained && !isVerbose ? [] : rising) output.print(plain(line));
+      for (const line of rising) output.print(plain(line));
       if (lock !== null) output.print(plain(describeFinding(lock)));
     });
     if (joined === null && (await session.readCluster()).n > 1)

@@ -27,6 +27,7 @@ const MEANT: Naming = { scope: null, isUnknown: false, hasMatches: false, isMatc
 
 export const why: Command = {
   isRead: true,
+  actionOption: "trace",
   takes: "NAME",
   summary:
     "Say what is wrong with a lock and what to do, or why a job ran twice. NAME can also be a part of the name, or a job's ID.",

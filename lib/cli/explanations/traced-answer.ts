@@ -5,6 +5,7 @@ import {
   CONCLUSION_LABELS,
   describeTracedNodes,
   type LockDetail,
+  listOtherRising,
   readTraceAnswer,
   summarizeReplicas,
   TRACE_MS_DEFAULT,
@@ -69,7 +70,7 @@ export async function explainWithTrace(
   const leads = level === "harm" || ((level !== "remark" || isInUse) && lock.diagnosis.headline === null);
   const hasTable = clients.length > 0 && (leads || isVerbose);
   const warnings = answer.warnings.filter((note) => hasTable || clients.length > 0 || !tableNotes.includes(note));
-  const errors = await formatRising(trace.rising, session);
+  const errors = await formatRising(listOtherRising(trace), session);
   const print = (lines: readonly string[]): void => lines.map(plain).forEach(output.print);
   return {
     fields: { ...read.fields, trace: { ...answer, joined: trace.joined } },
@@ -85,7 +86,7 @@ export async function explainWithTrace(
       );
       print(formatTraceAnswer({ ...answer, findings }, isVerbose));
       if (trace.joined && hasTable) print(["", ...formatJoinedTrace(trace.joined, trace.startedAt, null)]);
-      print([describeTracedNodes(trace), ...(leads && level === "remark" ? errors : [])]);
+      print([describeTracedNodes(trace), ...(leads ? errors : [])]);
       if (clients.length === 0 && rising.length > 0) print(["A trace does not show commands that the server rejects."]);
       else if (clients.length === 0 && lock.verdict === "free")
         print([

@@ -20,7 +20,7 @@ import { containsText } from "../resource";
 import type { LockListener, Search, Session } from "../session";
 import { noteNewDatabase } from "./new-database";
 import { formatCommandForNodes, formatNextCommand } from "./next-command";
-import { isRead, selectCluster } from "./other-clusters";
+import { isOnlyRead, isRead, selectCluster } from "./other-clusters";
 import { personOf, userName } from "./person";
 
 /** The console's parts without its pages, for one person. */
@@ -47,7 +47,7 @@ const NO_MASTERS =
  * @throws UsageError for a missing or unknown cluster
  */
 export async function openDirectSession(
-  command: Pick<Command, "readsAll" | "isRead" | "takes">,
+  command: Pick<Command, "readsAll" | "isRead" | "actionOption" | "takes">,
   given: Pick<Arguments, "words" | "values" | "output">,
   commandName: string,
 ): Promise<DirectSession> {
@@ -56,7 +56,7 @@ export async function openDirectSession(
   const caller = { ...createCaller(person ?? ANONYMOUS, userName()), isDirect: true } as const;
   const options = {
     isDatabaseOptional: isRead(command, given.words) || given.values.emergency === true,
-    createsNoFile: isRead(command, given.words),
+    createsNoFile: isOnlyRead(command, given),
     readsAll: command.readsAll === true,
     measures: false,
     clientName: `redlock-console ${commandName}`,

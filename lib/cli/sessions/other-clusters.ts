@@ -24,6 +24,13 @@ export function isRead({ isRead }: Pick<Command, "isRead">, words: readonly stri
   return isRead === true || isRead?.(words) === true;
 }
 
+export function isOnlyRead(
+  command: Pick<Command, "isRead" | "actionOption">,
+  { words, values }: Pick<Arguments, "words" | "values">,
+): boolean {
+  return isRead(command, words) && (command.actionOption === undefined || values[command.actionOption] !== true);
+}
+
 /**
  * The cluster that a command is about. Where there are several, only a read may leave it out, and then says which one it uses.
  *
@@ -32,7 +39,7 @@ export function isRead({ isRead }: Pick<Command, "isRead">, words: readonly stri
  */
 export function selectCluster(
   clusters: readonly Cluster[],
-  command: Pick<Command, "isRead" | "takes">,
+  command: Pick<Command, "isRead" | "actionOption" | "takes">,
   { words, values, output }: Pick<Arguments, "words" | "values" | "output">,
   { name, url }: Pick<Typed, "name" | "url">,
 ): { readonly id: string; readonly defaultCluster: string | null } {
@@ -42,7 +49,7 @@ export function selectCluster(
   const { id } = clusters.find((each) => each.id === (values.cluster ?? first.id)) ?? {};
   if (id === undefined) throw new UsageError(`Unknown cluster. ${available}`);
   if (values.cluster !== undefined || second === undefined) return { id, defaultCluster: null };
-  if (!isRead(command, words)) throw new UsageError(`Select a cluster with --cluster. ${available}`);
+  if (!isOnlyRead(command, { words, values })) throw new UsageError(`Select a cluster with --cluster. ${available}`);
   // Part of the answer, since standard error is often not read.
   const write = values.json === true ? output.note : output.print;
   for (const line of describeOtherClusters(clusters, { name, url, takes: command.takes, words, values })) write(line);

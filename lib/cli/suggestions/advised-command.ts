@@ -19,6 +19,8 @@ interface AdvisedCommand {
   /** What it is for, and when to run it. */
   readonly label: string;
   readonly verb: "force-expire" | "request-release" | "trace";
+  /** The subcommand, if it differs from the endpoint's verb. */
+  readonly command?: "why";
   readonly options: readonly CommandWord[];
 }
 
@@ -40,8 +42,8 @@ const COMMANDS: Partial<Record<AdviceButton, AdvisedCommand>> = {
     verb: "request-release",
     options: [["--reason", "its holder makes no progress"]],
   },
-  find_holder: { label: "To find the holder", verb: "trace", options: ["--trace"] },
-  trace: { label: "To trace the lock", verb: "trace", options: ["--trace"] },
+  find_holder: { label: "To find the holder", verb: "trace", options: ["--until-holder"] },
+  trace: { label: "To trace the lock", verb: "trace", command: "why", options: ["--trace"] },
 };
 
 /**
@@ -69,13 +71,7 @@ export async function describeAdvisedCommand(
   const holder = row.verb === "trace" || lock.holder === null ? [] : ["--holder", lock.holder.fingerprint];
   const hold = row.verb === "force-expire" ? await identifyHold(lock, session) : null;
   const label = [removal !== undefined && followsNextStep ? [] : row.label, hold?.caveat ?? []].flat();
-  const words = [
-    row.verb === "trace" ? "why" : row.verb,
-    lockWord(lock.resource),
-    ...holder,
-    ...(hold?.words ?? []),
-    ...row.options,
-  ];
+  const words = [row.command ?? row.verb, lockWord(lock.resource), ...holder, ...(hold?.words ?? []), ...row.options];
   return [...(label.length > 0 ? [`${label.join(". ")}:`] : []), `  ${session.formatCommand(words)}`];
 }
 

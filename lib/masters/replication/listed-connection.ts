@@ -2,12 +2,16 @@ import { systemClock } from "@/lib/engine/redis";
 import { type ClientFactory, Connection, withinLimit } from "@/lib/engine/redis/node-api";
 import { NoAnswer } from "../reading/no-answer";
 import { PlainReader } from "../reading/plain-reader";
+import { isRefusal } from "../refusal";
 import type { KeyOnServer, ServerInfo, ServerReading } from "./readings";
 import { parseServerInfo } from "./server-info";
 
 /** A server that has not replied within this time is not read, until it replies. */
 const SILENT_AFTER_MS = 1000;
 const ERRORS_WINDOW_MS = 15_000;
+/** A server that refuses the login or INFO is tried again after this time: each refusal is an entry in its ACL log. */
+const REFUSED_AGAIN_MS = 60_000;
+const REFUSAL_CAUSES: readonly string[] = ["login", "password_file", "no_permission"];
 
 /**
  * Reads one server that the Sentinels list. It never reconnects by itself, since the next connection would send the
@@ -19,6 +23,7 @@ export class ListedConnection {
   /** The recent readings, oldest first. */
   #readings: ServerInfo[] = [];
   #problem: string | null = "no response";
+  #refusedUntil = Number.NEGATIVE_INFINITY;
 
   constructor(createClient: ClientFactory, place: { readonly host: string; readonly port: number }) {
     const masterOf = { firstReplies: Promise.resolve(), place: () => place, watch: () => {} };
@@ -50,11 +55,12 @@ export class ListedConnection {
    */
   async read(refusal: string | null, beforeUse: (info: ServerInfo) => Promise<void>): Promise<void> {
     if (this.#connection === null && refusal !== null) return this.#fail(refusal);
-    if (this.#connection?.hasUnanswered) return;
+    if (this.#connection?.hasUnanswered || systemClock.now() < this.#refusedUntil) return;
     const connection = this.#connection ?? this.#connect();
     if (!(await connection.whenOpen())) return;
     const sentAt = systemClock.now();
     const reply = await connection.send("INFO");
+    if (isRefusal(reply)) this.#refusedUntil = sentAt + REFUSED_AGAIN_MS;
     if (reply.kind !== "answer") return this.#fail(this.#connection === null ? this.#problem : reply.reason);
     const info = parseServerInfo(String(reply.value), sentAt, systemClock.now());
     await beforeUse(info);
@@ -101,6 +107,7 @@ export class ListedConnection {
       onChange: () => {
         // While it is silent, it may still open or reply.
         if (connection.isOpen || connection.hasUnanswered || connection !== this.#connection) return;
+        if (REFUSAL_CAUSES.includes(connection.cause.code)) this.#refusedUntil = systemClock.now() + REFUSED_AGAIN_MS;
         this.#fail(connection.reason);
         void this.close();
       },

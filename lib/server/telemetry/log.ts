@@ -27,7 +27,17 @@ export function log(
   cause?: unknown,
 ): void {
   config ??= readSettings().config;
-  if (LEVELS.indexOf(level) < LEVELS.indexOf(config.logLevel)) return;
+  if (LEVELS.indexOf(level) >= LEVELS.indexOf(config.logLevel)) logAlways(level, message, fields, cause);
+}
+
+/** As `log`, whatever the configured level. */
+export function logAlways(
+  level: LogLevel,
+  message: string,
+  fields: Readonly<Record<string, unknown>> = {},
+  cause?: unknown,
+): void {
+  config ??= readSettings().config;
   const time = new Date().toISOString();
   const isBrief = config.logLevel !== "debug" && isCausedByDatabase(cause);
   const error = cause === undefined ? {} : { error: isBrief ? joinMessages(cause) : textOf(cause) };

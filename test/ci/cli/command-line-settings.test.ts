@@ -164,6 +164,11 @@ describe("with several clusters", () => {
     expect(elsewhere).toMatchObject({ code: 2, err: expect.stringContaining("Available: up.") });
   });
 
+  test("a trace needs the name of one, also in why", async () => {
+    const { code, err } = await run("why", "orders:5", "--trace");
+    expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining("Select a cluster with --cluster.") });
+  });
+
   test("a read without a name is about the first one, and says so", async () => {
     expect(await run("nodes")).toMatchObject({ code: 1, out: expect.stringContaining("reads only cluster down.") });
     expect(await run("nodes", "--cluster", "up")).toMatchObject({ code: 0 });

@@ -117,6 +117,11 @@ describe("the console from its package", () => {
 
     test.for([
       ["with a warning", { REDLOCK_ALLOW_INSECURE: "1", REDLOCK_PUBLIC_URL: "https://locks.example.com" }, "warn"],
+      [
+        "at the level error",
+        { REDLOCK_ALLOW_INSECURE: "1", REDLOCK_LOG_LEVEL: "error", REDLOCK_PUBLIC_URL: "https://locks.example.com" },
+        "warn",
+      ],
       ["that is refused", {}, "error"],
     ] as const)("logs only JSON at a start %s", async ([, settings, level], { onTestFinished }) => {
       const { servers, stop } = await startRedisServers(1);

@@ -5,6 +5,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { makeCommandLine } from "../../support/console/command-line";
+import { recordIn } from "../../support/console/record";
 import { connectFrom } from "../../support/locks/host-client";
 import { until } from "../../support/until";
 
@@ -46,6 +47,21 @@ test("the finding and its fix lead, for the lock that a part of the name stands 
   );
   expect(out).toMatch(/1 clean-up +1 +1 +1 +deleted the keys of 127.0.0.11/);
   expect(out).not.toMatch(/Advice|--trace/);
+  expect(await recordIn(cli.dataDir)).toContainEqual(expect.objectContaining({ action: "lock.traced", target: key }));
+});
+
+test("a finding does not hide the server's errors", async () => {
+  const [client, token] = [await connectFrom("127.0.0.11", cli.servers, "lock:steps"), randomUUID()];
+  const { out } = await why(["lock:steps"], async () => {
+    await client.acquire(ALL, token);
+    await (await connectFrom("127.0.0.12", cli.servers, "lock:steps")).send(ALL, "DEL", "lock:steps");
+    for (let round = 0; round < 30; round += 1) {
+      await admins[0]?.evalsha("0".repeat(40), 0).catch(() => null);
+      await sleep(100);
+    }
+    await client.release(ALL, token);
+  });
+  expect(out).toMatch(/^127.0.0.12 deleted the keys of 127.0.0.11.*NOSCRIPT/ms);
 });
 
 test("a healthy lock gets the reading with its holder, the exit code of why, and no second offer of a trace", async () => {

@@ -64,6 +64,33 @@ test("another service at the address of a replica that is down gets no password"
   expect(received).not.toContain(password);
 });
 
+test("a replica that refuses the login is not asked again with each reading", async () => {
+  const args = ["--user", "console", "on", ">console-password", "~*", "&*", "+@all"];
+  const { url, replicas } = await startBehindSentinels({ args });
+  const [refusing, other] = replicas as [TestServer, TestServer];
+  await refusing.client.acl("DELUSER", "console");
+  const views = await open(url.replace("//", "//console:console-password@"));
+  await expect
+    .poll(async () => (await views.groups())[0]?.servers)
+    .toContainEqual(
+      expect.objectContaining({ address: addressOf(refusing), problem: expect.stringMatching(/WRONGPASS/) }),
+    );
+  const countRefusals = async () =>
+    /errorstat_WRONGPASS:count=(\d+)/.exec(await refusing.client.info("errorstats"))?.[1];
+  const before = await countRefusals();
+  expect(before).toBeDefined();
+
+  const monitor = await other.client.monitor();
+  onTestFinished(() => monitor.disconnect());
+  const [, port] = /addr=\S+:(\d+) .* user=console/.exec(String(await other.client.client("LIST"))) ?? [];
+  let readings = 0;
+  monitor.on("monitor", (_: string, [name]: string[], source: string) => {
+    if (name?.toUpperCase() === "INFO" && source.endsWith(`:${port}`)) readings += 1;
+  });
+  await until(async () => (await views.groups()).length > 0 && readings >= 3, "three readings of the other replica");
+  expect(await countRefusals()).toBe(before);
+});
+
 test("a master and its replicas, each configured, get the same facts", async () => {
   const { primary, replicas, unlink } = await startReplicated();
   const views = await open([primary, ...replicas].map(({ url }) => url).join(","));

@@ -7,7 +7,7 @@ import { plain } from "../../output/text";
 import { containsText, quoteName } from "../../resource";
 import type { Session } from "../../session";
 import { formatNextCommand } from "../next-command";
-import { isRead, selectCluster } from "../other-clusters";
+import { isOnlyRead, selectCluster } from "../other-clusters";
 import { ConsoleClient } from "./client";
 import { CHECK_URL, ConsoleError } from "./failures";
 import { followLocks } from "./follow";
@@ -33,8 +33,7 @@ export async function openRemoteSession(
   const { config } = readSettings();
   const named = await findNamedTarget(url, given.values);
   const reportConflict = (conflict: string): void => {
-    if (!isRead(command, given.words))
-      throw new ConsoleError("usage", `${conflict} Nothing was done. ${CHOOSE_TARGET}`);
+    if (!isOnlyRead(command, given)) throw new ConsoleError("usage", `${conflict} Nothing was done. ${CHOOSE_TARGET}`);
     given.output.note(plain(`Warning: ${conflict} This command asks ${url}.`));
   };
   // Before the file's token is sent to another console.

@@ -45,6 +45,12 @@ export function describeOneNodeTrace(obstacle: string): string {
 
 type Answered = Partial<Pick<Trace, "answer" | "joined" | "conclusions" | "notes">>;
 
+/** The rising counters of a trace, without the errors that a finding names. */
+export function listOtherRising(trace: Answered & Pick<Trace, "rising">): Trace["rising"] {
+  const words = new Set(readTraceAnswer(trace).findings.flatMap(({ text }) => text.split(/\W+/)));
+  return trace.rising?.filter(({ counter }) => !words.has(counter.replace("errorstat_", "")));
+}
+
 /** The answer of a trace. A console before 0.13 has only the released fields. */
 export function readTraceAnswer({ answer, joined, conclusions = [], notes = [] }: Answered): TraceAnswer {
   if (answer !== undefined) return answer;
