@@ -212,9 +212,11 @@ export async function trace(
   lists.unshift(...names.filter((list) => list instanceof ClientList));
   const { durationMs, startedAt, confirmedAt } = shortest;
   const { endedBy } = ended.find((result) => result.endedBy !== "duration") ?? shortest;
+  // The commands' times count from when MONITOR was sent, and the duration from its confirmation.
+  const endMs = confirmedAt - startedAt + durationMs;
   const keys = followed.map(({ resource, field, trace: keyTrace }, index): TracedKey => {
     const reading = answer.kind === "readings" ? (answer.readings[index] ?? null) : null;
-    const story = keyTrace.summarize(reading, field !== null, durationMs);
+    const story = keyTrace.summarize(reading, field !== null, endMs);
     const clients = story.clients.map((user) => ({ ...user, name: findName(user.address) }));
     return { ...story, resource, field, reading, clients, commands: addNames(story.commands) };
   });
@@ -229,7 +231,7 @@ export async function trace(
   const period = { from: confirmedAt, until, isComplete };
   return {
     kind: "traced",
-    seen: requested && keys[0] ? describeSeen(keys[0].lockCommands, period, startedAt, durationMs) : null,
+    seen: requested && keys[0] ? describeSeen(keys[0].lockCommands, period, startedAt, endMs) : null,
     missesScripts,
     risks,
     keys,
