@@ -44,9 +44,14 @@ export function omitEarlierRounds(commands: readonly TimedCommand[], from: numbe
     ),
   );
   const first = Math.min(...[...delays.values()].flatMap((ms) => ms ?? []));
-  return commands.filter(({ node, at }) => {
-    const delayMs = (delays.get(node) ?? first) - first;
-    return !(delayMs > LATE_MS_MIN && at < from + delayMs - SAME_ROUND_MS);
+  const followsOtherNode = ({ node, token, role, at }: TimedCommand): boolean =>
+    sample.some((each) => each.node !== node && each.token === token && each.role === role && each.at < at);
+  return commands.filter((command, index) => {
+    const delayMs = (delays.get(command.node) ?? first) - first;
+    if (!(delayMs > LATE_MS_MIN)) return true;
+    if (command.at < from + delayMs - SAME_ROUND_MS) return false;
+    // The delay varies, so a command that came somewhat later needs the rest of its round.
+    return index >= SAMPLE_MAX || command.isInTurn || command.at >= from + 2 * delayMs || followsOtherNode(command);
   });
 }
 

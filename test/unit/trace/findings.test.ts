@@ -549,6 +549,23 @@ describe("the join", () => {
     expect(rows).toHaveLength(2);
   });
 
+  test("omits a late node's command from just before the trace, although it came later than usual", () => {
+    const { text, rows } = playTrace({}, ({ client, wait }) => {
+      wait(760);
+      client(11).release("e", A);
+      client(11).acquire("abcd", A);
+      client(12).acquire("abcd", B);
+      wait(730);
+      client(11).acquire("e", A);
+      client(12).acquire("e", B);
+      wait(1000);
+      client(11).release("abcd", A);
+      wait(300);
+    });
+    expect(text).toContain("reach node e up to");
+    expect(text + rows.join()).not.toMatch(/reach nodes a|found no key/);
+  });
+
   test("does not join a late node's command from before the trace with the next attempt of its token", () => {
     const { text } = playTrace({}, ({ client, wait, repeat }) => {
       client(11).acquire("e", A);
