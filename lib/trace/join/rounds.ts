@@ -44,14 +44,23 @@ export function omitEarlierRounds(commands: readonly TimedCommand[], from: numbe
     ),
   );
   const first = Math.min(...[...delays.values()].flatMap((ms) => ms ?? []));
-  const followsOtherNode = ({ node, token, role, at }: TimedCommand): boolean =>
-    sample.some((each) => each.node !== node && each.token === token && each.role === role && each.at < at);
-  return commands.filter((command, index) => {
+  const attempts = groupedBy(
+    sample.filter(({ role }) => role === "attempt"),
+    ({ node, token }) => `${node} ${token}`,
+  );
+  const precedesAttempts = ({ node, token, at }: TimedCommand): boolean =>
+    at < (attempts.get(`${node} ${token}`)?.[0].at ?? Number.NEGATIVE_INFINITY);
+  const hasRound = ({ node, token, role, at }: TimedCommand): boolean =>
+    sample.some(
+      (each) =>
+        each.node !== node && each.token === token && each.role === role && (each.at < at || precedesAttempts(each)),
+    );
+  return commands.filter((command) => {
     const delayMs = (delays.get(command.node) ?? first) - first;
     if (!(delayMs > LATE_MS_MIN)) return true;
     if (command.at < from + delayMs - SAME_ROUND_MS) return false;
-    // The delay varies, so a command that came somewhat later needs the rest of its round.
-    return index >= SAMPLE_MAX || command.isInTurn || command.at >= from + 2 * delayMs || followsOtherNode(command);
+    // A command can be later than usual, as when its script had to be loaded first.
+    return !precedesAttempts(command) || hasRound(command);
   });
 }
 

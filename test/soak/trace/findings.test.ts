@@ -64,7 +64,7 @@ test("node-redlock 4 with one late node has no extensions", async () => {
   const workers = ["web-1", "web-2"].map((name) => work(new Redlock4(urls.map((url) => connect(url, name)))));
   const out = await why(nodes, ...workers);
   expect(out).toMatch(/reach node e up to \S+ late/);
-  expect(out).not.toMatch(/extension|same time|ran no/);
+  expect(out).not.toMatch(/extension|same time|ran no |reach nodes/);
 });
 
 test("three masters that are out of memory reject the script's write", async () => {

@@ -549,9 +549,9 @@ describe("the join", () => {
     expect(rows).toHaveLength(2);
   });
 
-  test("omits a late node's command from just before the trace, although it came later than usual", () => {
+  test("omits a late node's command from before the trace, although it came much later than usual", () => {
     const { text, rows } = playTrace({}, ({ client, wait }) => {
-      wait(760);
+      wait(2000);
       client(11).release("e", A);
       client(11).acquire("abcd", A);
       client(12).acquire("abcd", B);
