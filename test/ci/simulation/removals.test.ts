@@ -325,6 +325,37 @@ const RARE_HISTORIES: Record<string, History> = {
       { at: 94.828, kind: "operator", route: "bulk", lock: "lock:sync", seed: 739366 },
     ],
   },
+  "a missed node that returns after a finish has selected its nodes": {
+    ...createHistory(20280182),
+    steps: [
+      {
+        at: 13.312,
+        kind: "holder",
+        lock: "lock:billing",
+        identity: 0,
+        ttl: 600,
+        behavior: "dies",
+        after: 39.217,
+        retryEvery: 10,
+      },
+      { at: 24.084, kind: "fault", fault: "snapshot", nodes: "b", lasts: 23.183 },
+      { at: 32.426, kind: "fault", fault: "application", nodes: "ac", lasts: 21.62 },
+      { at: 38.011, kind: "operator", route: "page", lock: "lock:billing", seed: 536970 },
+      {
+        at: 41.654,
+        kind: "holder",
+        lock: "lock:billing",
+        identity: 0,
+        ttl: 600,
+        behavior: "renews",
+        after: 38.512,
+        retryEvery: 0.5,
+      },
+      { at: 59.505, kind: "fault", fault: "both", nodes: "a", lasts: 11.75 },
+      { at: 65.986, kind: "fault", fault: "console", nodes: "c", lasts: 17.314 },
+      { at: 75.991, kind: "operator", route: "page", lock: "lock:billing", seed: 642818 },
+    ],
+  },
 };
 
 test.for(Object.entries(RARE_HISTORIES))("removals are true for %s", async ([, history]) => {

@@ -185,7 +185,7 @@ function reportDeletion(
     situation,
     oldHolderMayActForMs,
     freeFromMs: keysFreeMs === null || queueFreeMs === null ? null : Math.max(keysFreeMs, queueFreeMs),
-    nodes: oldKeysOnly ? [...results, ...listKeptNodes(request, target)] : results,
+    nodes: oldKeysOnly ? [...results, ...listKeptNodes(target)] : results,
     ...cautions,
     warnings,
   };

@@ -100,11 +100,13 @@ export function listUnfinishedNodes({ nodes, ages, fingerprint }: AgedTarget): r
   );
 }
 
-/** The results of the nodes that a force-expire missed, and whose key with the target's value is not known to be old. */
-export function listKeptNodes({ nodes }: RemovalRequest, { ages, fingerprint }: AgedTarget): NodeResult[] {
+/**
+ * The results of the nodes that a force-expire missed, and whose key with the target's value is not known to be old.
+ * Nodes that the request did not select count too, since one may have returned after the selection.
+ */
+export function listKeptNodes({ ages, fingerprint }: AgedTarget): NodeResult[] {
   return ages.keys
     .filter((key) => key.fingerprint === fingerprint && key.age === "unknown" && key.unfinished !== undefined)
-    .filter(({ node }) => nodes?.includes(node) ?? true)
     .map(({ node, expiresAt }) => {
       const remainingMs = Number.isFinite(expiresAt) ? Math.max(0, Math.round(expiresAt - ages.now)) : null;
       return { node, result: "changed", remainingMs, reason: NOT_OLD, isKept: true };
