@@ -116,6 +116,15 @@ const KNOWN_RACES: Record<string, Partial<Script> & Pick<Script, "events">> = {
       ["a confirmation expiry 1", "handover"],
     ],
   },
+  "a waiter with the holder's value gets a restarted node as the holder renews": {
+    nodeCount: 3,
+    value: "token-like",
+    ttl: "short",
+    events: [
+      ["a before confirmation", "renewal"],
+      ["b before confirmation", "restart and contender"],
+    ],
+  },
   "the connection closes after the deletion": {
     events: [["a confirmation change 1", "lost reply"]],
   },

@@ -25,6 +25,8 @@ import type { RemovalRequest } from "./request";
 export const CLOCK_ERROR_MS = 3;
 /** A request counts as a repeat for this long. After that, a scheduled job may use the same reason again. */
 const REPEAT_WINDOW_MS = 10 * 60_000;
+/** An uptime is the difference of two times in whole seconds, so it can be a second too long. */
+const UPTIME_ERROR_MS = 1000;
 
 const NO_AUDIT_LOG =
   "Nothing was changed: the audit log could not be read to rule out a repeated request. Pass the expiry from a dry run (--expiry).";
@@ -139,15 +141,21 @@ export class HoldCheck {
         ({ watch, record }) => watch === "ended" || (record.kind === "spared" && key.record.kind === "unread"),
       );
       const ends = key.expiresAt === null ? key.shown : [key.expiresAt];
+      // A later hold needs a quorum of free nodes, so it cannot have begun while a quorum kept the key. A restart may
+      // have freed one node, where a waiter's key would look like the holder's renewal.
+      const isHeld = kept.length >= quorumOf(this.#target.nodes.length) && !this.#hasRestarted(key.node);
       const facts = {
         ...key,
-        // A later hold needs a quorum of free nodes, so it cannot have begun while a quorum kept the key.
-        quorum:
-          kept.length >= quorumOf(this.#target.nodes.length) ? { renewedTo: renewed.map(convertExpiry) } : key.quorum,
+        quorum: isHeld ? { renewedTo: renewed.map(convertExpiry) } : key.quorum,
         hasLaterHold: later.some((other) => isOneOf(convertExpiry(other), ends, SAME_END_MS)),
       };
       return { ...facts, decision: decideKey(facts) };
     });
+  }
+
+  #hasRestarted({ master }: TargetNode): boolean {
+    const { keys } = this.#target.ages;
+    return keys.some(({ node, startedAt }) => node === master.id && startedAt > this.since - UPTIME_ERROR_MS);
   }
 
   async #readWatch(node: TargetNode, record: PreviewedNode, expiresAt: number | null): Promise<KeyWatch> {

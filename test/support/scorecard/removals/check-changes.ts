@@ -72,17 +72,14 @@ function isOldFor(world: World, preview: TruePreview, key: TrueKey): boolean {
 /**
  * A holder's renewal extends every key with its value, also another hold's, which then belongs to this hold. A renewal
  * after the preview counts only if the shown holder was still running, since a successor's extends the shown keys too.
- *
- * @param renewer a further holder whose renewals count
  */
-function isOfShownHold({ truth }: World, { lock, shown, until }: TruePreview, key: TrueKey, renewer = ""): boolean {
+function isOfShownHold({ truth }: World, { lock, shown, until }: TruePreview, key: TrueKey): boolean {
   const isShown = ({ hold }: TrueKey) => shown.some((each) => each.hold === hold);
   if (isShown(key)) return true;
   const writes = truth.ends.get(`${lock} ${key.fingerprint}`) ?? [];
   const renewals = writes.filter((each) => each.expiresAt === key.expiresAt && each.writtenAt > each.createdAt);
   const findStop = (hold: TrueKey["hold"]) => truth.holders.get(hold)?.stoppedAt ?? 0;
-  const wasRenewer = ({ hold, writtenAt }: (typeof writes)[number]) =>
-    writtenAt <= Math.max(until, findStop(hold), findStop(renewer));
+  const wasRenewer = ({ hold, writtenAt }: (typeof writes)[number]) => writtenAt <= Math.max(until, findStop(hold));
   return renewals.some(({ hold }) => hold === key.hold) && renewals.some((each) => isShown(each) && wasRenewer(each));
 }
 
@@ -158,9 +155,6 @@ function findException(confirmation: Confirmation, previewed: TruePreview, key: 
   const { truth, history } = world;
   const own = previewed.shown.find(({ node }) => node === key.node);
   const isRestored = key.createdAt < previewed.from;
-  const isFromSnapshot = truth.restored.has(`${action.lock} ${key.node} ${key.hold}`);
-  if (isFromSnapshot && isOfShownHold(world, previewed, key, key.hold))
-    return "a restored key that was renewed with the shown ones";
   if (action.unguarded.some(({ node, sentAt }) => node === key.node && sentAt <= key.createdAt))
     return "no TTL, and a handover just before an unguarded change";
   if (isRestored && (own === undefined || truth.wasVisible(key.node, previewed.from, action.until))) return null;

@@ -87,8 +87,6 @@ export class Truth {
   /** The later holds that a force-expire took for the previewed one, as docs/limits.md allows. Finishing it may delete their keys. */
   readonly mistakenHolds = new Set<string>();
   readonly revokes: TrueRemoval[] = [];
-  /** The keys that a restart from a snapshot has brought back, by lock, node and hold. */
-  readonly restored = new Set<string>();
   /** By `TrueKey.hold`. */
   readonly holders = new Map<string, TrueHolder>();
   /** When the console could not see a node: it was down, stalled or cut off. */

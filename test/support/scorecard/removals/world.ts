@@ -243,14 +243,7 @@ export class World {
     if (isRestart)
       this.simulation.startNodes(nodes, { isEmpty: fault === "empty", isFromSnapshot: fault === "snapshot" });
     else setCut(false);
-    if (fault === "snapshot") this.#noteRestored(masters);
     for (const node of nodes) this.#failing.delete(node);
-  }
-
-  #noteRestored(masters: readonly SimulatedMaster[]): void {
-    for (const { name } of this.history.locks)
-      for (const key of masters.flatMap((master) => readTrueKey(master, name) ?? []))
-        this.truth.restored.add(`${name} ${key.node} ${key.hold}`);
   }
 
   #partition(nodes: string, isCut: boolean): void {
