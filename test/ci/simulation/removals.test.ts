@@ -356,6 +356,55 @@ const RARE_HISTORIES: Record<string, History> = {
       { at: 75.991, kind: "operator", route: "page", lock: "lock:billing", seed: 642818 },
     ],
   },
+  "a successor's key that appears on the only readable node": {
+    ...createHistory(20290279),
+    steps: [
+      {
+        at: 5.754,
+        kind: "holder",
+        lock: "lock:mail",
+        identity: 0,
+        ttl: 30,
+        behavior: "renews",
+        after: 10.287,
+        retryEvery: 2,
+      },
+      {
+        at: 10.862,
+        kind: "holder",
+        lock: "lock:mail",
+        identity: 0,
+        ttl: 30,
+        behavior: "holds",
+        after: 38.076,
+        retryEvery: 2,
+      },
+      {
+        at: 18.29,
+        kind: "holder",
+        lock: "lock:mail",
+        identity: 0,
+        ttl: 10,
+        behavior: "holds",
+        after: 14.748,
+        retryEvery: 10,
+      },
+      { at: 27.849, kind: "operator", route: "search", lock: "lock:mail", seed: 876172 },
+      { at: 30.696, kind: "contender", lock: "lock:mail", identity: 0, ttl: 10, nodes: "c" },
+      {
+        at: 38.51,
+        kind: "holder",
+        lock: "lock:mail",
+        identity: 0,
+        ttl: 30,
+        behavior: "hangs",
+        after: 5.395,
+        retryEvery: 0.1,
+      },
+      { at: 43.613, kind: "operator", route: "page", lock: "lock:mail", seed: 10860 },
+      { at: 47.106, kind: "fault", fault: "console", nodes: "ab", lasts: 16.431 },
+    ],
+  },
 };
 
 test.for(Object.entries(RARE_HISTORIES))("removals are true for %s", async ([, history]) => {
@@ -368,10 +417,8 @@ test("a preview does not count the time before a write that only its own reading
   expect((await checkHistories([841104070])).findings).toEqual([]);
 });
 
-test("a restored key that its holder renews with the shown keys is deleted only as an exception", async () => {
-  const { findings, counts } = await checkHistories([55000476]);
-  expect(findings).toEqual([]);
-  expect(counts["excepted deletion: a restored key that was renewed with the shown ones"]).toBe(1);
+test("a restored key that its holder renews with the shown keys stays", async () => {
+  expect((await checkHistories([55000476])).findings).toEqual([]);
 });
 
 /** Each is a fault that the product once had, or a guard that is left out. The seed is one at which the checker finds it. */

@@ -363,6 +363,7 @@ function followExpiry(hold: HoldDraft, seen: Reading): void {
     // The holder may still reach a quorum that the console cannot, so this renewal may have succeeded.
     record.expiresAt = Math.max(record.expiresAt, Math.round(expiry.earliestEndAt));
     hold.isRenewalUndated = true;
+    hold.expiryMovedAt = at;
   }
   // An outage interrupts the renewals of a healthy holder, but does not explain those that had already stopped. So
   // while `stopped_renewing` applies, a reading without a token leaves the renewal times as they are.
