@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-/** The manual's first code block with that text, pointed at the local Redis. */
+/** The manual's first code block with that text, pointed at the local Redis. `page` is relative to `docs`. */
 export function readSnippet(page: string, text: string): string {
   const blocks = readFileSync(`docs/${page}.md`, "utf8").matchAll(/```\w+\n(.*?)```/gs);
   const block = Array.from(blocks, ([, code = ""]) => code).find((code) => code.includes(text));

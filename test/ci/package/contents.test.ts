@@ -78,7 +78,7 @@ test("links and anchors work in the repository", () => {
   const sources = [".github", "docs", "lib", "test"].flatMap((folder) =>
     filesIn(folder).map((path) => join(folder, path)),
   );
-  expect(findBrokenLinks(".", ["README.md", ...sources])).toEqual([]);
+  expect(findBrokenLinks(".", ["README.md", "CHANGELOG.md", ...sources])).toEqual([]);
 });
 
 test("the index links to every page of the manual", () => {

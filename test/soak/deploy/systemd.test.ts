@@ -133,7 +133,7 @@ test("an upgrade with PostgreSQL shows no secret to other users", { timeout: TRI
     expect(await inInstallation(`npx redlock-console backup ${name}.db`)).toMatch(/Backed up PostgreSQL.*verified/);
   };
 
-  // The manual's "systemd from 0.6".
+  // The changelog's "systemd from 0.6".
   await setPassword("change-me");
   await inInstallation(`npx redlock-console backup before.db --env-file ${SETTINGS} --data-dir ${DATA}
     systemctl stop redlock-console`);
@@ -155,12 +155,12 @@ test("an upgrade with PostgreSQL shows no secret to other users", { timeout: TRI
   expect(await findExposed(inside, secrets)).toEqual(["change-me"]);
   expect(await inInstallation("npx redlock-console backup failed.db || true")).toContain("Cannot back up");
 
-  // The manual's "systemd from 0.7".
+  // The changelog's "systemd from 0.7".
   await inside(`runuser -u postgres -- psql -c "ALTER ROLE redlock PASSWORD 'changed-password'"; rm -r ${override}
     ${readSnippet("deployment", `touch ${PROCESS_SETTINGS}`)}
     echo ${headers} >>${PROCESS_SETTINGS}`);
   await setPassword("changed-password");
-  await inInstallation(readSnippet("upgrading", "systemctl restart"));
+  await inInstallation(readSnippet("../CHANGELOG", "systemctl restart"));
   await expectSafeAndWorking("repaired");
 
   // A restore into SQLite on a machine where the service has not created its data folder yet.

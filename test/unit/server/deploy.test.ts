@@ -225,8 +225,8 @@ test("the printed commands name a program that exists where there is no npx", ({
 test("no command in the manual has a secret among its arguments, and the unit has none in `Environment=`", () => {
   const secrets = SETTINGS.filter(({ secret }) => secret).map(({ variable }) => variable);
   const exposed = new RegExp(`(-e |Environment=)"?(PGPASSWORD|${secrets.join("|")})=|curl .*Bearer`);
-  const pages = readdirSync("docs").filter((name) => name.endsWith(".md"));
-  const files = ["README.md", join(FOLDER, "redlock-console.service"), ...pages.map((name) => join("docs", name))];
+  const pages = readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [join("docs", name)] : []));
+  const files = ["README.md", "CHANGELOG.md", join(FOLDER, "redlock-console.service"), ...pages];
   const lines = files.flatMap((file) => readFileSync(file, "utf8").split("\n"));
   expect(lines.filter((line) => exposed.test(line))).toEqual([]);
 });
