@@ -11,9 +11,11 @@ export const EXIT = {
   usage: 2,
   /** Nodes that do not answer, or keys that could not be read, leave the answer open. */
   unknown: 3,
+  /** `run`: Redis was unavailable, so the program was not started. */
+  outage: 69,
   /** `run`: the lock was not acquired, so the program was not started. */
   notStarted: 75,
-  /** `run`: the lock was lost, so the program was ended. */
+  /** `run`: the lock was lost after the program had started. */
   lost: 76,
 } as const;
 

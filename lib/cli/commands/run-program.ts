@@ -30,6 +30,8 @@ const EXIT_CANNOT_START = 127;
 export class ProgramRunner {
   /** Whether the watchdog has started. */
   readonly ready: Promise<boolean>;
+  /** Whether the program was started. */
+  hasStarted = false;
   readonly #job: Job;
   readonly #output: Output;
   readonly #watchdog: ChildProcess;
@@ -143,6 +145,7 @@ export class ProgramRunner {
         // Some failures, such as ENOTDIR, are thrown instead of emitted.
         onError(error as Error);
       }
+      this.hasStarted = child?.pid !== undefined;
       trackChild();
       child?.once("error", onError);
       child?.once("exit", (code, signal) => onExit(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));

@@ -23,7 +23,7 @@ export const run: Command = {
     grace: { type: "string", takes: "TIME", help: "time between a stop signal and SIGKILL (default: 10s)" },
     intent: { type: "string", takes: "leader", help: "a long hold with waiters is expected, not stuck" },
     label: { type: "string", takes: "TEXT", help: "shown with the holder (default: the program's name)" },
-    "outage-exit-code": { type: "string", takes: "CODE", help: "exit code when Redis is unavailable (default: 75)" },
+    "outage-exit-code": { type: "string", takes: "CODE", help: "exit code when Redis is unavailable (default: 69)" },
   },
   async run({ values, rest, output, signal }, session) {
     const [program, ...args] = rest;
@@ -68,7 +68,10 @@ export const run: Command = {
       const details = { command: "run", program, exitCode };
       const released = await releaseOwnLock(context, outcome.lock, `run ${program}: exit code ${exitCode}`, details);
       if (released === "unknown") output.note("The release was not confirmed. The lock expires within its TTL.");
-      return exitCode;
+      const isLost = runner.hasStarted && (released === "expired" || released === "lost");
+      if (!isLost || exitCode === EXIT.lost) return exitCode;
+      output.note(`The lock was lost before its release. The program exited with code ${exitCode}.`);
+      return EXIT.lost;
     } finally {
       runner.close();
     }
@@ -87,7 +90,7 @@ async function keepExtending(engine: RedlockEngine, lock: Lock, ttlMs: number, r
 }
 
 function parseOutageExitCode(value: Values[string]): number {
-  if (value === undefined) return EXIT.notStarted;
+  if (value === undefined) return EXIT.outage;
   if (/^\d+$/.test(String(value)) && Number(value) <= 255) return Number(value);
   throw new UsageError("--outage-exit-code must be an integer from 0 to 255.");
 }

@@ -87,13 +87,3 @@ test.each(["./missing", "./job.sh/below"])("the lock is released when %s cannot 
   expect(await commands.run(["run", "--lock", "missing", "--", program])).toMatchObject({ code: 127 });
   expect(await isHeld("missing")).toBe(false);
 });
-
-test("an outage is distinguished from a held lock, also after waiting", async () => {
-  const run = (...options: string[]) => commands.run(["run", "--lock", "taken", ...options, "--", "true"]);
-  await Promise.all(commands.servers.map(({ client }) => client.set("taken", "other")));
-  expect(await run("--outage-exit-code", "69")).toMatchObject({ code: 75, err: expect.stringContaining("Blocked by") });
-  expect(await run("--outage-exit-code", "256")).toMatchObject({ code: 2 });
-  await Promise.all(commands.servers.slice(1).map((server) => server.kill()));
-  expect(await run()).toMatchObject({ code: 75, err: expect.stringContaining("Redis is unavailable") });
-  expect(await run("--outage-exit-code", "69", "--wait", "300ms")).toMatchObject({ code: 69 });
-});

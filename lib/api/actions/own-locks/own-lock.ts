@@ -70,7 +70,9 @@ function explainRefusal(...[refusal, votes, attempt]: Parameters<typeof reasonOf
   const failed = votes.filter(({ vote }) => vote !== "granted" && vote !== "refused");
   if (votes.length - failed.length >= quorumOf(attempt.n)) {
     const cause = refusal === "quorum_unreachable" ? "held_by_other" : refusal;
-    return { kind: "refused", refusal, reason: reasonOf(cause, votes, attempt) };
+    // Without a refusal nobody holds the lock: the nodes were too slow.
+    const kind = votes.some(({ vote }) => vote === "refused") ? "refused" : "outage";
+    return { kind, refusal, reason: reasonOf(cause, votes, attempt) };
   }
   const nodes = failed.map(({ node, vote, reason }) => `${node}: ${vote}${reason ? `, ${reason}` : ""}`).join("; ");
   const reason = `Redis is unavailable (${nodes}). ${reasonOf("quorum_unreachable", votes, attempt)}`;
