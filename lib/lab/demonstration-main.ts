@@ -3,7 +3,7 @@
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Redlock, type RedlockSettings } from "@/lib/engine/package";
+import { type Lock, Redlock, type RedlockSettings } from "@/lib/engine/package";
 import { PlainClient } from "./demonstration-plain-client";
 
 export interface ServiceTask {
@@ -26,6 +26,8 @@ const HEALTHY_JOBS = [
 
 const task: ServiceTask = JSON.parse(process.argv[2] ?? "");
 const ttlMs = Math.min(15_000, task.maxTtlMs);
+/** The latest lock from `acquire`. A shutdown would leave it to expire, so it is released first. */
+let plainLock: Lock | undefined;
 
 /** Runs a job forever. It may fail, for example while nodes are stopped. */
 async function repeat(job: () => Promise<unknown>): Promise<never> {
@@ -48,7 +50,7 @@ function onStop(shutdown: () => Promise<unknown>): void {
 
 function connect(): Redlock {
   const redlock = new Redlock(task.urls, { ...task.settings, ...WAIT, clientName: task.name });
-  onStop(() => redlock.shutdown({ graceMs: 0 }));
+  onStop(() => Promise.all([plainLock?.release(), redlock.shutdown({ graceMs: 0 })]));
   return redlock;
 }
 
@@ -72,9 +74,9 @@ async function serveCheckouts(): Promise<void> {
 
 /** The console kills this process after the message, and keeps the token to clean up when the demonstration stops. */
 async function renderInvoices(): Promise<void> {
-  const lock = await connect().acquire(INVOICES, task.maxTtlMs, { label: "render invoices" });
+  plainLock = await connect().acquire(INVOICES, task.maxTtlMs, { label: "render invoices" });
   await sleep(Math.min(1000, task.maxTtlMs / 4));
-  process.send?.({ resources: INVOICES, token: lock.value, remainingMs: lock.remaining() });
+  process.send?.({ resources: INVOICES, token: plainLock.value, remainingMs: plainLock.remaining() });
 }
 
 /** Hangs like a query without a timeout, while the engine keeps extending the lock. */
@@ -87,9 +89,9 @@ function buildReport(): Promise<unknown> {
 function sendNewsletters(): Promise<never> {
   const redlock = connect();
   return repeat(async () => {
-    const lock = await redlock.acquire(["newsletter:weekly"], Math.min(4000, ttlMs), { label: "send newsletter" });
+    plainLock = await redlock.acquire(["newsletter:weekly"], Math.min(4000, ttlMs), { label: "send newsletter" });
     await sleep(5000);
-    await lock.release();
+    await plainLock.release();
   });
 }
 

@@ -106,9 +106,9 @@ const USES: Record<EntryName, Use> = {
   },
   shutdown: async (options) => {
     const redlock = connect();
-    await redlock.acquire("r", TTL_MS);
+    const lock = await redlock.acquire("r", TTL_MS);
     void redlock.shutdown(options);
-    return { remainingMs: 5000, rival: state.world };
+    return { remainingMs: lock.remaining(), rival: state.world };
   },
   compatClient: async (options) =>
     compatHeld(await new CompatRedlock(MASTERS, withDefaults(options, GUARDED)).acquire(["r"], TTL_MS)),
@@ -279,8 +279,13 @@ test("a guard that is off may have a lower maxTtlMs than the client", () => {
 });
 
 test("a grace period in a string is waited out", async () => {
-  const use: Use = async (options) => ({ ...(await USES.shutdown(options)), remainingMs: 20_000 });
-  expect(await reactionTo(use, { graceMs: "20000" })).toBe("warns");
+  startWorld();
+  const redlock = connect();
+  const lock = await redlock.acquire("r", TTL_MS);
+  void redlock.shutdown({ graceMs: "20000" as never });
+  await state.world.advance(19_999);
+  expect(lock.remaining()).toBeGreaterThan(0);
+  expect(state.warnings.size).toBe(1);
 });
 
 test("a failed acquire reports the configured quorum", async () => {

@@ -159,9 +159,8 @@ export class RedlockClient extends RedlockEngine {
    * Shuts down gracefully: refuses waiting and later acquires, aborts the signal of every lock, waits up to `graceMs`
    * (default 5000 milliseconds) for the locks to be released, then closes the connections.
    *
-   * After `graceMs`, a lock whose `using` function still runs is left to expire, and any other lock is released, even
-   * if the program is still working. A lock with `intent: "expire"` is left alone, unless `using` holds it: its signal
-   * does not abort, and it is neither awaited nor released.
+   * A lock that the program has not released after `graceMs` counts as lost, and its keys are left to expire. A lock
+   * with `intent: "expire"` is left alone, unless `using` holds it: its signal does not abort, and it is not awaited.
    *
    * @throws TypeError for a misspelled or invalid `closeClients`, before anything is closed. The promise never rejects.
    */

@@ -110,8 +110,6 @@ export class Cancellation {
   users = 0;
   /** The lock that was won with this token, until it is released. */
   holding: Holding | null = null;
-  /** Set by a shutdown that waits for the release. */
-  onCancel: (() => void) | null = null;
   /** Its neighbors in `Cancellations`, while it has users. */
   older: Cancellation | null = null;
   newer: Cancellation | null = null;
@@ -129,7 +127,6 @@ export class Cancellation {
 
   cancel(): void {
     this.#isCancelled = true;
-    this.onCancel?.();
   }
 }
 

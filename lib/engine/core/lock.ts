@@ -1,6 +1,6 @@
 import type { AcquireCall, WonAttempt } from "./acquire";
 import type { Cancellation, Engine } from "./engine";
-import { LockLostError } from "./errors";
+import { LockLostError, releaseLossError } from "./errors";
 import { checkResources, type Settings } from "./options";
 import type { LockKey, ReleaseOutcome } from "./outcomes";
 import type { Clock, ReleaseRequest } from "./ports";
@@ -141,9 +141,12 @@ export class Lock implements LockKey, AsyncDisposable {
     return { resources: [...this.resources], token: this.token, fencingToken: this.fencingToken };
   }
 
-  /** Releases the lock at the end of an `await using` block. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.release();
+  /**
+   * Releases the lock at the end of an `await using` block.
+   * @throws LockLostError if the lock was lost or expired before its release, unless `rejectOnLost` is false
+   */
+  [Symbol.asyncDispose](): Promise<void> {
+    return releaseAfterWork(this);
   }
 
   /**
@@ -160,6 +163,21 @@ export function holdingOf(lock: Lock): Holding {
   const holding = Lock.holdingOf(lock);
   if (holding === null) throw new TypeError("lock must be the handle that acquire returned");
   return holding;
+}
+
+/**
+ * Releases a lock at the end of `using` or `await using`.
+ * @throws LockLostError if the lock did not last until its release, unless `rejectOnLost` is false
+ */
+export async function releaseAfterWork(lock: Lock): Promise<void> {
+  const holding = holdingOf(lock);
+  // Only a first release can reveal a loss. A second one may find the keys gone because the first deleted them. Any
+  // release sets `isCancelled`, and `lock.release()` returns the first outcome as long as `releasing` stores it.
+  const isFirstRelease = !holding.cancellation.isCancelled || holding.releasing !== null;
+  const outcome = await lock.release();
+  if (!holding.settings.rejectOnLost || holding.hasExpiredAsPlanned) return;
+  const loss = holding.loss ?? (isFirstRelease ? releaseLossError(lock.resources, outcome) : null);
+  if (loss !== null) throw loss;
 }
 
 /** @throws RangeError or TypeError for resources or a token that no lock can have */
@@ -352,6 +370,10 @@ export class Holding implements LockKey {
     return this.#end?.kind === "lost" && this.#interruption === null;
   }
 
+  get hasExpiredAsPlanned(): boolean {
+    return this.#end?.kind === "lost" && this.#end.isPlanned === true;
+  }
+
   /** Whether the lock is lost and the validity that its holder was given is also over. */
   get isOverdue(): boolean {
     return this.isLost && this.#clock.now() >= this.#deadline;
@@ -364,7 +386,7 @@ export class Holding implements LockKey {
     this.#finish({ kind: "detached" });
   }
 
-  /** Ends the lock for a holder that is still working, and leaves its keys to expire. */
+  /** Ends the lock for a holder that may still be working, and leaves its keys to expire. */
   abandon(reason: Error): void {
     this.releasing = Promise.resolve(NOT_SENT);
     this.cancellation.cancel();

@@ -214,7 +214,7 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   onExtend: { parse: parseCallback, entries: { keepAlive: "lenient" }, inherited: "like own" },
   onRetry: { parse: parseCallback, entries: { keepAlive: "lenient" } },
 
-  // A timer with an invalid delay fires at once, which would release locks that are in use.
+  // A timer with an invalid delay fires at once, which would end locks that are in use.
   graceMs: {
     parse: numberFrom(0, UNLIMITED),
     entries: { shutdown: "lenient" },

@@ -87,8 +87,8 @@ export interface Settings {
    */
   readonly handOverMs: number;
   /**
-   * Whether `using` rejects with a `LockLostError` if the lock was lost before its function ended. Default false.
-   * `tryUsing` does so unless the call itself sets this to false.
+   * Whether `using`, and the end of an `await using` block, reject with a `LockLostError` if the lock was lost or
+   * expired before its release. Default true. `tryUsing` does so unless the call itself sets this to false.
    */
   readonly rejectOnLost?: boolean;
   /**
@@ -108,8 +108,8 @@ export interface Settings {
   readonly label?: string;
   /**
    * Tells the console that a permanent hold (`leader`) or an expiry without release (`expire`) is expected. With
-   * `expire`, `shutdown` does not release the lock, and its expiry emits no `lost` event unless it was being extended
-   * automatically. Default none.
+   * `expire`, `shutdown` does not wait for the lock, and its expiry is no loss for the `lost` event and `rejectOnLost`,
+   * unless it was being extended automatically. Default none.
    */
   readonly intent?: LockIntent;
 }
@@ -162,6 +162,7 @@ export function settingsFor(membership: number, given: Partial<Settings> = {}): 
     maxTtlMs: Number.MAX_SAFE_INTEGER,
     fencing: false,
     fair: false,
+    rejectOnLost: true,
     handOverMs: Math.ceil(HAND_OVER_NODE_TIMEOUTS * (given.nodeTimeoutMs ?? NODE_TIMEOUT_MS)),
     ...given,
   };

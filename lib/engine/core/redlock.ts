@@ -234,8 +234,8 @@ export class RedlockEngine implements LockOperations {
    * Acquires a lock with a TTL of `ttlMs` milliseconds, extends it automatically while `routine` runs, and then
    * releases it.
    *
-   * If the lock is lost, the routine's signal aborts, and the routine must stop by itself. With `rejectOnLost`, a
-   * `LockLostError` then replaces its return value.
+   * If the lock is lost, the routine's signal aborts, and the routine must stop by itself. A `LockLostError` then
+   * replaces its return value, unless `rejectOnLost` is false.
    *
    * @returns the result of `routine`
    * @throws ResourceLockedError or ExecutionError if the lock was not acquired, and whatever `routine` throws
@@ -245,8 +245,8 @@ export class RedlockEngine implements LockOperations {
    * Acquires a lock with a TTL of `ttlMs` milliseconds, extends it automatically while `routine` runs, and then
    * releases it. `settings` overrides the constructor's settings for this call.
    *
-   * If the lock is lost, the routine's signal aborts, and the routine must stop by itself. With `rejectOnLost`, a
-   * `LockLostError` then replaces its return value.
+   * If the lock is lost, the routine's signal aborts, and the routine must stop by itself. A `LockLostError` then
+   * replaces its return value, unless `rejectOnLost` is false.
    *
    * @returns the result of `routine`
    * @throws ResourceLockedError or ExecutionError if the lock was not acquired, and whatever `routine` throws

@@ -30,6 +30,8 @@ export function releaseEverywhere(engine: Engine, key: LockKey, holding: Holding
 function sendRelease(engine: Engine, poll: ReleasePoll, heldSince?: number): Promise<ReleaseOutcome> {
   // Before the first request: an acquire, extension or heal of this token that sends another command would land behind the release.
   poll.cancellation.cancel();
+  // A release by token also ends the lock's handle in this engine, which would otherwise report a loss.
+  poll.cancellation.holding?.markReleased();
   poll.start();
   // Each node executes in the order sent, so the next waiter can send its acquire at once.
   engine.lines.noteRelease(poll.resources, heldSince);

@@ -1,17 +1,16 @@
 import type { Engine } from "./engine";
 import { ShutdownError } from "./errors";
 import type { Holding } from "./lock";
-import { releaseAndReport } from "./lock-events";
 
 /**
- * Refuses waiters and later calls, asks every holder to stop, and waits for them. After the grace period a lock whose `using` function still runs is
- * left to expire, since a release would admit a second holder, and the others are released. A lock that is meant to expire is left alone.
+ * Refuses waiters and later calls, asks every holder to stop, and waits for them. After the grace period the remaining
+ * locks are left to expire, since a release would admit a second holder. A lock that is meant to expire is left alone.
  *
  * @param scheduleGraceEnd calls back when the grace period is over, and returns a function that cancels the call
  */
 export async function endLocks(engine: Engine, scheduleGraceEnd: (end: () => void) => () => void): Promise<void> {
   const { running, lines, cancellations } = engine;
-  // First, or a waiter would win a lock that is released below.
+  // First, or a waiter would win a lock that its holder releases meanwhile.
   lines.shutDown();
   const reason = new ShutdownError();
   const mustEnd = (holding: Holding): boolean => holding.settings.intent !== "expire" || running.has(holding);
@@ -28,14 +27,8 @@ export async function endLocks(engine: Engine, scheduleGraceEnd: (end: () => voi
   cancelGraceEnd();
 
   for (const holding of cancellations.held()) {
-    if (running.has(holding)) {
-      holding.abandon(reason);
-    } else if (mustEnd(holding)) {
-      holding.interrupt(reason);
-      void releaseAndReport(holding.engine, holding, holding);
-    } else {
-      cancellations.removeHolding(holding);
-    }
+    if (mustEnd(holding)) holding.abandon(reason);
+    else cancellations.removeHolding(holding);
   }
   await cancellations.idle();
 }
@@ -45,7 +38,5 @@ function whenOver(holding: Holding): Promise<void> {
   return new Promise((resolve) => {
     holding.watch();
     holding.onEnd(() => resolve());
-    holding.cancellation.onCancel = resolve;
-    if (holding.cancellation.isCancelled) resolve();
   });
 }

@@ -1,7 +1,6 @@
 import type { Engine } from "./engine";
-import { releaseLossError, ShutdownError } from "./errors";
-import { type Holding, holdingOf, type Lock, type LockSignal } from "./lock";
-import type { ReleaseOutcome } from "./outcomes";
+import { ShutdownError } from "./errors";
+import { type Holding, holdingOf, type Lock, type LockSignal, releaseAfterWork } from "./lock";
 
 /** The second argument of the function that `using` or `tryUsing` runs. */
 export interface UsingContext {
@@ -17,10 +16,7 @@ export interface UsingContext {
  */
 export type Routine<Result> = (signal: LockSignal, context: UsingContext) => Promise<Result>;
 
-/**
- * Runs `routine` and releases the lock afterward. An error of the routine is passed on. Its result is returned, unless
- * `rejectOnLost` is set and the lock was lost: then the loss is thrown.
- */
+/** Runs `routine` and releases the lock afterward. An error of the routine takes precedence over a lost lock. */
 export async function runUnderLock<Result>(engine: Engine, lock: Lock, routine: Routine<Result>): Promise<Result> {
   if (engine.lines.isShutDown) {
     await lock.release();
@@ -32,27 +28,18 @@ export async function runUnderLock<Result>(engine: Engine, lock: Lock, routine: 
       return lock.extensions;
     },
   };
-  const holding = holdingOf(lock);
   const run = async (): Promise<Result> => {
     let result: Result;
-    let outcome: ReleaseOutcome;
-    let isFirstRelease: boolean;
     try {
       result = await routine(lock.signal, context);
-    } finally {
-      // Whether `outcome` will be that of the lock's first release. It is if nothing has released the lock yet (a
-      // release sets `isCancelled`), or if `lock.release()` will return the stored result in `releasing`. Otherwise it
-      // sends a second release, as after one whose outcome was `unknown`.
-      isFirstRelease = !holding.cancellation.isCancelled || holding.releasing !== null;
-      outcome = await lock.release();
+    } catch (error) {
+      await lock.release();
+      throw error;
     }
-    if (!holding.settings.rejectOnLost) return result;
-    // Only a first release can reveal a loss. A second one may find the keys gone because the first deleted them.
-    const loss = holding.loss ?? (isFirstRelease ? releaseLossError(lock.resources, outcome) : null);
-    if (loss !== null) throw loss;
+    await releaseAfterWork(lock);
     return result;
   };
-  return engine.running.add(holding, run);
+  return engine.running.add(holdingOf(lock), run);
 }
 
 /** The functions that `using` runs, with their locks. */

@@ -24,8 +24,8 @@ async function connect(): Promise<Redis> {
 test("a shutdown can leave the application's client open", async () => {
   const client = await connect();
   const redlock = new Redlock([client], { nodeTimeoutMs: 5000 });
-  await redlock.acquire("job", 60_000);
-  await redlock.shutdown({ graceMs: 0, closeClients: false });
+  const lock = await redlock.acquire("job", 60_000);
+  await Promise.all([redlock.shutdown({ closeClients: false }), lock.release()]);
   expect(await client.exists("job")).toBe(0);
   await expect(redlock.acquire("job", 60_000)).rejects.toThrow("shutting down");
 });

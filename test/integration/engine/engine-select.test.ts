@@ -24,7 +24,10 @@ afterAll(() => servers.stop());
 
 function createRedlock(client: GivenClient) {
   const redlock = new Redlock([client], { retryCount: 0, nodeTimeoutMs: 5000 });
-  onTestFinished(() => redlock.shutdown({ graceMs: 0 }));
+  onTestFinished(async () => {
+    await redlock.quit();
+    await servers.servers[0]?.client.flushall();
+  });
   return redlock;
 }
 

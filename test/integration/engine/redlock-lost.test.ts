@@ -17,7 +17,7 @@ describe("when a majority is lost while a lock is held", () => {
       await until(() => signal.aborted, "the signal", 5000);
       abortedWith = context.lock.remaining();
     });
-    await used;
+    await expect(used).rejects.toMatchObject({ name: "LockLostError" });
     expect(abortedWith).toBe(0);
     expect((await world.redlock.tryExtend(lock, 30_000)).kind).toBe("unknown");
     expect(lock.remaining()).toBeGreaterThan(0);

@@ -103,7 +103,8 @@ async function work(id: number, plan: JobPlan, lease: Lease, signal?: AbortSigna
 }
 
 function runRoutine(id: number, plan: JobPlan): Promise<void> {
-  return engine.using([plan.resource], plan.ttlMs, toSettings(plan), (signal, { lock }) => {
+  const settings = { ...toSettings(plan), rejectOnLost: false };
+  return engine.using([plan.resource], plan.ttlMs, settings, (signal, { lock }) => {
     const routine = new AbortController();
     routines.set(plan.resource, routine);
     signal.addEventListener("abort", () => {

@@ -183,7 +183,7 @@ describe("late releases", () => {
 describe("a release request", () => {
   it("aborts the signal and keeps the lock until the routine returns", async () => {
     const { redlock, activity, clock } = setUp();
-    await redlock.using(["a"], 1000, { rejectOnLost: true }, async (signal, { lock }) => {
+    await redlock.using(["a"], 1000, async (signal, { lock }) => {
       const own = fingerprint(lock.token);
       expect(activity.requestRelease("00000000")).toBe("not_held");
       expect(activity.requestRelease(own, { resource: "b" })).toBe("not_held");

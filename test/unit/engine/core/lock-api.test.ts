@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
 import { describe, expect, it } from "vitest";
-import { LockLostError, ShutdownError } from "@/lib/engine/core";
+import { type Lock, LockLostError, ShutdownError } from "@/lib/engine/core";
 import { createTestRedlock, type TestRedlock } from "@/lib/engine/testing/test-redlock";
 
 function setUp(masters = 3): { redlock: TestRedlock; other: TestRedlock; names: string[]; payloads: unknown[] } {
@@ -46,7 +46,7 @@ describe("events", () => {
     await redlock.advance(3000);
     expect(lock.remaining()).toBeGreaterThan(0);
     expect(names.filter((name) => name === "warning")).toHaveLength(lock.extensions + 1);
-    await redlock.shutdown({ graceMs: 0 });
+    await lock.release();
     expect(names.at(-1)).toBe("released");
   });
 });
@@ -80,7 +80,7 @@ describe("inspect", () => {
 describe("takeOver", () => {
   it("keeps a detached lock through the end of using and shutdown", async () => {
     const { redlock, other, names } = setUp();
-    const settings = { fencing: true, rejectOnLost: true };
+    const settings = { fencing: true };
     const transfer = await redlock.using(["a"], 1000, settings, async (_, { lock }) => lock.detach());
     await redlock.shutdown();
     const lock = await other.takeOver(JSON.parse(JSON.stringify(transfer)), 5000);
@@ -106,10 +106,11 @@ describe("takeOver", () => {
   it("replaces an earlier handle of the same instance", async () => {
     const { redlock, other } = setUp();
     const first = await redlock.acquire(["a"], 1000);
-    await redlock.takeOver(first, 1000);
+    const second = await redlock.takeOver(first, 1000);
     await first.release();
     expect((await other.inspect("a")).verdict).toBe("held");
-    await redlock.shutdown({ graceMs: 0 });
+    await second.release();
+    await redlock.shutdown();
     expect((await other.inspect("a")).verdict).toBe("free");
     await expect(redlock.takeOver(first, 1000)).rejects.toThrow(ShutdownError);
   });
@@ -124,12 +125,53 @@ describe("rejectOnLost", () => {
     "a shutdown": async (redlock) => void (await Promise.all([redlock.shutdown({ graceMs: 5 }), redlock.advance(10)])),
   };
 
-  it.each(Object.entries(losses))("rejects after %s only when set", async (_, lose) => {
+  it.each(Object.entries(losses))("rejects after %s unless it is false", async (_, lose) => {
     const run = (rejectOnLost?: boolean): Promise<void> => {
       const { redlock } = setUp();
       return redlock.using(["a"], 1000, { rejectOnLost, maxExtensions: 0 }, () => lose(redlock));
     };
-    await expect(run(true)).rejects.toThrow(LockLostError);
-    await expect(run()).resolves.toBeUndefined();
+    await expect(run()).rejects.toThrow(LockLostError);
+    await expect(run(false)).resolves.toBeUndefined();
+  });
+
+  it.each(Object.entries(losses))(
+    "rejects at the end of `await using` after %s unless it is false",
+    async (_, lose) => {
+      const run = async (rejectOnLost?: boolean): Promise<void> => {
+        const { redlock } = setUp();
+        await using _lock = await redlock.acquire(["a"], 1000, { rejectOnLost });
+        await lose(redlock);
+      };
+      await expect(run()).rejects.toThrow(LockLostError);
+      await expect(run(false)).resolves.toBeUndefined();
+    },
+  );
+
+  it.each<[string, (redlock: TestRedlock, lock: Lock) => unknown]>([
+    ["released", (_, lock) => lock.release()],
+    ["released by its token", (redlock, { resources, token }) => redlock.release({ resources, token })],
+    ["detached", (_, lock) => lock.detach()],
+  ])("allows work to go on past the TTL of a lock that was %s", async (_, end) => {
+    const { redlock, names } = setUp();
+    const work = async (lock: Lock): Promise<void> => {
+      await end(redlock, lock);
+      await redlock.advance(5000);
+    };
+    await redlock.using(["a"], 1000, (_, { lock }) => work(lock));
+    {
+      await using lock = await redlock.acquire(["a"], 1000);
+      await work(lock);
+    }
+    expect(names).not.toContain("lost");
+  });
+
+  it("accepts the expiry of a lock that is meant to expire, but no earlier loss", async () => {
+    const run = async (lose: (typeof losses)[string] | undefined): Promise<void> => {
+      const { redlock } = setUp();
+      await using _lock = await redlock.acquire(["a"], 1000, { intent: "expire" });
+      await lose?.(redlock);
+    };
+    await expect(run(losses["an expiry"])).resolves.toBeUndefined();
+    await expect(run(losses["deleted keys"])).rejects.toThrow(LockLostError);
   });
 });

@@ -17,6 +17,7 @@ describe("settings", () => {
   test("have node-redlock's names and these defaults", () => {
     expect(makeRig(5).engine.settings).toEqual({
       driftFactor: 0.01,
+      rejectOnLost: true,
       retryCount: 10,
       retryDelay: 200,
       retryJitter: 200,

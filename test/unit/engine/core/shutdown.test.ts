@@ -10,7 +10,7 @@ const SETTINGS = { retryDelay: 100, retryJitter: 0 };
 const valuesOf = ({ masters }: TestRedlock, resource: string) =>
   masters.map(({ store }) => store.get(resource)?.value ?? null);
 
-test("a waiter of the same process does not get the lock that a shutdown releases", async () => {
+test("a waiter of the same process does not get a lock that is released during a shutdown", async () => {
   const redlock = createTestRedlock({ time: "manual", ...SETTINGS });
   const other = redlock.connectAnother(SETTINGS);
   const lock = await redlock.acquire(["r"], TTL_MS);
@@ -19,11 +19,10 @@ test("a waiter of the same process does not get the lock that a shutdown release
   );
   const outside = other.acquire(["r"], TTL_MS, { retryCount: -1 });
   await redlock.advance(1000);
-  await redlock.shutdown({ graceMs: 0 });
+  await Promise.all([redlock.shutdown(), lock.release()]);
   for (const refused of await Promise.all(waiting)) {
     expect(refused).toMatchObject({ message: expect.stringContaining("redlock is shutting down") });
   }
-  expect(() => lock.check()).toThrow("has been released");
   await redlock.advance(200);
   const { token } = await outside;
   expect(valuesOf(redlock, "r")).toEqual([token, token, token]);
@@ -45,9 +44,10 @@ test("functions under a lock are told to stop, and keep it until they have ended
   expect(valuesOf(redlock, "r")).toEqual([null, null, null]);
 });
 
-test("after the grace period, the lock of a running function is left to expire and the others are released", async () => {
+test("after the grace period, the remaining locks are no longer extended, and are left to expire", async () => {
   const redlock = createTestRedlock({ time: "manual" });
-  const plain = await redlock.acquire(["plain"], TTL_MS);
+  const plain = await redlock.acquire(["plain"], 3000);
+  redlock.keepAlive(plain, 3000);
   const used = await new Promise<Lock>((resolve) => {
     void redlock.using(["used"], 3000, (_, { lock }) => new Promise(() => resolve(lock)));
   });
@@ -56,17 +56,18 @@ test("after the grace period, the lock of a running function is left to expire a
   expect([plain.remaining(), used.remaining()]).not.toContain(0);
   await redlock.advance(1);
   await done;
-  expect(() => used.check()).toThrow(LockLostError);
-  await used.release();
-  expect(valuesOf(redlock, "plain")).toEqual([null, null, null]);
-  expect(valuesOf(redlock, "used")).toEqual(Array(3).fill(used.token));
+  for (const [resource, lock] of Object.entries({ plain, used })) {
+    expect(() => lock.check()).toThrow(LockLostError);
+    await lock.release();
+    expect(valuesOf(redlock, resource)).toEqual(Array(3).fill(lock.token));
+  }
   await redlock.advance(2500);
-  expect(valuesOf(redlock, "used")).toEqual([null, null, null]);
+  expect([...valuesOf(redlock, "plain"), ...valuesOf(redlock, "used")]).toEqual(Array(6).fill(null));
 });
 
 test("a function that calls shutdown keeps its lock", async () => {
   const redlock = createTestRedlock({ time: "manual" });
-  const values = await redlock.using(["r"], TTL_MS, async () => {
+  const values = await redlock.using(["r"], TTL_MS, { rejectOnLost: false }, async () => {
     await redlock.shutdown({ graceMs: 0 });
     return valuesOf(redlock, "r");
   });
@@ -108,9 +109,9 @@ test.each<[string, (redlock: TestRedlock, lock: Lock) => unknown]>([
 
 test("in manual time, a shutdown with a forgotten lock ends without advance", async () => {
   const redlock = createTestRedlock({ time: "manual" });
-  await redlock.acquire(["r"], TTL_MS);
+  const lock = await redlock.acquire(["r"], TTL_MS);
   await redlock.shutdown();
-  expect(valuesOf(redlock, "r")).toEqual([null, null, null]);
+  expect(lock.remaining()).toBe(0);
 });
 
 test("a lock that is meant to expire is left alone, and only an unplanned end is reported as lost", async () => {
@@ -153,11 +154,11 @@ test("locks that a program lets expire are not kept in memory", () => {
 
 test.each([Number.NaN, "10s"])("a grace period of %s is replaced by the default", async (graceMs) => {
   const redlock = createTestRedlock({ time: "manual" });
-  const { token } = await redlock.acquire(["r"], TTL_MS);
+  const lock = await redlock.acquire(["r"], TTL_MS);
   const done = redlock.shutdown({ graceMs: graceMs as number });
   await redlock.advance(4900);
-  expect(valuesOf(redlock, "r")).toEqual([token, token, token]);
+  expect(lock.remaining()).toBeGreaterThan(0);
   await redlock.advance(200);
   await done;
-  expect(valuesOf(redlock, "r")).toEqual([null, null, null]);
+  expect(lock.remaining()).toBe(0);
 });

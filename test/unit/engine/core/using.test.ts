@@ -111,7 +111,7 @@ describe("the loss of a lock in use", () => {
   test("a black-holed holder is aborted before anybody else can get in", async () => {
     const { engine, clock, links, join } = makeRig(5);
     let abortedAt = 0;
-    const work = engine.using(["r"], 2000, async (signal) => {
+    const work = engine.using(["r"], 2000, { rejectOnLost: false }, async (signal) => {
       signal.addEventListener("abort", () => {
         abortedAt = clock.now();
       });
@@ -136,7 +136,7 @@ describe("the loss of a lock in use", () => {
     expect(clock.now()).toBeLessThan(21_000);
   });
 
-  test("a routine that ignores it settles as it likes, like in node-redlock", async () => {
+  test("a routine that ignores it runs to its end, and using then rejects", async () => {
     const { engine, clock, servers } = makeRig(3);
     const result = engine.using(["r"], 1000, async (signal, { lock }) => {
       for (const server of servers) server.store.clear();
@@ -145,7 +145,7 @@ describe("the loss of a lock in use", () => {
       expect(() => lock.check()).toThrow(LockLostError);
       return "done anyway";
     });
-    expect(await clock.until(result)).toBe("done anyway");
+    expect(await clock.until(result.catch((error: unknown) => error))).toBeInstanceOf(LockLostError);
   });
 });
 
