@@ -1,11 +1,13 @@
 import { createRequire } from "node:module";
 import { compileFunction } from "node:vm";
 import type * as entry from "@/lib/engine/package";
-import { type Release, readRecording } from "./released";
+import { LAST_RELEASE, readRecording } from "./released";
 
-export function loadEngine(release: Release): typeof entry {
-  const sources = readRecording<Record<string, string>>(release, "engine");
-  const modules = new Map<string, object>();
+const modules = new Map<string, object>();
+
+/** What `import … from "redlock-console"` gave in the last release, from its recorded bundle. The types are today's. */
+export function loadReleasedEngine(): typeof entry {
+  const sources = readRecording<Record<string, string>>(LAST_RELEASE, "engine");
   function load(name: string): unknown {
     const source = sources[name];
     if (!source) return createRequire(import.meta.url)(name);

@@ -18,7 +18,8 @@ export const RELEASES = [
   "74fd6c20",
   "82f954ae",
 ] as const;
-export type Release = (typeof RELEASES)[number];
+export const LAST_RELEASE = "1ebf50ff";
+export type Release = (typeof RELEASES)[number] | typeof LAST_RELEASE;
 
 /** Recordings are never changed to fit the code. */
 export function readRecording<T>(release: Release, name: string): T {

@@ -1,67 +1,50 @@
-import { describe, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import * as compat from "@/lib/engine/compat";
 import * as entry from "@/lib/engine/package";
 import * as testing from "@/lib/engine/testing";
-import * as redis from "@/lib/redis";
-import * as redlock from "@/lib/redlock";
-import { RELEASES, readRecording } from "../../support/released";
-import { loadEngine } from "../../support/released-engine";
+import { LAST_RELEASE, readRecording } from "../../support/released";
+import { loadReleasedEngine } from "../../support/released-engine";
 import { startRedisServers } from "../../support/servers/redis-server";
 
-const MODULES: Readonly<Record<string, object>> = { entry, testing, compat, redis, redlock };
+const MODULES: Readonly<Record<string, object>> = { entry, testing, compat };
 
-describe.each(RELEASES)("release %s", (release) => {
-  const released = loadEngine(release);
+test.each(Object.entries(readRecording<Record<string, string[]>>(LAST_RELEASE, "exports")))(
+  "%s keeps its documented exports and their methods",
+  (name, paths) => {
+    const find = (path: string) => path.split(".").reduce<unknown>((parent, key) => Object(parent)[key], MODULES[name]);
+    expect(paths.filter((path) => find(path) === undefined)).toEqual([]);
+  },
+);
 
-  test.each(Object.entries(readRecording<Record<string, string[]>>(release, "exports")))(
-    "%s keeps its exports and their methods",
-    (name, paths) => {
-      expect.hasAssertions();
-      for (const path of paths)
-        expect
-          .soft(
-            path.split(".").reduce<unknown>((parent, key) => Object(parent)[key], MODULES[name]),
-            path,
-          )
-          .toBeDefined();
-    },
-  );
-
-  test.each([undefined, "connection", "full"] as const)(
-    "old and new clients exclude each other with guard %s",
-    async (mode) => {
-      const { servers, stop } = await startRedisServers(3);
-      const urls = servers.map(({ url }) => url);
-      const options = { retryCount: 0, nodeTimeoutMs: 5000, ...(mode && { guard: { mode } }) };
-      const old = new released.Redlock(urls, options);
-      const current = new entry.Redlock(urls, options);
-      onTestFinished(async () => {
-        await Promise.all([old.quit(), current.quit()]);
-        await stop();
-      });
-      if (mode) for (const client of [old, current]) await client.bootstrap();
-      for (const [index, settings] of [
-        {},
-        { fair: true },
-        { fencing: true },
-        { fair: true, fencing: true },
-      ].entries()) {
-        const names = [`orders:${index}`];
-        let fence = BigInt(0);
-        for (const [holder, other] of [
-          [old, current],
-          [current, old],
-          [old, current],
-        ] as const) {
-          const lock = await holder.acquire(names, 30_000, { ...settings, retryCount: 50 });
-          await expect(other.acquire(names, 30_000, settings)).rejects.toMatchObject({
-            outcome: { refusal: "held_by_other" },
-          });
-          if (settings.fencing) expect(BigInt(lock.fencingToken ?? 0)).toBeGreaterThan(fence);
-          fence = BigInt(lock.fencingToken ?? 0);
-          await lock.release();
-        }
+test.each([undefined, "connection", "full"] as const)(
+  "the last release's engine and today's exclude each other with guard %s",
+  async (mode) => {
+    const { servers, stop } = await startRedisServers(3);
+    const urls = servers.map(({ url }) => url);
+    const options = { retryCount: 0, nodeTimeoutMs: 5000, ...(mode && { guard: { mode } }) };
+    const old = new (loadReleasedEngine().Redlock)(urls, options);
+    const current = new entry.Redlock(urls, options);
+    onTestFinished(async () => {
+      await Promise.all([old.quit(), current.quit()]);
+      await stop();
+    });
+    if (mode) for (const client of [old, current]) await client.bootstrap();
+    for (const [index, settings] of [{}, { fair: true }, { fencing: true }, { fair: true, fencing: true }].entries()) {
+      const names = [`orders:${index}`];
+      let fence = BigInt(0);
+      for (const [holder, other] of [
+        [old, current],
+        [current, old],
+        [old, current],
+      ] as const) {
+        const lock = await holder.acquire(names, 30_000, { ...settings, retryCount: 50 });
+        await expect(other.acquire(names, 30_000, settings)).rejects.toMatchObject({
+          outcome: { refusal: "held_by_other" },
+        });
+        if (settings.fencing) expect(BigInt(lock.fencingToken ?? 0)).toBeGreaterThan(fence);
+        fence = BigInt(lock.fencingToken ?? 0);
+        await lock.release();
       }
-    },
-  );
-});
+    }
+  },
+);

@@ -2,7 +2,6 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { compileFunction } from "node:vm";
 import { Redlock as RedisKitRedlock } from "@redis-kit/lock";
 import { Redis } from "ioredis";
 import { createClient } from "redis";
@@ -10,7 +9,7 @@ import { type CallSettings, RedlockEngine } from "@/lib/engine/core";
 import { Redlock, type RedlockSettings } from "@/lib/engine/package";
 import { Guard, membersOf, noGuard, systemClock, systemRandom } from "@/lib/engine/redis";
 import { createMasters } from "@/lib/masters";
-import { readRecording } from "../../../support/released";
+import { loadReleasedEngine } from "../../../support/released-engine";
 import type { TestServer } from "../../../support/servers/redis-server";
 import { RespBound } from "../../../support/servers/resp-bound";
 import { until } from "../../../support/until";
@@ -51,7 +50,7 @@ const PACKAGED: Readonly<Record<string, Open>> = {
   "engine-default": packaged(() => Redlock),
   "engine-anonymous": packaged(() => Redlock, { identify: false }),
   "engine-default-fair": packaged(() => Redlock, { fair: true }),
-  "engine-released": packaged(loadReleased),
+  "engine-released": packaged(() => loadReleasedEngine().Redlock),
 };
 
 const OPEN: Readonly<Record<string, Open>> = {
@@ -101,23 +100,6 @@ function packaged(load: () => typeof Redlock, options?: RedlockSettings): Open {
       close: () => redlock.quit(),
     };
   };
-}
-
-let released: typeof Redlock | undefined;
-
-/** The engine of release 0278cc02, from its recorded bundle. */
-function loadReleased(): typeof Redlock {
-  if (released !== undefined) return released;
-  const sources = readRecording<Record<string, string>>("0278cc02", "engine");
-  const load = (name: string): unknown => {
-    const source = sources[name];
-    if (source === undefined) return createRequire(import.meta.url)(name);
-    const exports = {};
-    compileFunction(source, ["exports", "require"])(exports, load);
-    return exports;
-  };
-  released = (load("./index.cjs") as { Redlock: typeof Redlock }).Redlock;
-  return released;
 }
 
 interface EngineSetup {
