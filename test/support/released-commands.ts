@@ -1,16 +1,7 @@
 import { expect } from "vitest";
 import { makeRoutedCommandLine, type Route } from "./console/command-routes";
-import { listFields, type Release, readRecording } from "./released";
-
-interface Call {
-  line: string;
-  env: Record<string, string>;
-  code: number;
-  input?: string;
-  fields?: string[];
-  /** The options that `--help` lists. */
-  flags?: string[];
-}
+import { listFields } from "./released";
+import { listExpected } from "./released-changes";
 
 /** These run directly on every route, as do the calls with settings of their own. */
 const ONLY_DIRECT = /^(run|backup|restore) |--emergency|--nodes/;
@@ -18,7 +9,7 @@ const ONLY_DIRECT = /^(run|backup|restore) |--emergency|--nodes/;
 const UNOBSERVED = /\/isAgeLowerBound$|\/warnings\/\*|^nodes .* \/gaps\/\*$/;
 
 /** Replays the recorded calls in order. `$TOKEN` is the last lock token printed, `$HOLDER` the last holder. */
-export async function replayCommands(release: Release, route: Route = "directly"): Promise<void> {
+export async function replayCommands(route: Route): Promise<void> {
   const commands = await makeRoutedCommandLine(route);
   const direct = {
     REDLOCK_CONSOLE_URL: undefined,
@@ -31,7 +22,7 @@ export async function replayCommands(release: Release, route: Route = "directly"
   const fill = (text: string) =>
     text.replace("$TOKEN", token).replace("$HOLDER", holder).replace("$NODES", commands.nodes.join(","));
   try {
-    for (const { line, env: recorded, code, input, fields, flags = [] } of readRecording<Call[]>(release, "commands")) {
+    for (const { line, env: recorded, code, input, fields, flags = [] } of listExpected("commands")) {
       const isDirect = route === "directly" || ONLY_DIRECT.test(line) || Object.keys(recorded).length > 0;
       // The recorded exit code says that no console was observing.
       if (route !== "directly" && line.startsWith("stats ")) continue;

@@ -25,7 +25,7 @@ import { identifyDatabase } from "@/lib/history";
 import { openSingleCluster } from "@/lib/server";
 import { callApi } from "./console/api";
 import { startConsoleForFile } from "./console/api-console";
-import { type Release, readRecording } from "./released";
+import { readRecording } from "./released";
 import { findPsql, startPostgres, type TestPostgres } from "./servers/postgres";
 import { startRedisServers, type TestServers } from "./servers/redis-server";
 import { startWebhookReceiver, type WebhookReceiver } from "./servers/webhook-receiver";
@@ -52,7 +52,7 @@ interface StoppedConsole {
 }
 
 /** Starts a console on the data that a release left, at the time when that one stopped. */
-export function testReleasedData(release: Release, kind: "sqlite" | "postgres"): void {
+export function testReleasedData(release: string, kind: "sqlite" | "postgres"): void {
   const old = readRecording<StoppedConsole>(release, `${kind}-console`);
   let clock: WallClock;
   let redis: TestServers;

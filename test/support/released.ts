@@ -3,26 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 
-export const RELEASES = [
-  "d922d57",
-  "1a11fd45",
-  "0278cc02",
-  "e468cdce",
-  "79b0ec9b",
-  "f283c8aa",
-  "bac308f9",
-  "a9934156",
-  "114e282e",
-  "83ed57fb",
-  "374a28ec",
-  "74fd6c20",
-  "82f954ae",
-] as const;
+/** The commit of version 0.13, the only release whose interfaces are recorded. */
 export const LAST_RELEASE = "1ebf50ff";
-export type Release = (typeof RELEASES)[number] | typeof LAST_RELEASE;
 
 /** Recordings are never changed to fit the code. */
-export function readRecording<T>(release: Release, name: string): T {
+export function readRecording<T>(release: string, name: string): T {
   return JSON.parse(gunzipSync(readFileSync(`test/released/${release}/${name}.json.gz`)).toString());
 }
 

@@ -30,6 +30,7 @@ const SAMPLES = [
   "374a28ec",
   "74fd6c20",
   "82f954ae",
+  "1ebf50ff",
 ].flatMap((release) => ["sqlite", "postgres"].map((kind) => [release, kind]));
 
 /** PostgreSQL returns holds that were stored at the same time in any order. */
@@ -116,14 +117,14 @@ test.each(SAMPLES)("saved connections and records of %s open whole from %s", asy
     return createLocalCall(runtime, "test") as (name: string, sent: object) => Promise<unknown>;
   };
   const [main, shop] = [await open("main"), await open("shop")];
+  const orders = "audit?cluster=orders" in old.responses ? await open("orders") : undefined;
   for (const [request, expected] of Object.entries<object>(old.responses)) {
     const [path = "", search] = request.split("?");
     const { cluster, ...query } = Object.fromEntries(new URLSearchParams(search));
     const id = path.split("/")[1];
     const name = `GET /${id ? path.replace(id, "{id}") : path}`;
-    expect(await (cluster === "main" ? main : shop)(name, { params: id && { id }, query }), request).toMatchObject(
-      expected,
-    );
+    const call = { main, orders }[String(cluster)] ?? shop;
+    expect(await call(name, { params: id && { id }, query }), request).toMatchObject(expected);
   }
   for (const [id, missedKeys] of Object.entries(old.missedKeys ?? {}))
     await expect.poll(() => shop("GET /locks/{id}", { params: { id }, query: {} })).toMatchObject({ missedKeys });
@@ -134,7 +135,9 @@ test.each(SAMPLES)("saved connections and records of %s open whole from %s", asy
     expect.soft(await Promise.all(servers.map(({ client }) => client.get(resource))), resource).toEqual(values);
   }
   const [, secure, ...others] = readSavedConnections(dataDir);
-  expect([secure, ...others]).toEqual(JSON.parse(atob(old.files["connections.json"])).connections.slice(1));
+  expect([secure, ...others]).toEqual(
+    JSON.parse(replaceUrls(atob(old.files["connections.json"]))).connections.slice(1),
+  );
   const certificate = Object.keys(old.files).find((name) => name.endsWith(".pem"));
   expect(decodeURIComponent(String(secure && writeTlsFiles(dataDir, secure)))).toContain(certificate);
   const [client] = JSON.parse(atob(old.files["demonstration.json"]));

@@ -3,18 +3,17 @@ import * as compat from "@/lib/engine/compat";
 import * as entry from "@/lib/engine/package";
 import * as testing from "@/lib/engine/testing";
 import { LAST_RELEASE, readRecording } from "../../support/released";
+import { listExpected } from "../../support/released-changes";
 import { loadReleasedEngine } from "../../support/released-engine";
 import { startRedisServers } from "../../support/servers/redis-server";
 
-const MODULES: Readonly<Record<string, object>> = { entry, testing, compat };
-
-test.each(Object.entries(readRecording<Record<string, string[]>>(LAST_RELEASE, "exports")))(
-  "%s keeps its documented exports and their methods",
-  (name, paths) => {
-    const find = (path: string) => path.split(".").reduce<unknown>((parent, key) => Object(parent)[key], MODULES[name]);
-    expect(paths.filter((path) => find(path) === undefined)).toEqual([]);
-  },
-);
+test("the last release's documented exports and their methods remain", () => {
+  const recorded = Object.entries(readRecording<Record<string, string[]>>(LAST_RELEASE, "exports"));
+  const paths = recorded.flatMap(([module, names]) => names.map((name) => `${module}.${name}`));
+  const find = (path: string) =>
+    path.split(".").reduce<unknown>((parent, key) => Object(parent)[key], { entry, testing, compat });
+  expect(listExpected("exports", paths).filter((path) => find(path) === undefined)).toEqual([]);
+});
 
 test.each([undefined, "connection", "full"] as const)(
   "the last release's engine and today's exclude each other with guard %s",

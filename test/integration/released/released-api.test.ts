@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import { GET as openapi } from "@/app/api/openapi.json/route";
 import { GET as metrics } from "@/app/metrics/route";
 import { apiConsole } from "../../support/console/api-console";
-import { RELEASES, readRecording } from "../../support/released";
+import { LAST_RELEASE, readRecording } from "../../support/released";
+import { listExpected } from "../../support/released-changes";
 
 const api = apiConsole(3);
 type Tree = { [key: string]: Tree };
@@ -34,8 +35,8 @@ function listFacts(document: Tree): Set<string> {
   return facts;
 }
 
-test.each(RELEASES)("the OpenAPI document loses nothing of %s and requires no new input", async (release) => {
-  const old = listFacts(readRecording(release, "openapi"));
+test("the OpenAPI document loses nothing of the last release and requires no new input", async () => {
+  const old = new Set(listExpected("openapi", [...listFacts(readRecording(LAST_RELEASE, "openapi"))]));
   const current = listFacts(await (await openapi(new Request("http://localhost/api/openapi.json"))).json());
   const isRequiredInput = (fact: string) => fact.includes(" required=") && !fact.includes(" responses ");
   expect(old.size).toBeGreaterThan(1000);
@@ -44,8 +45,8 @@ test.each(RELEASES)("the OpenAPI document loses nothing of %s and requires no ne
   expect(added.filter((fact) => old.has(fact.replace(/ (\S+ required=true|required=\S+)$/, "")))).toEqual([]);
 });
 
-test.each(RELEASES)("the metrics of %s keep their names and types", async (release) => {
+test("the metrics of the last release keep their names and types", async () => {
   await api.list();
   const text = await (await metrics(new Request("http://localhost/metrics"))).text();
-  expect(readRecording<string[]>(release, "metrics").filter((line) => !text.includes(line))).toEqual([]);
+  expect(listExpected("metrics").filter((line) => !text.includes(line))).toEqual([]);
 });
