@@ -16,6 +16,7 @@ export interface ExtendCall {
   readonly holding: Holding | null;
   readonly ttlMs: number;
   readonly settings: Settings;
+  readonly replaces?: ExtendRequest["replaces"];
 }
 
 /**
@@ -189,16 +190,19 @@ class ExtendPoll extends Poll<ExtendVote, Decision> implements ExtendRequest {
   readonly resources: readonly string[];
   readonly token: Token;
   readonly ttlMs: number;
+  readonly replaces: ExtendRequest["replaces"];
   readonly #quorum: number;
   readonly #isCancelled: () => boolean;
 
-  constructor(engine: Engine, { key, holding, ttlMs }: ExtendCall, isCancelled: () => boolean, waitMs: number) {
+  constructor(engine: Engine, call: ExtendCall, isCancelled: () => boolean, waitMs: number) {
+    const { key, holding, ttlMs } = call;
     super(engine, Math.min(maxRequestTimeoutMs(ttlMs), holding?.remaining() ?? ttlMs), waitMs);
     this.#quorum = engine.quorum;
     this.#isCancelled = isCancelled;
     this.resources = key.resources;
     this.token = key.token;
     this.ttlMs = ttlMs;
+    this.replaces = call.replaces;
     announce(engine, key.token, ttlMs);
   }
 

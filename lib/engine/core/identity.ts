@@ -31,6 +31,8 @@ export interface HolderClient {
 export interface Identity {
   /** A new lock token that names this client. Called once per acquire attempt. */
   token(intent: LockIntent | undefined): Token;
+  /** The intent that a token of any client was made with. */
+  intentOf(token: Token): LockIntent | undefined;
   fingerprint(token: Token): Fingerprint;
   /** Called once, at the end of the engine's constructor. */
   attach(activity: Activity): void;
@@ -40,10 +42,8 @@ export interface Identity {
   recordGrant?(key: LockKey, ttlMs: number, nodes: readonly LockNode[]): void;
   /** A lock was extended without its handle. The token may be another client's. Must not throw. */
   recordExtensionByToken?(key: LockKey, ttlMs: number, nodes: readonly LockNode[]): void;
-  /** A release has shown that the lock is gone. Called before the caller learns of it. Must not throw. */
-  recordRelease?(key: LockKey, isTakenOver: boolean, nodes: readonly LockNode[]): void;
-  /** This client now holds a lock whose token may name another one. Called after `takeOver` and each later extension. Must not throw. */
-  recordTakeover(key: LockKey, ttlMs: number, nodes: readonly LockNode[]): void;
+  /** A release or a takeover has shown that the lock is gone. Called before the caller learns of it. Must not throw. */
+  recordRelease?(key: LockKey): void;
   /** The holder is releasing a lock whose validity has ended. Called once per lock. Must not throw. */
   recordLateRelease(release: LateRelease): void;
   /** Null when the holder is not identified. */

@@ -15,8 +15,8 @@ export interface LockOperations {
 }
 
 /**
- * A lock as plain JSON, which `lock.detach()` returns and `takeOver()` accepts in another process. Keep it secret: it
- * is enough to release the lock.
+ * A lock as plain JSON, which `lock.detach()` returns and `takeOver()` accepts once, in another process. Keep it
+ * secret: until then, it is enough to release the lock.
  */
 export interface LockTransfer {
   /** The names of the locked resources. */
@@ -226,8 +226,6 @@ export class Holding implements LockKey {
   readonly queue: ReleaseRequest["queue"];
   /** The last release, in flight or done. Set back to null when another call of `release` should try again. */
   releasing: Promise<ReleaseOutcome> | null = null;
-  /** Whether the lock came from `takeOver`, in which case its token may identify another client. */
-  isTakenOver = false;
   /** The token's fingerprint; null until the lock is first reported. */
   fingerprint: Fingerprint | null = null;
   releaseRequestedAt: MonotonicMs | null = null;
@@ -336,7 +334,6 @@ export class Holding implements LockKey {
     this.#extensions += 1;
     const { events, identity, lockNodes } = this.engine;
     identity?.recordGrant?.(this, this.#ttlMs, lockNodes);
-    if (this.isTakenOver) identity?.recordTakeover(this, this.#ttlMs, lockNodes);
     if (events.has("extended"))
       events.emit("extended", { resources: [...this.resources], validityMs: this.remaining() });
   }

@@ -76,7 +76,10 @@ export interface AcquireRequest extends KeysRequest {
   readonly queue?: QueuePlace;
 }
 
-export interface ExtendRequest extends KeysRequest {}
+export interface ExtendRequest extends KeysRequest {
+  /** For a takeover: a key with one of these tokens counts as the lock's too, and gets `token` in the same step. */
+  readonly replaces?: readonly Token[] | undefined;
+}
 
 /** Restores the keys on a node that lost them, only where they are missing. `ttlMs` is what is left of the validity. */
 export interface HealRequest extends KeysRequest {}

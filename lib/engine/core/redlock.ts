@@ -320,13 +320,13 @@ export class RedlockEngine implements LockOperations {
 
   /**
    * Takes over a lock by its token, usually from `lock.detach()` in another process, and extends it to `ttlMs`
-   * milliseconds from now. Keys with a longer TTL keep it. It makes one attempt.
+   * milliseconds from now. Keys with a longer TTL keep it.
    *
-   * A takeover is not exclusive: every process that has the token gets a valid lock, and the earlier handle stays valid
-   * unless it was detached.
+   * The lock gets a new token, so only one takeover of a transfer succeeds. An earlier handle in another process that
+   * was not detached notices the loss only at its next extension or release.
    *
-   * @throws LockLostError if no quorum has the token
-   * @throws ExecutionError if too few nodes responded; the call can then be repeated
+   * @throws LockLostError if the lock has ended, or was already taken over
+   * @throws ExecutionError if too few nodes responded; the call can then be repeated on this instance
    */
   async takeOver(transfer: LockTransfer, ttlMs: number, options: Pick<CallSettings, "label"> = NONE): Promise<Lock> {
     const settings = settingsOfCall(this.settings, this.#checkOptions("takeOver", options));

@@ -81,7 +81,7 @@ class ReleasePoll extends Poll<ReleaseVote, ReleaseOutcome> implements ReleaseRe
     if (kind !== "released" && this.isValid && this.#holding !== null) reportLateRelease(this.#holding, this.startedAt);
     // A later call of `release` may find the nodes back, so it sends again. Deferred, because the call in flight has yet to store its promise.
     if (kind === "unknown") void Promise.resolve().then(() => this.#allowAnotherRelease());
-    else this.#engine.identity?.recordRelease?.(this, this.#holding?.isTakenOver === true, this.#engine.lockNodes);
+    else this.#engine.identity?.recordRelease?.(this);
     return new Outcome(kind, this);
   }
 

@@ -1,21 +1,35 @@
-// A takeover continues a held lock under a new handle, with the same token and without freeing it in between. Usually
-// one process calls `lock.detach()`, which ends its handle and leaves the keys, and passes the token to another
-// process. A `cancellation` is the flag that all requests with one token share, and that a release sets.
+// A takeover continues a held lock under a new handle, without freeing it in between. Usually one process calls
+// `lock.detach()`, which ends its handle and leaves the keys, and passes the token to another process.
+//
+// Each attempt is an extension that replaces the transfer's token with a new one. A node does that for only one of
+// several takers, so at most one gets a quorum. A failed attempt gives its keys back, for a retry or another taker. Its
+// token is never written again, so a late request to give it back cannot undo a later success.
 
 import { marginMs } from "./arithmetic";
+import { setBounded } from "./collections";
 import type { Engine } from "./engine";
-import { extendError, LockLostError, ShutdownError } from "./errors";
+import { describeBallots, ExecutionError, LockLostError, ShutdownError } from "./errors";
 import { extendOnce } from "./extension";
 import { checkKey, Holding, type LockTransfer } from "./lock";
 import { type Settings, TTL_MS_MAX } from "./options";
-import type { ExtendOutcome } from "./outcomes";
+import type { ExtendOutcome, LockKey } from "./outcomes";
 import { quorumWaitMs } from "./poll";
+import type { Ballot, ExtendVote } from "./ports";
 import type { Token } from "./units";
+import { pause } from "./waiting-line";
 
-/** The pause before a release is repeated doubles from this, milliseconds. */
+/** Attempts of one call, while other takers have some of the nodes. */
+const ATTEMPTS_MAX = 5;
+/** The bounds of `failedTokens`: transfers per instance, and tokens per transfer. */
+const TRANSFERS_MAX = 1000;
+const TOKENS_MAX = 64;
+/** The pause before leftover keys are replaced again doubles from this, milliseconds. */
 const REPEAT_AFTER_MS_MIN = 10;
 
-/** Proves ownership with a quorum extension, which also gives the validity. A failure releases nothing. */
+/** By the transfer's token, the tokens of an instance's failed attempts. They may remain on nodes that did not answer. */
+const failedTokens = new WeakMap<Engine["cancellations"], Map<string, readonly Token[]>>();
+
+/** Replaces the token on a quorum, which also gives the validity. A failure releases nothing. */
 export async function takeOverLock(
   engine: Engine,
   transfer: LockTransfer,
@@ -23,70 +37,122 @@ export async function takeOverLock(
   settings: Settings,
 ): Promise<Holding> {
   if (typeof transfer !== "object" || transfer === null) throw new TypeError("takeOver needs { resources, token }");
-  const key = checkKey({ resources: transfer.resources, token: transfer.token as Token });
-  const { resources, token } = key;
+  const given = checkKey({ resources: transfer.resources, token: transfer.token as Token });
+  const { resources } = given;
   const fence = transfer.fencingToken ?? null;
   if (fence !== null && !Number.isSafeInteger(fence)) throw new TypeError("fencingToken must be an integer or null");
-  const { cancellations, clock, lines } = engine;
-  if (lines.isShutDown) throw new ShutdownError();
+  const { cancellations, clock, identity, lines, random, timeLimit } = engine;
+  const failed = failedTokens.get(cancellations) ?? new Map<string, readonly Token[]>();
+  failedTokens.set(cancellations, failed);
 
-  const cancellation = cancellations.take(token);
-  try {
-    const startedAt = clock.now();
-    const outcome = await extendOnce(engine, { key, holding: null, ttlMs, settings });
-    if (outcome.kind !== "extended") throw extendError(resources, outcome);
-    if (lines.isShutDown) throw new ShutdownError();
-    const names = resources.join(", ");
-    if (cancellation.isCancelled) throw new LockLostError(`${names} has been released`, null);
-    // An earlier handle in this engine would otherwise release the lock under its new holder.
-    const previous = cancellation.holding;
-    previous?.detach();
-    previous?.interrupt(new LockLostError(`${names} was taken over`, null));
-    const deadline = startedAt + ttlMs - marginMs(ttlMs, settings);
-    const grant = { token, cancellation, startedAt, deadline, fence, attempts: 1, queue: undefined };
-    const holding = new Holding(engine, { resources, ttlMs, settings }, grant);
-    cancellations.hold(holding);
-    holding.isTakenOver = true;
-    holding.onEnd(() => void repeatRelease(holding, outcome));
-    engine.identity?.recordTakeover(holding, ttlMs, engine.lockNodes);
-    return holding;
-  } finally {
-    cancellations.drop(cancellation);
+  for (let attempts = 1; !lines.isShutDown; attempts += 1) {
+    const token = identity?.token(identity.intentOf(given.token)) ?? random.token();
+    const earlier = failed.get(given.token) ?? [];
+    const replaces = [given.token, ...earlier];
+    // Makes a shutdown wait until the keys are given back.
+    const cancellation = cancellations.take(token);
+    try {
+      const startedAt = clock.now();
+      const outcome = await extendOnce(engine, { key: { resources, token }, replaces, holding: null, ttlMs, settings });
+      if (outcome.kind === "extended" && !lines.isShutDown) {
+        failed.delete(given.token);
+        endEarlierHandle(engine, given);
+        const deadline = startedAt + ttlMs - marginMs(ttlMs, settings);
+        const grant = { token, cancellation, startedAt, deadline, fence, attempts, queue: undefined };
+        const holding = new Holding(engine, { resources, ttlMs, settings }, grant);
+        cancellations.hold(holding);
+        void replaceLeftovers(holding, replaces, outcome);
+        return holding;
+      }
+      const ballots = await outcome.settled();
+      cancellation.cancel();
+      await giveBack(engine, { ...given, ttlMs, replaces: [token] }, ballots);
+      if (outcome.kind === "extended" || lines.isShutDown) break;
+      if (ballots.some(({ vote }) => vote.kind !== "missing" && vote.kind !== "refused")) {
+        // Read again, since another call may have failed meanwhile. The first attempts are the likeliest to have arrived.
+        const tokens = [...(failed.get(given.token) ?? []).slice(0, TOKENS_MAX - 1), token];
+        setBounded(failed, given.token, tokens, TRANSFERS_MAX);
+      }
+      const votes = new Set(ballots.map(({ vote }) => vote.kind));
+      const mayBeSplit = votes.has("extended") && votes.has("refused");
+      if (!mayBeSplit || attempts === ATTEMPTS_MAX) throw takeoverError(resources, outcome);
+    } finally {
+      cancellations.drop(cancellation);
+    }
+    if (!clock.isManual) await pause(clock, random.fraction() * attempts * timeLimit.longestMs);
   }
+  throw new ShutdownError();
+}
+
+function takeoverError(
+  resources: readonly string[],
+  outcome: Exclude<ExtendOutcome, { kind: "extended" }>,
+): ExecutionError {
+  const failure = `could not take over ${resources.join(", ")}`;
+  const votes = describeBallots(outcome.ballots);
+  if (outcome.kind !== "lost") return new ExecutionError(`${failure} (${votes})`, outcome);
+  return new LockLostError(`${failure}: it has ended, or was already taken over (${votes})`, outcome);
+}
+
+/** Tells a handle of the transfer's token in this engine at once that it has lost the lock. */
+function endEarlierHandle({ cancellations, identity }: Engine, given: LockKey): void {
+  const cancellation = cancellations.take(given.token);
+  const { holding } = cancellation;
+  holding?.detach();
+  holding?.interrupt(new LockLostError(`${given.resources.join(", ")} was taken over`, null));
+  cancellations.drop(cancellation);
+  identity?.recordRelease?.(given);
+}
+
+/** Restores the transfer's token on the nodes that a failed attempt has won. Each has the time limit of a vote. */
+async function giveBack(
+  { nodes, clock }: Engine,
+  request: LockKey & { readonly ttlMs: number; readonly replaces: readonly Token[] },
+  ballots: readonly Ballot<ExtendVote>[],
+): Promise<void> {
+  const won = nodes.filter((_, index) => ballots[index]?.vote.kind === "extended");
+  const answers = won.map(
+    (node) =>
+      new Promise<void>((resolve) => {
+        const finish = (): void => {
+          cancelTimer();
+          resolve();
+        };
+        const cancelTimer = clock.schedule(node.voteMs, finish, true);
+        if (node.send("extend", { ...request, isCancelled: () => false }, { vote: finish }, 0) !== null) finish();
+      }),
+  );
+  await Promise.all(answers);
 }
 
 /**
- * Repeats the release on the nodes where the takeover did not find the key.
+ * Deletes the `replaced` tokens on the nodes that the takeover did not win, and gives them the lock while it is held.
  *
- * An acquire returns as soon as it has a quorum, so the previous holder's acquire may still be on its way to those
- * nodes. It uses another connection than the release, and if it arrives second, it leaves a key without an owner. The
- * previous holder cannot undo that, since it does not know whether the lock is still in use. If this process quits
- * first, the key stays on a minority until its TTL ends, and blocks nobody while the other nodes vote.
+ * This is repeated for a while, because such a key can still arrive: another taker gives it back, or the previous
+ * holder's acquire, which returned as soon as it had a quorum, is still on its way. If this process quits first, the key
+ * stays on a minority until its TTL ends, and blocks nobody while the other nodes vote.
  */
-async function repeatRelease(holding: Holding, takeover: ExtendOutcome): Promise<void> {
+async function replaceLeftovers(holding: Holding, replaced: readonly Token[], takeover: ExtendOutcome): Promise<void> {
   const { engine, resources, token, startedAt } = holding;
   const { cancellations, clock, lines, nodes } = engine;
   // A node refuses an acquire that arrives after its sender has stopped waiting.
   const lastArrivalAt = startedAt + quorumWaitMs(TTL_MS_MAX);
-  if (clock.now() >= lastArrivalAt) return;
-  // Makes a shutdown wait for the first repeat.
+  // Makes a shutdown wait for the first round.
   const cancellation = cancellations.take(token);
-  try {
-    const ballots = await takeover.settled();
-    const unconfirmed = nodes.filter((_, index) => ballots[index]?.vote.kind !== "extended");
-    if (unconfirmed.length === 0) return;
-    const release = await holding.releasing;
-    // After a detach or an unconfirmed release, a quorum may still have the token, and another process may hold the lock with it.
-    if (release?.kind !== "released") return;
-    await release.settled();
-    const repeat = (pauseMs: number): void => {
-      if (lines.isClosed) return;
-      for (const node of unconfirmed) node.release({ resources, token, keepTryingForMs: 0 });
-      const leftMs = Math.ceil(lastArrivalAt - clock.now());
-      if (leftMs > 0) clock.schedule(Math.min(pauseMs, leftMs), () => repeat(2 * pauseMs));
-    };
-    repeat(REPEAT_AFTER_MS_MIN);
-  } finally {
-    cancellations.drop(cancellation);
-  }
+  const ballots = await takeover.settled();
+  const others = nodes.filter((_, index) => ballots[index]?.vote.kind !== "extended");
+  const isCancelled = (): boolean => holding.remaining() === 0;
+  const replace = (pauseMs: number, keepTryingForMs: number): void => {
+    if (lines.isClosed) return;
+    for (const node of others) {
+      for (const old of replaced) node.release({ resources, token: old, keepTryingForMs });
+      const ttlMs = Math.floor(holding.remaining());
+      if (ttlMs > 0) void node.heal({ resources, token, ttlMs, isCancelled });
+    }
+    const leftMs = Math.ceil(lastArrivalAt - clock.now());
+    if (leftMs > 0) clock.schedule(Math.min(pauseMs, leftMs), () => replace(2 * pauseMs, 0));
+  };
+  // A node that is unreachable gets the first round's releases when it is back.
+  if (others.length > 0) replace(REPEAT_AFTER_MS_MIN, TTL_MS_MAX);
+  cancellations.drop(cancellation);
 }

@@ -14,7 +14,7 @@ import { connectionCause, isServerError, serverWords } from "./connection/connec
 import { keyArgument } from "./connection/key-bytes";
 import { fingerprintOf } from "./fingerprint";
 import { runScript, type Script } from "./scripts/script";
-import { VERB } from "./scripts/verbs";
+import { tokenArgument, VERB } from "./scripts/verbs";
 import { type Judgement, UNEXPECTED, verdictOf } from "./scripts/votes";
 import { CleanUp, releaseResultOf, sendRelease } from "./voting/clean-up";
 
@@ -65,8 +65,8 @@ export class ClusterVotes {
   }
 
   async #vote(script: Script, request: ExtendRequest): Promise<Judgement> {
-    const { resources, token, ttlMs } = request;
-    const input = { keys: resources.map(keyArgument), args: [token, ttlMs, ...UNGUARDED] };
+    const { resources, ttlMs } = request;
+    const input = { keys: resources.map(keyArgument), args: [tokenArgument(request), ttlMs, ...UNGUARDED] };
     const reply = await runScript(this.#send, script, input, () => !request.isCancelled());
     return judgementOf(reply, resources);
   }

@@ -109,8 +109,8 @@ export class SimulatedStore {
     return vote;
   }
 
-  extend({ resources, token, ttlMs }: ExtendRequest): ExtendVote {
-    const reason = this.#quarantine() ?? this.#otherThan(token, resources);
+  extend({ resources, token, ttlMs, replaces = [] }: ExtendRequest): ExtendVote {
+    const reason = this.#quarantine() ?? this.#otherThan([token, ...replaces], resources);
     if (reason !== null) return reason;
     for (const resource of resources) this.#lengthen(resource, token, ttlMs);
     return { kind: "extended" };
@@ -181,7 +181,7 @@ export class SimulatedStore {
   }
 
   raiseFence({ resources, token, fence }: RaiseFenceRequest): RaiseFenceVote {
-    return this.#otherThan(token, resources) ?? this.#fences.raise(resources, fence);
+    return this.#otherThan([token], resources) ?? this.#fences.raise(resources, fence);
   }
 
   readFence(): FenceReading {
@@ -200,9 +200,9 @@ export class SimulatedStore {
     return forMs > 0 ? { kind: "quarantined", forMs, reason: "it has lost its votes" } : null;
   }
 
-  /** Why not all keys hold the token; null when they do. */
-  #otherThan(token: Token, resources: readonly string[]): Exclude<ExtendVote, { kind: "extended" }> | null {
-    const obstacle = this.#obstacle(resources, (key) => key.value === token);
+  /** Why not all keys hold one of the tokens; null when they do. */
+  #otherThan(tokens: readonly Token[], resources: readonly string[]): Exclude<ExtendVote, { kind: "extended" }> | null {
+    const obstacle = this.#obstacle(resources, (key) => tokens.some((token) => key.value === token));
     if (obstacle !== null) return { kind: "refused", ...obstacle };
     const missing = resources.find((resource) => this.get(resource) === null);
     return missing === undefined ? null : { kind: "missing", resource: missing };
@@ -227,7 +227,7 @@ export class SimulatedStore {
     const expiresAt = this.get(resource)?.expiresAt;
     // A key without expiry gets one, as on Redis: there PTTL is -1, which is less than any ttl.
     const isLateEnough = typeof expiresAt === "number" && this.#now() + ttlMs <= expiresAt;
-    if (expiresAt === undefined || isLateEnough) return;
-    this.set(resource, token, ttlMs);
+    if (isLateEnough) this.#keys.set(resource, { value: token, type: "string", expiresAt });
+    else if (expiresAt !== undefined) this.set(resource, token, ttlMs);
   }
 }

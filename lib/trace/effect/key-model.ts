@@ -28,6 +28,8 @@ export interface ReplayedHold {
   /** Its expiry, or when it was deleted. */
   until: number;
   isDeleted: boolean;
+  /** It was passed on with the engine's `takeOver`, which also counts as its deletion. */
+  isTakenOver?: true;
   /** The next hold began although this one was not released: it expired, or another holder overwrote it. */
   isLapsed: boolean;
   /** Its holder released it by setting a last TTL, or may have before the trace. Its expiry is then no fault. */
@@ -419,6 +421,7 @@ export class KeyModel {
     const isHandover =
       held && !isKept && isComparing && mayBeToken(value) && !startsWithToken(value, use.script?.tokens ?? []);
     if (isHandover) held.isDeleted = true;
+    if (held && !isKept && use.script?.isTakeover) Object.assign(held, { isDeleted: true, isTakenOver: true });
     const hold = held && isKept ? held : this.#startByWrite(effect, use, held);
     hold.values.add(value);
     if (ttlMs !== undefined) hold.until = use.at + ttlMs;

@@ -119,6 +119,9 @@ export function judgeRounds(token: string, rounds: readonly JudgedRound[], setup
     hold.isReleased = round.kind === "release";
     if (hold.isReleased) hold = undefined;
   }
+  // A holder that passes its lock on sends no release.
+  for (const each of holds)
+    for (const key of each.keys) if (key.isTakenOver) each.validUntil = Math.min(each.validUntil, key.until);
   return holds;
 }
 

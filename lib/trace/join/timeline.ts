@@ -31,6 +31,7 @@ export interface TimedKey {
   readonly from: number;
   readonly until: number;
   readonly isDeleted: boolean;
+  readonly isTakenOver?: true | undefined;
   /** Of a key from before the trace: the end of the TTL that it had then, if that is certain. */
   expiresAt?: number | undefined;
   /** Undefined if no attempt wrote it, and its value is unknown. */
@@ -78,8 +79,8 @@ export function createTimeline(streams: readonly CommandStream[]): Timeline {
   const all = streams.flatMap(({ node, database, commands, offsetMs }) => {
     const keys = new Map<ReplayedHold, TimedKey>();
     const toKey = (hold: ReplayedHold): TimedKey => {
-      const { from, until, isDeleted } = hold;
-      const key = keys.get(hold) ?? { node, from: from + offsetMs, until: until + offsetMs, isDeleted };
+      const { from, until, isDeleted, isTakenOver } = hold;
+      const key = keys.get(hold) ?? { node, from: from + offsetMs, until: until + offsetMs, isDeleted, isTakenOver };
       keys.set(hold, key);
       return key;
     };

@@ -21,6 +21,8 @@ interface ScriptInput {
   readonly id: string;
   /** It changed any key. */
   readonly hasWritten: boolean;
+  /** It is the engine's `takeOver`, which replaces a token that its holder has passed on. */
+  readonly isTakeover: boolean;
   /** Arguments that may be tokens. */
   readonly tokens: readonly string[];
   /** The script has several arguments, and one is a number that may be a TTL. */
@@ -49,10 +51,17 @@ const TTL_MIN = 10;
 const TOKENS_MAX = 32;
 const EFFECTS_MAX = 100;
 const VALUE_LENGTH_MAX = 256;
+/** The argument of a takeover as MONITOR prints it: the new token, then each one that it replaces, after a NUL. */
+const TAKEOVER_TOKENS = /^[0-9a-f]{40}\\x00[0-9a-f]{40}/;
 
 /** Excludes TTLs, counters and constants such as `1` or `locked`, which every client sends. */
 export function mayBeToken(word: string): boolean {
   return word.length >= 8 && !NUMBER.test(word) && !/^([a-z_-]{1,15}|[A-Z_-]{1,15})$/.test(word);
+}
+
+/** The tokens in a script's argument. A takeover that changed nothing is no use of the tokens that it would replace. */
+function splitTokens(word: string, hasWritten: boolean): string[] {
+  return TAKEOVER_TOKENS.test(word) ? word.split("\\x00", hasWritten ? TOKENS_MAX : 1) : [word];
 }
 
 export function listKeyUses(call: Call): KeyUse[] {
@@ -75,10 +84,15 @@ export function listKeyUses(call: Call): KeyUse[] {
   const [value = "", ttl] = values;
   const isProbing = inner.some(({ name }) => name === "exists");
   const isOffer = values.length === 2 && Number(ttl) >= TTL_MIN && inner.every(({ name }) => name === "exists");
+  const hasWritten = effects.some(isWrite);
   const script = {
     id,
-    hasWritten: effects.some(isWrite),
-    tokens: values.filter(mayBeToken).slice(0, TOKENS_MAX),
+    hasWritten,
+    isTakeover: values.some((word) => TAKEOVER_TOKENS.test(word)),
+    tokens: values
+      .flatMap((word) => splitTokens(word, hasWritten))
+      .filter(mayBeToken)
+      .slice(0, TOKENS_MAX),
     hasTtl: values.length > 1 && values.some((word) => NUMBER.test(word) && (isProbing || Number(word) >= TTL_MIN)),
     isUnlock: keys.some(isUnlockKey),
     offer: isOffer ? { value, ttl: Number(ttl) } : null,

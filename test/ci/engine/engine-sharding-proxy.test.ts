@@ -31,3 +31,17 @@ test("behind a sharding proxy, fair and fenced locks are exclusive or fail", asy
   expect(failed.length).toBeGreaterThan(0);
   expect(failed.length).toBeLessThan(KEYS.length);
 });
+
+test("behind a sharding proxy, a transfer is taken over once", async () => {
+  const rig = new Rig("redlock-5", "redlock-5", onTestFinished);
+  const port = await rig.twemproxy(await rig.server(), await rig.server());
+  const client = new Redis({ port, enableReadyCheck: false, disableClientInfo: true });
+  const redlock = new Redlock([client], { retryCount: 50, nodeTimeoutMs: 5000 });
+  onTestFinished(() => redlock.quit());
+  for (const key of KEYS) {
+    const transfer = (await redlock.acquire([key], 60_000)).detach();
+    const lock = await redlock.takeOver(transfer, 60_000);
+    await expect(redlock.takeOver(transfer, 60_000)).rejects.toThrow("already taken over");
+    expect(await client.get(key)).toBe(lock.token);
+  }
+});

@@ -47,3 +47,21 @@ test.each([undefined, "connection", "full"] as const)(
     }
   },
 );
+
+test("a transfer of the last release is taken over once, and its engine accepts today's", async () => {
+  const { servers, stop } = await startRedisServers(3);
+  const urls = servers.map(({ url }) => url);
+  const old = new (loadReleasedEngine().Redlock)(urls, { nodeTimeoutMs: 5000 });
+  const current = new entry.Redlock(urls, { nodeTimeoutMs: 5000 });
+  onTestFinished(async () => {
+    await Promise.all([old.quit(), current.quit()]);
+    await stop();
+  });
+  const transfer = (await old.acquire(["export"], 30_000, { fencing: true })).detach();
+  const lock = await current.takeOver(transfer, 30_000);
+  for (const late of [old, current])
+    await expect(late.takeOver(transfer, 30_000)).rejects.toMatchObject({ name: "LockLostError" });
+  const returned = await old.takeOver(lock.detach(), 30_000);
+  expect(returned.fencingToken).toBe(transfer.fencingToken);
+  expect((await returned.release()).kind).toBe("released");
+});

@@ -133,9 +133,11 @@ test("a detached lock stays held until the worker releases it", async () => {
   };
   const { reserve, run } = await load<Program>("export-job");
   const transfer = JSON.parse(JSON.stringify(await reserve()));
-  const { verdict, holder } = await redlock.inspect("export");
-  expect(verdict).toBe("held");
-  await run(transfer, async () => expect(await redlock.inspect("export")).toMatchObject({ verdict, holder }));
+  expect((await redlock.inspect("export")).verdict).toBe("held");
+  await run(transfer, async () => {
+    await expect(run(transfer, async () => {})).rejects.toMatchObject({ name: "LockLostError" });
+    expect((await redlock.inspect("export")).verdict).toBe("held");
+  });
   expect((await redlock.inspect("export")).verdict).toBe("free");
 });
 

@@ -183,10 +183,9 @@ test("records last as long as a long lock that is held, and no longer", async ()
   expect(Number(await client.zscore(INDEX_KEY, giverId))).toBeLessThan(Date.now() + 1_000_000);
 
   const taken = await taker.takeOver((await giver.acquire(["moved"], 60_000)).detach(), MONTH_MS);
-  await expect.poll(findLongKeys, PATIENT).toHaveLength(3);
+  await expect.poll(findLongKeys, PATIENT).toHaveLength(2);
   await taken.release();
   await expect.poll(findLongKeys, PATIENT).toEqual([]);
-  expect(await client.keys("*owner*")).toEqual([]);
 });
 
 test("identify: false and inspect write no record", async () => {

@@ -41,8 +41,9 @@ test("a lock on a Cluster can be inspected and taken over", async () => {
   const second = connect(new Cluster([{ host: "127.0.0.1", port }]));
   const transfer = (await first.acquire(["a"], 30_000)).detach();
   const lock = await second.takeOver(transfer, 600_000);
+  await expect(first.takeOver(transfer, 600_000)).rejects.toThrow("already taken over");
   const { holder, remainingMs } = await first.inspect("a");
-  expect(holder).toMatchObject({ fingerprint: fingerprintOf(transfer.token), client: { pid: process.pid } });
+  expect(holder).toMatchObject({ fingerprint: fingerprintOf(lock.token), client: { pid: process.pid } });
   expect(remainingMs).toBeGreaterThan(30_000);
   await lock.release();
   expect((await first.inspect("a")).verdict).toBe("free");

@@ -141,6 +141,17 @@ function extendContract({ harness, node }: World): void {
     await expectHeld(harness(), "r", MINE, LONG_MS);
   });
 
+  test("a takeover replaces only the listed tokens, on all keys or none, and never shortens", async () => {
+    await harness().set("a", OTHERS, LONG_MS);
+    await harness().set("b", "a third token", LONG_MS);
+    const takeover = { ...request(["a", "b"], { ttlMs: 1000 }), replaces: [OTHERS] };
+    expect(await node().extend(takeover)).toMatchObject({ kind: "refused", resource: "b" });
+    await expectHeld(harness(), "a", OTHERS, LONG_MS);
+    await harness().set("b", MINE, LONG_MS);
+    expect(await node().extend({ ...takeover })).toEqual({ kind: "extended" });
+    for (const resource of ["a", "b"]) await expectHeld(harness(), resource, MINE, LONG_MS);
+  });
+
   test("never revives: an extension of a missing key answers missing and creates nothing", async () => {
     expect(await node().extend(request(["r"]))).toEqual({ kind: "missing", resource: "r" });
     expect(await harness().get("r")).toBeNull();

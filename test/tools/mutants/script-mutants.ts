@@ -126,7 +126,7 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
     name: "blind PEXPIRE in the script",
     edit: [
       "engine/redis/lua/includes/extend-keys.lua",
-      "elseif kind ~= 'string' or not holds(keys[index], token) then",
+      "elseif kind ~= 'string' or not holdsAny(keys[index], tokens) then",
       "elseif kind ~= 'string' then",
     ],
     caughtBy: "keys of others are left alone",

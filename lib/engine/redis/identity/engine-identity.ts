@@ -15,7 +15,7 @@ import { fingerprintOf } from "../fingerprint";
 import { READ_BOUNDED } from "../lua/scripts.generated";
 import { nextToken } from "../system";
 import type { IdentityHost } from "./host";
-import { RECORD_MARGIN_MS, SHORT_TTL_MS_MAX } from "./presence";
+import { SHORT_TTL_MS_MAX } from "./presence";
 import { findPresences, ProcessClient } from "./process-client";
 import { isClientId, ownerKey, parseRecord, parseToken, RECORD_LENGTH_MAX, recordKey, tokenPrefix } from "./protocol";
 import { addUnreleasedLock, removeUnreleasedLock } from "./unreleased-locks";
@@ -51,6 +51,10 @@ export class EngineIdentity implements Identity {
     return nextToken(this.#prefixes[kind]);
   }
 
+  intentOf(token: Token): LockIntent | undefined {
+    return parseToken(token)?.intent ?? undefined;
+  }
+
   fingerprint(token: Token): Fingerprint {
     return fingerprintOf(token);
   }
@@ -74,19 +78,9 @@ export class EngineIdentity implements Identity {
     if (key.token.startsWith(this.client.info.id)) this.recordGrant(key, ttlMs, nodes);
   }
 
-  recordRelease({ token }: LockKey, isTakenOver: boolean, nodes: readonly LockNode[]): void {
+  recordRelease({ token }: LockKey): void {
     removeUnreleasedLock(token);
     this.client.removeLongLock(token);
-    if (!isTakenOver) return;
-    for (const node of nodes) void findPresences(node)?.host.send("DEL", ownerKey(fingerprintOf(token)));
-  }
-
-  recordTakeover({ token }: LockKey, ttlMs: number, nodes: readonly LockNode[]): void {
-    const key = ownerKey(fingerprintOf(token));
-    for (const presences of nodes.map(findPresences)) {
-      presences?.cover(this.client, ttlMs);
-      void presences?.host.send("SET", key, this.client.info.id, "PX", Math.ceil(ttlMs) + RECORD_MARGIN_MS);
-    }
   }
 
   recordLateRelease({ nodes, ...release }: LateRelease): void {

@@ -4,7 +4,7 @@
   Input:
     KEYS[1..n]  resources
     last key    guard marker, unless the guard is off
-    ARGV[1]     token
+    ARGV[1]     token; in a takeover, followed by each token that it replaces, after a NUL
     ARGV[2]     TTL, ms
     ARGV[3..8]  restart guard, see includes/guard.lua
 

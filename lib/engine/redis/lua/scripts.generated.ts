@@ -743,20 +743,29 @@ local function acquireKeys(guard, keys, first, last, token, ttl)
   for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
   return 0
 end
-local function extendKeys(guard, keys, first, last, token, ttl)
-  local missing = 0
+local function holdsAny(key, tokens)
+  for token in string.gmatch(tokens, '%Z+') do
+    if holds(key, token) then return true end
+  end
+  return false
+end
+local function extendKeys(guard, keys, first, last, tokens, ttl)
+  local token, missing = string.match(tokens, '%Z*'), 0
   for index = first, last do
     local kind = keyType(keys[index])
     if kind == 'none' then
       if missing == 0 then missing = index - first + 1 end
-    elseif kind ~= 'string' or not holds(keys[index], token) then
+    elseif kind ~= 'string' or not holdsAny(keys[index], tokens) then
       return { index - first + 1, describeKey(keys[index], kind) }
     end
   end
   if missing > 0 then return { missing } end
   recordTtl(guard, tonumber(ttl))
   for index = first, last do
-    if (tonumber(redis.pcall('PTTL', keys[index])) or -1) < tonumber(ttl) and redis.pcall('PEXPIRE', keys[index], ttl) ~= 1 then
+    local left = tonumber(redis.pcall('PTTL', keys[index])) or -1
+    if token ~= tokens then
+      redis.call('SET', keys[index], token, 'PX', string.format('%.0f', math.max(left, tonumber(ttl))))
+    elseif left < tonumber(ttl) and redis.pcall('PEXPIRE', keys[index], ttl) ~= 1 then
       redis.call('SET', keys[index], token, 'PX', ttl)
     end
   end
@@ -1244,20 +1253,29 @@ local function describeKey(key, kind)
   if value and #value > VALUE_BYTES_MAX then value = false end
   return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
-local function extendKeys(guard, keys, first, last, token, ttl)
-  local missing = 0
+local function holdsAny(key, tokens)
+  for token in string.gmatch(tokens, '%Z+') do
+    if holds(key, token) then return true end
+  end
+  return false
+end
+local function extendKeys(guard, keys, first, last, tokens, ttl)
+  local token, missing = string.match(tokens, '%Z*'), 0
   for index = first, last do
     local kind = keyType(keys[index])
     if kind == 'none' then
       if missing == 0 then missing = index - first + 1 end
-    elseif kind ~= 'string' or not holds(keys[index], token) then
+    elseif kind ~= 'string' or not holdsAny(keys[index], tokens) then
       return { index - first + 1, describeKey(keys[index], kind) }
     end
   end
   if missing > 0 then return { missing } end
   recordTtl(guard, tonumber(ttl))
   for index = first, last do
-    if (tonumber(redis.pcall('PTTL', keys[index])) or -1) < tonumber(ttl) and redis.pcall('PEXPIRE', keys[index], ttl) ~= 1 then
+    local left = tonumber(redis.pcall('PTTL', keys[index])) or -1
+    if token ~= tokens then
+      redis.call('SET', keys[index], token, 'PX', string.format('%.0f', math.max(left, tonumber(ttl))))
+    elseif left < tonumber(ttl) and redis.pcall('PEXPIRE', keys[index], ttl) ~= 1 then
       redis.call('SET', keys[index], token, 'PX', ttl)
     end
   end

@@ -1,10 +1,23 @@
-import type { AcquireRequest, AcquireVote, ExtendVote, HealVote, ReleaseRequest, ReleaseVote } from "@/lib/engine/core";
+import type {
+  AcquireRequest,
+  AcquireVote,
+  ExtendRequest,
+  ExtendVote,
+  HealVote,
+  ReleaseRequest,
+  ReleaseVote,
+} from "@/lib/engine/core";
 import { ACQUIRE, ACQUIRE_FENCED, BATCH, EXTEND, HEAL, RAISE_FENCE, RELEASE } from "../lua/scripts.generated";
 import type { Script } from "./script";
 import { type Judgement, UNEXPECTED, voteOf } from "./votes";
 
 export type AnyVote = AcquireVote | ExtendVote | HealVote | ReleaseVote;
 export type Request = AcquireRequest | ReleaseRequest;
+
+/** The token as the scripts take it. In a takeover, each token that it replaces follows after a NUL. */
+export function tokenArgument({ token, replaces }: Pick<ExtendRequest, "token" | "replaces">): string {
+  return replaces === undefined ? token : [token, ...replaces].join("\0");
+}
 
 /** One kind of request to a node. */
 export interface Verb {

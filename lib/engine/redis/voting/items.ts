@@ -6,7 +6,7 @@ import { keyArgument } from "../connection/key-bytes";
 import type { NodeGuard } from "../guard/node-guard";
 import { counterKey, FENCE_KEY } from "../scripts/keys";
 import type { ScriptInput } from "../scripts/script";
-import type { AnyVote, Request, Verb } from "../scripts/verbs";
+import { type AnyVote, type Request, tokenArgument, type Verb } from "../scripts/verbs";
 import { performance } from "../timers";
 
 /** For a batch without votes: guard mode "off". */
@@ -80,7 +80,7 @@ export function inputOfOne(item: Item, { guard, notAfter }: Admission): ScriptIn
   const admission = guard.wordsOfVote(notAfter(item));
   return {
     keys: [...keys, ...(verb.isFenced ? [FENCE_KEY] : []), ...admission.keys],
-    args: [asked.token, ttlMs, ...admission.args, ...wordsOfProposal(item)],
+    args: [tokenArgument(asked), ttlMs, ...admission.args, ...wordsOfProposal(item)],
   };
 }
 
@@ -91,8 +91,8 @@ export function inputOfBatch(items: readonly Item[], { guard, notAfter }: Admiss
   for (const item of items) {
     for (const key of item.keys) keys.push(key);
     const run = runs[runs.length - 1];
-    if (run !== undefined && isAlike(run.first, item)) run.tokens.push(item.asked.token);
-    else runs.push({ first: item, tokens: [item.asked.token] });
+    if (run !== undefined && isAlike(run.first, item)) run.tokens.push(tokenArgument(item.asked));
+    else runs.push({ first: item, tokens: [tokenArgument(item.asked)] });
   }
   const deadlines = runs.filter(({ first }) => first.verb.isVote).map(({ first }) => notAfter(first));
   const admission = deadlines.length === 0 ? NO_VOTES : guard.wordsOfVote(Math.max(...deadlines));

@@ -38,7 +38,7 @@ function setUp(overrides: Partial<Identity> = {}): Rig {
     },
     recordGrant: () => {},
     recordRelease: () => {},
-    recordTakeover: () => {},
+    intentOf: (token) => (token.startsWith("leader:") ? "leader" : undefined),
     recordLateRelease: () => {},
     findHolder: async () => null,
     ...overrides,
@@ -80,13 +80,12 @@ describe("reports", () => {
     expect(activity.waits()).toEqual([]);
   });
 
-  it("renews the record of a takeover with each extension", async () => {
-    const ttls: number[] = [];
-    const { redlock, activity } = setUp({ recordTakeover: (_, ttlMs) => void ttls.push(ttlMs) });
-    const original = await (await redlock.acquire(["a"], 1000)).extend(1500);
-    await (await redlock.takeOver(original.detach(), 2000, { label: "worker" })).extend(3000);
-    expect(ttls).toEqual([2000, 3000]);
-    expect(activity.holds()).toMatchObject([{ label: "worker" }]);
+  it("lists a lock that was taken over by its new token, which keeps the intent", async () => {
+    const { redlock, activity } = setUp();
+    const original = await redlock.acquire(["a"], 1000, { intent: "leader" });
+    const { token } = await redlock.takeOver(original.detach(), 2000, { label: "worker" });
+    expect(token).toMatch(/^leader:/);
+    expect(activity.holds()).toMatchObject([{ label: "worker", fingerprint: fingerprint(token) }]);
   });
 
   it.each([

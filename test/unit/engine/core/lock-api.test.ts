@@ -103,6 +103,16 @@ describe("takeOver", () => {
     await expect(other.takeOver(transfer, 1000)).rejects.toThrow(LockLostError);
   });
 
+  it("leaves the transfer to another worker if a shutdown interrupts it", async () => {
+    const { redlock, other } = setUp();
+    const transfer = (await other.acquire(["a"], 1000)).detach();
+    const interrupted = redlock.takeOver(transfer, 1000).catch((error: unknown) => error);
+    await Promise.resolve();
+    await redlock.shutdown();
+    expect(await interrupted).toBeInstanceOf(ShutdownError);
+    expect((await other.takeOver(transfer, 1000)).remaining()).toBeGreaterThan(0);
+  });
+
   it("replaces an earlier handle of the same instance", async () => {
     const { redlock, other } = setUp();
     const first = await redlock.acquire(["a"], 1000);

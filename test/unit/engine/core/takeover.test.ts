@@ -1,26 +1,89 @@
 import { describe, expect, test } from "vitest";
-import { nodeId, RedlockEngine } from "@/lib/engine/core";
+import { LockLostError, nodeId, RedlockEngine } from "@/lib/engine/core";
 import { SeededRandom, SimulatedServer, VirtualClock } from "@/lib/engine/testing";
 import { fingerprint } from "../../../support/engine/lock-node-harness";
 
 const TTL_MS = 60_000;
 
-function setUp() {
+function setUp(seed = 0) {
   const clock = new VirtualClock();
   const servers = ["a", "b", "c"].map((id) => new SimulatedServer({ id: nodeId(id), clock, fingerprint }));
-  const connect = (seed: number) => {
+  const connect = (index: number) => {
     const nodes = servers.map((server) => server.connect());
-    const redlock = new RedlockEngine(nodes, { clock, random: new SeededRandom(seed), settings: { retryCount: 0 } });
+    const redlock = new RedlockEngine(nodes, {
+      clock,
+      random: new SeededRandom(10 * seed + index),
+      settings: { retryCount: 0 },
+    });
     return { redlock, nodes, countReleases: () => nodes.map(({ sent }) => sent.release) };
   };
   const [giver, taker, third] = [connect(1), connect(2), connect(3)];
   const hasKey = () => servers.map(({ store }) => store.get("job") !== null);
-  const handOver = async () => {
-    const transfer = (await clock.until(giver.redlock.acquire(["job"], TTL_MS))).detach();
-    return clock.until(taker.redlock.takeOver(transfer, TTL_MS));
-  };
-  return { clock, giver, taker, third, hasKey, handOver };
+  const values = () => servers.map(({ store }) => store.get("job")?.value);
+  const reserve = async () => (await clock.until(giver.redlock.acquire(["job"], TTL_MS))).detach();
+  const handOver = async () => clock.until(taker.redlock.takeOver(await reserve(), TTL_MS));
+  return { clock, servers, giver, taker, third, hasKey, values, reserve, handOver };
 }
+
+describe("racing takers", () => {
+  test.each([
+    { takers: 2, down: 0 },
+    { takers: 2, down: 1 },
+    { takers: 3, down: 0 },
+  ])("of $takers that split the nodes, with $down down, one gets the lock on all others", async ({ takers, down }) => {
+    for (let seed = 0; seed < 30; seed += 1) {
+      const { clock, servers, giver, taker, third, values, reserve } = setUp(seed);
+      const transfer = await reserve();
+      for (const server of servers.slice(3 - down)) server.stop();
+      const calls = [taker, third, giver].slice(0, takers).map(({ redlock, nodes }, own) => {
+        for (const [index, node] of nodes.entries()) node.delay(index % takers === own ? 0 : 3);
+        return redlock.takeOver(transfer, TTL_MS).catch(() => null);
+      });
+      const winners = (await clock.until(Promise.all(calls))).filter((lock) => lock !== null);
+      expect(winners, `seed ${seed}`).toHaveLength(1);
+      await clock.advance(5000);
+      expect(values().slice(0, 3 - down), `seed ${seed}`).toEqual(Array(3 - down).fill(winners[0]?.token));
+    }
+  });
+});
+
+describe("after a takeover that failed", () => {
+  test("its taker can retry, although it never learned that its keys were written", async () => {
+    const { clock, taker, third, values, reserve } = setUp();
+    const transfer = await reserve();
+    for (const node of taker.nodes) node.delay(5000);
+    for (let tries = 0; tries < 100; tries += 1) {
+      const error = await clock.until(taker.redlock.takeOver(transfer, 1000).catch((error: unknown) => error));
+      expect(error).toMatchObject({ name: "ExecutionError" });
+    }
+    await clock.advance(20_000);
+    expect(values()).not.toContain(transfer.token);
+    for (const node of taker.nodes) node.delay(0);
+    const lock = await clock.until(taker.redlock.takeOver(transfer, TTL_MS));
+    for (const { redlock } of [taker, third])
+      await expect(clock.until(redlock.takeOver(transfer, TTL_MS))).rejects.toThrow(LockLostError);
+    expect(values()).toEqual(Array(3).fill(lock.token));
+  });
+
+  test("another taker can use the nodes that it had won", async () => {
+    const { clock, taker, third, reserve } = setUp();
+    const transfer = await reserve();
+    for (const node of taker.nodes.slice(1)) node.hold();
+    await expect(clock.until(taker.redlock.takeOver(transfer, TTL_MS))).rejects.toThrow("could not take over job");
+    third.nodes[2]?.hold();
+    expect((await clock.until(third.redlock.takeOver(transfer, TTL_MS))).remaining()).toBeGreaterThan(0);
+  });
+});
+
+test("a node that missed the takeover gets the new token", async () => {
+  const { clock, taker, values, handOver } = setUp();
+  taker.nodes[2]?.hold();
+  const lock = await handOver();
+  taker.nodes[2]?.reset();
+  taker.nodes[2]?.deliver();
+  await clock.advance(5000);
+  expect(values()).toEqual(Array(3).fill(lock.token));
+});
 
 describe("when the giver's acquire is late on one node", () => {
   test.each([
@@ -36,7 +99,8 @@ describe("when the giver's acquire is late on one node", () => {
     await clock.until((await clock.until(lock.release())).settled());
     await clock.advance(times.lateMs);
     giver.nodes[2]?.deliver();
-    await clock.advance(Math.max(50, times.lateMs));
+    // The pauses double from the takeover on.
+    await clock.advance(50 + times.heldMs + times.lateMs);
     expect(hasKey()).toEqual([false, false, false]);
   });
 
@@ -61,7 +125,7 @@ describe("when the giver's acquire is late on one node", () => {
     expect(hasKey()).toEqual([true, true, true]);
   });
 
-  test("a release that no quorum confirmed is not repeated, since the lock can still be taken over", async () => {
+  test("after a release that no quorum confirmed, the lock can still be taken over", async () => {
     const { clock, giver, taker, third, hasKey, handOver } = setUp();
     giver.nodes[2]?.hold();
     const lock = await handOver();
