@@ -163,10 +163,10 @@ test.concurrent.for([
     const clients = ${JSON.stringify(own.servers.map(({ url }) => url))}.map((url) => createClient({ url, legacyMode: ${legacyMode} }));
     await Promise.all([redlock.quit(), ...clients.map((client) => client.connect())]);
     const locks = new redlock.constructor(clients, { nodeTimeoutMs: 200, retryCount: -1 });
-    await locks.acquire(["r"], 600_000);
+    const lock = await locks.acquire(["r"], 600_000);
     console.log("holding");
     await proceed();
-    await locks.shutdown({ graceMs: 0 });
+    await Promise.all([lock.release(), locks.shutdown({ graceMs: 0 })]);
     console.log(clients.map((client) => client.isOpen).join());`,
       context.onTestFinished,
     );

@@ -6,6 +6,7 @@ import { clientChannel, INDEX_KEY, Redlock, recordKey } from "@/lib/engine/redis
 import type { Inventory, InventoryOptions } from "@/lib/locks";
 import { createMasters } from "@/lib/masters";
 import { inventoryOver } from "../../support/locks/inventory-over";
+import { loadReleasedEngine } from "../../support/released-engine";
 import { startRedisServers, type TestServer, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
@@ -100,11 +101,16 @@ test("names holder and waiter, and delivers a release request", async () => {
   await next;
 });
 
-test("a lock that was taken over belongs to the new client", async () => {
+test.each([
+  ["this", Redlock],
+  ["the last", loadReleasedEngine().Redlock],
+])("a lock that was taken over with %s release belongs to the new client", async (_, Taker) => {
   const inventory = await openConsole({ patterns: ["job*"] });
   const lock = await openClient("first").acquire(["job"], TTL_MS);
   await untilStatus(inventory, "job", "responsive");
-  await openClient("second").takeOver(await lock.detach(), TTL_MS);
+  const taker = new Taker([server.url], { clientName: "second", nodeTimeoutMs: 1000 });
+  onTestFinished(() => taker.quit());
+  await taker.takeOver(lock.detach(), TTL_MS);
   await until(async () => (await search(inventory, "process:second")).length === 1, "the new holder");
   expect(await search(inventory, "process:first")).toEqual([]);
 });
