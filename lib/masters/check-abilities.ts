@@ -98,7 +98,7 @@ export function checkTracking(
 }
 
 async function checkFreeing(master: MasterNode, send: Send, keys: readonly string[]): Promise<boolean | null> {
-  const rights = new Rights({ mode: "off", isReadOnly: false });
+  const rights = new Rights({ isFull: false, isReadOnly: false });
   const empty = Buffer.alloc(0);
   const [, ...answers] = await Promise.all([
     rights.check(send),

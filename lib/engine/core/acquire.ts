@@ -1,13 +1,23 @@
-import { marginMs, tally } from "./arithmetic";
+import { marginMs } from "./arithmetic";
 import type { BreakerNode } from "./breaker";
 import { announce, type Cancellation, type Engine } from "./engine";
 import type { FairWaiter } from "./fair-waiter";
 import { agreeOnFence, attemptFenced, commonFence, recoverAfterWin } from "./fencing";
+import {
+  decideGrant,
+  explainVotes,
+  firstUse,
+  type Grant,
+  type GrantRequest,
+  longestKnownTtlMs,
+  noticedAt,
+} from "./grant";
 import { maxRequestTimeoutMs, NODE_TIMEOUT_MS, type Settings } from "./options";
 import type { Counted, Refusal } from "./outcomes";
-import { needsPendingVotes, Poll, quorumWaitMs, type VoteSoFar } from "./poll";
-import type { AcquireRequest, AcquireVote, Fault, FenceProposal, ReleaseRequest } from "./ports";
+import { needsPendingVotes, Poll, quorumWaitMs, TIMEOUT, type VoteSoFar } from "./poll";
+import type { AcquireRequest, AcquireVote, Fault, FenceProposal, MarkedVote, ReleaseRequest } from "./ports";
 import type { MonotonicMs, Token } from "./units";
+import { pause } from "./waiting-line";
 
 /** How much too early a timer may fire, in milliseconds. */
 export const TIMER_ERROR_MS = 1;
@@ -20,7 +30,7 @@ export interface AcquireCall {
   readonly signal: AbortSignal | undefined;
   /** Monotonic time by which every attempt must have ended; infinite without a deadline. */
   readonly waitUntil: number;
-  /** Whether a split vote gets extra attempts. False with a `retryCount` of 0, which asks for exactly one attempt. */
+  /** Whether a split vote gets extra attempts. False with a `retryCount` of 0, which asks for one attempt, unless that is contested. */
   readonly retriesSplitVote: boolean;
   /** The caller's entry in the nodes' queues, which failed attempts leave in place. Set only for a fair lock. */
   readonly fairWaiter?: FairWaiter;
@@ -29,7 +39,7 @@ export interface AcquireCall {
    * timeouts are not shortened by `waitUntil`.
    */
   readonly retryMsMin?: number | undefined;
-  /** How often this attempt has started over, see `startOver`. */
+  /** How often this attempt has started over, see `startOver` and `waitForHolders`. */
   readonly restarts?: number;
 }
 
@@ -54,6 +64,8 @@ export type LostAttempt = Counted<AcquireVote> & {
   readonly kind: "lost";
   readonly attempts: number;
   readonly refusal: Refusal;
+  /** A quorum granted, and only a key on another node was in the way. It may be that of a rival's failed attempt. */
+  readonly isContested?: boolean | undefined;
   /** The `settled` functions of the latest attempts, with this attempt's last. Unset after a single attempt. */
   readonly latest?: readonly LostAttempt["settled"][];
 };
@@ -92,6 +104,19 @@ function startOver(engine: Engine, call: AcquireCall, last: Attempt, endsAt: num
   return attempt(engine, { ...call, waitUntil, restarts: restarts + 1 });
 }
 
+/** Repeats an attempt once holders have had time to notice a restart. That uses up no retry. */
+async function waitForHolders(engine: Engine, call: AcquireCall, last: Attempt, retryAt: number): Promise<Attempt> {
+  const { restarts = 0, waitUntil, signal } = call;
+  const { clock, random, nodes } = engine;
+  // Callers that all wake at the same moment would split the vote.
+  const dueAt = retryAt + TIMER_ERROR_MS + random.fraction() * NODE_TIMEOUT_MS;
+  if (last.kind === "won" || restarts > nodes.length || dueAt >= waitUntil) return last;
+  await pause(clock, Math.max(0, dueAt - clock.now()), { signal });
+  return isStopped(engine, call)
+    ? { ...last, refusal: "aborted" }
+    : attempt(engine, { ...call, restarts: restarts + 1 });
+}
+
 /**
  * Sends one acquire to all nodes, with a token and a start time of its own.
  *
@@ -111,6 +136,7 @@ function attemptOnce(engine: Engine, call: AcquireCall, proposal?: FenceProposal
     const needsFence = decision === "won" && proposal !== undefined && poll.fence === null;
     if (needsFence) return agreeAndFinish(engine, call, poll);
     const result = finish(engine, call, poll, decision);
+    if (poll.grant === "early") return waitForHolders(engine, call, result, poll.retryAt);
     return poll.mayStartOver ? startOver(engine, call, result, poll.startedAt + poll.waitMs) : result;
   });
 }
@@ -150,13 +176,24 @@ function finish(
   // order of its requests, so there is no need to wait for replies.
   const request = { resources, token, keepTryingForMs: ttlMs };
   if (fairWaiter === undefined) for (const node of engine.nodes) node.release(request);
-  return { kind: "lost", attempts: 1, ballots, settled: () => poll.settled(), refusal };
+  const isContested = poll.grant === "contested";
+  return { kind: "lost", attempts: 1, ballots, settled: () => poll.settled(), refusal, isContested };
 }
 
 type Decision = "won" | "held_by_other" | "quorum_unreachable" | "aborted";
 
+const DECISIONS: Readonly<Record<Grant, Decision | null>> = {
+  won: "won",
+  open: null,
+  held: "held_by_other",
+  contested: "held_by_other",
+  unreachable: "quorum_unreachable",
+  quarantined: "quorum_unreachable",
+  early: "quorum_unreachable",
+};
+
 /** One acquire on all nodes: the request itself, and the count of its votes. */
-class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest {
+class AcquirePoll extends Poll<MarkedVote, Decision> implements AcquireRequest, GrantRequest {
   readonly resources: readonly string[];
   readonly token: Token;
   readonly ttlMs: number;
@@ -165,6 +202,12 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
   readonly queue: AcquireRequest["queue"];
   /** The fence that all nodes that granted have issued; null while they differ, and without fencing. */
   fence: number | null = null;
+  readonly quorum: number;
+  readonly knownTtlMs: number;
+  readonly isFenced: boolean;
+  grant: Grant = "open";
+  /** When an `early` attempt can be repeated, monotonic. */
+  retryAt = 0;
   readonly #engine: Engine;
 
   constructor(
@@ -184,6 +227,9 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
     this.ttlMs = ttlMs;
     this.cancellation = engine.cancellations.begin(this.token);
     this.proposal = proposal;
+    this.isFenced = proposal !== undefined;
+    this.quorum = engine.quorum;
+    this.knownTtlMs = longestKnownTtlMs(engine.lockNodes);
     this.queue = fairWaiter?.beginRound(this.token, this.cancellation);
     announce(engine, this.token, ttlMs);
   }
@@ -196,33 +242,35 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
     return node.acquire(this, this, nodeIndex);
   }
 
-  protected override needsMoreVotes(votes: readonly VoteSoFar<AcquireVote>[]): boolean {
-    const { lines, quorum } = this.#engine;
-    return !this.isCancelled() && !lines.isShutDown && needsPendingVotes(votes, quorum);
+  protected override needsMoreVotes(votes: readonly VoteSoFar<MarkedVote>[]): boolean {
+    if (this.isCancelled() || this.#engine.lines.isShutDown) return false;
+    if (needsPendingVotes(votes, this.quorum)) return true;
+    // Quarantined nodes may count once every node has granted.
+    const withoutPending = votes.map((vote) => (vote.kind === "pending" ? TIMEOUT : vote));
+    return decideGrant(withoutPending, this) === "quarantined";
   }
 
-  protected decide(votes: readonly VoteSoFar<AcquireVote>[]): Decision | null {
-    let granted = 0;
-    let refused = 0;
-    let pending = 0;
-    for (const { kind } of votes) {
-      if (kind === "granted") granted += 1;
-      else if (kind === "refused") refused += 1;
-      else if (kind === "pending") pending += 1;
+  protected decide(votes: readonly VoteSoFar<MarkedVote>[]): Decision | null {
+    this.grant = decideGrant(votes, this);
+    if (this.grant === "won" && this.isFenced) this.fence = commonFence(votes);
+    if (this.grant === "early") this.retryAt = noticedAt(votes);
+    return DECISIONS[this.grant];
+  }
+
+  protected override present(votes: readonly VoteSoFar<MarkedVote>[]): readonly VoteSoFar<AcquireVote>[] {
+    return explainVotes(votes, this, this.grant);
+  }
+
+  protected override whenSettled(votes: readonly VoteSoFar<MarkedVote>[]): void {
+    const { cancellations, lockNodes } = this.#engine;
+    cancellations.drop(this.cancellation);
+    const admission = firstUse(votes, this);
+    if (admission !== null) {
+      for (const [index, vote] of votes.entries()) {
+        if ("marker" in vote && vote.marker) lockNodes[index]?.autoGuard?.admit(vote.marker.id, admission);
+      }
     }
-    const { quorum, nodes } = this.#engine;
-    const membership = nodes.length;
-    const faults = membership - granted - refused - pending;
-    const result = tally({ granted, denied: refused + faults, membership, quorum });
-    if (result === "open") return null;
-    if (result === "lost") return faults > membership - quorum ? "quorum_unreachable" : "held_by_other";
-    if (this.proposal !== undefined) this.fence = commonFence(votes);
-    return "won";
-  }
-
-  protected override whenSettled(votes: readonly VoteSoFar<AcquireVote>[]): void {
-    this.#engine.cancellations.drop(this.cancellation);
-    if (this.proposal !== undefined) recoverAfterWin(this.#engine, votes);
+    if (this.isFenced) recoverAfterWin(this.#engine, votes, this);
   }
 }
 

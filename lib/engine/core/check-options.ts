@@ -148,5 +148,5 @@ function warnOfIgnored({ current, warn }: Check, name: string, value: unknown, {
 
 function isSameGuard(given: unknown, current: unknown): boolean {
   const [asked, used]: CurrentOptions[] = [Object(given), Object(current)];
-  return asked?.mode === (used?.mode ?? "off") && (asked.mode === "off" || asked.maxTtlMs === used?.maxTtlMs);
+  return asked?.mode === (used?.mode ?? "auto") && (asked.mode === "off" || asked.maxTtlMs === used?.maxTtlMs);
 }

@@ -11,6 +11,7 @@ import type { Settings } from "./options";
 import type { AcquireOutcome, ExtendOutcome, ReleaseOutcome } from "./outcomes";
 import type { PollTimeouts } from "./poll";
 import type { Clock, LockNode, Random } from "./ports";
+import type { RestartWatch } from "./restart-watch";
 import type { NodeId, Token } from "./units";
 import type { RunningFunctions } from "./using";
 import type { WaitingLines } from "./waiting-line";
@@ -83,6 +84,7 @@ export interface Engine {
   readonly waitsForQuorum: boolean;
   /** The timer that times out the requests to `nodes`. */
   readonly timeLimit: PollTimeouts;
+  readonly restartWatch: RestartWatch;
   readonly cancellations: Cancellations;
   readonly events: Events;
   /** The callers in this process that wait for locks. It also records whether the engine is shut down or closed. */

@@ -103,7 +103,11 @@ const FIRST_START = ". If no client can currently hold a lock, such as on first 
 export function acquireError(
   resources: readonly string[],
   outcome: FailedAcquire,
-  { isHeldHere = false, ...details }: ErrorDetails & { readonly isHeldHere?: boolean },
+  {
+    isHeldHere = false,
+    isContested = false,
+    ...details
+  }: ErrorDetails & { readonly isHeldHere?: boolean; readonly isContested?: boolean | undefined },
 ): ExecutionError {
   const tries = outcome.attempts === 1 ? "1 attempt" : `${outcome.attempts} attempts`;
   const refusal = isHeldHere && outcome.refusal === "held_by_other" ? "already held" : describeRefusal(outcome.refusal);
@@ -114,9 +118,11 @@ export function acquireError(
     outcome.ballots.filter(({ vote }) => isCounted(vote.kind)).length;
   // A deadline does not tell why the lock was not available. The votes do.
   const faults = count((kind) => kind !== "refused" && kind !== "granted" && kind !== "pending");
-  const wasRefused = count((kind) => kind === "refused") > 0 && 2 * faults < outcome.ballots.length;
+  const wasRefused = count((kind) => kind === "refused") > 0 && (isContested || 2 * faults < outcome.ballots.length);
   const isLocked = outcome.refusal === "held_by_other" || (outcome.refusal === "deadline" && wasRefused);
-  const note = isQuarantined ? FIRST_START : isLocked && isHeldHere ? HELD_HERE : "";
+  const lockedNote = isHeldHere ? HELD_HERE : "";
+  const outageNote = isQuarantined ? FIRST_START : "";
+  const note = isLocked ? lockedNote : outageNote;
   const message = `could not acquire ${resources.join(", ")} in ${tries}: ${reason}${note}`;
   return isLocked ? new ResourceLockedError(message, outcome, details) : new ExecutionError(message, outcome, details);
 }

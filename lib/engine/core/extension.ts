@@ -70,6 +70,38 @@ export async function extendOnce(engine: Engine, call: ExtendCall): Promise<Exte
   return outcome;
 }
 
+/** How long a check after a restart waits for the votes that it needs, and how often it is made if that node is silent. */
+const CONFIRM_WITHIN_MS = 1000;
+const CONFIRM_TRIES = 3;
+
+/**
+ * Checks a lock after a node has restarted, without prolonging it. If a quorum confirms it, missing keys are restored.
+ * If none does, and that node has lost the key, the lock is lost.
+ */
+export async function confirmLock(holding: Holding, restartedIndex: number): Promise<void> {
+  const { engine, settings, resources } = holding;
+  const cancellation = engine.cancellations.take(holding.token, holding.cancellation);
+  const isCancelled = (): boolean => cancellation.isCancelled || holding.remaining() === 0;
+  for (let tries = 0; tries < CONFIRM_TRIES && !isCancelled(); tries += 1) {
+    const call = { key: holding, holding, ttlMs: 1, settings };
+    const ttlMs = coveringTtlMs(engine, call);
+    const poll = new ExtendPoll(engine, { ...call, ttlMs }, isCancelled, CONFIRM_WITHIN_MS).start();
+    const decision = await poll.decision;
+    if (decision === "extended") {
+      await healMissing(engine, holding, { poll, isCancelled, remainingMs: () => holding.remaining() }).done;
+      break;
+    }
+    const ballots = decision === "lost" ? poll.ballots() : await poll.settled();
+    const restarted = ballots[restartedIndex]?.vote.kind;
+    if (decision === "lost" || restarted === "missing" || restarted === "refused") {
+      const outcome = { kind: "lost", ballots, settled: () => poll.settled() } as const;
+      if (!isCancelled()) holding.lose(new LockLostError(extendError(resources, outcome).message, outcome));
+    } else if (restarted === "extended") break;
+    else await pause(engine.clock, retryPauseMs(engine, call));
+  }
+  engine.cancellations.drop(cancellation);
+}
+
 /** The latest expiry that an extension of each lock has requested, monotonic. Such an extension may still be in flight. */
 const requestedUntil = new WeakMap<Holding, number>();
 

@@ -174,12 +174,14 @@ export class FairWaiter {
     }
     const round = this.#round;
     this.#addGrants(last.ballots);
-    this.#minorities = this.#nodesWithKey.size > 0 ? this.#minorities + 1 : 0;
+    this.#minorities = this.#nodesWithKey.size > 0 || last.isContested ? this.#minorities + 1 : 0;
     void last.settled().then((ballots) => {
       if (this.#round === round) this.#addGrants(ballots);
     });
+    // Its own quorum did not count, so an attempt at once would fail again.
+    if (last.isContested) this.#claimLater();
     // While one holder has a majority, the keys on the other nodes are no reason to try again.
-    if (this.#wasNotified || !isHeldByOne(last.ballots, this.#engine.quorum)) this.#claimIfDue();
+    else if (this.#wasNotified || !isHeldByOne(last.ballots, this.#engine.quorum)) this.#claimIfDue();
   }
 
   #addGrants(ballots: readonly BallotSoFar[]): void {

@@ -2,10 +2,11 @@ import type { Attempt } from "./acquire";
 import type { BreakerNode } from "./breaker";
 import type { Cancellation, Engine } from "./engine";
 import type { FenceClock } from "./fence-clock";
+import { type GrantRequest, hasServedQuarantine, longestKnownTtlMs } from "./grant";
 import { maxRequestTimeoutMs } from "./options";
 import type { Pending } from "./outcomes";
 import { Poll, PollTimeouts } from "./poll";
-import type { AcquireVote, Ballot, Clock, Fault, FenceProposal, RaiseFenceVote } from "./ports";
+import type { AcquireVote, Ballot, Clock, Fault, FenceProposal, MarkedVote, RaiseFenceVote } from "./ports";
 import type { Token } from "./units";
 import type { RequestOf, VerbName, VoteOf } from "./verbs";
 
@@ -86,9 +87,12 @@ export async function attemptFenced(
 }
 
 /** Restores the counters of nodes that lost them, although a quorum granted without these nodes: the next lock may need them. */
-export function recoverAfterWin(engine: Engine, votes: readonly (AcquireVote | Pending)[]): void {
-  const granted = votes.filter(({ kind }) => kind === "granted").length;
-  if (engine.fences !== null && votes.some(lacksFence) && granted >= engine.quorum) {
+export function recoverAfterWin(engine: Engine, votes: readonly (MarkedVote | Pending)[], request: GrantRequest): void {
+  const granted = votes.filter((vote) => vote.kind === "granted");
+  const hasOldCounters = granted.some(
+    ({ marker }) => marker?.hasFences === false && hasServedQuarantine(marker, request),
+  );
+  if (engine.fences !== null && (hasOldCounters || votes.some(lacksFence)) && granted.length >= engine.quorum) {
     void recoverFences(engine, engine.fences);
   }
 }
@@ -113,6 +117,9 @@ function recoverFences(engine: Engine, fences: FenceClock): Promise<boolean> {
  * long as fewer than a quorum of nodes lost their counters together. When a quorum lost them, only the clocks of the clients keep fences in order, and
  * the nodes report that, unless no node has counters: a first use looks the same.
  *
+ * In the guard mode `auto`, the counters that a node has after a loss are only a lower bound, and it does not count among those that know. It does again
+ * after a recovery that begins when its quarantine is over: until then, a lock whose fence it lost could still be won without the others knowing yet.
+ *
  * Nothing is restored while a node that might know more does not answer, or when the reading is old because this process was paused: another client
  * could have restored a node meanwhile, and the node could have issued fences and lost them again.
  */
@@ -120,26 +127,24 @@ async function recover(engine: Engine, fences: FenceClock): Promise<boolean> {
   const { clock, nodes, quorum, timeLimit } = engine;
   const startedAt = clock.now();
   const readings = await askAll("readFence", { clock, nodes, request: () => ({}) });
-  const known: number[] = [];
-  const lost: BreakerNode[] = [];
-  for (const [index, node] of nodes.entries()) {
+  const answers = nodes.flatMap((node, index) => {
     const vote = readings[index]?.vote;
-    if (vote?.kind !== "high_water") continue;
-    if (vote.fence === null) lost.push(node);
-    else known.push(vote.fence);
-  }
-  const isCertain = known.length >= nodes.length - quorum + 1;
-  const areTooManyLost = lost.length >= quorum;
-  if (clock.now() - startedAt > READING_AGE_MAX_NODE_TIMEOUTS * timeLimit.longestMs) return false;
-  if (lost.length === 0 || !(isCertain || areTooManyLost)) return false;
-  const fence = Math.max(fences.lastSeen, ...known);
-  const isGuess = areTooManyLost && known.length > 0;
-  const answers = await askAll("restoreFence", {
-    clock,
-    nodes: lost,
-    request: (isSettled) => ({ fence, isGuess, isCancelled: isSettled }),
+    return vote?.kind === "high_water" ? [{ node, ...vote }] : [];
   });
-  return answers.some(({ vote }) => vote.kind === "restored");
+  const known = answers.flatMap(({ fence }) => fence ?? []);
+  const uninformed = answers.filter(({ fence, marker }) => fence === null || marker?.hasFences === false);
+  const isCertain = answers.length - uninformed.length >= nodes.length - quorum + 1;
+  if (clock.now() - startedAt > READING_AGE_MAX_NODE_TIMEOUTS * timeLimit.longestMs) return false;
+  if (!isCertain && uninformed.length < quorum) return false;
+  const fence = Math.max(fences.lastSeen, ...known);
+  const isGuess = answers.length - known.length >= quorum && known.length > 0;
+  const reading = { startedAt, knownTtlMs: longestKnownTtlMs(engine.lockNodes) };
+  const restoring = uninformed.map(({ node, marker }) => {
+    const markerId = marker !== undefined && hasServedQuarantine(marker, reading) ? marker.id : undefined;
+    const request = (isCancelled: () => boolean) => ({ fence, isGuess, markerId, isCancelled });
+    return askAll("restoreFence", { clock, nodes: [node], request });
+  });
+  return (await Promise.all(restoring)).flat().some(({ vote }) => vote.kind === "restored");
 }
 
 function isBehind(vote: AcquireVote | Pending | undefined, fence: number): boolean {

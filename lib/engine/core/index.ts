@@ -40,6 +40,7 @@ export { type CallSettings, GUARDED_TTL_MS, type Resources, type Settings, TTL_M
 export type * from "./outcomes";
 export { quorumWaitMs } from "./poll";
 export type * from "./ports";
+export { describeLoss, quarantineFor } from "./quarantine";
 export { RedlockEngine } from "./redlock";
 export { bytesOfKey, canonicalKey, isGuardKey, keyFromBytes, toLatin1 } from "./resource-key";
 export { sleep, waitAtMost } from "./timeouts";

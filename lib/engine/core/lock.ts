@@ -261,6 +261,7 @@ export class Holding implements LockKey {
     this.#deadline = win.deadline;
     this.#ttlMs = call.ttlMs;
     engine.identity?.recordGrant?.(this, call.ttlMs, engine.lockNodes);
+    engine.restartWatch.start(engine);
   }
 
   /** The longest ttl requested so far: no key of this lock can live longer. */

@@ -77,8 +77,8 @@ export function parseGuard(name: string, value: unknown): unknown {
 }
 
 export function parseGuardMode(name: string, value: unknown): string {
-  if (value === "full" || value === "connection" || value === "off") return value;
-  throw new TypeError(`${name} must be full, connection, off, got ${value}`);
+  if (value === "auto" || value === "full" || value === "connection" || value === "off") return value;
+  throw new TypeError(`${name} must be auto, full, connection, off, got ${value}`);
 }
 
 /** @returns the number in a value such as `"20000"` from the environment; undefined if it has none, or a negative one */

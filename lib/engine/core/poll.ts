@@ -4,7 +4,7 @@ import type { Ballot, Clock, Fault, VoteSink } from "./ports";
 import { type MonotonicMs, monotonicMs } from "./units";
 
 const PENDING: Pending = { kind: "pending" };
-const TIMEOUT: Fault = { kind: "timeout" };
+export const TIMEOUT: Fault = { kind: "timeout" };
 const NOT_ANSWERED = -1;
 
 /** How many finished polls `PollTimeouts` removes at once: removing one costs as much as removing many. */
@@ -123,6 +123,11 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     return this.send(node, nodeIndex);
   }
 
+  /** The votes as the ballots show them. */
+  protected present(votes: readonly VoteSoFar<Vote>[]): readonly VoteSoFar<Vote>[] {
+    return votes;
+  }
+
   /** Called once, when every node has answered or its time limit has passed. */
   protected whenSettled(_votes: readonly VoteSoFar<Vote>[]): void {}
 
@@ -164,10 +169,11 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
   }
 
   ballots(): readonly Ballot<VoteSoFar<Vote>>[] {
+    const votes = this.present(this.#votes);
     return this.#nodes.map(({ id }, index) => {
       const tookUs = this.#tookUs[index] ?? NOT_ANSWERED;
       const roundTripMs = tookUs === NOT_ANSWERED ? null : tookUs / 1000;
-      return { node: id, vote: this.#votes[index] ?? PENDING, roundTripMs };
+      return { node: id, vote: votes[index] ?? PENDING, roundTripMs };
     });
   }
 

@@ -89,11 +89,13 @@ export interface RaiseFenceRequest extends Pick<KeysRequest, "resources" | "toke
   readonly fence: number;
 }
 
-/** Gives a node without fence counters a first value: it issues only higher ones. Without effect on a node that has counters. */
+/** Gives a node without fence counters a first value: it issues only higher ones. Counters that exist are raised only in the guard mode `auto`. */
 export interface RestoreFenceRequest extends Pick<KeysRequest, "isCancelled"> {
   readonly fence: number;
   /** So many nodes lost their counters together that `fence` may be too low. An operator should be told. */
   readonly isGuess: boolean;
+  /** Sets `hasFences` in the marker with this ID. */
+  readonly markerId?: string | undefined;
 }
 
 /** Deletes the keys that still hold `token`. Must be executed after an acquire of the same token that was sent earlier. */
@@ -172,6 +174,44 @@ export type AcquireVote =
   /** With the fence that was issued, if one was proposed. */
   { readonly kind: "granted"; readonly fence?: number } | ({ readonly kind: "refused" } & Obstacle) | Fault;
 
+/** A first use of some nodes, which ends their quarantine together. */
+export interface Admission {
+  /** The number of nodes in the list of the client that admitted them. */
+  readonly membership: number;
+  /** The IDs of their markers. */
+  readonly ids: readonly string[];
+}
+
+/** A node's last loss of keys, as the guard mode `auto` records it. Times are monotonic, and -Infinity for never. */
+export interface Marker {
+  /** Random, and new after each loss. */
+  readonly id: string;
+  /** See `describeLoss`. */
+  readonly cause: string;
+  readonly lostAt: number;
+  /** When a change of its run ID was last found. */
+  readonly restartedAt: number;
+  /** When it last restarted without its data. */
+  readonly emptiedAt: number;
+  readonly longestTtlMs: number;
+  /** Whether its fence counters were restored after the loss. */
+  readonly hasFences: boolean;
+  readonly admission: Admission | null;
+}
+
+/** A vote with the marker that the node had when it voted. A node without the guard mode `auto` has none. */
+export type MarkedVote = AcquireVote & { readonly marker?: Marker | undefined };
+
+/** What a node offers in the guard mode `auto`, besides the markers in its votes. */
+export interface AutoGuard {
+  /** The longest TTL in the marker of its last vote. */
+  readonly longestTtlMs: number;
+  /** Records a first use, unless the marker has another ID by now. It is executed before any later request. */
+  admit(id: string, admission: Admission): void;
+  /** Calls back when the node can vote again after its run ID has changed. @returns stops it */
+  onRestart(listener: () => void): () => void;
+}
+
 export type ExtendVote =
   | { readonly kind: "extended" }
   /** No key: it expired, or the node was flushed or restarted empty. The key may be restored, but this is no vote. */
@@ -198,7 +238,9 @@ export type RaiseFenceVote =
   | Fault;
 
 /** The highest fence that a node has issued; null when it has lost its counters, or never had any. */
-export type FenceReading = { readonly kind: "high_water"; readonly fence: number | null } | Fault;
+export type FenceReading =
+  | { readonly kind: "high_water"; readonly fence: number | null; readonly marker?: Marker | undefined }
+  | Fault;
 
 export type RestoreFenceVote = { readonly kind: "restored" } | Fault;
 
@@ -229,13 +271,15 @@ export interface LockNode {
   readonly id: NodeId;
   /** Left out, the node keeps no queues, and fair locks are not available. */
   readonly handOver?: HandOver | undefined;
+  /** Left out, the node's votes have no marker. */
+  readonly autoGuard?: AutoGuard | undefined;
   /** Time limit of a vote at the moment, by measured round trips. Left out, 50 ms. */
   readonly limits?: { readonly voteMs: number } | undefined;
   /** Left out, the promise methods are used. */
   readonly direct?: DirectVerbs | undefined;
   /** `runId` identifies the server, where it is known. */
   status?(): { readonly isVoting: boolean; readonly runId?: string | null };
-  acquire(request: AcquireRequest): Promise<AcquireVote>;
+  acquire(request: AcquireRequest): Promise<MarkedVote>;
   extend(request: ExtendRequest): Promise<ExtendVote>;
   heal(request: HealRequest): Promise<HealVote>;
   release(request: ReleaseRequest): Promise<ReleaseVote>;

@@ -25,6 +25,7 @@ import type { AcquireOutcome, ExtendOutcome, LockKey, ReleaseOutcome, UsingOutco
 import { PollTimeouts } from "./poll";
 import type { LockNode } from "./ports";
 import { releaseEverywhere } from "./release";
+import { RestartWatch } from "./restart-watch";
 import { acquireWithRetries } from "./retry";
 import { endLocks } from "./shutdown";
 import { takeOverLock } from "./takeover";
@@ -143,6 +144,7 @@ export class RedlockEngine implements LockOperations {
     const cause = this.#engine.lines.isShutDown ? new ShutdownError() : checked.signal?.reason;
     throw acquireError(call.resources, notAcquired(last), {
       cause,
+      isContested: last.isContested,
       isHeldHere: engine.cancellations.isHolding(call.resources),
       attempts: lazyAttemptStats(last, call.resources, engine.quorum, this.#options.clientOf),
     });
@@ -399,10 +401,18 @@ export class RedlockEngine implements LockOperations {
     return engine;
   }
 
-  #wrapNodes(nodes: readonly LockNode[], lines: WaitingLines): Pick<Engine, "nodes" | "lockNodes" | "timeLimit"> {
+  #wrapNodes(
+    nodes: readonly LockNode[],
+    lines: WaitingLines,
+  ): Pick<Engine, "nodes" | "lockNodes" | "timeLimit" | "restartWatch"> {
     const { clock, settings } = this.#options;
     const breakers = nodes.map((node) => new BreakerNode(node, clock, lines, settings?.nodeTimeoutMs));
-    return { nodes: breakers, lockNodes: nodes, timeLimit: new PollTimeouts(clock, breakers) };
+    return {
+      nodes: breakers,
+      lockNodes: nodes,
+      timeLimit: new PollTimeouts(clock, breakers),
+      restartWatch: new RestartWatch(),
+    };
   }
 
   /** @throws RangeError or TypeError for a TTL that the settings do not allow */

@@ -31,9 +31,9 @@ const ROUND_TRIPS_PER_ATTEMPT = 3;
 export function acquireWithRetries(engine: Engine, call: AcquireCall): Promise<Attempt> {
   const tried = tryAsConfigured(engine, call);
   // On a manual test clock, the delay before a split vote's retry would never end.
-  if (!call.retriesSplitVote || engine.clock.isManual) return tried;
+  if (engine.clock.isManual) return tried;
   return tried.then((last) => {
-    if (last.kind === "won") return last;
+    if (last.kind === "won" || !(call.retriesSplitVote || last.isContested)) return last;
     const once = { ...call, settings: { ...call.settings, retryCount: 0 } };
     return retrySplitVote(engine, call, last, () => tryAsConfigured(engine, once));
   });
@@ -216,5 +216,5 @@ function retryDelayMs({ random }: Engine, { settings: { retryDelay, retryJitter 
 /** @param last null when no node was asked */
 function lostAttempt(refusal: Refusal, attempts: number, last: LostAttempt | null): LostAttempt {
   const { ballots, settled } = last ?? { ballots: [], settled: () => Promise.resolve([]) };
-  return { kind: "lost", attempts, ballots, settled, refusal, latest: last?.latest };
+  return { kind: "lost", attempts, ballots, settled, refusal, latest: last?.latest, isContested: last?.isContested };
 }

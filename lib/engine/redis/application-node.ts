@@ -9,20 +9,20 @@ import { type MasterNodeOptions, VotingNode } from "./voting-node";
 
 const TICK_MS = 1000;
 
-/** With the guard off, ticks for which a probe or handshake is recent enough for a vote. */
+/** Without the full guard, ticks for which a probe or handshake is recent enough for a vote. */
 const FRESH_TICKS = 2;
 
-/** Ticks without a request until the node stops reconnecting and following a fault, with the guard off. */
+/** Ticks without a request until the node stops reconnecting and following a fault, without the full guard or a held lock. */
 const IDLE_TICKS = 25;
 
-/** The same once the application has closed its client, also with the guard on. */
+/** The same once the application has closed its client, also with the full guard. */
 const CLOSED_TICKS = 2;
 
 /** How long requests are held back for a node that is resuming, milliseconds. */
 const RESUME_WITHIN_MS = 3000;
 
 /**
- * A master as an application uses it. With the guard off it is probed only while it is in use or in trouble. A request after a pause waits for a new
+ * A master as an application uses it. Without the full guard it is probed only while it is in use or in trouble. A request after a pause waits for a new
  * handshake, so that no vote relies on an old role, clock reading or run_id.
  */
 export class ApplicationNode extends VotingNode {
@@ -45,7 +45,7 @@ export class ApplicationNode extends VotingNode {
   constructor(options: MasterNodeOptions, link: ClientLink) {
     super({ ...options, sockets: link.sockets, probeEveryMs: 0, quickStart: true });
     this.#link = link;
-    this.#isGuarded = this.health.guard.isOn;
+    this.#isGuarded = this.health.guard.isFull;
     this.#stopFollowing = link.onReplace(() => this.#followClient());
     this.#startTimer();
   }
@@ -124,8 +124,13 @@ export class ApplicationNode extends VotingNode {
     if (isAbandoned) void this.presences.withdraw();
     if (isAbandoned && !this.aside?.isBusy && !this.#hasWork) this.#disconnect();
     else if (this.#lastStatus !== null) return;
-    else if (this.#quietTicks >= IDLE_TICKS && !this.#isGuarded && !this.#hasWork) this.#suspend();
+    else if (this.#quietTicks >= IDLE_TICKS && !this.#staysConnected && !this.#hasWork) this.#suspend();
     else if (this.#isProbeDue()) void this.#probe();
+  }
+
+  /** The holder of a lock must hear of a restart. */
+  get #staysConnected(): boolean {
+    return this.#isGuarded || this.health.guard.auto?.isWatched === true;
   }
 
   /** Counts a tick. Steady use renews the reading as it expires, so that only a request after a pause waits for one. */

@@ -1,5 +1,5 @@
-import { checkOptions, formatDuration, GUARDED_TTL_MS, TTL_MS_MAX } from "@/lib/engine/core";
-import { quarantineFor } from "./guard/guard";
+import { checkOptions, formatDuration, GUARDED_TTL_MS, quarantineFor, TTL_MS_MAX } from "@/lib/engine/core";
+import { isFullMode } from "./guard/guard";
 import { warnOfOption } from "./option-warning";
 import type { RedlockSettings } from "./settings";
 
@@ -16,7 +16,7 @@ export function checkSettings(given: RedlockSettings): RedlockSettings {
   if (settings.guard === undefined) return settings;
   const { maxTtlMs } = settings;
   const { mode } = settings.guard;
-  const longestTtlMs = mode === "off" ? 0 : longestTtlToCover(maxTtlMs);
+  const longestTtlMs = isFullMode(mode) ? longestTtlToCover(maxTtlMs) : 0;
   const entry = maxTtlMs === undefined ? "guard" : "guardWithLimit";
   const warnings = new Map<string, string>();
   const collect = (id: string, message: string): void => void warnings.set(id, message);
@@ -29,11 +29,11 @@ export function checkSettings(given: RedlockSettings): RedlockSettings {
     );
   }
   for (const [id, message] of warnings) {
-    const isAboutQuarantine = id === LIMIT_WARNING && mode !== "off";
+    const isAboutQuarantine = id === LIMIT_WARNING && isFullMode(mode);
     warnOfOption(id, isAboutQuarantine ? `${message} ${describeQuarantine(guard.maxTtlMs)}` : message);
   }
-  // With the guard there is always a limit: a node that restarts has no vote for as long as the longest lock can live.
-  return { ...settings, guard, maxTtlMs: maxTtlMs ?? guard.maxTtlMs ?? (mode === "off" ? undefined : TTL_MS_MAX) };
+  // With the full guard there is always a limit: a node that restarts has no vote for as long as the longest lock can live.
+  return { ...settings, guard, maxTtlMs: maxTtlMs ?? guard.maxTtlMs ?? (isFullMode(mode) ? TTL_MS_MAX : undefined) };
 }
 
 function describeQuarantine(ttlMs = GUARDED_TTL_MS): string {

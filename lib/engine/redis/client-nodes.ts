@@ -5,7 +5,7 @@ import { ClusterNode } from "./cluster-node";
 import { withinLimit } from "./connection/time-limit";
 import { type GivenClient, type IoredisClient, isIoredis, type Target, withDatabase } from "./given-clients";
 import { Clocks } from "./guard/clocks";
-import { checkGuard, Guard, memberOf, noGuard } from "./guard/guard";
+import { checkGuard, Guard, isFullMode, memberOf } from "./guard/guard";
 import { ServerIds } from "./guard/server-ids";
 import { quitClient } from "./quit-client";
 import { warnSelectedDatabase } from "./selected-database";
@@ -164,10 +164,9 @@ function selectTarget({ target }: ClientLink, database: number | undefined): Tar
   return withDatabase(target, database);
 }
 
-function guardFor(targets: readonly Target[], { guard }: RedlockSettings): Guard {
-  if (guard === undefined) return noGuard();
+function guardFor(targets: readonly Target[], { guard = { mode: "auto" } }: RedlockSettings): Guard {
   const members = targets.map((target) => {
-    if (target.kind === "cluster" && guard.mode !== "off") {
+    if (target.kind === "cluster" && isFullMode(guard.mode)) {
       throw new TypeError(
         "guard requires standalone masters, not a Cluster: a promoted replica may lack the newest locks",
       );

@@ -8,7 +8,7 @@ export type { TimeLimits } from "./connection/node-limits";
 export { maskUrl, type NodeEndpoint, parseNodeUrl } from "./connection/node-url";
 export { fingerprintOf, fingerprintOfBytes } from "./fingerprint";
 export type { GivenClient, IoredisClient, NodeRedisClient } from "./given-clients";
-export { Guard, type GuardMode, type GuardOptions, membersOf, noGuard } from "./guard/guard";
+export { Guard, type GuardMode, type GuardOptions, isFullMode, membersOf, noGuard } from "./guard/guard";
 export { type Duplicate, duplicatesOf } from "./guard/server-ids";
 export { EngineIdentity } from "./identity/engine-identity";
 export * from "./identity/protocol";

@@ -3,6 +3,7 @@ import { GUARDED_TTL_MS, RedlockClient } from "@/lib/engine/core";
 import { checkSettings } from "./check-settings";
 import { DatabaseNodes } from "./database-nodes";
 import type { GivenClient, IoredisClient } from "./given-clients";
+import { isFullMode } from "./guard/guard";
 import { EngineIdentity } from "./identity/engine-identity";
 import { warnOfOption } from "./option-warning";
 import type { RedlockSettings } from "./settings";
@@ -66,7 +67,7 @@ export class Redlock extends RedlockClient {
         wallClock: Date.now,
         settings: engineSettings,
         guard: settings.guard,
-        guardedTtlMs: guard === undefined || guard.mode === "off" ? undefined : (guard.maxTtlMs ?? GUARDED_TTL_MS),
+        guardedTtlMs: guard !== undefined && isFullMode(guard.mode) ? (guard.maxTtlMs ?? GUARDED_TTL_MS) : undefined,
         warnOfOption,
         clientOf: (node) => nodes.current.clientOf(node),
         currentNodes: () => nodes.currentNodes(),

@@ -4,15 +4,17 @@ import type { GuardMode } from "./guard/guard";
 /** The second argument of `new Redlock()`: settings for the client, and defaults for its calls. */
 export interface RedlockSettings extends Partial<Settings> {
   /**
-   * The restart guard: a master that may have lost locks cannot vote until all of them have expired (its quarantine).
-   * Default off, because new masters also start in quarantine unless you call `bootstrap`. Every client must use the
-   * same list of masters.
+   * The restart guard keeps a master that may have lost locks from granting them a second time.
    *
-   * `mode`: "full" checks the master in every vote. "connection" checks once per connection, which is cheaper, but
-   * unsafe behind a proxy that can switch servers. "off" disables the guard.
+   * `mode`:
+   * - "auto", the default: such a master counts only if no other has the lock. It needs no setup.
+   * - "full": it cannot vote until all lost locks have expired (its quarantine). New masters also start in quarantine
+   *   unless you call `bootstrap`, and every client must use the same list of masters.
+   * - "connection": as "full", but checked once per connection, which is unsafe behind a proxy that can switch servers.
+   * - "off": no guard, and no marker key.
    *
    * `maxTtlMs`: the longest TTL that any client uses, in milliseconds. If it is set, a longer TTL is refused. Otherwise
-   * 60,000 is assumed, and a longer TTL causes a warning. If the client's own `maxTtlMs` is higher, the guard uses
+   * the full guard assumes 60,000, and a longer TTL causes a warning. If the client's own `maxTtlMs` is higher, the guard uses
    * that, with a warning.
    */
   readonly guard?: { readonly mode: GuardMode; readonly maxTtlMs?: number };

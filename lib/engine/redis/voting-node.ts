@@ -1,4 +1,5 @@
 import {
+  type AutoGuard,
   type NodeId,
   type RequestOf,
   SendingNode,
@@ -45,7 +46,7 @@ export interface MasterNodeOptions {
   readonly sockets?: SharedSockets | undefined;
   /** Set when `database` is not the one in which `sockets` connect. */
   readonly selectedDatabase?: number | undefined;
-  /** With the guard off, leaves to the first probe whatever the first lock does not need, including the reading connection. */
+  /** Without the full guard, leaves to the first probe whatever the first lock does not need, including the reading connection. */
   readonly quickStart?: boolean;
   /** They know the address, which can change. */
   readonly sentinels?: Sentinels | undefined;
@@ -75,6 +76,7 @@ export class VotingNode extends SendingNode {
   readonly database: number;
   readonly limits: NodeLimits;
   readonly handOver: HandOverListener;
+  readonly autoGuard: AutoGuard | undefined;
   readonly subscriber: Subscriber;
   readonly presences: Presences;
   /** For nodes with shared sockets, whose other connections are suspended while idle. */
@@ -112,7 +114,7 @@ export class VotingNode extends SendingNode {
     const { id, address, database, createClient, sentinels, coalesce = true, probeEveryMs = PROBE_EVERY_MS } = options;
     const { serverIds = new ServerIds(), clocks = new Clocks(), guard = noGuard() } = options;
     const { sockets, selectedDatabase, quickStart = false, infoWatch } = options;
-    this.#hasLazyReads = quickStart && guard.mode === "off";
+    this.#hasLazyReads = quickStart && !guard.isFull;
     this.id = id;
     this.#address = address;
     this.#sentinels = sentinels;
@@ -120,6 +122,7 @@ export class VotingNode extends SendingNode {
     const limits = new NodeLimits(options.nodeTimeoutMs);
     this.limits = limits;
     this.health = new Health({ id, serverIds, clocks, guard, limits, losses, sentinels, quickStart, infoWatch });
+    this.autoGuard = this.health.guard.auto;
     sentinels?.start(() => this.health.review());
     this.locks = new Connection({
       transport: sockets?.votes,

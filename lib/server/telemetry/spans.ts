@@ -134,6 +134,7 @@ class TracedNode extends SendingNode {
   readonly id: NodeId;
   readonly handOver: LockNode["handOver"];
   readonly limits: LockNode["limits"];
+  readonly autoGuard: LockNode["autoGuard"];
   /** Where the console's own client is announced. */
   readonly presences: unknown;
   readonly #clock: Clock;
@@ -146,6 +147,7 @@ class TracedNode extends SendingNode {
     this.id = node.id;
     this.handOver = node.handOver;
     this.limits = node.limits;
+    this.autoGuard = node.autoGuard;
     this.presences = node.presences;
     this.#clock = clock;
     this.#sender = toSender(node, clock);

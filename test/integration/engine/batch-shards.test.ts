@@ -25,7 +25,7 @@ async function connect(url: string, isSingleServer: boolean): Promise<(prefix: s
   const replies: Reply[] = [];
   const batcher = new Batcher({
     connection,
-    guard: { wordsOfVote: () => ({ keys: [], args: [0, "off"] }) },
+    guard: { auto: undefined, wordsOfVote: () => ({ keys: [], args: [0, "off"] }) },
     notAfter: () => 0,
     coalesce: true,
     isSingleServer: () => isSingleServer,

@@ -46,7 +46,7 @@ test("a refused lifetime and a misspelled setting name what to change", async ()
   await redlock.quit();
   const made = (guard: object) => () => new Redlock(urls(), { guard: guard as { mode: "full" } });
   expect(made({ mode: "full", maxTtl: 1000 })).toThrow("unknown setting guard.maxTtl: did you mean guard.maxTtlMs?");
-  expect(made({ mode: "on" })).toThrow("guard.mode must be full, connection, off, got on");
+  expect(made({ mode: "on" })).toThrow("guard.mode must be auto, full, connection, off, got on");
 });
 
 test.each([30, Number.NaN, 0, ""])(

@@ -86,6 +86,8 @@ function applyLimits(provider: Provider, words: string[], isResp3: boolean): str
   }
   if (provider.needsKeysInScripts && request.startsWith("EVAL") && words[2] === "0")
     return refuse("Lua scripts without any input keys are not supported.");
+  if (provider.refusesInfoInScripts && /^(EVAL|SCRIPT) /.test(request))
+    return words.map((word) => word.replaceAll("'INFO'", "'FORBIDDEN'"));
   if (provider.infoEdits && request.startsWith("INFO"))
     return ["EVAL", EDIT_INFO, "0", words[1] ?? "default", ...provider.infoEdits.flat()];
   return words;

@@ -11,6 +11,7 @@ export interface Provider {
   readonly refuses: RegExp;
   readonly tracksOnlyOverResp3?: true;
   readonly needsKeysInScripts?: true;
+  readonly refusesInfoInScripts?: true;
   /** Lua patterns, and what replaces them in the reply to INFO. */
   readonly infoEdits?: readonly (readonly [pattern: string, replacement: string])[];
   /** Rewrites a line of MONITOR, which it gets without its `+` and line end. */

@@ -75,6 +75,7 @@ export function chooseEngine(
 class SkippableNode extends SendingNode {
   readonly id: NodeId;
   readonly limits: LockNode["limits"];
+  readonly autoGuard: LockNode["autoGuard"];
   readonly status: LockNode["status"];
   readonly #node: Master & { readonly presences?: unknown };
   readonly #skipped: ReadonlySet<string>;
@@ -83,6 +84,7 @@ class SkippableNode extends SendingNode {
     super();
     this.id = node.id;
     this.limits = node.limits;
+    this.autoGuard = node.autoGuard;
     this.status = node.status.bind(node);
     this.#node = node;
     this.#skipped = skipped;

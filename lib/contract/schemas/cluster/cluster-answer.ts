@@ -242,7 +242,7 @@ export const clusterSchema = z
     guard: z
       .strictObject({
         mode: z
-          .enum(["full", "connection", "off"])
+          .enum(["auto", "full", "connection", "off"])
           .describe("When a node is checked: in each vote (`full`), once per connection, or never."),
         quarantineMs: remainingMs.describe("Length of a quarantine (ms)."),
       })

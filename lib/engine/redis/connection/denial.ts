@@ -8,6 +8,11 @@ export function isDenied(message: string): boolean {
   return DENIED.test(message);
 }
 
+/** Whether a sharded server has refused a script, before running it, because its keys are in several hash slots. */
+export function isCrossSlot(message: string): boolean {
+  return /CROSSSLOT|same (hash )?slot/i.test(message);
+}
+
 /** Whether the user has the permissions for a vote, by the reply to the last one. */
 export class Denial {
   #words: string | null = null;

@@ -1,12 +1,13 @@
 import { createHash } from "node:crypto";
+import { quarantineFor } from "@/lib/engine/core";
 import { BEHIND_SENTINELS, type NodeEndpoint, parseNodeUrl } from "../connection/node-url";
 import { REPLY_COUNTS_MS } from "../connection/sentinels";
 
 /**
- * How a node is checked for lost votes. full: marker and run_id in every vote. connection: the run_id once per connection, which is cheaper but wrong
+ * How a node is checked for lost votes. auto: see `core/grant.ts`. full: marker and run_id in every vote. connection: the run_id once per connection, which is cheaper but wrong
  * behind a proxy that changes the server. off: not at all.
  */
-export type GuardMode = "full" | "connection" | "off";
+export type GuardMode = "auto" | "full" | "connection" | "off";
 
 export interface GuardOptions {
   readonly mode: GuardMode;
@@ -19,9 +20,6 @@ export interface GuardOptions {
 }
 
 const HASH_DIGITS = 16;
-/** Allowed drift between clocks, and the resolution of a server's clock. The same numbers are in `lua/includes/guard.lua`. */
-const DRIFT_FACTOR = 1.01;
-const GRAIN_MS = 2;
 
 /**
  * The restart guard: what the nodes that vote together share. Each node has a marker key, see `lua/includes/guard.lua`.
@@ -31,6 +29,8 @@ const GRAIN_MS = 2;
  */
 export class Guard {
   readonly mode: GuardMode;
+  /** Whether a quarantined node has no vote at all, as in the modes full and connection. */
+  readonly isFull: boolean;
   /**
    * Hash of the members. Two clients with different lists of masters could hold one lock, so the node refuses one of them. Addresses are used, not
    * labels, which may differ.
@@ -44,6 +44,7 @@ export class Guard {
 
   constructor({ mode, maxTtlMs, members, isReadOnly = false }: GuardOptions) {
     this.mode = mode;
+    this.isFull = isFullMode(mode);
     this.isReadOnly = isReadOnly;
     this.maxTtlMs = maxTtlMs;
     this.#overlapMs = members.some((member) => member.startsWith(BEHIND_SENTINELS)) ? REPLY_COUNTS_MS : 0;
@@ -57,9 +58,9 @@ export class Guard {
     return this.#knownTtlMs;
   }
 
-  /** How long a node that may have lost votes is quarantined, milliseconds; 0 without a guard. */
+  /** How long a node that may have lost votes is quarantined, milliseconds; 0 unless `isFull`. */
   get quarantineMs(): number {
-    return this.mode === "off" ? 0 : quarantineFor(this.#knownTtlMs);
+    return this.isFull ? quarantineFor(this.#knownTtlMs) : 0;
   }
 
   /** A lock with this ttl was granted, or may have been. */
@@ -78,9 +79,8 @@ export class Guard {
   }
 }
 
-/** The length of a quarantine that outlasts every lock with this TTL, milliseconds. */
-export function quarantineFor(ttlMs: number): number {
-  return Math.ceil(ttlMs * DRIFT_FACTOR) + GRAIN_MS;
+export function isFullMode(mode: GuardMode): boolean {
+  return mode === "full" || mode === "connection";
 }
 
 /** For masters without a restart guard. */
@@ -98,11 +98,11 @@ export function memberOf({ place, database }: Pick<NodeEndpoint, "place" | "data
   return database === 0 ? place : `${place}/${database}`;
 }
 
-/** @throws RangeError for a master behind Sentinels without a guard */
-export function checkGuard({ mode, isReadOnly }: Guard, nodes: readonly Pick<NodeEndpoint, "place">[]): void {
-  if (mode !== "off" || isReadOnly || !nodes.some(({ place }) => place.startsWith(BEHIND_SENTINELS))) return;
+/** @throws RangeError for a master behind Sentinels without the full guard */
+export function checkGuard({ isFull, isReadOnly }: Guard, nodes: readonly Pick<NodeEndpoint, "place">[]): void {
+  if (isFull || isReadOnly || !nodes.some(({ place }) => place.startsWith(BEHIND_SENTINELS))) return;
   throw new RangeError(
-    "Masters behind Sentinels need the restart guard: a failover may lose locks, and the guard keeps the new master from voting until they have expired. " +
+    "Masters behind Sentinels need the restart guard in the mode full: a failover may lose locks, and that mode keeps the new master from voting until they have expired. " +
       'Set guard: { mode: "full", maxTtlMs } in every client, and expect acquires to fail for the first maxTtlMs (docs/restart-guard.md). ' +
       "To accept the risk instead, pass the ioredis client new Redis({ sentinels, name }).",
   );

@@ -1,9 +1,9 @@
-import type { Fault } from "@/lib/engine/core";
+import { describeLoss, type Fault } from "@/lib/engine/core";
 import { isDenied } from "../connection/denial";
 import { MARKER_KEY } from "../scripts/keys";
-import type { ScriptInput } from "../scripts/script";
 import type { Admission } from "../scripts/votes";
 import { performance } from "../timers";
+import type { GuardInput, NodeAutoGuard } from "./auto-guard";
 import type { Guard } from "./guard";
 import type { ServerTime } from "./server-time";
 
@@ -39,14 +39,6 @@ export function isUndrainable(standing: Standing): boolean {
 
 const ADMITTED: Standing = { kind: "admitted" };
 
-const CAUSES: Readonly<Record<string, string>> = {
-  missing: "its guard marker is missing (first use, empty restart or flush), so it may have lost locks",
-  restarted: "it restarted or was replaced, and may have lost recent locks",
-  drained: "it may have lost locks while it was drained",
-  clock: "its clock was skewed, so keys may have expired early",
-  evicted: "it evicted keys, possibly including locks",
-  replica: "it was temporarily a replica and has another server's keys",
-};
 const OTHER_MEMBERSHIP =
   "other clients use it with a different node list: if this list is the wrong one, correct it. To change theirs, stop all clients, wait for the longest TTL, and only then end the quarantine (bootstrap)";
 const DRAINED = "drained by an operator: undrain it when maintenance is complete";
@@ -60,8 +52,15 @@ const CHECK_EVERY_MS = 10_000;
 /** Time limit of a check on the server, milliseconds. Without one a quarantine would seem to be over after the clock was set forward. */
 export const CHECK_WITHIN_MS = 1000;
 
+/** The input of a script that checks only its deadline. */
+export function unguardedInput(notAfter: number): GuardInput {
+  return { keys: [], args: [notAfter, "off"] };
+}
+
 /** The restart guard of one node: its last known state, and the keys and arguments that each vote needs. */
 export class NodeGuard {
+  /** Set in the mode auto, in which the node's standing is always `admitted`. */
+  readonly auto: NodeAutoGuard | undefined;
   readonly #guard: Guard;
   readonly #time: ServerTime;
   readonly #identity: () => ServerIdentity;
@@ -83,14 +82,15 @@ export class NodeGuard {
   #admittedChecks = 0;
   #directRunId: string | null = null;
 
-  constructor(guard: Guard, time: ServerTime, identity: () => ServerIdentity) {
+  constructor(guard: Guard, time: ServerTime, identity: () => ServerIdentity, auto?: NodeAutoGuard) {
+    this.auto = auto;
     this.#guard = guard;
     this.#time = time;
     this.#identity = identity;
   }
 
-  get isOn(): boolean {
-    return this.#guard.mode !== "off";
+  get isFull(): boolean {
+    return this.#guard.isFull;
   }
 
   /** No vote is requested of the node. */
@@ -99,8 +99,9 @@ export class NodeGuard {
   }
 
   /** The keys and arguments after those of the verb. @param notAfter latest execution, see `notAfter()`; 0 = no limit */
-  words(notAfter = 0, mode = this.#guard.mode): ScriptInput {
-    if (mode === "off") return { keys: [], args: [notAfter, mode] };
+  words(notAfter = 0, ttlMs = 0, isDirect = false): GuardInput {
+    if (!this.isFull) return this.auto?.input(notAfter, ttlMs, isDirect) ?? unguardedInput(notAfter);
+    const mode = isDirect ? "connection" : this.#guard.mode;
     const { configHash, knownTtlMs } = this.#guard;
     const { runId, durability } = this.#identity();
     return { keys: [MARKER_KEY], args: [notAfter, mode, runId ?? "", configHash, knownTtlMs, durability] };
@@ -117,9 +118,8 @@ export class NodeGuard {
   }
 
   /** As `words`, for votes: on a direct connection the script need not read the run_id again. */
-  wordsOfVote(notAfter: number): ScriptInput {
-    const isDirect = this.isOn && this.#directRunId !== null && this.#directRunId === this.#identity().runId;
-    return this.words(notAfter, isDirect ? "connection" : undefined);
+  wordsOfVote(notAfter: number, ttlMs: number): GuardInput {
+    return this.words(notAfter, ttlMs, this.#directRunId !== null && this.#directRunId === this.#identity().runId);
   }
 
   /** For a bootstrap: the ttls of earlier locks no longer matter. */
@@ -129,7 +129,7 @@ export class NodeGuard {
 
   /** A lock with this ttl was granted here, or may have been. */
   noteTtl(ttlMs: number): void {
-    if (this.isOn) this.#guard.noteTtl(ttlMs);
+    if (this.isFull) this.#guard.noteTtl(ttlMs);
   }
 
   /** The node has voted, so it is admitted and no longer drained. @param sentAt when the vote was requested, monotonic */
@@ -174,6 +174,7 @@ export class NodeGuard {
     if (admission.word === "stale") {
       return { kind: "error", reason: "stale: the request arrived after its timeout and was ignored" };
     }
+    if (!this.isFull) return { kind: "error", reason: DRAINED };
     this.#admission = admission;
     this.#runId = this.#identity().runId;
     this.refusal = null;
@@ -223,7 +224,7 @@ export class NodeGuard {
   /** By the last check. The remaining time of a quarantine runs down. */
   standing(): Standing {
     const known = this.#admission;
-    if (!this.isOn) return ADMITTED;
+    if (!this.isFull) return ADMITTED;
     if (known === null || known.word === "unverified" || this.#runId !== this.#identity().runId) {
       return { kind: "unverified", reason: this.refusal ?? UNVERIFIED };
     }
@@ -233,6 +234,6 @@ export class NodeGuard {
     const forMs = Math.round(known.number - (performance.now() - this.#learntAt));
     if (forMs <= 0) return ADMITTED;
     const isUndrainable = known.text === "drained" && this.#receipt !== null;
-    return { kind: "quarantined", forMs, reason: CAUSES[known.text] ?? known.text, isUndrainable };
+    return { kind: "quarantined", forMs, reason: describeLoss(known.text), isUndrainable };
   }
 }

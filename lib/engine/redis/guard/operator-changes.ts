@@ -22,8 +22,11 @@ interface GuardedSetup {
 
 /** See `Master.bootstrap`. */
 export async function bootstrap(setup: GuardedSetup): Promise<BootstrapAnswer> {
-  const { refusal } = setup.guard;
-  const fault = refusal === null ? cannotChange(setup) : { kind: "error" as const, reason: refusal };
+  const { refusal, auto } = setup.guard;
+  if (auto !== undefined && setup.guard.words().keys.length === 0) {
+    return { kind: "error", reason: `it has no restart guard: ${auto.refusal ?? "cluster mode is on"}` };
+  }
+  const fault = refusal === null ? cannotReach(setup) : { kind: "error" as const, reason: refusal };
   if (fault !== null) return fault;
   setup.guard.forgetTtls();
   const answer = await change(setup, BOOTSTRAP, "");
@@ -48,8 +51,13 @@ export async function undrain(setup: GuardedSetup): Promise<DrainAnswer> {
   return cannotChange(setup) ?? change(setup, UNDRAIN, setup.guard.takeReceipt() ?? "");
 }
 
-function cannotChange({ connection, guard }: GuardedSetup): Fault | null {
-  if (!guard.isOn) return { kind: "error", reason: "the restart guard is off" };
+function cannotChange(setup: GuardedSetup): Fault | null {
+  if (setup.guard.auto === undefined) return cannotReach(setup);
+  return { kind: "error", reason: "it needs the restart guard in the mode full" };
+}
+
+function cannotReach({ connection, guard }: GuardedSetup): Fault | null {
+  if (!guard.isFull && guard.auto === undefined) return { kind: "error", reason: "the restart guard is off" };
   return connection.isDown ? { kind: "unreachable", reason: connection.reason } : null;
 }
 

@@ -17,9 +17,9 @@ export class Rights {
   #fairGrants: readonly string[] = [];
   #probes = 0;
   #unavailable: readonly string[] = [];
-  readonly #guard: Pick<Guard, "mode" | "isReadOnly">;
+  readonly #guard: Pick<Guard, "isFull" | "isReadOnly">;
 
-  constructor(guard: Pick<Guard, "mode" | "isReadOnly">) {
+  constructor(guard: Pick<Guard, "isFull" | "isReadOnly">) {
     this.#guard = guard;
   }
 
@@ -45,7 +45,7 @@ export class Rights {
 
   async check(send: Send): Promise<void> {
     if (this.#guard.isReadOnly) return;
-    const { missing, fairGrants, unavailable = [] } = await missingRights(send, this.#guard.mode !== "off");
+    const { missing, fairGrants, unavailable = [] } = await missingRights(send, this.#guard.isFull);
     this.#unavailable = unavailable;
     this.#missing = missing;
     this.#fairGrants = fairGrants;
@@ -71,7 +71,7 @@ async function missingRights(send: Send, isGuarded: boolean): Promise<Missing> {
   if (reply.kind !== "answer")
     return { missing: reply.kind === "error" ? withoutScripts(reply.reason) : null, fairGrants: [] };
   const [denied = [], grants, unknown = []] = (Array.isArray(reply.value) ? reply.value : []).map(wordsOf);
-  // Without the guard, SET is enough to grant a lock.
+  // Without the full guard, SET is enough to grant a lock.
   const isRequired = (name: string): boolean => isGuarded || name === "set";
   return {
     missing: unknownCommands(unknown.filter(isRequired)) ?? deniedCommands(denied.filter(isRequired)),

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { NodeId, NodeWarning } from "@/lib/engine/core";
+import type { Marker, NodeId, NodeWarning } from "@/lib/engine/core";
 import { isDirect } from "../connection/address";
 import { SILENT, serverCause } from "../connection/cause";
 import { type Connection, DOWN_AFTER_MS, GIVE_UP_AFTER_MS, type Reply, type Send } from "../connection/connection";
@@ -8,6 +8,8 @@ import { Denial } from "../connection/denial";
 import type { NodeLimits } from "../connection/node-limits";
 import type { Sentinels } from "../connection/sentinels";
 import { withinLimit } from "../connection/time-limit";
+import { NodeAutoGuard } from "../guard/auto-guard";
+import { findRecentLoss, parseMarker } from "../guard/auto-marker";
 import { ClockWatch } from "../guard/clock-watch";
 import type { Clocks } from "../guard/clocks";
 import type { Guard } from "../guard/guard";
@@ -17,11 +19,12 @@ import type { ServerIds } from "../guard/server-ids";
 import { timeOf } from "../guard/server-time";
 import { ACQUIRE, ADMIT, EXTEND, RELEASE } from "../lua/scripts.generated";
 import type { MasterStatus } from "../master";
+import { AUTO_MARKER_KEY } from "../scripts/keys";
 import { runScript, type Script } from "../scripts/script";
 import { LOCK_SCRIPTS } from "../scripts/verbs";
 import { admissionOf } from "../scripts/votes";
 import { systemClock } from "../system";
-import { performance } from "../timers";
+import { performance, wallNow } from "../timers";
 import {
   clockReason,
   faultsOf,
@@ -57,15 +60,20 @@ export interface HealthOptions {
   readonly clocks: Clocks;
   readonly guard: Guard;
   readonly sentinels?: Sentinels | undefined;
-  /** With the guard off, reads only what votes and warnings need, and leaves rare scripts to be loaded by their first use. */
+  /** Without the full guard, reads only what votes and warnings need, and leaves rare scripts to be loaded by their first use. */
   readonly quickStart?: boolean | undefined;
 }
 
 /** No fence is issued further ahead of a clock than this, milliseconds. After that time the clocks have passed every lost fence. */
 const FENCES_DOUBTFUL_MS = 10 * 60 * 1000;
 
+const MARKER_LENGTH_MAX = 4096;
+
+const UNGUARDED =
+  "the restart guard, whose scripts need the keys ~redlock:{guard}:* together with those of any lock (a sharded server refuses that)";
+
 const NEEDS_GUARD =
-  "acquiring through Sentinel needs the restart guard (REDLOCK_GUARD=full), since a failover may lose locks";
+  "acquiring through Sentinel needs the full restart guard (REDLOCK_GUARD=full), since a failover may lose locks";
 
 /** The last known state of one node. Reads it again with each probe, and notifies listeners when it changes. */
 export class Health {
@@ -93,26 +101,39 @@ export class Health {
   #isSetupDue = false;
   /** Of the last handshake. One that is repeated on the same socket finds the scripts still loaded. */
   #socket: Socket | null = null;
+  /** See `isDirect`. */
+  #isDirect = false;
+  /** The marker of the guard mode auto, by the last probe. An application does not read it. */
+  #marker: Marker | undefined;
   /** Since when handshakes have got the time from the server, but not their last reply; monotonic. */
   #unfinishedSince: number | null = null;
   #lastSummary = "";
 
   constructor(options: HealthOptions) {
     this.#options = options;
-    this.#isQuick = options.quickStart === true && options.guard.mode === "off";
-    this.#needsGuard = options.sentinels !== undefined && options.guard.mode === "off" && !options.guard.isReadOnly;
+    this.#isQuick = options.quickStart === true && !options.guard.isFull;
+    this.#needsGuard = options.sentinels !== undefined && !options.guard.isFull && !options.guard.isReadOnly;
     this.#figures = new KnownFigures(options.sentinels !== undefined);
     this.clock = new ClockWatch({
       ...options,
-      isGuarded: options.guard.mode !== "off",
+      isGuarded: options.guard.isFull,
       needsFastReading: !this.#isQuick,
       // After the probe in flight, which may have checked the marker already.
       onFoundWrong: () => void (this.#probing ?? Promise.resolve()).then(() => this.probe()),
     });
-    this.guard = new NodeGuard(options.guard, this.clock.time, () => this.#figures.identityOf(this.#facts));
+    const auto = options.guard.mode === "auto" ? this.#createAutoGuard() : undefined;
+    this.guard = new NodeGuard(options.guard, this.clock.time, () => this.#figures.identityOf(this.#facts), auto);
     this.#rights = new Rights(options.guard);
     this.#unsafePeriods = new UnsafePeriods(this.clock, this.guard);
     options.serverIds.register(options.id);
+  }
+
+  #createAutoGuard(): NodeAutoGuard {
+    return new NodeAutoGuard({
+      send: async (...words) => this.#locks?.send(...words) ?? { kind: "not_sent", reason: "connecting" },
+      isSingleServer: () => this.isSingleServer,
+      onRefusal: () => this.review(),
+    });
   }
 
   /** @param locks the connection of the votes @param reads that of all other commands */
@@ -171,7 +192,9 @@ export class Health {
       this.#readFirstTime(send),
       isRepeated || (this.#isSetupDue ? this.#loadScripts(send, [ACQUIRE, EXTEND, RELEASE]) : this.#setUp(send)),
       // Only the guard uses this.
-      this.guard.isOn && isDirect(send, socket),
+      this.#options.guard.mode !== "off" &&
+        !this.guard.isReadOnly &&
+        (isRepeated ? this.#isDirect : isDirect(send, socket)),
       this.#isQuick ? readInfo(send) : readInfoAndSettings(send),
     ]);
     socket.uncork();
@@ -182,8 +205,9 @@ export class Health {
       this.#unfinishedSince !== null && !hasAnswered(info) && performance.now() - beganAt >= DOWN_AFTER_MS;
     if (!wasHeldBack) this.#unfinishedSince = null;
     this.#learn(figures, sentAt, noteInfo);
+    this.#isDirect = isServer;
     this.guard.connected(isServer ? this.#facts.runId : null);
-    if (this.guard.isOn) return info;
+    if (this.guard.isFull) return info;
     const isAnswered = hasAnswered(hello ?? info);
     if (!wasHeldBack) this.#proxy.noteHandshake(isAnswered);
     // There may never be a probe. Where the check has to run every command, a single lock goes without it.
@@ -250,6 +274,7 @@ export class Health {
       keys: this.#figures.keys,
       flushes: this.#options.losses.flushes,
       counters: { evictedKeys, loadedKeys, flushes, deletes, replicationOffset, promotionOffset },
+      recentLoss: findRecentLoss(this.#marker, performance.now()),
       completeUntil: this.#options.losses.completeUntil,
       refusesGrants: grantRefusal(outlook) ?? (this.#needsGuard ? NEEDS_GUARD : this.#unsafePeriods.reason),
       refusesWrites: grantRefusal({ facts: this.#facts, denial: null }) !== null,
@@ -260,10 +285,10 @@ export class Health {
       wrongServer: this.#locks?.isOpen ? findWrongServer(outlook) : null,
       replicaAddresses: this.#facts.replicaAddresses,
       formerReplicationId: this.#facts.formerReplicationId,
-      faults: [...faultsOf(outlook), ...(this.guard.isOn ? [] : this.#options.losses.faults)],
+      faults: [...faultsOf(outlook), ...(this.guard.isFull ? [] : this.#options.losses.faults)],
       warnings: this.#listWarnings(),
       // Only the guard depends on the persistence settings.
-      ...unknownsOf(this.#facts, this.guard.isOn ? this.#figures.configRefusal : null),
+      ...unknownsOf(this.#facts, this.guard.isFull ? this.#figures.configRefusal : null),
       isCluster: this.#facts.isCluster,
       replicationId: this.#facts.replicationId,
     });
@@ -293,6 +318,8 @@ export class Health {
 
   /** Notifies the listeners if the state or condition has changed, whether the node votes, or which warnings it has. */
   review(): void {
+    const { isLoading, role } = this.#facts;
+    if (this.#locks?.isUsable && !isLoading && role === "master") this.guard.auto?.announceRestart();
     const summary = this.#summary();
     if (summary === this.#lastSummary) return;
     this.#lastSummary = summary;
@@ -327,12 +354,13 @@ export class Health {
   }
 
   #listWarnings(): readonly NodeWarning[] {
-    if (this.guard.isOn || this.#facts === NO_FACTS || this.#facts.role === "sentinel") return [];
+    if (this.guard.isFull || this.#facts === NO_FACTS || this.#facts.role === "sentinel") return [];
     const { runId, evictionPolicy, refusal } = this.#facts;
     const commands = this.#rights.unavailable.join(", ").toUpperCase();
     const unavailable = [
       runId === null && "restarts and duplicate servers (INFO)",
       evictionPolicy === null && "eviction (INFO)",
+      typeof this.guard.auto?.refusal === "string" && UNGUARDED,
       this.clock.isUnavailable && "clock steps and late requests (TIME)",
       this.#proxy.isConfirmed && "permissions, and all but one of the servers behind the proxy",
       this.#proxy.isActive &&
@@ -357,7 +385,7 @@ export class Health {
     const noteInfo = this.#options.infoWatch?.beginReading(false);
     const sendAllowed = this.#refused.skip(send, isRoutine);
     const reading = reads.together(() => (this.#isQuick ? readInfo(sendAllowed) : readFigures(sendAllowed)));
-    const [figures] = await Promise.all([reading, time]);
+    const [figures] = await Promise.all([reading, time, this.#readAutoMarker(sendAllowed)]);
     this.#learn(figures, sentAt, noteInfo);
     this.#figures.learn(this.#facts, figures);
     await this.#checkRights(send, reads.isOpen);
@@ -365,10 +393,18 @@ export class Health {
     this.review();
   }
 
+  /** Writes nothing, so a loss shows only after an engine client has voted on the node. */
+  async #readAutoMarker(send: Send): Promise<void> {
+    if (this.#isQuick || this.#options.guard.mode === "off" || this.#facts.isCluster) return;
+    const reply = await send("GETRANGE", AUTO_MARKER_KEY, 0, MARKER_LENGTH_MAX);
+    const offsetMs = this.clock.time.offset?.ms ?? wallNow() - performance.now();
+    if (reply.kind === "answer") this.#marker = parseMarker(String(reply.value), offsetMs);
+  }
+
   /** So that a quarantine begins when the node is back, and not with the next vote. */
   async #checkMarker(reads: Connection): Promise<void> {
     // Before the first reply to INFO nothing is known of the server, also not that it cannot be checked.
-    if (!this.guard.isOn || this.#facts === NO_FACTS || unsafeReason(this.#outlook()) !== null) return;
+    if (!this.guard.isFull || this.#facts === NO_FACTS || unsafeReason(this.#outlook()) !== null) return;
     const { refusal, runId } = this.#facts;
     if (refusal !== null || runId === null) return this.guard.noteRefusal(refusal ?? "INFO does not report its run_id");
     const { keys, args } = this.guard.words(this.guard.notAfter(CHECK_WITHIN_MS));
@@ -387,7 +423,7 @@ export class Health {
     const sentinelDoubt = this.#locks?.isOpen ? (sentinels?.doubt ?? null) : null;
     return {
       facts: this.#facts,
-      isGuarded: this.guard.isOn,
+      isGuarded: this.guard.isFull,
       twin: serverIds.twinOf(id),
       missingRights: this.#rights.missing,
       sentinelDoubt,
@@ -402,6 +438,7 @@ export class Health {
     else if (info.kind === "error")
       this.#facts = { ...this.#facts, ...factsFromHello(hello), refusal: info.reason, refusesAll };
     else return;
+    if (info.kind === "answer") this.guard.auto?.learn(this.#facts);
     this.#warnings.learn(before, this.#facts);
     this.#unsafePeriods.learn(this.#facts);
     const wasDurable = this.#figures.identityOf(before).durability === "1";

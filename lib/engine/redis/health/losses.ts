@@ -57,7 +57,7 @@ export class Losses {
     const { how, at } = this.#loss;
     if (performance.now() - at > REPORTED_FOR_MS) return [];
     return [
-      `${how} in the last 10 minutes: it may have lost locks, and still grants new ones because the restart guard is off.`,
+      `${how} in the last 10 minutes: it may have lost locks, and still grants new ones to clients without the restart guard.`,
     ];
   }
 

@@ -1,7 +1,7 @@
 import type { Reply, Send } from "../connection/connection";
 
 /** The commands of a probe that managed servers and ACLs often refuse, and that locks do not need. */
-const OPTIONAL_COMMANDS = ["CONFIG", "DBSIZE"];
+const OPTIONAL_COMMANDS = ["CONFIG", "DBSIZE", "GETRANGE"];
 const PROBES_PER_RETRY = 20;
 
 /** Keeps probes from repeating a refused command: each refusal counts in the server's error statistics and ACL log. */

@@ -45,7 +45,7 @@ export class UnsafePeriods {
 
   /** Why a quarantine has to begin; null when none has to. */
   get cause(): Cause | null {
-    if (!this.#guard.isOn) return null;
+    if (!this.#guard.isFull) return null;
     // The end of a quarantine is a time on the node's clock, which was set since.
     const hasStepped = this.#guard.isQuarantinedSince(this.#clock.time.steppedAt);
     return this.#clock.wasWrong || hasStepped ? "clock" : this.#found;

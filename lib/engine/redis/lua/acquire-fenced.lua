@@ -5,7 +5,7 @@
     KEYS[1..n]     resources
     KEYS[n+1..2n]  their fence counters
     KEYS[2n+1]     high-water mark
-    last key       guard marker, unless the guard is off
+    last keys      guard markers, unless the guard is off
     ARGV[1]        token
     ARGV[2]        TTL, ms
     ARGV[3..8]     restart guard, see includes/guard.lua
@@ -28,4 +28,4 @@ if refusal then return refusal end
 local water = openHighWater(table.remove(KEYS))
 local reply = acquireFencedKeys(guard, KEYS, 1, #KEYS / 2, ARGV[1], ARGV[2], water, ARGV[#ARGV - 1], ARGV[#ARGV])
 flushHighWater(water)
-return reply
+return withMarker(guard, reply)

@@ -8,7 +8,7 @@
     KEYS[3]     only if fenced: high-water mark
     next key    queue
     next key    waiters
-    last key    guard marker, unless the guard is off
+    last keys   guard markers, unless the guard is off
     ARGV[1]     token
     ARGV[2]     TTL, ms
     ARGV[3..8]  restart guard, see includes/guard.lua
@@ -75,7 +75,7 @@ if kind == 'none' or isOwn then
       --- @include "includes/fences"
       local high, floor = readHighWater(KEYS[3])
       fence = nextFence(KEYS, 2, 2, high, floor, ARGV[#ARGV - 1], ARGV[#ARGV], guard.now)
-      if type(fence) == 'table' then return fence end
+      if type(fence) == 'table' then return withMarker(guard, fence) end
       recordTtl(guard, tonumber(ARGV[2]))
       redis.call('ZREM', queue, id)
       writeCounters(KEYS, 2, 2, fence)
@@ -85,11 +85,11 @@ if kind == 'none' or isOwn then
       redis.call('ZREM', queue, id)
     end
     redis.call('SET', resource, ARGV[1], 'PX', ARGV[2])
-    return fence
+    return withMarker(guard, fence)
   end
   handOver(resource, queue, waiters, head)
   kind = keyType(resource)
 end
 local answer = { 1, describeKey(resource, kind) }
 answer[5] = redis.call('ZRANK', queue, id) or 0
-return answer
+return withMarker(guard, answer)

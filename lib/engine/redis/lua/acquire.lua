@@ -3,7 +3,7 @@
 
   Input:
     KEYS[1..n]  resources
-    last key    guard marker, unless the guard is off
+    last keys   guard markers, unless the guard is off
     ARGV[1]     token
     ARGV[2]     TTL, ms
     ARGV[3..8]  restart guard, see includes/guard.lua
@@ -14,8 +14,10 @@
     { 0, status, ... }                   refused by the guard, see includes/guard.lua
 ]]
 
--- A free key without the guard comes before the includes: defining functions takes the server longer than calling them.
-if #KEYS == 1 and ARGV[4] == 'off' then
+--- @include "includes/guard-keys"
+
+-- The usual case comes before the other includes: defining functions takes the server longer than calling them.
+if #KEYS <= 3 and countIdleGuardKeys(KEYS, ARGV) == #KEYS - 1 then
   local time = ARGV[3] ~= '0' and redis.pcall('TIME')
   if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= ARGV[3] + 0 then
     local done = redis.pcall('SET', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX')
@@ -30,4 +32,4 @@ local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
 
-return acquireKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2])
+return withMarker(guard, acquireKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2]))

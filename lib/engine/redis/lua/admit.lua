@@ -27,4 +27,4 @@ if ARGV[1] ~= '' and (not refusal or refusal[2] == 'quarantined') then
 end
 if refusal then return refusal end
 recordTtl(guard, 0)
-return guardReply(guard, 'admitted', 0, '')
+return withMarker(guard, guardReply(guard, 'admitted', 0, ''))

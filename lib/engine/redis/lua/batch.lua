@@ -14,7 +14,7 @@
   Input:
     KEYS[1..]   per request its resources, then with f their counters
     next key    high-water mark, if any request is fenced
-    last key    guard marker, unless the guard is off
+    last keys   guard markers, unless the guard is off
     ARGV[1]     index of the first group in ARGV
     ARGV[2]     1 if any request is fenced
     ARGV[3..8]  restart guard, see includes/guard.lua; with the latest of all deadlines
@@ -34,21 +34,24 @@ local function deleteIfAllHeld(keys, first, last, tokens, firstToken)
   return type(redis.pcall('DEL', unpack(keys, first, last))) == 'number'
 end
 
--- The usual batch comes before the includes: no guard, and one group with one resource per request. Its arguments are
--- ARGV[5..9]. The loop below continues after the keys that were granted here.
-local granted = 0
-if ARGV[4] == 'off' and ARGV[7] == '1' and #ARGV == 9 + ARGV[6] then
+--- @include "includes/guard-keys"
+
+-- The usual batch comes before the other includes: one group with one resource per request. The loop below continues
+-- after the keys that were granted here.
+local granted, group = 0, tonumber(ARGV[1])
+if ARGV[group + 2] == '1' and #ARGV == group + 4 + ARGV[group + 1] then
   local keys, args, call = KEYS, ARGV, redis.pcall
-  if args[5] == 'v' and deleteIfAllHeld(keys, 1, #keys, args, 10) then return #keys end
-  if args[5] == 'a' then
-    local time = args[9] ~= '0' and call('TIME')
-    if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= args[9] + 0 then
-      for index = 1, #keys do
-        local done = call('SET', keys[index], args[9 + index], 'PX', args[8], 'NX')
+  local size, ttl, deadline = tonumber(args[group + 1]), args[group + 3], args[group + 4]
+  if args[group] == 'v' and deleteIfAllHeld(keys, 1, size, args, group + 5) then return size end
+  if args[group] == 'a' and countIdleGuardKeys(keys, args) then
+    local time = deadline ~= '0' and call('TIME')
+    if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= deadline + 0 then
+      for index = 1, size do
+        local done = call('SET', keys[index], args[group + 4 + index], 'PX', ttl, 'NX')
         if not (done and done.ok) then break end
         granted = index
       end
-      if granted == #keys then return granted end
+      if granted == size then return granted end
     end
   end
 end
@@ -86,7 +89,7 @@ local verbs, water, fencing, isGuardChecked, guardRefusal
 if ARGV[2] == '1' then water, fencing = loadFencing(table.remove(KEYS)) end
 
 -- `key` is an index into KEYS; `group`, `first`, `last` and `token` are indexes into ARGV.
-local count, replies, key, group = granted, {}, granted + 1, tonumber(ARGV[1])
+local count, replies, key = granted, {}, granted + 1
 while group < #ARGV do
   local verb, width, ttl, deadline = ARGV[group], tonumber(ARGV[group + 2]), ARGV[group + 3], tonumber(ARGV[group + 4])
   local isFenced, isRelease = verb == 'f', verb == 'r' or verb == 'v'
@@ -131,6 +134,6 @@ while group < #ARGV do
 end
 
 if water then fencing.flush(water) end
-if not next(replies) then return count end
+if not next(replies) then return withMarker(guard, count) end
 for index = 1, count do replies[index] = replies[index] or 0 end
-return replies
+return withMarker(guard, replies)

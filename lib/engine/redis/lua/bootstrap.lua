@@ -1,8 +1,9 @@
 --[[
-  Admits the node at once, after an operator has confirmed that no lock can be held now.
+  Ends the quarantine in both kinds of marker, after an operator has confirmed that no lock can be held now. The marker
+  of the other mode is not created, and keeps its run ID and its list of nodes.
 
   Input:
-    KEYS[1]     guard marker
+    KEYS        guard markers
     ARGV[1]     unused
     ARGV[2]     unused
     ARGV[3..8]  restart guard, see includes/guard.lua
@@ -13,6 +14,21 @@
 --- @include "includes/guard"
 
 local guard = openGuard(KEYS, ARGV)
+if guard.autoKey then checkMarker(guard) end
+local autoKey = guard.autoKey or guardKey(guard, 'auto')
+local marker = parseMarker(redis.pcall('GET', autoKey))
+if marker then
+  marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl = 'ended', 0, 0, 0, LONGEST_TTL_MIN
+  local _, failure = writeMarker(autoKey, marker)
+  if failure then return redis.error_reply(failure) end
+end
+if guard.autoKey then
+  local runId, rest = string.match(redis.call('GET', guard.fullKey) or '', '^(%x+)|%d+|(.*)|%a+$')
+  if runId then redis.call('SET', guard.fullKey, runId .. '|0|' .. rest .. '|bootstrap') end
+  if not marker then return redis.error_reply(guard.report[4]) end
+  return guardReply(guard, 'admitted', 0, '')
+end
+
 local before = string.match(redis.call('GET', guard.key) or '', '^(%x+)|')
 guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.cause =
   readRunId(guard), 0, guard.clientMembership, tonumber(guard.clientTtl), 'bootstrap'

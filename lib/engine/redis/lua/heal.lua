@@ -3,7 +3,7 @@
 
   Input:
     KEYS[1..n]  resources
-    last key    guard marker, unless the guard is off
+    last keys   guard markers, unless the guard is off
     ARGV[1]     token
     ARGV[2]     TTL, ms
     ARGV[3..8]  restart guard, see includes/guard.lua
@@ -20,4 +20,4 @@ local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
 
-return healKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2])
+return withMarker(guard, healKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2]))

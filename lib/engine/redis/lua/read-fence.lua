@@ -3,7 +3,7 @@
 
   Input:
     KEYS[1]     high-water mark
-    last key    guard marker, unless the guard is off
+    last keys   guard markers, unless the guard is off
     ARGV[1..2]  unused
     ARGV[3..8]  restart guard, see includes/guard.lua
 
@@ -19,4 +19,4 @@ local refusal = checkGuard(guard)
 if refusal then return refusal end
 
 local high = string.match(redis.call('GET', KEYS[1]) or '', '^(%d+)|%d+$')
-return high and tonumber(high) or -1
+return withMarker(guard, high and tonumber(high) or -1)

@@ -1,22 +1,29 @@
 --[[
-  Gives a high-water mark to a node that has none.
+  Gives a high-water mark to a node that has none. In the guard mode auto, it also raises one that may be too old.
 
   Input:
     KEYS[1]     high-water mark
-    last key    guard marker, unless the guard is off
+    last keys   guard markers, unless the guard is off
     ARGV[1]     the value; only higher fences will be issued
-    ARGV[2]     unused
+    ARGV[2]     ID of an auto marker: the value covers every fence from before that loss. Or empty.
     ARGV[3..8]  restart guard, see includes/guard.lua
 
   Reply:
     0                   the node has a mark now
     { 0, status, ... }  refused by the guard, see includes/guard.lua
 ]]
+--- @include "includes/fences"
 --- @include "includes/guard"
 
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
 
-redis.call('SET', KEYS[1], string.format('%.0f|%.0f', tonumber(ARGV[1]), tonumber(ARGV[1])), 'NX')
-return 0
+local value, high, floor = tonumber(ARGV[1]), readHighWater(KEYS[1])
+if not high or guard.autoKey then writeHighWater(KEYS[1], math.max(value, high or 0), math.max(value, floor or 0)) end
+local marker = guard.autoKey and ARGV[2] ~= '' and parseMarker(redis.call('GET', guard.autoKey))
+if marker and marker.id == ARGV[2] then
+  marker.hasFences = '1'
+  writeMarker(guard.autoKey, marker)
+end
+return withMarker(guard, 0)

@@ -2,13 +2,88 @@
 import { script } from "../scripts/script";
 
 export const ACQUIRE_FENCED = script(`
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -16,7 +91,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -33,6 +108,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
@@ -171,7 +251,7 @@ if refusal then return refusal end
 local water = openHighWater(table.remove(KEYS))
 local reply = acquireFencedKeys(guard, KEYS, 1, #KEYS / 2, ARGV[1], ARGV[2], water, ARGV[#ARGV - 1], ARGV[#ARGV])
 flushHighWater(water)
-return reply`);
+return withMarker(guard, reply)`);
 
 export const ACQUIRE_QUEUED = script(`
 local function clockMs(isOptional)
@@ -179,8 +259,83 @@ local function clockMs(isOptional)
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -188,7 +343,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -205,6 +360,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
@@ -358,7 +518,7 @@ local function writeCounters(keys, first, last, fence)
 end
       local high, floor = readHighWater(KEYS[3])
       fence = nextFence(KEYS, 2, 2, high, floor, ARGV[#ARGV - 1], ARGV[#ARGV], guard.now)
-      if type(fence) == 'table' then return fence end
+      if type(fence) == 'table' then return withMarker(guard, fence) end
       recordTtl(guard, tonumber(ARGV[2]))
       redis.call('ZREM', queue, id)
       writeCounters(KEYS, 2, 2, fence)
@@ -368,30 +528,112 @@ end
       redis.call('ZREM', queue, id)
     end
     redis.call('SET', resource, ARGV[1], 'PX', ARGV[2])
-    return fence
+    return withMarker(guard, fence)
   end
   handOver(resource, queue, waiters, head)
   kind = keyType(resource)
 end
 local answer = { 1, describeKey(resource, kind) }
 answer[5] = redis.call('ZRANK', queue, id) or 0
-return answer`);
+return withMarker(guard, answer)`);
 
 export const ACQUIRE = script(`
-if #KEYS == 1 and ARGV[4] == 'off' then
+local function countIdleGuardKeys(keys, args)
+  if args[4] == 'off' then return 0 end
+  if args[4] ~= 'auto' then return nil end
+  local marker, full = redis.pcall('GET', keys[#keys - 1]), redis.pcall('GET', keys[#keys])
+  if type(marker) ~= 'string' or string.sub(marker, 1, #args[5]) ~= args[5] then return nil end
+  return (not full or type(full) == 'string' and string.sub(full, -6) ~= '|drain') and 2 or nil
+end
+if #KEYS <= 3 and countIdleGuardKeys(KEYS, ARGV) == #KEYS - 1 then
   local time = ARGV[3] ~= '0' and redis.pcall('TIME')
   if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= ARGV[3] + 0 then
     local done = redis.pcall('SET', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX')
     if done and done.ok then return 0 end
   end
 end
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -399,7 +641,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -416,6 +658,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
@@ -506,16 +753,114 @@ end
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
-return acquireKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2])`);
+return withMarker(guard, acquireKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2]))`);
+
+export const ADMIT_NEW = script(`
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
+local function countNodes(admission) return tonumber(string.match(admission, '^%d+') or 0) end
+local marker = parseMarker(redis.call('GET', KEYS[1]))
+if marker and marker.id == ARGV[1] and countNodes(marker.admission) < countNodes(ARGV[2]) then
+  marker.admission = ARGV[2]
+  writeMarker(KEYS[1], marker)
+end
+return 0`);
 
 export const ADMIT = script(`
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -523,7 +868,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -540,6 +885,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
@@ -598,7 +948,7 @@ if ARGV[1] ~= '' and (not refusal or refusal[2] == 'quarantined') then
 end
 if refusal then return refusal end
 recordTtl(guard, 0)
-return guardReply(guard, 'admitted', 0, '')`);
+return withMarker(guard, guardReply(guard, 'admitted', 0, ''))`);
 
 export const BATCH = script(`
 local function deleteIfAllHeld(keys, first, last, tokens, firstToken)
@@ -608,29 +958,112 @@ local function deleteIfAllHeld(keys, first, last, tokens, firstToken)
   end
   return type(redis.pcall('DEL', unpack(keys, first, last))) == 'number'
 end
-local granted = 0
-if ARGV[4] == 'off' and ARGV[7] == '1' and #ARGV == 9 + ARGV[6] then
+local function countIdleGuardKeys(keys, args)
+  if args[4] == 'off' then return 0 end
+  if args[4] ~= 'auto' then return nil end
+  local marker, full = redis.pcall('GET', keys[#keys - 1]), redis.pcall('GET', keys[#keys])
+  if type(marker) ~= 'string' or string.sub(marker, 1, #args[5]) ~= args[5] then return nil end
+  return (not full or type(full) == 'string' and string.sub(full, -6) ~= '|drain') and 2 or nil
+end
+local granted, group = 0, tonumber(ARGV[1])
+if ARGV[group + 2] == '1' and #ARGV == group + 4 + ARGV[group + 1] then
   local keys, args, call = KEYS, ARGV, redis.pcall
-  if args[5] == 'v' and deleteIfAllHeld(keys, 1, #keys, args, 10) then return #keys end
-  if args[5] == 'a' then
-    local time = args[9] ~= '0' and call('TIME')
-    if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= args[9] + 0 then
-      for index = 1, #keys do
-        local done = call('SET', keys[index], args[9 + index], 'PX', args[8], 'NX')
+  local size, ttl, deadline = tonumber(args[group + 1]), args[group + 3], args[group + 4]
+  if args[group] == 'v' and deleteIfAllHeld(keys, 1, size, args, group + 5) then return size end
+  if args[group] == 'a' and countIdleGuardKeys(keys, args) then
+    local time = deadline ~= '0' and call('TIME')
+    if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= deadline + 0 then
+      for index = 1, size do
+        local done = call('SET', keys[index], args[group + 4 + index], 'PX', ttl, 'NX')
         if not (done and done.ok) then break end
         granted = index
       end
-      if granted == #keys then return granted end
+      if granted == size then return granted end
     end
   end
+end
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
 end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -638,7 +1071,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -655,6 +1088,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
@@ -896,7 +1334,7 @@ end
 local guard = openGuard(KEYS, ARGV)
 local verbs, water, fencing, isGuardChecked, guardRefusal
 if ARGV[2] == '1' then water, fencing = loadFencing(table.remove(KEYS)) end
-local count, replies, key, group = granted, {}, granted + 1, tonumber(ARGV[1])
+local count, replies, key = granted, {}, granted + 1
 while group < #ARGV do
   local verb, width, ttl, deadline = ARGV[group], tonumber(ARGV[group + 2]), ARGV[group + 3], tonumber(ARGV[group + 4])
   local isFenced, isRelease = verb == 'f', verb == 'r' or verb == 'v'
@@ -937,18 +1375,93 @@ while group < #ARGV do
   group = last + 1
 end
 if water then fencing.flush(water) end
-if not next(replies) then return count end
+if not next(replies) then return withMarker(guard, count) end
 for index = 1, count do replies[index] = replies[index] or 0 end
-return replies`);
+return withMarker(guard, replies)`);
 
 export const BOOTSTRAP = script(`
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -956,7 +1469,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -973,6 +1486,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
@@ -1019,6 +1537,20 @@ local function recordTtl(guard, ttl)
   guard.longestTtl, guard.wasDurable = longest, verified
 end
 local guard = openGuard(KEYS, ARGV)
+if guard.autoKey then checkMarker(guard) end
+local autoKey = guard.autoKey or guardKey(guard, 'auto')
+local marker = parseMarker(redis.pcall('GET', autoKey))
+if marker then
+  marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl = 'ended', 0, 0, 0, LONGEST_TTL_MIN
+  local _, failure = writeMarker(autoKey, marker)
+  if failure then return redis.error_reply(failure) end
+end
+if guard.autoKey then
+  local runId, rest = string.match(redis.call('GET', guard.fullKey) or '', '^(%x+)|%d+|(.*)|%a+$')
+  if runId then redis.call('SET', guard.fullKey, runId .. '|0|' .. rest .. '|bootstrap') end
+  if not marker then return redis.error_reply(guard.report[4]) end
+  return guardReply(guard, 'admitted', 0, '')
+end
 local before = string.match(redis.call('GET', guard.key) or '', '^(%x+)|')
 guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.cause =
   readRunId(guard), 0, guard.clientMembership, tonumber(guard.clientTtl), 'bootstrap'
@@ -1028,13 +1560,88 @@ saveMarker(guard)
 return guardReply(guard, 'admitted', 0, '')`);
 
 export const DRAIN = script(`
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -1042,7 +1649,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -1059,6 +1666,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
@@ -1160,13 +1772,88 @@ need('publish', 'redlock:{guard}:handed:dry', '')
 return { denied, grants, missing }`);
 
 export const EXTEND = script(`
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -1174,7 +1861,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -1191,6 +1878,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
@@ -1284,7 +1976,7 @@ end
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
-return extendKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2])`);
+return withMarker(guard, extendKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2]))`);
 
 export const GRANT_NEXT_WAITER = script(`
 local function clockMs(isOptional)
@@ -1338,13 +2030,88 @@ local head = firstLiveWaiter(queue, waiters, clockMs())
 return head and handOver(resource, queue, waiters, head) and 0 or 1`);
 
 export const HEAL = script(`
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -1352,7 +2119,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -1369,6 +2136,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
@@ -1445,7 +2217,7 @@ end
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
-return healKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2])`);
+return withMarker(guard, healKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2]))`);
 
 export const RAISE_FENCE = script(`
 local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
@@ -1517,13 +2289,88 @@ local value = redis.pcall('GET', KEYS[1])
 return type(value) == 'string' and #value <= tonumber(ARGV[1]) and value`);
 
 export const READ_FENCE = script(`
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -1531,7 +2378,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -1548,6 +2395,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
@@ -1597,7 +2449,7 @@ local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
 local high = string.match(redis.call('GET', KEYS[1]) or '', '^(%d+)|%d+$')
-return high and tonumber(high) or -1`);
+return withMarker(guard, high and tonumber(high) or -1)`);
 
 export const RELEASE_QUEUED = script(`
 local function clockMs(isOptional)
@@ -1695,13 +2547,115 @@ end
 return releaseKeys(KEYS, 1, #KEYS, ARGV[1])`);
 
 export const RESTORE_FENCE = script(`
+local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
+local RETENTION_MS = '604800000'
+local function readHighWater(key)
+  local high, floor = string.match(redis.call('GET', key) or '', '^(%d+)|(%d+)$')
+  if not high then return nil end
+  return tonumber(high), tonumber(floor)
+end
+local function writeHighWater(key, high, floor)
+  redis.call('SET', key, string.format('%.0f|%.0f', high, floor))
+end
+local function fenceAbove(counter, high, floor)
+  return 1 + (counter and math.max(tonumber(counter), floor) or high)
+end
+local function nextFence(keys, first, last, high, floor, proposed, limit, now)
+  if not high then return { 0, 'fence', 0, 'lost', 0 } end
+  local fence = tonumber(proposed)
+  for index = first, last do fence = math.max(fence, fenceAbove(redis.call('GET', keys[index]), high, floor)) end
+  local beyond = fence - tonumber(limit)
+  if beyond > 0 then return { 0, 'fence', AHEAD_MS + math.ceil(beyond / FENCES_PER_MS), 'client', 0 } end
+  local ahead = math.ceil(fence / FENCES_PER_MS) + EPOCH_MS - now
+  if now > 0 and ahead > AHEAD_MS then return { 0, 'fence', ahead, 'node', 0 } end
+  return fence
+end
+local function writeCounters(keys, first, last, fence)
+  local text = string.format('%.0f', fence)
+  for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
+end
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -1709,7 +2663,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -1726,6 +2680,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
@@ -1774,17 +2733,98 @@ end
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
-redis.call('SET', KEYS[1], string.format('%.0f|%.0f', tonumber(ARGV[1]), tonumber(ARGV[1])), 'NX')
-return 0`);
+local value, high, floor = tonumber(ARGV[1]), readHighWater(KEYS[1])
+if not high or guard.autoKey then writeHighWater(KEYS[1], math.max(value, high or 0), math.max(value, floor or 0)) end
+local marker = guard.autoKey and ARGV[2] ~= '' and parseMarker(redis.call('GET', guard.autoKey))
+if marker and marker.id == ARGV[2] then
+  marker.hasFences = '1'
+  writeMarker(guard.autoKey, marker)
+end
+return withMarker(guard, 0)`);
 
 export const UNDRAIN = script(`
+local LONGEST_TTL_MIN = 60000
+local function parseMarker(text)
+  local marker = {}
+  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
+  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  return marker.id and marker
+end
+local function writeMarker(key, marker)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
+    marker.formerId, marker.hasFences, marker.admission)
+  return text, redis.pcall('SET', key, text).err
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
+local function updateFacts(guard, marker, flags, claimed)
+  local function has(flag) return string.find(flags, flag, 1, true) end
+  local isChanged, cause = false, nil
+  local function update(name, section, label, isAlwaysRead, causeOfChange)
+    local stored, value = marker[name], nil
+    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
+    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
+    if type(info) == 'table' then guard.lacksInfo = true end
+    if not value and (has('n') or stored == '') then value = claimed[name] end
+    if not value or value == '' or value == stored then return end
+    marker[name], isChanged = value, true
+    if stored ~= '' then cause = cause or causeOfChange end
+  end
+  update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
+  update('formerId', 'replication', 'master_replid2:', false, 'replica')
+  return isChanged, cause
+end
+local function checkMarker(guard)
+  local text = redis.pcall('GET', guard.autoKey) or ''
+  if type(text) == 'table' then
+    guard.report = { -2, '', 0, text.err, 0 }
+    return
+  end
+  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
+  if isKnown and guard.mode == 'auto' then return end
+  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
+  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
+  if not stored then cause = 'missing' end
+  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
+  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
+  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  local now = guard.now > 0 and guard.now or clockMs(true)
+  if now == 0 then now = tonumber(guard.args[8]) end
+  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
+  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
+  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
+  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
+  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local failure = nil
+  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
+  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
+end
+local function withMarker(guard, reply)
+  if not guard.report then return reply end
+  guard.report[6] = reply
+  return guard.report
+end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -1792,7 +2832,7 @@ local function openGuard(keys, args)
   }
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -1809,6 +2849,11 @@ local function readRunId(guard)
 end
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')

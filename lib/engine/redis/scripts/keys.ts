@@ -16,6 +16,9 @@ export const FENCE_KEY = "redlock:{guard}:fence";
 /** Key of the restart guard's marker: one per database and key prefix, without expiry, not listed as a lock. */
 export const MARKER_KEY = "redlock:{guard}:node";
 
+/** Key of the marker of the guard mode auto. It is separate, because the mode full replaces any other value of its own. */
+export const AUTO_MARKER_KEY = "redlock:{guard}:auto";
+
 /** The keys that the scripts of fair locks take after that of the resource. */
 export function queueKeys(resource: string): readonly Argument[] {
   return [QUEUE_KEY, WAITERS_KEY].map((name) => prefixed(`${name}:`, keyArgument(resource)));

@@ -1,4 +1,8 @@
+import type { Marker } from "@/lib/engine/core";
 import type { Connection, Reply } from "../connection/connection";
+import { isCrossSlot } from "../connection/denial";
+import { mayBeAboutMarker } from "../guard/auto-guard";
+import { type NodeGuard, unguardedInput } from "../guard/node-guard";
 import type { Exchange } from "../guard/server-time";
 import { BATCH } from "../lua/scripts.generated";
 import type { Script } from "../scripts/script";
@@ -18,9 +22,6 @@ const CHARACTERS_MAX = 16_384;
 const CANCELLED: Reply = { kind: "not_sent", reason: "canceled before it was sent" };
 const NEVER: Exchange = { sentAt: 0, receivedAt: 0 };
 
-/** How sharded servers refuse a script with keys in several hash slots, before they run it. */
-const CROSS_SLOT = /CROSSSLOT|same (hash )?slot/i;
-
 /** One callback per node with requests in this turn. They share one `nextTick`. */
 let turnEnds: (() => void)[] = [];
 
@@ -31,6 +32,7 @@ function endTurns(): void {
 }
 
 export interface BatcherSetup extends Admission {
+  readonly guard: Pick<NodeGuard, "wordsOfVote" | "auto">;
   readonly connection: Pick<Connection, "call" | "together">;
   /** False: each request is sent alone, at once. */
   readonly coalesce: boolean;
@@ -40,7 +42,7 @@ export interface BatcherSetup extends Admission {
    */
   isSingleServer(): boolean;
   /** Called once per request. */
-  onReply(item: Item, nodeIndex: number, reply: Reply, exchange: Exchange): void;
+  onReply(item: Item, nodeIndex: number, reply: Reply, exchange: Exchange, marker?: Marker): void;
 }
 
 /** Requests that are sent together. */
@@ -48,6 +50,8 @@ interface Call {
   /** Emptied once all are answered. */
   readonly items: Item[];
   readonly nodeIndex: number;
+  /** The error of an earlier try with the guard's keys. This one is sent without them. */
+  readonly markerError?: string;
 }
 
 /**
@@ -145,19 +149,29 @@ export class Batcher {
   #call(command: "evalsha" | "eval", script: Script, call: Call): void {
     const [first] = call.items;
     if (first === undefined) return;
-    const { keys, args } = script === BATCH ? inputOfBatch(call.items, this.#setup) : inputOfOne(first, this.#setup);
+    const { markerError } = call;
+    const admission =
+      markerError === undefined ? this.#setup : { ...this.#setup, guard: { wordsOfVote: unguardedInput } };
+    const { keys, args, guard } = script === BATCH ? inputOfBatch(call.items, admission) : inputOfOne(first, admission);
     const words = [command === "eval" ? script.source : script.sha, keys.length, ...keys, ...args];
     const sentAt = performance.now();
     this.#inFlight.push(call);
-    this.#setup.connection.call(command, words, (reply) => {
+    this.#setup.connection.call(command, words, (received) => {
       this.#remove(call);
-      if (reply.kind === "error" && this.#sendAgain(command, script, reply.reason, call)) return;
+      if (
+        received.kind === "error" &&
+        this.#sendAgain(command, script, received.reason, call, mayBeAboutMarker(received, guard))
+      )
+        return;
       const exchange = { sentAt, receivedAt: performance.now() };
+      const { auto } = this.#setup.guard;
+      if (markerError !== undefined && received.kind === "answer") auto?.noteRefusal(markerError);
+      const { reply, marker } = auto?.read(received, guard, exchange.receivedAt) ?? { reply: received };
       const { items, nodeIndex } = call;
       for (let index = 0; index < items.length; index += 1) {
         const item = items[index];
         const own = script === BATCH ? pickReply(reply, index, items.length) : reply;
-        if (item !== undefined) this.#setup.onReply(item, nodeIndex, own, exchange);
+        if (item !== undefined) this.#setup.onReply(item, nodeIndex, own, exchange, marker);
       }
       // A list that survives a few garbage collections is moved to V8's old generation, where it keeps alive what it contains, even when it is dead
       // itself. Each lock of the last second was then copied at every collection: half of the time, and most of the longest waits.
@@ -171,16 +185,18 @@ export class Batcher {
   }
 
   /** After a call that the server refused as a whole. @returns false when that cannot be repaired */
-  #sendAgain(command: "evalsha" | "eval", script: Script, reason: string, { items, nodeIndex }: Call): boolean {
+  #sendAgain(command: "evalsha" | "eval", script: Script, reason: string, call: Call, mayBeMarker: boolean): boolean {
+    const { items, nodeIndex } = call;
     const isUnknown = command === "evalsha" && reason.startsWith("NOSCRIPT");
     // A server checks the permission for every key before it runs anything, so one forbidden key fails the whole batch.
     const isDenied = script === BATCH && reason.startsWith("NOPERM");
-    const isCrossSlot = script === BATCH && CROSS_SLOT.test(reason);
-    if (!isUnknown && !isDenied && !isCrossSlot) return false;
-    this.#isSharded ||= isCrossSlot;
+    const isSharded = script === BATCH && isCrossSlot(reason);
+    if (!isUnknown && !isDenied && !isSharded && !mayBeMarker) return false;
+    this.#isSharded ||= isSharded;
     const left = items.filter((item) => this.#maySendAgain(item) || this.#cancel(item, nodeIndex));
-    if (!isUnknown) this.#sendSeparately({ items: left, nodeIndex });
-    else this.#call("eval", script, { items: left, nodeIndex });
+    if (isUnknown) this.#call("eval", script, { ...call, items: left });
+    else if (script === BATCH) this.#sendSeparately({ items: left, nodeIndex });
+    else this.#call("evalsha", script, { items: left, nodeIndex, markerError: reason });
     return true;
   }
 

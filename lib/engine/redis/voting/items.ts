@@ -3,14 +3,19 @@
 import type { FenceProposal, VoteSink } from "@/lib/engine/core";
 import type { Argument } from "../connection/command";
 import { keyArgument } from "../connection/key-bytes";
-import type { NodeGuard } from "../guard/node-guard";
+import type { GuardInput } from "../guard/auto-guard";
+import { type NodeGuard, unguardedInput } from "../guard/node-guard";
 import { counterKey, FENCE_KEY } from "../scripts/keys";
 import type { ScriptInput } from "../scripts/script";
 import { type AnyVote, type Request, tokenArgument, type Verb } from "../scripts/verbs";
 import { performance } from "../timers";
 
-/** For a batch without votes: guard mode "off". */
-const NO_VOTES: ScriptInput = { keys: [], args: [0, "off"] };
+const NO_VOTES = unguardedInput(0);
+
+/** The keys and arguments of a script call, with the guard's part of them. */
+export interface VoteInput extends ScriptInput {
+  readonly guard: GuardInput;
+}
 
 /** What one node adds to its votes. */
 export interface Admission {
@@ -74,18 +79,19 @@ export function itemOf(verb: Verb, asked: Request, sink: VoteSink<AnyVote>): Ite
 }
 
 /** For the script of the request's own verb. */
-export function inputOfOne(item: Item, { guard, notAfter }: Admission): ScriptInput {
+export function inputOfOne(item: Item, { guard, notAfter }: Admission): VoteInput {
   const { verb, keys, asked, ttlMs } = item;
-  if (!verb.isVote) return { keys, args: [asked.token] };
-  const admission = guard.wordsOfVote(notAfter(item));
+  if (!verb.isVote) return { keys, args: [asked.token], guard: NO_VOTES };
+  const admission = guard.wordsOfVote(notAfter(item), ttlMs);
   return {
     keys: [...keys, ...(verb.isFenced ? [FENCE_KEY] : []), ...admission.keys],
     args: [tokenArgument(asked), ttlMs, ...admission.args, ...wordsOfProposal(item)],
+    guard: admission,
   };
 }
 
 /** For `lua/batch.lua`, which takes runs of requests that differ only in keys and tokens. */
-export function inputOfBatch(items: readonly Item[], { guard, notAfter }: Admission): ScriptInput {
+export function inputOfBatch(items: readonly Item[], { guard, notAfter }: Admission): VoteInput {
   const keys: Argument[] = [];
   const runs: { readonly first: Item; readonly tokens: string[] }[] = [];
   for (const item of items) {
@@ -95,7 +101,8 @@ export function inputOfBatch(items: readonly Item[], { guard, notAfter }: Admiss
     else runs.push({ first: item, tokens: [tokenArgument(item.asked)] });
   }
   const deadlines = runs.filter(({ first }) => first.verb.isVote).map(({ first }) => notAfter(first));
-  const admission = deadlines.length === 0 ? NO_VOTES : guard.wordsOfVote(Math.max(...deadlines));
+  const ttlMs = Math.max(...runs.map(({ first }) => first.ttlMs));
+  const admission = deadlines.length === 0 ? NO_VOTES : guard.wordsOfVote(Math.max(...deadlines), ttlMs);
   const isFenced = runs.some(({ first }) => first.verb.isFenced);
   if (isFenced) keys.push(FENCE_KEY);
   keys.push(...admission.keys);
@@ -104,7 +111,7 @@ export function inputOfBatch(items: readonly Item[], { guard, notAfter }: Admiss
     args.push(first.verb.letter, tokens.length, first.asked.resources.length, first.ttlMs, notAfter(first));
     args.push(...wordsOfProposal(first), ...tokens);
   }
-  return { keys, args };
+  return { keys, args, guard: admission };
 }
 
 function wordsOfProposal({ proposal }: Item): readonly Argument[] {

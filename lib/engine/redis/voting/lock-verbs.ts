@@ -4,6 +4,7 @@ import {
   type Fault,
   type FenceReading,
   type HealRequest,
+  type Marker,
   type PromisedVerbs,
   passVote,
   type RaiseFenceRequest,
@@ -22,7 +23,15 @@ import { AwaitedReleases } from "./awaited-releases";
 import { Batcher } from "./batch";
 import { releaseResultOf } from "./clean-up";
 import { type Item, itemOf } from "./items";
-import { cannotVote, describeOutage, judge, type Queued, type ScriptVerbs, type VotingSetup } from "./script-verbs";
+import {
+  cannotVote,
+  describeOutage,
+  judge,
+  type Queued,
+  type ScriptVerbs,
+  type VotingSetup,
+  withMarker,
+} from "./script-verbs";
 
 /**
  * All verbs on one connection.
@@ -134,7 +143,13 @@ export class LockVerbs implements Verbs {
     return fault;
   }
 
-  readonly #onReply = ({ verb, asked, sink }: Item, nodeIndex: number, reply: Reply, exchange: Exchange): void => {
+  readonly #onReply = (
+    { verb, asked, sink }: Item,
+    nodeIndex: number,
+    reply: Reply,
+    exchange: Exchange,
+    marker?: Marker,
+  ): void => {
     const { sentAt, receivedAt } = exchange;
     if ("keepTryingForMs" in asked) this.#setup.cleanUp.add(asked, releaseResultOf(reply));
     else {
@@ -151,7 +166,8 @@ export class LockVerbs implements Verbs {
     const vote =
       (isDone ? verb.done : null) ?? describeOutage(this.#setup, asked, verb.voteOf(judgement, asked), reply);
     const receiver = !isDone && "keepTryingForMs" in asked ? this.#releases.watch(asked, sink) : sink;
-    receiver.vote(nodeIndex, vote, receivedAt - sentAt);
+    const isAcquire = verb === VERB.acquire || verb === VERB.acquireFenced;
+    receiver.vote(nodeIndex, isAcquire ? withMarker(vote, marker) : vote, receivedAt - sentAt);
   };
 }
 

@@ -3,6 +3,7 @@ import type {
   AcquireVote,
   Fault,
   FenceReading,
+  Marker,
   RaiseFenceRequest,
   RaiseFenceVote,
   ReleaseRequest,
@@ -14,6 +15,8 @@ import type { Argument } from "../connection/command";
 import type { Connection, Reply } from "../connection/connection";
 import { keyArgument } from "../connection/key-bytes";
 import type { TimeLimits } from "../connection/node-limits";
+import { type GuardInput, type MarkedReply, mayBeAboutMarker } from "../guard/auto-guard";
+import { unguardedInput } from "../guard/node-guard";
 import type { Health } from "../health/health";
 import { ACQUIRE_QUEUED, GRANT_NEXT_WAITER, RAISE_FENCE, READ_FENCE, RESTORE_FENCE } from "../lua/scripts.generated";
 import { FENCE_KEY, fenceKeys, queueKeys } from "../scripts/keys";
@@ -74,6 +77,12 @@ export function judge({ health }: VotingSetup, reply: Reply, resources: readonly
   return fault;
 }
 
+/** The vote of an acquire as `MarkedVote`. */
+export function withMarker<Vote extends { readonly kind: string }>(vote: Vote, marker: Marker | undefined): Vote {
+  const isVote = vote.kind === "granted" || vote.kind === "refused";
+  return marker !== undefined && isVote ? Object.assign({ marker }, vote) : vote;
+}
+
 /** A request of a fair lock. */
 export type Queued<Request extends AcquireRequest | ReleaseRequest> = Request & {
   readonly queue: NonNullable<Request["queue"]>;
@@ -92,7 +101,7 @@ export class ScriptVerbs {
 
   async acquire(request: Queued<AcquireRequest>): Promise<AcquireVote> {
     const { resources, ttlMs, proposal, queue } = request;
-    const { connection, health, limits, cleanUp } = this.#setup;
+    const { health, limits, cleanUp } = this.#setup;
     const fault = cannotVote(this.#setup);
     if (fault !== null) {
       if (queue.round === 1) cleanUp.noteUnsent(queue.waiter);
@@ -101,18 +110,19 @@ export class ScriptVerbs {
     cleanUp.noteSent(queue.waiter);
     const { guard } = health;
     const sentAt = performance.now();
-    const input = acquireInput(
-      request,
-      guard.wordsOfVote(guard.notAfter(request.timeLeftMs?.() ?? Math.min(limits.voteMs, ttlMs / 2))),
+    const { reply, marker } = await this.#runGuarded(
+      ACQUIRE_QUEUED,
+      (admission) => acquireInput(request, admission),
+      guard.wordsOfVote(guard.notAfter(request.timeLeftMs?.() ?? Math.min(limits.voteMs, ttlMs / 2)), ttlMs),
+      () => !request.isCancelled(),
     );
-    const reply = await runScript(connection.send, ACQUIRE_QUEUED, input, () => !request.isCancelled());
     if (reply.kind === "lost") cleanUp.doubt(queue.waiter, ttlMs);
     health.denial.note(reply);
     const judgement = judge(this.#setup, reply, resources, sentAt);
     if (reply.kind === "lost" || judgement.kind === "code") guard.noteTtl(ttlMs);
     if (judgement.kind === "code" || judgement.kind === "refused") guard.voted(sentAt);
     const vote = (proposal === undefined ? VERB.acquire : VERB.acquireFenced).voteOf(judgement, request) as AcquireVote;
-    return describeOutage(this.#setup, request, vote, reply);
+    return withMarker(describeOutage(this.#setup, request, vote, reply), marker);
   }
 
   /** Is sent on an unresponsive connection as well, where it waits behind its acquires. */
@@ -133,45 +143,69 @@ export class ScriptVerbs {
   async raiseFence(request: RaiseFenceRequest): Promise<RaiseFenceVote> {
     const { resources, token, fence } = request;
     const input = { keys: [...resources.map(keyArgument), ...fenceKeys(resources)], args: [token, fence] };
-    const judgement = await this.#run(RAISE_FENCE, input, request);
+    const { judgement } = await this.#run(RAISE_FENCE, input, request);
     if (judgement.kind === "missing") return judgement;
     if (judgement.kind !== "code") return voteOf(judgement);
     return judgement.code === 0 ? { kind: "raised" } : UNEXPECTED;
   }
 
   async readFence(): Promise<FenceReading> {
-    const judgement = await this.#run(READ_FENCE, this.#guarded(""));
-    if (judgement.kind === "code") return { kind: "high_water", fence: judgement.code < 0 ? null : judgement.code };
+    const { judgement, marker } = await this.#run(READ_FENCE, fenceInput("", ""));
+    if (judgement.kind === "code")
+      return { kind: "high_water", fence: judgement.code < 0 ? null : judgement.code, marker };
     return judgement.kind === "missing" || judgement.kind === "refused" ? UNEXPECTED : judgement;
   }
 
   async restoreFence(request: RestoreFenceRequest): Promise<RestoreFenceVote> {
-    const judgement = await this.#run(RESTORE_FENCE, this.#guarded(request.fence), request);
+    const { judgement } = await this.#run(RESTORE_FENCE, fenceInput(request.fence, request.markerId ?? ""), request);
     if (judgement.kind === "missing" || judgement.kind === "refused") return UNEXPECTED;
     if (judgement.kind !== "code") return judgement;
     if (request.isGuess) this.#setup.health.fencesGuessed();
     return { kind: "restored" };
   }
 
-  /** Keys and arguments of a script that the server refuses to execute too late, or when it may have lost votes. @param value ARGV[1] */
-  #guarded(value: Argument): ScriptInput {
-    const { limits, health } = this.#setup;
-    const { keys, args } = health.guard.words(health.guard.notAfter(limits.voteMs));
-    return { keys: [FENCE_KEY, ...keys], args: [value, "", ...args] };
-  }
-
+  /** @param input of a script without the guard; or as a function, of one that the server refuses to execute too late, or when it may have lost votes */
   async #run(
     script: Script,
-    input: ScriptInput,
+    input: ScriptInput | GuardedInput,
     { resources = [], isCancelled }: Partial<Pick<RaiseFenceRequest, "resources" | "isCancelled">> = {},
-  ): Promise<Judgement> {
+  ): Promise<{ readonly judgement: Judgement; readonly marker?: Marker | undefined }> {
     const fault = cannotVote(this.#setup);
-    if (fault !== null) return fault;
+    if (fault !== null) return { judgement: fault };
+    const { connection, health, limits } = this.#setup;
     const sentAt = performance.now();
-    const reply = await runScript(this.#setup.connection.send, script, input, () => !isCancelled?.());
-    this.#setup.health.denial.note(reply);
-    return judge(this.#setup, reply, resources, sentAt);
+    const mayContinue = (): boolean => !isCancelled?.();
+    const { reply, marker }: MarkedReply =
+      typeof input === "function"
+        ? await this.#runGuarded(script, input, health.guard.words(health.guard.notAfter(limits.voteMs)), mayContinue)
+        : { reply: await runScript(connection.send, script, input, mayContinue) };
+    health.denial.note(reply);
+    return { judgement: judge(this.#setup, reply, resources, sentAt), marker };
   }
+
+  /** Runs a script again without the marker of the guard mode auto, if the server refuses its keys. */
+  async #runGuarded(
+    script: Script,
+    input: GuardedInput,
+    guard: GuardInput,
+    mayContinue: () => boolean,
+  ): Promise<MarkedReply> {
+    const { connection, health } = this.#setup;
+    const reply = await runScript(connection.send, script, input(guard), mayContinue);
+    if (reply.kind !== "error" || !mayBeAboutMarker(reply, guard) || !mayContinue()) {
+      return health.guard.auto?.read(reply, guard, performance.now()) ?? { reply };
+    }
+    const second = await runScript(connection.send, script, input(unguardedInput(Number(guard.args[0]))), mayContinue);
+    if (second.kind === "answer") health.guard.auto?.noteRefusal(reply.reason);
+    return { reply: second };
+  }
+}
+
+/** The whole input of a script, from the guard's part of it. */
+type GuardedInput = (guard: ScriptInput) => ScriptInput;
+
+function fenceInput(value: Argument, markerId: string): GuardedInput {
+  return ({ keys, args }) => ({ keys: [FENCE_KEY, ...keys], args: [value, markerId, ...args] });
 }
 
 function acquireInput(

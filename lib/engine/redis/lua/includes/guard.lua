@@ -1,6 +1,7 @@
 --[[
   The restart guard decides whether a vote of this node counts, in the same atomic step as the vote. Releases do not use
-  it. Its state is the marker, a string of six fields separated by "|":
+  it. For the mode auto, see auto-guard.lua. In the modes full and connection, its state is the marker, a string of six
+  fields separated by "|":
 
     runId       run_id of the server that wrote it
     untilMs     end of the quarantine, on the node's clock
@@ -30,11 +31,17 @@
     { 0, 'unverified', 0, '', longest TTL }            restarted, and durability has not been read again
     { 0, 'config', 0, membership, longest TTL }        the client has another list of nodes
 ]]
+--- @include "auto-guard"
 --- @include "clock"
 
--- Removes the marker from `keys`, and returns the state that the other functions take.
+-- Removes the markers from `keys`, and returns the state that the other functions take. Only the modes full and
+-- connection have `key`.
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  if args[4] == 'auto' or args[4] == 'recheck' then
+    local now = deadline > 0 and clockMs(true) or 0
+    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
+  end
   return {
     key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
@@ -45,7 +52,7 @@ end
 
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
 
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
 
 -- The key `name` with the same prefix as the marker.
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
@@ -72,6 +79,11 @@ end
 -- the run_id, because it costs more than all the rest.
 local function checkGuard(guard, cannotGrant)
   if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if guard.autoKey then
+    local full = redis.pcall('GET', guard.fullKey)
+    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    checkMarker(guard)
+  end
   if not guard.key then return nil end
   guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
     string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
