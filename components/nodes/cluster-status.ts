@@ -1,4 +1,12 @@
-import { assessAvailability, type Cluster, countOf, describeOtherClients, describeUnknownRoles } from "@/lib/contract";
+import {
+  assessAvailability,
+  type Cluster,
+  countOf,
+  describeOtherClients,
+  describeRecentLosses,
+  describeUnknownRoles,
+  findEmptiedQuorum,
+} from "@/lib/contract";
 import { nodeLook } from "./node-looks";
 
 /** Summary of all nodes. */
@@ -48,13 +56,13 @@ export function clusterStatus(cluster: Cluster): ClusterStatus {
         meaning: `This console cannot acquire locks. ${describeOtherClients(cluster)}`,
       };
     }
-    // A quarantine or drain stops every client with the restart guard, not only this console.
+    // A quarantine or drain stops every client with the full restart guard, not only this console.
     const guarded = nodes.filter(
       ({ openToOthers, condition }) => openToOthers && (condition === "quarantined" || condition === "drained"),
     );
     const others =
       guarded.length > canLose
-        ? "Only clients without the restart guard may still acquire locks."
+        ? "Only clients without the full restart guard may still acquire locks."
         : describeOtherClients(cluster);
     return {
       locking: "unknown",
@@ -62,6 +70,10 @@ export function clusterStatus(cluster: Cluster): ClusterStatus {
       title: "This console cannot acquire or extend locks",
       meaning: `${n === 1 ? `${single} up` : votes}. ${others}`,
     };
+  }
+  if (findEmptiedQuorum(cluster).length > 0) {
+    const title = `${n === 1 ? single : "A quorum"} restarted empty`;
+    return { locking: "unknown", tone: "risk", title, meaning: describeRecentLosses(cluster) };
   }
   if (n === 1)
     return { locking: "works", tone: "ok", title: `${single} up`, meaning: "The console can acquire locks." };

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { ClusterNode } from "@/lib/contract";
+import type { Cluster, ClusterNode } from "@/lib/contract";
 import { type FaultBody, formatDuration, healFault, setFault } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
@@ -73,12 +73,17 @@ export function RestoreButtons({ nodes }: { readonly nodes: readonly ClusterNode
 
 type Props = {
   readonly node: ClusterNode;
-  /** Quarantine after a start without data, milliseconds; 0 if the restart guard is off. */
-  readonly quarantineMs: number;
+  readonly guard: Cluster["guard"];
 };
 
+function describeEmptyStart({ mode, quarantineMs }: Cluster["guard"]): string {
+  if (mode === "off") return "The restart guard is off, so it grants locks immediately.";
+  if (mode === "auto") return "The restart guard refuses such a lock while another node has its key.";
+  return `It is quarantined for ${formatDuration(quarantineMs)}, until all lost locks have expired.`;
+}
+
 /** Buttons that cause and end faults of an embedded node, depending on its state. */
-export function FaultControls({ node, quarantineMs }: Props) {
+export function FaultControls({ node, guard }: Props) {
   const { isBusy, problem, act: run } = useAct();
   const blocked = useBlockedReason(undefined, "admin");
   const button = (label: string, onClick: () => void, title?: string) => (
@@ -101,11 +106,7 @@ export function FaultControls({ node, quarantineMs }: Props) {
     >
       <p className="rounded-lg bg-risk-soft px-3.5 py-2.5">
         The node loses all keys and could grant a lock that is still held.{" "}
-        <TextWithDurations>
-          {quarantineMs > 0
-            ? `It is quarantined for ${formatDuration(quarantineMs)}, until all lost locks have expired.`
-            : "The restart guard is off, so it grants locks immediately."}
-        </TextWithDurations>
+        <TextWithDurations>{describeEmptyStart(guard)}</TextWithDurations>
       </p>
       <DialogActions>
         <CloseButton>Cancel</CloseButton>

@@ -1,6 +1,6 @@
 import { ShieldAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { type Cluster, readableKey } from "@/lib/contract";
+import { type Cluster, describeRecentLosses, groupedBy, readableKey } from "@/lib/contract";
 import { change, type Timed, useLocksNamed } from "@/lib/web";
 import { Fold } from "../locks/detail/fold";
 import { useBlockedReason } from "../locks/use-blocked-reason";
@@ -13,7 +13,7 @@ import { TimeLeft } from "../ui/time-left";
 import { useAct } from "../ui/use-act";
 import { NodeText } from "./node-text";
 
-/** Nodes that the restart guard keeps from voting, with a button that ends their quarantine. */
+/** Nodes that the restart guard has quarantined, with a button that ends their quarantine. */
 export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
   const blocked = useBlockedReason(undefined, "admin");
   const barred = cluster.nodes.filter(
@@ -24,35 +24,77 @@ export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
     return (
       <Fold label="The restart guard is off">
         <p className="max-w-3xl text-[13.5px] text-mute">
-          A node that restarts without its data may grant a lock that is still held. With{" "}
-          <code>REDLOCK_GUARD=full</code>, this console takes no locks on it until its lost locks have expired. The
-          guard protects only clients that enable it, and requires <code>maxmemory-policy noeviction</code>.
+          A node that restarts without its data may grant this console a lock that is still held. To guard against that,
+          remove <code>REDLOCK_GUARD=off</code>. Applications have their own setting.
         </p>
       </Fold>
     );
   }
-  if (barred.length === 0) return null;
-  const longestMs = Math.max(0, ...barred.map(({ quarantinedForMs }) => quarantinedForMs));
+  const losses = cluster.nodes.flatMap((node) =>
+    node.recentLoss && !barred.includes(node) ? { id: node.id, ...node.recentLoss } : [],
+  );
+  if (barred.length + losses.length === 0) return null;
   return (
-    <div className="flex flex-wrap items-center gap-x-4 gap-y-2 rounded-xl border border-line bg-panel px-4 py-3">
+    <section
+      aria-label="Quarantine"
+      className="flex flex-wrap items-center gap-x-4 gap-y-2 rounded-xl border border-line bg-panel px-4 py-3"
+    >
       <ShieldAlert aria-hidden className="size-5 text-risk" />
-      <p className="min-w-0 grow basis-64">
-        <b>
-          {barred.length === 1 ? "Node" : "Nodes"} <NodeText>{barred.map(({ id }) => id).join(", ")}</NodeText>{" "}
-          {cluster.n === 1 ? "is blocked by the restart guard" : "cannot vote"}
-        </b>
-        {longestMs > 0 && (
-          <>
-            {" "}
-            for <TimeLeft remainingMs={longestMs} takenAt={cluster.takenAt} over="a moment" />
-          </>
+      <div className="grid min-w-0 grow basis-64 gap-1">
+        {barred.length > 0 && (
+          <Quarantine
+            nodes={barred}
+            state={cluster.n === 1 ? "is blocked by the restart guard" : "cannot vote"}
+            takenAt={cluster.takenAt}
+          >
+            lock data may have been lost. End the quarantine early only if no client holds a lock.
+          </Quarantine>
         )}
-        : lock data may have been lost. End the quarantine early only if no client holds a lock.
-      </p>
+        {Array.from(
+          groupedBy(losses, ({ reason }) => reason),
+          ([reason, nodes]) => (
+            <Quarantine
+              key={reason}
+              nodes={nodes}
+              state={nodes.length === 1 ? "is quarantined" : "are each quarantined"}
+              takenAt={cluster.takenAt}
+            >
+              {reason}.
+            </Quarantine>
+          ),
+        )}
+        {losses.length > 0 && <p className="text-[13.5px] text-mute">{describeRecentLosses(cluster)}</p>}
+      </div>
       <Button disabledReason={blocked} onClick={() => openOverlay(<BootstrapDialog />)}>
         End quarantine…
       </Button>
-    </div>
+    </section>
+  );
+}
+
+type QuarantineProps = {
+  readonly nodes: readonly { readonly id: string; readonly quarantinedForMs: number }[];
+  readonly state: string;
+  readonly takenAt: number | null;
+  /** The cause. */
+  readonly children: ReactNode;
+};
+
+function Quarantine({ nodes, state, takenAt, children }: QuarantineProps): ReactNode {
+  const longestMs = Math.max(...nodes.map(({ quarantinedForMs }) => quarantinedForMs));
+  return (
+    <p>
+      <b>
+        {nodes.length === 1 ? "Node" : "Nodes"} <NodeText>{nodes.map(({ id }) => id).join(", ")}</NodeText> {state}
+      </b>
+      {longestMs > 0 && (
+        <>
+          {" "}
+          for <TimeLeft remainingMs={longestMs} takenAt={takenAt} over="a moment" />
+        </>
+      )}
+      : {children}
+    </p>
   );
 }
 

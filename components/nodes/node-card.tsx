@@ -89,7 +89,7 @@ export function NodeCard({ node, cluster, onHide }: Props) {
       {node.state !== "down" && node.role !== "sentinel" && <MirrorLine mirror={node.mirror} />}
       {node.identification && node.role !== "sentinel" && <IdentificationLine {...node.identification} />}
       {quarantineMs > 0 && <DrainControls node={node} />}
-      {embedded && <FaultControls node={node} quarantineMs={quarantineMs} />}
+      {embedded && <FaultControls node={node} guard={cluster.guard} />}
     </article>
   );
 }

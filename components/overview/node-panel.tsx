@@ -95,8 +95,8 @@ function LostVotes({ summary, nextStep, items }: NonNullable<Issue["lostVotes"]>
   );
 }
 
-function getFault({ faults }: ClusterNode): string {
-  return faults[0] ?? "This console cannot acquire locks there.";
+function getFault({ faults, recentLoss }: ClusterNode): string {
+  return faults[0] ?? (recentLoss ? `${capitalize(recentLoss.reason)}.` : "This console cannot acquire locks there.");
 }
 
 /**
@@ -113,7 +113,9 @@ function Faults({ nodes, cluster }: Pick<Props, "cluster"> & { readonly nodes: r
   return (
     <ul aria-label="Faults" className="grid gap-1 text-[13px] text-mute">
       {Array.from(groupedBy(nodes, describeFault), ([fault, group]) => {
-        const quarantinedForMs = Math.max(...group.map((node) => node.quarantinedForMs));
+        const quarantinedForMs = Math.max(
+          ...group.map((node) => node.quarantinedForMs || (node.recentLoss?.quarantinedForMs ?? 0)),
+        );
         // The address of a node that has never responded may be the fault.
         const unanswered = group.filter(
           ({ state, lastAnswerMsAgo, shards }) => state === "down" && lastAnswerMsAgo === null && !shards,

@@ -28,6 +28,7 @@ export function ServerKeys({ cluster, isFirstRun }: Props): ReactNode {
   const isSampled = maySample && (wasAsked || keys <= UNASKED_KEYS_MAX);
   const sample = useKeySample(isSampled ? (keys <= LIVE_KEYS_MAX ? "live" : "once") : "off");
   const names = pickSampledNames(sample.data?.groups ?? []);
+  const hasOnlyHelperKeys = keys > 0 && keys <= LIVE_KEYS_MAX && sample.data?.groups.length === 0;
   if (counts.length === 0 || (isFirstRun && names.length === 0)) return null;
   return (
     <section
@@ -40,9 +41,10 @@ export function ServerKeys({ cluster, isFirstRun }: Props): ReactNode {
           {countOf(keys, "key")} in this database.
         </b>{" "}
         <span className="text-mute">
-          {keys === 0
+          {keys === 0 || hasOnlyHelperKeys
             ? "A lock has a key only while it is held."
             : "A lock with a plain name and value may not be recognized."}
+          {hasOnlyHelperKeys && " A lock library may leave helper keys, such as the marker of the restart guard."}
         </span>
       </p>
       {names.length > 0 && (

@@ -69,7 +69,7 @@ export const quarantined: Rule = {
     return [
       problemOf("quarantined", [...now, ...unknown], {
         title: now.length === 1 ? `Node ${namesOf(now)} is quarantined` : `Nodes ${namesOf(now)} are quarantined`,
-        text: `${quarantineReason === null ? "" : `Reason: ${quarantineReason}. `}Only clients that use the restart guard are affected. The quarantine ends automatically within ${formatDuration(cluster.guard.quarantineMs)}.`,
+        text: `${quarantineReason === null ? "" : `Reason: ${quarantineReason}. `}Only clients that use the full restart guard are affected. The quarantine ends automatically within ${formatDuration(cluster.guard.quarantineMs)}.`,
         nextStep: "Wait. If no client holds a lock, you can end the quarantine on the Nodes page.",
       }),
     ];

@@ -26,8 +26,8 @@ export function readCluster(env: Variables, context: ReadContext) {
     hasPassword: hasPasswordFile(env, context),
   });
   const nodes = withCommonFiles(values, errors);
-  // On existing masters the guard would begin with a minute without any lock, so their operator must choose it.
-  const guard = values.guard ?? (nodes === null ? "full" : "off");
+  // The embedded nodes also demonstrate Drain, which needs the full guard.
+  const guard = values.guard ?? (nodes === null ? "full" : "auto");
   const effective = { ...values, nodes, guard, showValues: values.showValues ?? nodes === null };
   // The files are now options of the URLs.
   const { passwordFile: _password, tlsCa: _ca, tlsCert: _cert, tlsKey: _key, ...settings } = effective;

@@ -60,16 +60,16 @@ export const CLUSTER_SETTINGS = {
   }),
   maxTtlMs: setting("REDLOCK_MAX_TTL_MS", schema.duration(10, schema.DAY_MS), 60_000, {
     value: "MS",
-    help: "longest TTL that your applications use; the restart guard keeps a restarted node from voting for this long; if you set it, the console refuses requests for longer TTLs",
+    help: "longest TTL that your applications use; the full restart guard keeps a restarted node from voting for this long; if you set it, the console refuses requests for longer TTLs",
   }),
   clockErrorMs: setting("REDLOCK_CLOCK_ERROR_MS", schema.duration(0, 60_000), 0, {
     value: "MS",
     help: "maximum clock error of a node; a lock's validity is shortened by twice this value",
   }),
-  guard: optional("REDLOCK_GUARD", schema.oneOf("full", "connection", "off"), {
+  guard: optional("REDLOCK_GUARD", schema.oneOf("auto", "full", "connection", "off"), {
     value: "MODE",
-    help: "when the restart guard checks whether a node has restarted: full (in each vote), connection (once per connection; unsafe behind a proxy) or off",
-    defaultText: "off; full on the embedded cluster",
+    help: "mode of the restart guard for the locks that the console and run acquire: auto, full (a node that may have lost keys has no vote at all), connection (as full, but checked once per connection; unsafe behind a proxy) or off",
+    defaultText: "auto; full on the embedded cluster",
   }),
   readOnly: setting("REDLOCK_READ_ONLY", schema.boolean, false, { help: "reject all changes" }),
   identifyHolders: setting("REDLOCK_IDENTIFY_HOLDERS", schema.boolean, false, {

@@ -287,7 +287,7 @@ export interface Master extends LockNode {
    * guard*, which keeps a node that may have lost its keys from voting for a while: its *quarantine*.
    */
   bootstrap(): Promise<BootstrapAnswer>;
-  /** Excludes the node from votes for a planned restart. Only with a restart guard, and only while it votes. */
+  /** Excludes the node from votes for a planned restart. Only with the full restart guard, and only while it votes. */
   drain(): Promise<DrainAnswer>;
   /** Lets a drained node vote again: at once if this process drained it, else after a quarantine. */
   undrain(): Promise<DrainAnswer>;

@@ -125,6 +125,7 @@ function nodeOf(
     process: own === undefined ? null : { ...own.process() },
     quarantinedForMs: Math.round(status.quarantinedForMs),
     quarantineReason: status.quarantineReason,
+    recentLoss: isDown ? undefined : toShownLoss(status),
     undrainable: status.isUndrainable,
     condition: status.condition,
     voting: canGrant(status),
@@ -159,6 +160,14 @@ function nodeOf(
   };
 }
 
+function toShownLoss({ recentLoss }: MasterStatus): ClusterNode["recentLoss"] {
+  if (!recentLoss) return undefined;
+  const { cause, quarantinedForMs, isEmptied } = recentLoss;
+  // The marker is no longer missing, and nothing shows that such a node ever had a lock.
+  const reason = cause === "missing" ? "it is new to the engine, or was flushed or restarted empty" : recentLoss.reason;
+  return { cause, reason, quarantinedForMs, isEmptied };
+}
+
 function listNodeRising(master: Master, { evictionPolicy }: MasterStatus): ClusterNode["rising"] {
   const counters = (master.listRising?.() ?? []).filter(({ mayBeHarmless }) => !mayBeHarmless);
   const rising = counters.slice(0, RISING_MAX).map((each) => ({
@@ -188,7 +197,7 @@ function isOpenToOthers(status: MasterStatus, isSingleServer: boolean): boolean 
 const BEHIND_PROXY =
   "The address probably points to a proxy such as twemproxy, which does not forward SCAN. Connect the console to the Redis server behind it. If it shards keys over several, give each its own cluster: they form no quorum.";
 
-/** Replicas of one server, and Sentinel without the guard, are normal set-ups: they get a note and raise no issue. */
+/** Replicas of one server, and Sentinel without the full guard, are normal set-ups: they get a note and raise no issue. */
 function describeSetup(status: MasterStatus, isSingleServer: boolean): { faults: string[]; notes: string[] } {
   const { replica, needsGuard, isBehindProxy, state } = status;
   let faults = [...status.faults];

@@ -134,7 +134,7 @@ export function openCluster(
   const begin = async (): Promise<void> => {
     await Promise.all([connected(masters, clock), loadStoredPast({ store, audit }, inventory, clocks)]);
     announceGuard(guard, config);
-    if (embedded !== null && guard.mode !== "off") await admitOwnCluster(masters, clock);
+    if (embedded !== null && guard.isFull) await admitOwnCluster(masters, clock);
     if (readsAll && !stopping.aborted) await inventory.start();
     if (!measures || stopping.aborted) return;
     alerts.start();
@@ -178,7 +178,7 @@ export function openCluster(
     patternsRead: patterns.patternsRead,
     notes: new Notes(store),
     discovery: new Discovery({ masters, ...clocks, layouts, rules, ...patterns }),
-    isGuarded: guard.mode !== "off",
+    guard,
     onAction: (entry) => {
       for (const each of [inventory.record, events]) each.noteAction(entry);
       for (const each of entriesByLock(entry)) tally.noteAction(each);

@@ -60,7 +60,7 @@ export function configureConnection(config: Config, connection: SavedConnection,
     readOnly: readOnly || config.readOnly,
     identifyHolders: connection.identifyHolders ?? config.identifyHolders,
     showValues: connection.showValues === true,
-    guard: config.isGuardChosen ? config.guard : "off",
+    guard: config.isGuardChosen ? config.guard : "auto",
   };
 }
 

@@ -10,15 +10,15 @@ const ADMIT_MS_MAX = 3000;
 const ADMIT_PAUSE_MS = 50;
 
 /**
- * The restart guard. By default it is only on for the embedded cluster: other masters without a marker may be new or may have lost their data,
- * so their first use under the guard begins with a quarantine. Off in a read-only console, since the guard writes markers.
+ * The restart guard. A read-only console never uses the full guard, whose checks write markers. In the mode auto only
+ * votes write them, so that console still reads the losses that engine clients have found.
  *
  * @param urls as the masters are connected to
  * @throws RangeError for a URL that cannot be used
  */
 export function guardOf(config: Config, embedded: EmbeddedCluster | null, urls: readonly string[]): Guard {
   return new Guard({
-    mode: config.readOnly ? "off" : config.guard,
+    mode: config.readOnly && config.guard !== "off" ? "auto" : config.guard,
     isReadOnly: config.readOnly,
     maxTtlMs: config.maxTtlMs,
     // Other clients name the embedded servers, not the links to them on which faults are done.
@@ -58,19 +58,9 @@ export function announceAddresses(masters: readonly Master[]): void {
   }
 }
 
-/** Logs how the guard treats the masters, where an operator may want to change that. */
-export function announceGuard({ mode, quarantineMs }: Guard, { nodes, isGuardChosen, readOnly }: Config): void {
-  if (nodes === null || readOnly) return;
-  if (mode === "off" && !isGuardChosen) {
-    log(
-      "info",
-      "The restart guard is off: a node that restarts without its data may vote twice. REDLOCK_GUARD=full makes this console quarantine it, and requires maxmemory-policy noeviction. See docs/restart-guard.md.",
-    );
-  } else if (mode !== "off") {
-    const seconds = Math.ceil(quarantineMs / 1000);
-    log(
-      "info",
-      `Nodes that are new to the restart guard vote after ${formatDuration(seconds * 1000)}, or once they are bootstrapped.`,
-    );
-  }
+/** Logs the first quarantine of the full guard, which an operator may want to end. */
+export function announceGuard({ isFull, quarantineMs }: Guard, { nodes }: Config): void {
+  if (nodes === null || !isFull) return;
+  const duration = formatDuration(Math.ceil(quarantineMs / 1000) * 1000);
+  log("info", `Nodes that are new to the restart guard vote after ${duration}, or once they are bootstrapped.`);
 }

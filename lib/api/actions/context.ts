@@ -14,6 +14,7 @@ import { encodePermissions } from "@/lib/contract";
 import type { Notes, Store, StoredRules } from "@/lib/database";
 import type { EmbeddedCluster } from "@/lib/embedded";
 import type { RedlockEngine } from "@/lib/engine/core";
+import type { Guard } from "@/lib/engine/redis";
 import type { AuditLog, HoldRecorder } from "@/lib/history";
 import type { Demonstration, Lab } from "@/lib/lab";
 import type { Discovery, IncidentLog, Inventory, LockRules } from "@/lib/locks";
@@ -138,8 +139,7 @@ export interface ClusterServices {
   /** Null where the masters are not the console's own. */
   readonly embedded: EmbeddedCluster | null;
   readonly demonstration: Demonstration | null;
-  /** The restart guard is on. */
-  readonly isGuarded: boolean;
+  readonly guard: Pick<Guard, "mode" | "isFull">;
   /** A longer TTL is refused, milliseconds. */
   readonly maxTtlMs: number;
   /** Epoch milliseconds. */

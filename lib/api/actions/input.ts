@@ -112,15 +112,6 @@ export function checkTtl({ cluster: { maxTtlMs, engine } }: ActionContext, ttlMs
   }
 }
 
-/** @throws AppError guard_off */
-export function checkGuard({ cluster: { isGuarded } }: ActionContext): void {
-  if (isGuarded) return;
-  throw new AppError(
-    "guard_off",
-    "The restart guard is off, so no node is quarantined. Enable it with REDLOCK_GUARD=full.",
-  );
-}
-
 /** @throws AppError not_found */
 export function masterNamed({ cluster: { masters } }: ActionContext, node: string): Master {
   const master = masters.find(({ id }) => id === node);

@@ -23,7 +23,7 @@ export const config: LocalCommand = {
     );
     const { nodes, clusters, dataDir } = settings.config;
     for (const saved of nodes === null && clusters === null ? readSavedConnections(dataDir) : []) {
-      const guard = settings.config.isGuardChosen ? [] : ["REDLOCK_GUARD=off"];
+      const guard = settings.config.isGuardChosen ? [] : ["REDLOCK_GUARD=auto"];
       const own = [...describeConnection(saved).settings, ...guard].join(" ");
       output.note(
         `The settings above are those of the embedded nodes. The saved connection ${saved.id} has ${plain(own)}`,

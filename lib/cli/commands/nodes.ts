@@ -3,8 +3,10 @@ import {
   type Cluster,
   type ClusterNode,
   describeOtherClients,
+  describeRecentLosses,
   describeShardOutage,
   describeUnknownRoles,
+  formatDuration,
   nameRedisCluster,
   servesApplications,
 } from "@/lib/contract";
@@ -34,14 +36,19 @@ export const nodes: Command = {
       ]);
       printTable(["NODE", "ADDRESS", "STATE", "CONDITION", "VERSION"], rows, output);
       for (const node of all) {
-        const { faults, notes = [], identification } = node;
+        const { faults, notes = [], identification, recentLoss } = node;
         const id = nameRedisCluster(node, cluster) ?? node.id;
         const servers = node.isCopy ? [] : describeNodeServers(node, cluster.readAt);
         if (servers.length > 0) for (const line of ["", `Servers of ${id}:`, ...servers]) output.print(plain(line));
         for (const text of [...faults, ...notes]) output.note(`${id}: ${plain(text)}`);
+        if (recentLoss) {
+          const left = formatDuration(Math.ceil(recentLoss.quarantinedForMs / 1000) * 1000);
+          output.note(`${id}: Quarantined for up to ${left}: ${plain(recentLoss.reason)}.`);
+        }
         if (identification?.reason)
           output.note(`${id}: Identify holders is ${identification.state}: ${plain(identification.reason)}.`);
       }
+      if (all.some(({ recentLoss }) => recentLoss)) output.note(describeRecentLosses(cluster));
       if (identifyHolders)
         output.note(
           "Identify holders is turned on. Only a running console traces: ask it with --url whether a node is paused or refuses.",
@@ -53,7 +60,7 @@ export const nodes: Command = {
 
 function describeCondition({ state, condition, replicaOf, needsGuard }: ClusterNode): string {
   if (replicaOf !== undefined && state !== "down") return "replica";
-  return needsGuard ? "guard off" : condition;
+  return needsGuard ? "needs full guard" : condition;
 }
 
 function summarize(cluster: Cluster): string {

@@ -193,8 +193,8 @@ export class RedisCluster {
     const twin = clusterIds.twinOf(id);
     if (twin !== null)
       return `the same Redis Cluster as node ${twin}, and a cluster has one vote: list one address per cluster`;
-    return guard !== undefined && guard.mode !== "off"
-      ? "cluster mode is on, which the restart guard does not support: set REDLOCK_GUARD=off to acquire locks, for this cluster only, and accept that a failover can lose them"
+    return guard?.isFull
+      ? "cluster mode is on, which the full restart guard does not support: set REDLOCK_GUARD=auto to acquire locks, for this cluster only, and accept that a failover can lose them"
       : null;
   }
 

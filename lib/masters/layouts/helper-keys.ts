@@ -6,10 +6,18 @@ import { isGuardKey } from "@/lib/engine/core";
  */
 export const LOCK_LIKE_NAME = /(?<![bc])lock|mutex|(?<!re)lease|semaphore|leader(?!board)/i;
 
+const GUARD_MARKER = /redlock:\{guard\}:(?:auto|node)$/;
+
+/** Whether it is a marker of the engine's restart guard, with or without the key prefix of an application. */
+export function isGuardMarker(key: string): boolean {
+  return GUARD_MARKER.test(key);
+}
+
 /** Keys that clients store in addition to their locks. They are not locks, and deleting them would do harm. */
 const HELPER_KEYS: readonly RegExp[] = [
   // The engine's client records, under the key prefix of an application.
   /redlock:\{guard\}:(?:clients$|client:|owner:)/,
+  GUARD_MARKER,
   /^redisson_/,
   /:rwlock_timeout:/,
   /:stalled(-check)?$/,

@@ -1,5 +1,6 @@
 import { fingerprintOf } from "@/lib/engine/redis";
 import { type LossCause, Losses } from "@/lib/engine/redis/node-api";
+import { isGuardMarker } from "@/lib/masters/layouts";
 import type { KeyReading, ReadAnswer, ScanAnswer } from "../master";
 
 /** Number of keys that are remembered, and how many are taken from one reply. */
@@ -108,7 +109,8 @@ export class KeyLosses extends Losses {
 
   #note(reading: KeyReading, now: number): void {
     const { resource, type, value, elements, remainingMs } = reading;
-    if (type === "none" || type === "unknown") return;
+    // A marker is no lock, and the restart guard rewrites it after a restart that lost nothing.
+    if (type === "none" || type === "unknown" || isGuardMarker(resource)) return;
     const content = fingerprintOf(JSON.stringify([type, value, elements]));
     const before = this.#keys.get(resource);
     // Deleted first, so that the map stays in the order of the last reading.

@@ -2,6 +2,7 @@
 
 import { type Call, copyText, isScript } from "../parse/calls";
 import { findRoles } from "../parse/command-syntax";
+import { withoutGuard } from "../parse/guard-markers";
 
 const NAMES_MAX = 200;
 const NAME_LENGTH_MAX = 1000;
@@ -18,7 +19,7 @@ export class OtherKeys {
   }
 
   add(call: Call): void {
-    const keys = new Set(listKeys(call));
+    const keys = new Set(listKeys(withoutGuard(call)));
     if (keys.size > 0) this.commands += 1;
     for (const key of keys) {
       if (key.length > NAME_LENGTH_MAX || !key.toLowerCase().includes(this.#part)) continue;

@@ -6,6 +6,7 @@ import { hash } from "node:crypto";
 import { isUnlockKey } from "@/lib/masters/layouts";
 import { type Call, copyText, isScript, unescapeBytes } from "./calls";
 import { type Effect, listEffects } from "./commands";
+import { withoutGuard } from "./guard-markers";
 import { READING_SCRIPTS, REMOVAL_SCRIPTS } from "./own-commands";
 
 /** What one call (a command or a script) did to one key. */
@@ -64,7 +65,8 @@ function splitTokens(word: string, hasWritten: boolean): string[] {
   return TAKEOVER_TOKENS.test(word) ? word.split("\\x00", hasWritten ? TOKENS_MAX : 1) : [word];
 }
 
-export function listKeyUses(call: Call): KeyUse[] {
+export function listKeyUses(sent: Call): KeyUse[] {
+  const call = withoutGuard(sent);
   const { address, at, unit, serverAt, inner } = call;
   if (!isScript(call))
     return listEffects(call, serverAt).map((effect) => ({

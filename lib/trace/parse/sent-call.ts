@@ -1,10 +1,11 @@
 // Reduces a call to what a trace may list about one key, in bounded memory. It drops scripts' texts, and the names and
 // values of other keys wherever the syntax identifies them.
 
-import type { Bytes } from "@/lib/masters/layouts";
+import { type Bytes, isGuardMarker } from "@/lib/masters/layouts";
 import { type Call, type Command, copyText, isScript, unescapeBytes } from "./calls";
 import { type ArgumentRole, findRoles } from "./command-syntax";
 import { affectsAllKeys } from "./commands";
+import { withoutGuard } from "./guard-markers";
 import { isInvalidCommand } from "./invalid-commands";
 import { shorten } from "./key-uses";
 
@@ -71,8 +72,8 @@ export function toSentCall(call: Call, key: string, keepsValues: boolean): SentC
     !call.isTruncated &&
     !call.usesOtherDatabase &&
     onKey.length > 0 &&
-    declared.every((each) => each === key) &&
-    !call.inner.some((command) => mayUseOtherKey(command, key));
+    declared.every((each) => each === key || isGuardMarker(each)) &&
+    !withoutGuard(call).inner.some((command) => mayUseOtherKey(command, key));
   const isOwn = mayShow ? createOwnArgumentTest(args.slice(declared.length), onKey) : () => false;
   const roles = args.map((word, index): ArgumentRole => {
     if (index < declared.length) return "key";

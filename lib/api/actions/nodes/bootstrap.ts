@@ -1,8 +1,8 @@
 import * as z from "zod";
-import { endpoint } from "@/lib/contract";
+import { AppError, endpoint } from "@/lib/contract";
 import { describeVote } from "@/lib/engine/core";
 import type { ActionContext } from "../context";
-import { checkGuard, reasonSchema } from "../input";
+import { reasonSchema } from "../input";
 import { recorded } from "../record";
 
 export const bootstrapAnswerSchema = z
@@ -21,7 +21,7 @@ export const bootstrapAnswerSchema = z
 
 /**
  * Lets every master vote at once. The operator declares that no lock can be held now: while locks are held, it can let two clients hold
- * one. For the first use of fresh masters, and after a change of their list.
+ * one. It ends the quarantines of both modes, auto and full. The full guard also needs it after a change of the list of masters.
  */
 export const bootstrap = endpoint("POST /cluster/bootstrap", {
   summary: "Declare that no lock is held, so that all nodes vote immediately",
@@ -30,7 +30,8 @@ export const bootstrap = endpoint("POST /cluster/bootstrap", {
   body: z.strictObject({ reason: reasonSchema }),
   answer: bootstrapAnswerSchema,
   async run({ body: { reason } }, context: ActionContext) {
-    checkGuard(context);
+    if (context.cluster.guard.mode === "off")
+      throw new AppError("guard_off", "The restart guard is off (REDLOCK_GUARD=off), so no node is quarantined.");
     const intent = { action: "cluster.bootstrapped", target: "cluster", reason, details: {} } as const;
     return recorded(context, intent, async () => {
       const nodes = await Promise.all(

@@ -1,9 +1,9 @@
 import * as z from "zod";
-import { endpoint } from "@/lib/contract";
+import { AppError, endpoint } from "@/lib/contract";
 import { describeVote } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
 import type { ActionContext } from "../context";
-import { checkGuard, masterNamed, nodeParamsSchema, reasonSchema } from "../input";
+import { masterNamed, nodeParamsSchema, reasonSchema } from "../input";
 import { recorded } from "../record";
 
 export const drainAnswerSchema = z
@@ -49,8 +49,8 @@ export const undrain = endpoint("DELETE /cluster/nodes/{node}/drain", {
 
 function drainable(context: ActionContext, node: string): Master {
   const master = masterNamed(context, node);
-  checkGuard(context);
-  return master;
+  if (context.cluster.guard.isFull) return master;
+  throw new AppError("guard_off", "Drain and Undrain need the full restart guard: set REDLOCK_GUARD=full.");
 }
 
 function doneOf(result: Awaited<ReturnType<Master["drain"]>>) {

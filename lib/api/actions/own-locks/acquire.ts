@@ -248,10 +248,11 @@ export function reasonOf(
   const refused = votes.filter(({ vote }) => vote === "refused");
   const keys = refused.map(({ holder }) => (holder ? `a token with hash ${holder}` : "a non-lock key"));
   const holders = [...new Set(keys)].join(" and ");
+  const quarantined = votes.filter(({ vote }) => vote === "quarantined").length;
   switch (kind) {
     case "held_by_other":
       if (n === 1) return `Blocked by ${holders}.`;
-      return `Blocked by ${holders} on ${refused.length} of ${n} nodes; quorum is ${quorum}.`;
+      return `Blocked by ${holders} on ${refused.length} of ${n} nodes${quarantined === 0 ? "" : `, with ${quarantined} more in quarantine`}; quorum is ${quorum}.`;
     case "quorum_unreachable":
       if (n === 1) return `The node could not grant the lock.${quarantineHint(votes)}`;
       return `No quorum: ${able} of ${n} nodes could vote, ${quorum} needed.${quarantineHint(votes)}`;

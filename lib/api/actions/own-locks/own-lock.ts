@@ -54,7 +54,10 @@ export async function acquireForRun(context: ActionContext, request: RunRequest)
     }
     const { refusal } = outcome;
     const votes = votesOf(await outcome.settled());
-    const answer = explainRefusal(refusal, votes, { waitMs, n: context.cluster.masters.length });
+    const answer = explainRefusal(context.cluster.guard.isFull, refusal, votes, {
+      waitMs,
+      n: context.cluster.masters.length,
+    });
     return { answer, outcome: `not_acquired: ${refusal}`, details: { ...details, votes } };
   }).catch(async (error: unknown) => {
     if (lock === undefined) throw error;
@@ -65,13 +68,16 @@ export async function acquireForRun(context: ActionContext, request: RunRequest)
 }
 
 /** Decides by the votes, since a wait ends as "deadline" whatever the cause. */
-function explainRefusal(...[refusal, votes, attempt]: Parameters<typeof reasonOf>): RunOutcome {
+function explainRefusal(hasFullGuard: boolean, ...[refusal, votes, attempt]: Parameters<typeof reasonOf>): RunOutcome {
   if (refusal === "aborted") return { kind: "refused", refusal, reason: "Interrupted." };
-  const failed = votes.filter(({ vote }) => vote !== "granted" && vote !== "refused");
+  const isRefused = votes.some(({ vote }) => vote === "refused");
+  // In the mode auto, a quarantined node has granted the lock, and the key on another node is what blocks it.
+  const answers = ["granted", "refused", ...(isRefused && !hasFullGuard ? ["quarantined"] : [])];
+  const failed = votes.filter(({ vote }) => !answers.includes(vote));
   if (votes.length - failed.length >= quorumOf(attempt.n)) {
     const cause = refusal === "quorum_unreachable" ? "held_by_other" : refusal;
     // Without a refusal nobody holds the lock: the nodes were too slow.
-    const kind = votes.some(({ vote }) => vote === "refused") ? "refused" : "outage";
+    const kind = isRefused ? "refused" : "outage";
     return { kind, refusal, reason: reasonOf(cause, votes, attempt) };
   }
   const nodes = failed.map(({ node, vote, reason }) => `${node}: ${vote}${reason ? `, ${reason}` : ""}`).join("; ");

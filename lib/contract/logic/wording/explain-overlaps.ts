@@ -42,7 +42,7 @@ const DELETED = {
 
 const CURES: Readonly<Record<LossCause, string>> = {
   restart:
-    "Turn on persistence with appendonly yes and appendfsync always, or use the restart guard. Apply them with CONFIG SET first, or the next restart loses the data.",
+    "Turn on persistence with appendonly yes and appendfsync always. Apply them with CONFIG SET first, or the next restart loses the data. Or lock with this project's engine, which has a restart guard.",
   failover: "Use independent masters, or fencing tokens.",
   flush: "Keep locks in another database than the cache. Move all their clients at once.",
   eviction: "Keep locks on a server with maxmemory-policy noeviction. Move all their clients at once.",

@@ -3,7 +3,7 @@
 import { countOf } from "../../helpers/words";
 
 export const BEFORE_EMPTY_START =
-  "If a node has lost its keys, wait for the longest TTL before you start it. Otherwise it may grant a held lock to a second client, unless all clients use the restart guard.";
+  "If a node has lost its keys, wait for the longest TTL before you start it. Otherwise it may grant a held lock to a second client. The engine's restart guard prevents that while another node has the lock's key.";
 
 export const SEE_EXPOSED_LOCKS =
   "Before you restore a node, open its issue on the Overview. It lists locks that a second client can then acquire.";

@@ -105,6 +105,19 @@ export const nodeSchema = z
       "Time left in quarantine, during which the node does not vote (ms); 0 if none.",
     ),
     quarantineReason: z.string().nullable().describe("Why the node is quarantined; null if it is not."),
+    recentLoss: z
+      .strictObject({
+        cause: z.string().describe("`missing`, `emptied`, `restarted`, `evicted` or `replica`."),
+        reason: z.string().describe("The cause, for display."),
+        quarantinedForMs: remainingMs.describe("Longest time left until the node counts as any other (ms)."),
+        isEmptied: z.boolean().describe("It restarted empty. While a quorum did, each lock waits for its own TTL."),
+      })
+      .meta({ title: "RecentLoss" })
+      .optional()
+      .describe(
+        "Present if an engine client found that the node may have lost keys. It concerns only engine clients in " +
+          "the guard mode `auto`, which usually still get their locks, so the node stays `voting`.",
+      ),
     undrainable: z.boolean().describe("Whether an undrain would have an effect."),
     condition: z
       .enum(["admitted", "quarantined", "drained", "config_mismatch", "unsafe", "clock", "degraded", "unreachable"])
@@ -120,7 +133,9 @@ export const nodeSchema = z
     needsGuard: z
       .literal(true)
       .optional()
-      .describe("The node is `openToOthers` and found through Sentinel, while the console's restart guard is off."),
+      .describe(
+        "The node is `openToOthers` and found through Sentinel, while the console lacks the full restart guard.",
+      ),
     isCopy: z
       .boolean()
       .optional()
@@ -243,8 +258,8 @@ export const clusterSchema = z
       .strictObject({
         mode: z
           .enum(["auto", "full", "connection", "off"])
-          .describe("When a node is checked: in each vote (`full`), once per connection, or never."),
-        quarantineMs: remainingMs.describe("Length of a quarantine (ms)."),
+          .describe("Mode of the guard for the locks that the console acquires, see REDLOCK_GUARD."),
+        quarantineMs: remainingMs.describe("Length of a quarantine (ms); 0 in the modes `auto` and `off`."),
       })
       .describe("The restart guard, which quarantines a node that may have lost its keys."),
     demonstration: z
@@ -296,9 +311,23 @@ export function assessAvailability(cluster: Pick<Cluster, "n" | "voting" | "node
   return { n, quorum, available, canLose: available - quorum };
 }
 
-/** Whether applications can lock on a node. If the restart guard is on, they use it too, and need the node's vote. */
+/** Whether applications can lock on a node. If the console has the full restart guard, they use it too, and need the node's vote. */
 export function servesApplications(node: ClusterNode, { guard }: Pick<Cluster, "guard">): boolean {
-  return node.voting || (guard.mode === "off" && node.openToOthers === true && node.replicaOf === undefined);
+  const isFull = guard.mode === "full" || guard.mode === "connection";
+  return node.voting || (!isFull && node.openToOthers === true && node.replicaOf === undefined);
+}
+
+/** The nodes that restarted empty, if they are a quorum; otherwise none. Only then do engine clients wait with all nodes up. */
+export function findEmptiedQuorum({ nodes, quorum }: Pick<Cluster, "nodes" | "quorum">): readonly ClusterNode[] {
+  const emptied = nodes.filter(({ recentLoss }) => recentLoss?.isEmptied);
+  return emptied.length >= quorum ? emptied : [];
+}
+
+/** What the recent losses of the nodes mean for locking. */
+export function describeRecentLosses(cluster: Pick<Cluster, "nodes" | "quorum">): string {
+  return findEmptiedQuorum(cluster).length > 0
+    ? "Engine clients get a lock only once its TTL has passed since the restart. Other clients are not affected."
+    : "Engine clients still get a lock if every node grants it, or a quorum without a recent loss. Other clients are not affected.";
 }
 
 /** What is known about other clients while the console cannot acquire, although enough nodes are available. */

@@ -35,7 +35,7 @@ export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
     cause: (nodes) => `${nodes} restarted and lost the key.`,
     fate: "lost in a restart",
     prevention:
-      "A node that restarts empty must not grant locks for the longest TTL: persist locks (appendonly yes and appendfsync always; apply them with CONFIG SET first, or the next restart loses the data), or turn on the restart guard in every application that takes them.",
+      "A node that restarts empty must not grant locks for the longest TTL: persist locks (appendonly yes and appendfsync always; apply them with CONFIG SET first, or the next restart loses the data), or take them in every application with this project's engine, which has a restart guard.",
   },
   failover: {
     cause: (nodes) => `${nodes} had a failover before the key was replicated.`,

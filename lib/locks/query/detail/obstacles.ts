@@ -67,6 +67,14 @@ export function nextChanceOf(obstacles: LockDetail["obstacles"], queue?: FairQue
   return { inMs: null, text: `${text} Wait time unknown on ${stuck.join(", ")}.` };
 }
 
+/** Adds the wait of engine clients after a quorum restarted empty. It is no obstacle, since other clients do not wait. */
+export function noteEmptiedQuorum(chance: LockDetail["nextChance"], { statuses }: Topology): LockDetail["nextChance"] {
+  const emptied = [...statuses.values()].filter(({ recentLoss }) => recentLoss?.isEmptied);
+  if (emptied.length < quorumOf(statuses.size)) return chance;
+  const note = "After an empty restart, engine clients get a lock only once its TTL has passed.";
+  return { ...chance, text: `${chance.text} ${note}` };
+}
+
 /** Whether so many nodes refuse the writes of every client that no quorum is left. */
 export function areWritesRefused({ statuses, singleServer }: Topology): boolean {
   const deciding = [...statuses].flatMap(([node, status]) => (node === (singleServer ?? node) ? status : []));
@@ -95,7 +103,7 @@ function findNodeObstacle({ quarantined }: Reading, node: NodeState | undefined)
     );
   }
   // `refusesGrants` says why a node that replies would grant no lock. With `needsGuard` (a master behind Sentinels,
-  // without the restart guard), the reason may be only that the console declines to acquire there. Such a node is an
+  // without the full guard), the reason may be only that the console declines to acquire there. Such a node is an
   // obstacle only if the server itself refuses writes.
   if (node.refusesGrants !== null && (!node.needsGuard || node.refusesWrites))
     return barred(`Would refuse: ${node.refusesGrants}.`);

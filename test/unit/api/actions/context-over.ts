@@ -30,7 +30,7 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
     patternsRead: ["*"],
     notes: { list: async () => [], add: async () => [], end: async () => null },
     holdings: new Holdings(),
-    isGuarded: false,
+    guard: { mode: "off", isFull: false },
     maxTtlMs: 86_400_000,
     embedded: null,
     demonstration: null,

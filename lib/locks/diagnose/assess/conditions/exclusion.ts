@@ -93,7 +93,7 @@ export const DIFFERENT_MASTERS: ConditionRow = {
 
 function describeRisk(facts: LockFacts): string {
   if (isBlockedByQuarantine(facts))
-    return "The quarantine keeps out clients that use the restart guard, but no others.";
+    return "The quarantine keeps out clients that use the full restart guard, but no others.";
   if (facts.verdict.kind === "possibly_held")
     return "A second client may acquire it when the nodes that are down return, so deal with the holder before you restore them.";
   return isHeld(facts) ? "A second client holds it now." : "A second client may acquire it and do the same work.";
