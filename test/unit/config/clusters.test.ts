@@ -19,7 +19,7 @@ test("each cluster has its own settings, and those of the environment where it h
   expect(errors).toEqual([]);
   expect(config.clusters).toMatchObject([
     { ...A, ...own, environment: "production", readOnly: true, refusesLongerTtl: true },
-    { ...B, label: "staging", keyPatterns: ["pay:*"], maxTtlMs: 20_000, guard: "off", readOnly: false },
+    { ...B, label: "staging", keyPatterns: ["pay:*"], maxTtlMs: 20_000, guard: "auto", readOnly: false },
   ]);
 });
 
@@ -32,7 +32,7 @@ test("the list can be in a file, and the masters of a cluster too", () => {
 test.each([
   ["a setting of the whole console", [{ ...A, port: 80 }], "prod: port applies to the whole console: set PORT"],
   ["an unknown setting", [{ ...A, maxTtl: 1 }], "prod: maxTtl is not a cluster setting. Did you mean maxTtlMs"],
-  ["a bad value", [{ ...A, guard: "maybe" }], 'prod: guard is "maybe": it must be one of full, connection, off.'],
+  ["a bad value", [{ ...A, guard: "maybe" }], 'prod: guard is "maybe": it must be one of auto, full, connection, off.'],
   ["a master twice", [{ ...A, nodes: ["redis://a", "redis://a"] }], "prod: nodes, entry 2: the same node"],
   ["no masters", [{ id: "prod" }], "prod: nodes is missing"],
   ["an id twice", [A, A], "the id prod is used twice"],
