@@ -1,4 +1,3 @@
-import type { TestContext } from "vitest";
 import { type Lock, Redlock, type RedlockSettings } from "@/lib/engine/package";
 import { startRedisServers, type TestServer } from "../servers/redis-server";
 import { until } from "../until";
@@ -9,7 +8,11 @@ export const MARKER = "redlock:{guard}:auto";
 export const PATIENT = { nodeTimeoutMs: 2000 };
 
 /** Servers for one test, each with its own folder for a snapshot, and clients of them. */
-export async function startNodes({ onTestFinished }: TestContext, count: number, args: readonly string[] = []) {
+export async function startNodes(
+  { onTestFinished }: { onTestFinished(end: () => Promise<void>): void },
+  count: number,
+  args: readonly string[] = [],
+) {
   const started = await Promise.all(Array.from({ length: count }, () => startRedisServers(1, args)));
   const servers = started.flatMap((each) => each.servers) as [
     TestServer,

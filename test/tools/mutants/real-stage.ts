@@ -7,6 +7,7 @@ import { createMasters, type MasterNode } from "@/lib/masters";
 import { OTHER, RELEASE, request, TOKEN, untilVoting } from "../../support/engine/test-master";
 import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
+import { MARKER_CHECKS } from "./marker-checks";
 
 const LIMIT_MS = 150;
 const LONG_MS = 60_000;
@@ -81,6 +82,8 @@ function turn(who: number, round = 1, aliveForMs = LONG_MS) {
 
 /** By name, as the list of mutants refers to them. */
 export const REAL_CHECKS = {
+  ...MARKER_CHECKS,
+
   "a vote asked too late is not given": () =>
     withServer([], async ({ server, open }) => {
       const node = await open(null, LIMIT_MS);

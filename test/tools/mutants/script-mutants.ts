@@ -8,6 +8,8 @@ export interface ScriptMutant {
   readonly caughtBy: keyof typeof REAL_CHECKS;
 }
 
+const AUTO_GUARD = "engine/redis/lua/includes/auto-guard.lua";
+
 const QUARANTINE = "'missing'\n    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)";
 
 export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
@@ -157,5 +159,59 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
       "if not high then return 0, 0 end",
     ],
     caughtBy: "a node without counters issues no fence",
+  },
+  {
+    name: "the run ID is not compared",
+    edit: [
+      AUTO_GUARD,
+      "update('runId', 'server', 'run_id:', has('r'), 'restarted')",
+      "update('runId', 'server', 'run_id:', has('r'), nil)",
+    ],
+    caughtBy: "a restart from an old snapshot gives no second holder",
+  },
+  {
+    name: "evictions are no loss",
+    edit: [AUTO_GUARD, "has('e'), 'evicted')", "has('e'), nil)"],
+    caughtBy: "an eviction gives no second holder",
+  },
+  {
+    name: "a time as a replica is no loss",
+    edit: [AUTO_GUARD, "false, 'replica')", "false, nil)"],
+    caughtBy: "a node that was a replica gives no second holder",
+  },
+  {
+    name: "a missing marker is no loss",
+    edit: [AUTO_GUARD, "if not stored then cause = 'missing' end", ""],
+    caughtBy: "a flush gives no second holder",
+  },
+  {
+    name: "a known marker is not compared",
+    edit: [AUTO_GUARD, "version ~= '' and string.sub(text, 1, #version) == version", "version ~= ''"],
+    caughtBy: "a process that knows the marker finds a flush",
+  },
+  {
+    name: "an empty restart is taken for a first use",
+    edit: [AUTO_GUARD, "local isEmptied = (cause", "local isEmptied = false and (cause"],
+    caughtBy: "an empty restart of the only node is no first use",
+  },
+  {
+    name: "the longest TTL is not recorded",
+    edit: [AUTO_GUARD, "if ttl > tonumber(marker.longestTtl) then", "if false then"],
+    caughtBy: "a lock of an hour has no second holder two minutes after a flush",
+  },
+  {
+    name: "an admission outlasts a loss",
+    edit: [AUTO_GUARD, "marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true", "isChanged = true"],
+    caughtBy: "a restart from an old snapshot gives no second holder",
+  },
+  {
+    name: "any marker is admitted",
+    edit: ["engine/redis/lua/admit-new.lua", "marker.id == ARGV[1] and ", ""],
+    caughtBy: "a late admission does not end a newer quarantine",
+  },
+  {
+    name: "the default guard ignores a drain",
+    edit: ["engine/redis/lua/includes/guard.lua", "string.sub(full, -6) == '|drain'", "false"],
+    caughtBy: "a drained node grants nothing with the default guard",
   },
 ];
