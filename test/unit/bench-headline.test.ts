@@ -16,7 +16,7 @@ test("the headline has a row per client that was measured and a column per numbe
   const lines = headlineOf([row("engine", 1, 1234.5), row("engine", 100, 20_000), row("redlock-4", 1, 700)]).split(
     "\n",
   );
-  expect(lines[2]).toBe("| this engine, restart guard on | 1,235 | 20,000 | 25 |");
+  expect(lines[2]).toBe("| this engine, guard `full` | 1,235 | 20,000 | 25 |");
   expect(lines[3]).toBe("| redlock 4 | 700 | – | – |");
 });
 

@@ -2,8 +2,9 @@
 
 const TITLES = {
   "engine-default": "**this engine**, default settings",
-  engine: "this engine, restart guard on",
-  "engine-fencing": "this engine, guard and fencing tokens",
+  "engine-default-guard-off": "this engine, guard `off`",
+  engine: "this engine, guard `full`",
+  "engine-fencing": "this engine, guard `full` and fencing tokens",
   "redlock-5": "redlock 5 beta",
   "redlock-4": "redlock 4",
   sesamecare: "@sesamecare-oss/redlock",

@@ -29,6 +29,8 @@ interface Row extends Sample {
   readonly concurrency: number;
   /** Figures of two runs on a shared machine cannot be compared, ratios within one can. Null without redlock-5 in it. */
   readonly timesRedlock5?: number | null;
+  /** The same for the engine with the guard off, which shows what the default guard costs. */
+  readonly timesGuardOff?: number | null;
 }
 
 /** @returns a row per number of masters, subject and concurrency: medians of the rounds */
@@ -69,7 +71,11 @@ async function compare(masters: number, asked: ReturnType<typeof askedFor>): Pro
         ...middle(samples.get(keyOf(subject, concurrency)) ?? []),
       })),
     );
-    return rows.map((row) => ({ ...row, timesRedlock5: timesRedlock5(row, rows) }));
+    return rows.map((row) => ({
+      ...row,
+      timesRedlock5: timesOf("redlock-5", row, rows),
+      timesGuardOff: timesOf("engine-default-guard-off", row, rows),
+    }));
   } finally {
     freeCores();
     await Promise.all(subjects.map((subject) => subject.close()));
@@ -88,6 +94,7 @@ function askedFor(words: readonly string[]) {
     masters: listOf(given, "--masters", ["5", "1"]).map(Number),
     subjects: listOf(given, "--subjects", [
       "engine-default",
+      "engine-default-guard-off",
       ...SUBJECTS.filter((name) => !/guards-off|one-by-one/.test(name)),
     ]),
     concurrencies: listOf(given, "--concurrency", ["1", "10", "100", "1000"]).map(Number),
@@ -150,7 +157,7 @@ function middle(samples: readonly Sample[]): Sample {
   };
 }
 
-function timesRedlock5({ concurrency, cyclesPerSecond }: Row, rows: readonly Row[]): number | null {
-  const peer = rows.find((row) => row.subject === "redlock-5" && row.concurrency === concurrency);
+function timesOf(subject: string, { concurrency, cyclesPerSecond }: Row, rows: readonly Row[]): number | null {
+  const peer = rows.find((row) => row.subject === subject && row.concurrency === concurrency);
   return peer === undefined ? null : Number((cyclesPerSecond / peer.cyclesPerSecond).toFixed(2));
 }

@@ -48,6 +48,7 @@ type Open = (servers: readonly Server[], setup: SubjectSetup) => Promise<Omit<Su
 
 const PACKAGED: Readonly<Record<string, Open>> = {
   "engine-default": packaged(() => Redlock),
+  "engine-default-guard-off": packaged(() => Redlock, { guard: { mode: "off" } }),
   "engine-anonymous": packaged(() => Redlock, { identify: false }),
   "engine-default-fair": packaged(() => Redlock, { fair: true }),
   "engine-released": packaged(() => loadReleasedEngine().Redlock),
