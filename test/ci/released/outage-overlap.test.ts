@@ -11,6 +11,8 @@ import { startRedisServers, type TestServer } from "../../support/servers/redis-
 const LOCK = "lock:payroll";
 const TTL_MS = 30_000;
 const PATIENT = { timeout: 15_000 };
+/** With the default guard, the waiter would get the lock only one TTL after the empty restart. */
+const UNGUARDED = { guard: { mode: "off" } } as const;
 
 test("a holder that finishes during an outage is not said to overlap its waiter", { timeout: 60_000 }, async () => {
   const { servers, stop } = await startRedisServers(1);
@@ -23,8 +25,9 @@ test("a holder that finishes during an outage is not said to overlap its waiter"
     listsEverything: false,
     patterns: ["lock:*"],
   });
-  const first = new Redlock([server.url], { clientName: "first" });
+  const first = new Redlock([server.url], { ...UNGUARDED, clientName: "first" });
   const second = new Redlock([server.url], {
+    ...UNGUARDED,
     clientName: "second",
     retryCount: 400,
     retryDelay: 50,
@@ -64,7 +67,7 @@ test("a holder that works on after an empty restart is proven to overlap its wai
   const server = world.servers[0] as TestServer;
   const { call, cluster } = await world.startConsole();
   const [first, second] = ["first", "second"].map(
-    (clientName) => new Redlock([server.url], { clientName, retryCount: 400, retryDelay: 50 }),
+    (clientName) => new Redlock([server.url], { ...UNGUARDED, clientName, retryCount: 400, retryDelay: 50 }),
   );
   onTestFinished(async () => void (await Promise.allSettled([first?.quit(), second?.quit()])));
   const readHolds = async () => (await call("GET /locks/{id}/holds", { params: { id: LOCK } })).holds;

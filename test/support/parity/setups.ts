@@ -40,11 +40,15 @@ async function expectWorks(rig: Rig, setup: ClientSetup, rival: ClientSetup = se
 }
 
 async function failover(rig: Rig, via: "client" | "url"): Promise<void> {
-  const [old, next] = [await rig.server(), await rig.server()];
+  const old = await rig.server("--repl-diskless-sync-delay", "0");
+  const next = await rig.server("--replicaof", "127.0.0.1", String(old.port));
   const endpoint = await rig.endpoint(old);
   // node-redlock takes no URLs.
   const application = rig.application({ port: endpoint.port, via: rig.isEngine ? via : "client" });
   await cycle(application);
+  await old.client.set("replicated", 1);
+  await until(async () => (await next.client.exists("replicated")) === 1, "the replica to have the data");
+  await next.client.replicaof("NO", "ONE");
   endpoint.targetPort = next.port;
   await old.client.replicaof("127.0.0.1", next.port);
   const acquires = (): Promise<boolean> =>
