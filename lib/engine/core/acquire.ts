@@ -1,5 +1,6 @@
 import { marginMs } from "./arithmetic";
 import type { BreakerNode } from "./breaker";
+import { askRefusersAgain } from "./contest";
 import { announce, type Cancellation, type Engine } from "./engine";
 import type { FairWaiter } from "./fair-waiter";
 import { agreeOnFence, attemptFenced, commonFence, recoverAfterWin } from "./fencing";
@@ -10,6 +11,7 @@ import {
   type Grant,
   type GrantRequest,
   longestKnownTtlMs,
+  mayBlockRival,
   noticedAt,
 } from "./grant";
 import { maxRequestTimeoutMs, NODE_TIMEOUT_MS, type Settings } from "./options";
@@ -66,6 +68,8 @@ export type LostAttempt = Counted<AcquireVote> & {
   readonly refusal: Refusal;
   /** A quorum granted, and only a key on another node was in the way. It may be that of a rival's failed attempt. */
   readonly isContested?: boolean | undefined;
+  /** Only for a fair lock: the rival that has a quorum may be contested by this waiter's keys. */
+  readonly mayBlockRival?: boolean;
   /** The `settled` functions of the latest attempts, with this attempt's last. Unset after a single attempt. */
   readonly latest?: readonly LostAttempt["settled"][];
 };
@@ -177,7 +181,15 @@ function finish(
   const request = { resources, token, keepTryingForMs: ttlMs };
   if (fairWaiter === undefined) for (const node of engine.nodes) node.release(request);
   const isContested = poll.grant === "contested";
-  return { kind: "lost", attempts: 1, ballots, settled: () => poll.settled(), refusal, isContested };
+  return {
+    kind: "lost",
+    attempts: 1,
+    ballots,
+    settled: () => poll.settled(),
+    refusal,
+    isContested,
+    mayBlockRival: poll.mayBlockRival,
+  };
 }
 
 type Decision = "won" | "held_by_other" | "quorum_unreachable" | "aborted";
@@ -208,6 +220,9 @@ class AcquirePoll extends Poll<MarkedVote, Decision> implements AcquireRequest, 
   grant: Grant = "open";
   /** When an `early` attempt can be repeated, monotonic. */
   retryAt = 0;
+  /** See `LostAttempt`. */
+  mayBlockRival = false;
+  #secondVotes: readonly VoteSoFar<MarkedVote>[] | null = null;
   readonly #engine: Engine;
 
   constructor(
@@ -252,13 +267,37 @@ class AcquirePoll extends Poll<MarkedVote, Decision> implements AcquireRequest, 
 
   protected decide(votes: readonly VoteSoFar<MarkedVote>[]): Decision | null {
     this.grant = decideGrant(votes, this);
+    if (this.queue !== undefined) this.mayBlockRival = this.grant === "held" && mayBlockRival(votes, this);
+    // The queues of a fair lock end a split by themselves.
+    else if (this.grant === "contested" && this.#secondVotes === null) return this.#askAgain(votes);
     if (this.grant === "won" && this.isFenced) this.fence = commonFence(votes);
     if (this.grant === "early") this.retryAt = noticedAt(votes);
     return DECISIONS[this.grant];
   }
 
+  /** The poll is settled by now, and is decided once the second answers are in. */
+  #askAgain(votes: readonly VoteSoFar<MarkedVote>[]): null {
+    const { resources, token, ttlMs, proposal, cancellation } = this;
+    const { cancellations, lines } = this.#engine;
+    const request = {
+      resources,
+      token,
+      ttlMs,
+      proposal,
+      isCancelled: () => cancellation.isCancelled || lines.isShutDown,
+    };
+    const roundTripMs = Math.max(...this.ballots().map((ballot) => ballot.roundTripMs ?? 0));
+    cancellations.take(token, cancellation);
+    void askRefusersAgain(this.#engine, request, votes, roundTripMs).then((second) => {
+      this.#secondVotes = second;
+      this.conclude(this.decide(second) ?? "held_by_other");
+      cancellations.drop(cancellation);
+    });
+    return null;
+  }
+
   protected override present(votes: readonly VoteSoFar<MarkedVote>[]): readonly VoteSoFar<AcquireVote>[] {
-    return explainVotes(votes, this, this.grant);
+    return explainVotes(this.#secondVotes ?? votes, this, this.grant);
   }
 
   protected override whenSettled(votes: readonly VoteSoFar<MarkedVote>[]): void {

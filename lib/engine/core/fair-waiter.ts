@@ -181,7 +181,8 @@ export class FairWaiter {
     // Its own quorum did not count, so an attempt at once would fail again.
     if (last.isContested) this.#claimLater();
     // While one holder has a majority, the keys on the other nodes are no reason to try again.
-    else if (this.#wasNotified || !isHeldByOne(last.ballots, this.#engine.quorum)) this.#claimIfDue();
+    else if (this.#wasNotified || last.mayBlockRival || !isHeldByOne(last.ballots, this.#engine.quorum))
+      this.#claimIfDue();
   }
 
   #addGrants(ballots: readonly BallotSoFar[]): void {

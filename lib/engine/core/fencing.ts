@@ -117,8 +117,8 @@ function recoverFences(engine: Engine, fences: FenceClock): Promise<boolean> {
  * long as fewer than a quorum of nodes lost their counters together. When a quorum lost them, only the clocks of the clients keep fences in order, and
  * the nodes report that, unless no node has counters: a first use looks the same.
  *
- * In the guard mode `auto`, the counters that a node has after a loss are only a lower bound, and it does not count among those that know. It does again
- * after a recovery that begins when its quarantine is over: until then, a lock whose fence it lost could still be won without the others knowing yet.
+ * In the guard mode `auto`, the counters that a node has after a loss are only a lower bound, and its grant needs the others to be heard. That ends with
+ * a recovery that heard enough informed nodes, or all, and began after its quarantine: until then, a lock whose fence it lost could still be won without the others knowing yet.
  *
  * Nothing is restored while a node that might know more does not answer, or when the reading is old because this process was paused: another client
  * could have restored a node meanwhile, and the node could have issued fences and lost them again.
@@ -133,14 +133,17 @@ async function recover(engine: Engine, fences: FenceClock): Promise<boolean> {
   });
   const known = answers.flatMap(({ fence }) => fence ?? []);
   const uninformed = answers.filter(({ fence, marker }) => fence === null || marker?.hasFences === false);
-  const isCertain = answers.length - uninformed.length >= nodes.length - quorum + 1;
+  const enough = nodes.length - quorum + 1;
+  const areTooManyLost = answers.length - known.length >= quorum;
+  const isCertain = answers.length - uninformed.length >= enough || answers.length === nodes.length;
   if (clock.now() - startedAt > READING_AGE_MAX_NODE_TIMEOUTS * timeLimit.longestMs) return false;
-  if (!isCertain && uninformed.length < quorum) return false;
+  if (known.length < enough && !areTooManyLost) return false;
   const fence = Math.max(fences.lastSeen, ...known);
-  const isGuess = answers.length - known.length >= quorum && known.length > 0;
+  const isGuess = areTooManyLost && known.length > 0;
   const reading = { startedAt, knownTtlMs: longestKnownTtlMs(engine.lockNodes) };
-  const restoring = uninformed.map(({ node, marker }) => {
-    const markerId = marker !== undefined && hasServedQuarantine(marker, reading) ? marker.id : undefined;
+  const restoring = uninformed.flatMap(({ node, marker, fence: own }) => {
+    const markerId = isCertain && marker !== undefined && hasServedQuarantine(marker, reading) ? marker.id : undefined;
+    if (own !== null && markerId === undefined) return [];
     const request = (isCancelled: () => boolean) => ({ fence, isGuess, markerId, isCancelled });
     return askAll("restoreFence", { clock, nodes: [node], request });
   });
@@ -176,7 +179,7 @@ interface FencePollOptions<Name extends VerbName> {
 }
 
 /** Sends a request to some nodes. @returns their ballots, once each has answered or timed out */
-function askAll<Name extends VerbName>(
+export function askAll<Name extends VerbName>(
   verb: Name,
   pollOptions: FencePollOptions<Name>,
 ): Promise<readonly Ballot<VoteOf<Name>>[]> {

@@ -8,7 +8,7 @@
 
 import { tally } from "./arithmetic";
 import { GUARDED_TTL_MS } from "./options";
-import type { VoteSoFar } from "./poll";
+import type { Pending } from "./outcomes";
 import type { Admission, LockNode, MarkedVote, Marker } from "./ports";
 import { describeLoss, quarantineFor } from "./quarantine";
 
@@ -18,7 +18,7 @@ const FIRST_USE_MS = 10_000;
 /** How long a connected holder may take to find a restart and check its locks. */
 const HOLDER_NOTICE_MS = 2000;
 
-type Vote = VoteSoFar<MarkedVote>;
+type Vote = MarkedVote | Pending;
 
 /** What a decision needs besides the votes. */
 export interface GrantRequest {
@@ -65,15 +65,13 @@ export function decideGrant(votes: readonly Vote[], request: GrantRequest): Gran
   if (pending > 0) return "open";
   if (firstUse(votes, request) !== null) return "won";
   // A node that did not answer at the first use may have a key from before it.
-  const isContested = votes.some((vote) => vote.kind === "refused" && !admitted?.includes(vote.marker?.id ?? ""));
-  if (isContested) return "contested";
+  const lasting = votes.filter((vote) => vote.kind === "refused" && !vote.isPassing);
+  if (lasting.some((vote) => !admitted?.includes(markerOf(vote)?.id ?? ""))) return "contested";
   if (admitted !== undefined) return "won";
 
   const ownMs = quarantineFor(request.ttlMs);
-  const isOver = (lostAt: number): boolean => lostAt + ownMs <= request.startedAt;
-  const hasWaited = countGrants(votes, ({ lostAt }) => isOver(lostAt)) >= quorum;
-  const emptied = granted - countGrants(votes, ({ emptiedAt }) => isOver(emptiedAt));
-  const isUnanimous = granted === membership && emptied < quorum;
+  const hasWaited = countGrants(votes, ({ lostAt }) => lostAt + ownMs <= request.startedAt) >= quorum;
+  const isUnanimous = faults === 0 && !isQuorumEmptied(votes, request);
   if (!hasWaited && !isUnanimous) return "quarantined";
   return noticedAt(votes) > request.startedAt ? "early" : "won";
 }
@@ -83,9 +81,9 @@ export function firstUse(votes: readonly Vote[], { quorum, startedAt }: GrantReq
   const ids: string[] = [];
   let answers = 0;
   for (const vote of votes) {
-    if (vote.kind !== "granted" && vote.kind !== "refused") continue;
+    const marker = markerOf(vote);
+    if (marker === undefined && vote.kind !== "granted" && vote.kind !== "refused") continue;
     answers += 1;
-    const { marker } = vote;
     if (marker === undefined && vote.kind === "granted") continue;
     // A node that is admitted already may have voted for a lock that another one has lost since.
     const isAdmitted = (marker?.admission?.membership ?? 0) >= votes.length;
@@ -93,6 +91,15 @@ export function firstUse(votes: readonly Vote[], { quorum, startedAt }: GrantReq
     ids.push(marker.id);
   }
   return answers >= quorum && ids.length > 0 ? { membership: votes.length, ids } : null;
+}
+
+/** Whether the keys that this attempt got could keep a rival with a quorum from winning. */
+export function mayBlockRival(votes: readonly Vote[], request: GrantRequest): boolean {
+  const rivals = votes.map((vote): Vote => {
+    if (vote.kind === "refused") return { kind: "granted", marker: vote.marker };
+    return vote.kind === "granted" ? { kind: "pending" } : vote;
+  });
+  return decideGrant(rivals, request) === "open";
 }
 
 /** When connected holders have had time to notice the latest restart, monotonic. */
@@ -134,8 +141,8 @@ export function explainVotes(votes: readonly Vote[], request: GrantRequest, gran
 }
 
 function withoutMarker(vote: Vote): Vote {
-  if ((vote.kind !== "granted" && vote.kind !== "refused") || vote.marker === undefined) return vote;
-  const { marker: _marker, ...plain } = vote;
+  if (vote.kind === "pending" || (vote.marker === undefined && !vote.isPassing)) return vote;
+  const { marker: _marker, isPassing: _isPassing, ...plain } = vote;
   return plain;
 }
 
@@ -153,12 +160,17 @@ function describeWait(
   }
   const ownMs = quarantineFor(request.ttlMs);
   if (votes.every(({ kind }) => kind === "granted")) return { countsAt: marker.emptiedAt + ownMs, until: "" };
-  const until = marker.cause === "emptied" ? "" : " (it counts sooner once every node answers)";
+  const until = isQuorumEmptied(votes, request) ? "" : " (it counts sooner once every node answers)";
   return { countsAt: marker.lostAt + ownMs, until };
 }
 
 function markerOf(vote: Vote): Marker | undefined {
-  return vote.kind === "granted" || vote.kind === "refused" ? vote.marker : undefined;
+  return vote.kind === "pending" ? undefined : vote.marker;
+}
+
+function isQuorumEmptied(votes: readonly Vote[], { quorum, ttlMs, startedAt }: GrantRequest): boolean {
+  const since = startedAt - quarantineFor(ttlMs);
+  return votes.filter((vote) => (markerOf(vote)?.emptiedAt ?? since) > since).length >= quorum;
 }
 
 /** The number of grants that have no marker, or one that passes the test. */

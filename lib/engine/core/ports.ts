@@ -67,6 +67,8 @@ export interface QueuePlace {
 }
 
 export interface AcquireRequest extends KeysRequest {
+  /** The longest TTL in the markers of all nodes. Each marker takes it over, so that it outlasts the loss of one. */
+  readonly knownTtlMs?: number;
   /** Left out, the node issues no fence. */
   readonly proposal?: FenceProposal;
   /**
@@ -200,7 +202,11 @@ export interface Marker {
 }
 
 /** A vote with the marker that the node had when it voted. A node without the guard mode `auto` has none. */
-export type MarkedVote = AcquireVote & { readonly marker?: Marker | undefined };
+export type MarkedVote = AcquireVote & {
+  readonly marker?: Marker | undefined;
+  /** Set by the engine on a refusal when the node, asked again, had another client's key. So it was without each for a time. */
+  readonly isPassing?: true;
+};
 
 /** What a node offers in the guard mode `auto`, besides the markers in its votes. */
 export interface AutoGuard {

@@ -9,6 +9,7 @@ const CAUSES: Readonly<Record<string, string>> = {
   drained: "it may have lost locks while it was drained",
   clock: "its clock was skewed, so keys may have expired early",
   evicted: "it evicted keys, possibly including locks",
+  reset: "its count of evictions was reset, so it may have evicted locks",
   replica: "it was temporarily a replica and has another server's keys",
 };
 

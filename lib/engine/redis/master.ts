@@ -51,7 +51,7 @@ export interface ShardStatus {
 
 /** A loss of keys in the marker of the guard mode auto, while its quarantine lasts. It concerns only engine clients in that mode. */
 export interface RecentLoss {
-  /** missing, emptied, restarted, evicted or replica. */
+  /** missing, emptied, restarted, evicted, reset or replica. */
   readonly cause: string;
   /** The cause as one clause. */
   readonly reason: string;

@@ -81,38 +81,38 @@ export class SimulatedNode implements LockNode {
 
   acquire(request: AcquireRequest): Promise<AcquireVote> {
     this.sent.acquire += 1;
-    return this.#send((store) => store.acquire(request), request);
+    return this.send((store) => store.acquire(request), request);
   }
 
   extend(request: ExtendRequest): Promise<ExtendVote> {
     this.sent.extend += 1;
-    return this.#send((store) => store.extend(request), request);
+    return this.send((store) => store.extend(request), request);
   }
 
   heal(request: HealRequest): Promise<HealVote> {
     this.sent.heal += 1;
-    return this.#send((store) => store.heal(request), request);
+    return this.send((store) => store.heal(request), request);
   }
 
   async release(request: ReleaseRequest): Promise<ReleaseVote> {
     this.sent.release += 1;
     const until = this.#link.network.now() + request.keepTryingForMs;
-    const vote = await this.#send((store) => store.release(request));
+    const vote = await this.send((store) => store.release(request));
     if (vote.kind === "unreachable" && !this.isClosed) this.#sendLater(request, until);
     return vote;
   }
 
   raiseFence(request: RaiseFenceRequest): Promise<RaiseFenceVote> {
     this.sent.raiseFence += 1;
-    return this.#send((store) => store.raiseFence(request), request);
+    return this.send((store) => store.raiseFence(request), request);
   }
 
   readFence(): Promise<FenceReading> {
-    return this.#send((store) => store.readFence());
+    return this.send((store) => store.readFence());
   }
 
   restoreFence(request: RestoreFenceRequest): Promise<RestoreFenceVote> {
-    return this.#send((store) => store.restoreFence(request), request);
+    return this.send((store) => store.restoreFence(request), request);
   }
 
   /** Sets an extra delay of `ms` in each direction, replacing the previous one. */
@@ -176,7 +176,8 @@ export class SimulatedNode implements LockNode {
     if (this.#server.state !== "down") this.resume();
   }
 
-  #send<Vote>(execute: (store: SimulatedStore) => Vote, request: Cancellable = {}): Promise<Vote | Fault> {
+  /** Runs `execute` on the server, in order with the other requests. */
+  send<Vote>(execute: (store: SimulatedStore) => Vote, request: Cancellable = {}): Promise<Vote | Fault> {
     const isDown = this.isClosed || this.#server.state === "down";
     if (isDown) return Promise.resolve({ kind: "unreachable", reason: "connection refused" });
     return new Promise((resolve) => {

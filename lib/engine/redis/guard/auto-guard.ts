@@ -89,7 +89,11 @@ export class NodeAutoGuard implements AutoGuard {
   admit(id: string, { membership, ids }: Admission): void {
     if (this.#admittedId === id) return;
     this.#admittedId = id;
-    void this.#setup.send("EVAL", ADMIT_NEW.source, 1, AUTO_MARKER_KEY, id, [membership, ...ids].join());
+    void this.#setup
+      .send("EVAL", ADMIT_NEW.source, 1, AUTO_MARKER_KEY, id, [membership, ...ids].join())
+      .then(({ kind }) => {
+        if (kind !== "answer") this.#admittedId = null;
+      });
   }
 
   /** @param facts from a handshake or probe that could read INFO */

@@ -34,7 +34,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -61,13 +62,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
@@ -286,7 +288,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -313,13 +316,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
@@ -584,7 +588,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -611,13 +616,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
@@ -811,7 +817,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -838,13 +845,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
@@ -1014,7 +1022,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -1041,13 +1050,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
@@ -1412,7 +1422,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -1439,13 +1450,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
@@ -1592,7 +1604,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -1619,13 +1632,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
@@ -1804,7 +1818,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -1831,13 +1846,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
@@ -2062,7 +2078,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -2089,13 +2106,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
@@ -2321,7 +2339,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -2348,13 +2367,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
@@ -2606,7 +2626,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -2633,13 +2654,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
@@ -2775,7 +2797,8 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -2802,13 +2825,14 @@ local function checkMarker(guard)
   if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end

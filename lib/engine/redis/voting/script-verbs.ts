@@ -79,7 +79,7 @@ export function judge({ health }: VotingSetup, reply: Reply, resources: readonly
 
 /** The vote of an acquire as `MarkedVote`. */
 export function withMarker<Vote extends { readonly kind: string }>(vote: Vote, marker: Marker | undefined): Vote {
-  const isVote = vote.kind === "granted" || vote.kind === "refused";
+  const isVote = vote.kind === "granted" || vote.kind === "refused" || "lacksFence" in vote;
   return marker !== undefined && isVote ? Object.assign({ marker }, vote) : vote;
 }
 
@@ -113,7 +113,10 @@ export class ScriptVerbs {
     const { reply, marker } = await this.#runGuarded(
       ACQUIRE_QUEUED,
       (admission) => acquireInput(request, admission),
-      guard.wordsOfVote(guard.notAfter(request.timeLeftMs?.() ?? Math.min(limits.voteMs, ttlMs / 2)), ttlMs),
+      guard.wordsOfVote(
+        guard.notAfter(request.timeLeftMs?.() ?? Math.min(limits.voteMs, ttlMs / 2)),
+        Math.max(ttlMs, request.knownTtlMs ?? 0),
+      ),
       () => !request.isCancelled(),
     );
     if (reply.kind === "lost") cleanUp.doubt(queue.waiter, ttlMs);

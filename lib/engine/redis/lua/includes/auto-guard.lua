@@ -12,7 +12,7 @@
                      formerRunId  a run ID that the client saw at this address earlier, or empty
                      agoMs        how long ago that server was replaced, at least
                      nonce        random, for the marker's ID
-    ARGV[7]        longest TTL of this call, ms
+    ARGV[7]        longest TTL of this call, or in the other nodes' markers, ms
     ARGV[8]        the client's time, for a user who may not run TIME
 
   Reply, if the marker has another version or something failed:
@@ -36,7 +36,9 @@ local function updateFacts(guard, marker, flags, claimed)
     if not value and (has('n') or stored == '') then value = claimed[name] end
     if not value or value == '' or value == stored then return end
     marker[name], isChanged = value, true
-    if stored ~= '' then cause = cause or causeOfChange end
+    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
+    -- A master forgets its former ID some time after its last replica has left.
+    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
@@ -67,14 +69,15 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
 
   local now = guard.now > 0 and guard.now or clockMs(true)
-  if now == 0 then now = tonumber(guard.args[8]) end
+  local isOwnClock = now > 0
+  if not isOwnClock then now = tonumber(guard.args[8]) end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
   if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
   -- The clock was set back.
   for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
   end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end

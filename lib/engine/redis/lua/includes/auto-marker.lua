@@ -4,7 +4,7 @@
 
     id           random, and new after each loss
     revision     counts the writes; "id|revision|" is the marker's version
-    cause        of the last loss: missing, emptied, restarted, evicted or replica; ended after a bootstrap
+    cause        of the last loss: missing, emptied, restarted, evicted, reset or replica; ended after a bootstrap
     lostAt       when that loss was found
     restartedAt  when a change of the run ID was last found
     emptiedAt    when it last restarted without its data
