@@ -18,6 +18,7 @@ import "../../unit/engine/core/time-limit.test";
 import "../../unit/engine/core/votes.test";
 import { RANDOM_FAULTS, RANDOM_STEPS } from "./mutant";
 
+export { playGuardWorlds } from "../../support/engine/guard-world";
 export { simulate } from "../simulation/run";
 export { tests } from "./collected-tests";
 

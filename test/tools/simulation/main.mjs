@@ -1,4 +1,4 @@
-// `npm run simulate -- --schedules 10000 --seed 1 [--long] [--fair]`: random schedules of faults on virtual time.
+// `npm run simulate -- --schedules 10000 --seed 1 [--long] [--fair] [--guard]`: random schedules of faults on virtual time.
 
 import { parseArgs } from "node:util";
 import { runBundled } from "../../support/run-bundled.mjs";
@@ -9,6 +9,7 @@ await runBundled({ run: "test/tools/simulation/run.ts" }, ({ simulate }) => {
       schedules: { type: "string", default: "10000" },
       seed: { type: "string", default: String(Date.now()) },
       long: { type: "boolean", default: false },
+      guard: { type: "boolean", default: false },
       fair: { type: "boolean", default: false },
     },
   });
@@ -16,6 +17,7 @@ await runBundled({ run: "test/tools/simulation/run.ts" }, ({ simulate }) => {
     schedules: Number(values.schedules),
     seed: Number(values.seed),
     areLong: values.long,
+    isGuard: values.guard,
     areFair: values.fair,
   });
 });

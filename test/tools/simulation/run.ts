@@ -1,4 +1,5 @@
 import fc from "fast-check";
+import { playGuardWorlds } from "../../support/engine/guard-world";
 import { World, type WorldPlan } from "../../support/engine/redlock-world";
 import {
   fairPlans,
@@ -24,6 +25,8 @@ export interface SimulationOptions {
   readonly areLong?: boolean;
   /** Of fair locks, beside those of clients that do not use them. */
   readonly areFair?: boolean;
+  /** Of the guard mode auto, with every kind of lock and loss. Each seed is one schedule, of minutes. */
+  readonly isGuard?: boolean;
 }
 
 const PLANS = {
@@ -43,10 +46,17 @@ export async function simulate({
   seed,
   areLong = false,
   areFair = false,
+  isGuard = false,
 }: SimulationOptions): Promise<number> {
   for (const [name, value] of Object.entries({ schedules, seed })) {
     if (!Number.isSafeInteger(value) || value < 1)
       throw new RangeError(`--${name} must be a positive integer, got ${value}`);
+  }
+  if (isGuard) {
+    const { violations, grants, excepted } = await playGuardWorlds(seed, schedules);
+    const summary = `violations ${violations.length}, excepted overlaps ${excepted}, grants ${grants}, schedules ${schedules}, seed ${seed}`;
+    process.stdout.write([...violations, summary, ""].join("\n"));
+    return violations.length === 0 ? 0 : 1;
   }
   const [faults, steps] = PLANS[areFair ? "fair" : "plain"][areLong ? "long" : "short"];
   const before = process.cpuUsage();

@@ -1,0 +1,1 @@
+import "../../ci/simulation/default-guard.test";
