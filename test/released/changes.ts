@@ -33,7 +33,16 @@ interface Change<Entry> {
 /** For example: `{ step: "exits with 69", affects: ({ code }) => code === 75, now: (call) => ({ ...call, code: 69 }) }` */
 export const CHANGES: { [Name in keyof Entries]: Change<Entries[Name]>[] } = {
   commands: [],
-  settings: [],
+  settings: [
+    {
+      step: "use the restart guard's mode `auto`",
+      affects: ({ env, config }) => !env.REDLOCK_GUARD && JSON.stringify(config).includes('"guard":"off"'),
+      now: (entry) => ({
+        ...entry,
+        config: JSON.parse(JSON.stringify(entry.config).replaceAll('"guard":"off"', '"guard":"auto"')),
+      }),
+    },
+  ],
   "serve-flags": [],
   exports: [],
   metrics: [],

@@ -7,6 +7,7 @@ import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import { readSettings } from "@/lib/config";
 import { holdListSchema, refusedKeysSchema, resourceIdOf, TRACE_BYTES_MAX, traceSchema } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
+import { Redlock as Engine } from "@/lib/engine/package";
 import { createMasters, type MasterNode } from "@/lib/masters";
 import { openSingleCluster } from "@/lib/server";
 import { Traffic } from "@/lib/trace/effect/traffic";
@@ -75,6 +76,25 @@ test("names the holder and waiters of node-redlock, and reveals no token or data
   expect(await admin().client("LIST")).toMatch(new RegExp(` addr=${trace.clients[0]?.address} .* name=exporter `));
   expect(await api.recorded()).toContainEqual(expect.objectContaining({ action: "lock.traced", outcome: "traced" }));
   expect(JSON.stringify(trace) + api.recordText()).not.toMatch(new RegExp(`${lock.value}|job:secret`));
+});
+
+test("the engine's restart guard makes no waiter a holder, and its marker is not suggested as a name", async () => {
+  const [holder, waiter] = ["holder", "waiter"].map((clientName) => {
+    const engine = new Engine([api.server("a").url], { clientName, nodeTimeoutMs: 5000 });
+    onTestFinished(() => engine.quit());
+    return engine;
+  }) as [Engine, Engine];
+  const lock = await holder.acquire(["job"], 60_000);
+  const work = async () => {
+    await lock.extend(60_000);
+    // A longer TTL makes the refused call write the marker.
+    for (const ttlMs of [60_000, 90_000, 60_000]) await waiter.tryAcquire(["job"], ttlMs);
+    await lock.extend(60_000);
+  };
+  const trace = await traceDuring("job", work);
+  expect(trace.clients.map(({ role }) => role).sort()).toEqual(["holder", "waiter"]);
+  expect(trace.conclusions).toEqual([]);
+  expect(JSON.stringify([trace, await traceDuring("auto", work)])).not.toContain("{guard}");
 });
 
 test("counts the waiters that share the holder's connection", async () => {

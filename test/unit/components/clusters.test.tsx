@@ -36,14 +36,14 @@ it("does not claim that an outage affects no locks", async () => {
   expect(await screen.findByText("affected locks unknown")).toBeTruthy();
 });
 
-it("says that a quarantine stops every client with the restart guard", async () => {
+it("says that a quarantine stops every client with the full restart guard", async () => {
   const nodes = [
     clusterNode("a"),
     clusterNode("b", { condition: "quarantined", voting: false, openToOthers: true }),
     clusterNode("c", { state: "down", voting: false, openToOthers: false }),
   ];
   open(clusterOf({ nodes, n: 3, quorum: 2, voting: 1, canLose: -1 }));
-  expect(await screen.findByText(/Only clients without the restart guard/)).toBeTruthy();
+  expect(await screen.findByText(/Only clients without the full restart guard/)).toBeTruthy();
 });
 
 it("shows one database banner for all clusters", async () => {

@@ -45,6 +45,6 @@ test("says how to get a redis-server where none can be downloaded", () => {
 test("reads `.env` of the current folder, but options take precedence", () => {
   writeFileSync(join(folder, ".env"), "REDLOCK_GUARD=sometimes\nPORT=another program's\n");
   onTestFinished(() => rmSync(join(folder, ".env")));
-  expect(launch().stderr).toBe('REDLOCK_GUARD is "sometimes": it must be one of full, connection, off.');
+  expect(launch().stderr).toBe('REDLOCK_GUARD is "sometimes": it must be one of auto, full, connection, off.');
   expect(launch("--guard", "off").stderr).toMatch(/^Redis is missing/);
 });
