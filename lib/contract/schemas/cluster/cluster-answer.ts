@@ -326,8 +326,8 @@ export function findEmptiedQuorum({ nodes, quorum }: Pick<Cluster, "nodes" | "qu
 /** What the recent losses of the nodes mean for locking. */
 export function describeRecentLosses(cluster: Pick<Cluster, "nodes" | "quorum">): string {
   return findEmptiedQuorum(cluster).length > 0
-    ? "Engine clients get a lock only once its TTL has passed since the restart. Other clients are not affected."
-    : "Engine clients still get a lock if every node grants it, or a quorum without a recent loss. Other clients are not affected.";
+    ? "Engine clients get a lock only once its TTL has passed since the restart. Other clients ignore the quarantine."
+    : "Engine clients still get a lock if every node grants it, or a quorum without a recent loss. Other clients ignore the quarantine.";
 }
 
 /** What is known about other clients while the console cannot acquire, although enough nodes are available. */
