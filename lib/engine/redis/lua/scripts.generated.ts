@@ -27,7 +27,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
@@ -281,7 +282,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
@@ -581,7 +583,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
@@ -810,7 +813,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
@@ -1015,7 +1019,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
@@ -1415,7 +1420,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
@@ -1597,7 +1603,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
@@ -1811,7 +1818,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
@@ -2071,7 +2079,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
@@ -2332,7 +2341,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
@@ -2619,7 +2629,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
@@ -2790,7 +2801,8 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end

@@ -28,7 +28,9 @@ local function updateFacts(guard, marker, flags, claimed)
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
     if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local info = not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
+    -- On a direct connection, the client's reading is enough to fill an empty field.
+    local isKnown = stored == '' and not isAlwaysRead and not has('r')
+    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
