@@ -172,6 +172,15 @@ describe.concurrent("with no option set", () => {
     context.expect(client.status()[0]?.warnings?.[0]?.message).toContain("the restart guard");
   });
 
+  test("a missing password is named as the cause, and the node votes once it needs none", async (context) => {
+    const { servers, connect } = await startNodes(context, 1);
+    await servers[0].client.config("SET", "requirepass", "secret");
+    const client = connect();
+    await context.expect(client.acquire(["job"], 8000, ONCE)).rejects.toThrow("NOAUTH Authentication required");
+    await servers[0].client.config("SET", "requirepass", "");
+    await context.expect.poll(() => tryOnce(client)).toBe("acquired");
+  });
+
   test("a user without INFO and TIME is still guarded against a flush", async (context) => {
     const user = "--user app on >secret ~* +eval +evalsha +get +set +del".split(" ");
     const { servers, connect } = await startNodes(context, 3, user);

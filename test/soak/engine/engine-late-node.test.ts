@@ -16,7 +16,7 @@ async function acquireWithoutThirdNode() {
   onTestFinished(() => redlock.quit());
   const lock = await redlock.acquire(["leader"], 60_000);
   await late.config("SET", "requirepass", "");
-  await until(() => redlock.status().every(({ isVoting }) => isVoting), "the third node");
+  await until(() => redlock.status().every(({ condition }) => condition === "admitted"), "the third node");
   expect(await late.exists("leader")).toBe(0);
   return { redlock, lock, late };
 }

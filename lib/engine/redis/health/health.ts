@@ -146,6 +146,9 @@ export class Health {
   /** Why no vote may be requested of this node, although it replies; null when one may. */
   unsafeReason(): string | null {
     if (this.#needsGuard) return findWrongServer(this.#safety) ?? NEEDS_GUARD;
+    // Before a login, Redis answers a command as long as a guarded vote with a protocol error, and closes the connection.
+    const { refusal } = this.#facts;
+    if (this.guard.auto !== undefined && refusal?.startsWith("NOAUTH")) return refusal;
     // Not by `#outlook`, which has more than needed: this runs for every vote.
     const { barringDeviationMs: clockDeviationMs } = this.clock;
     // An unverified marker is checked by the vote itself, but not without the run_id.
