@@ -5,7 +5,7 @@ import { until } from "../../support/until";
 // The procedures of docs/maintenance.md. The others are in test/soak/engine/master-change.test.ts.
 
 test("one master becomes three, one at a time, without two holders", async () => {
-  const { deploy, holdWithout, waitForTtl, expectExclusion } = await startContention();
+  const { deploy, holdWithout, waitForTtl, expectExclusion } = await startContention("auto");
   await deploy("a");
   await holdWithout("a", "");
   await deploy("ab");
@@ -15,7 +15,7 @@ test("one master becomes three, one at a time, without two holders", async () =>
 });
 
 test("going from one master to three in one deployment gives two holders", async () => {
-  const { open, enter, log } = await startContention();
+  const { open, enter, log } = await startContention("auto");
   const [old, young] = [open("a"), open("abc")];
   await until(async () => {
     await enter(old);

@@ -35,17 +35,19 @@ test.concurrent("an idle holder replies without resuming its probes, and records
   const channel = clientChannel(value.slice(0, 12));
   await sleep(30_000);
 
-  await client.config("RESETSTAT");
   for (const type of ["normal", "pubsub"]) await client.call("CLIENT", "KILL", "TYPE", type);
   await expect.poll(() => client.pubsub("NUMSUB", channel), PATIENT).toEqual([channel, 1]);
+  // A holder reconnects and repeats its handshake, since the server may have restarted.
+  await sleep(3000);
+  await client.config("RESETSTAT");
   await listener.subscribe(replyChannel("test"));
   for (const id of ["first", "second"]) {
     const reply = new Promise((resolve) => listener.once("message", (_, message) => resolve(message)));
     await client.publish(channel, JSON.stringify({ kind: "report", id, replyTo: "test" }));
     expect(parseReply(await reply)).toMatchObject({ id, holdCount: 1 });
   }
-  await sleep(1500);
-  expect(await client.info("commandstats")).not.toMatch(/cmdstat_(time|eval|ping|script|dbsize)/);
+  await sleep(5000);
+  expect(await client.info("commandstats")).not.toMatch(/cmdstat_(info|time|eval|ping|script|dbsize)/);
 
   await closing.quit();
   expect(parseRecord(await client.get(recordKey(closingId)), closingId)?.closedAt).toBeGreaterThan(0);

@@ -8,8 +8,8 @@ test.each([
   ["two masters are added", ["abc", "abcd", "abcde"]],
   ["two masters are removed", ["abcde", "abcd", "abc"]],
   ["a master is replaced by one with another address", ["abc", "abcd", "abd"]],
-])("without the guard, %s one step at a time", async (_, [first = "", ...steps]) => {
-  const { deploy, holdWithout, waitForTtl, expectExclusion } = await startContention();
+])("with the default guard, %s one step at a time", async (_, [first = "", ...steps]) => {
+  const { deploy, holdWithout, waitForTtl, expectExclusion } = await startContention("auto");
   await deploy(first);
   let before = first;
   for (const list of steps) {
@@ -21,12 +21,12 @@ test.each([
   expectExclusion();
 });
 
-test.each([false, true])("a master is replaced at its address (guard: %s)", async (isGuarded) => {
-  const { deploy, holdWithout, waitForTtl, server, expectExclusion } = await startContention(isGuarded);
+test.each(["auto", "full", "off"] as const)("a master is replaced at its address (guard: %s)", async (mode) => {
+  const { deploy, holdWithout, waitForTtl, server, expectExclusion } = await startContention(mode);
   await deploy("abc");
   await holdWithout("abc", "a");
   await server("c").kill();
-  if (!isGuarded) await waitForTtl();
+  if (mode === "off") await waitForTtl();
   await server("c").restart();
   await waitForTtl();
   await deploy("abc");
@@ -38,8 +38,8 @@ test.each([
   ["abc", "abcde"],
   ["abcde", "abc"],
   ["abc", "abd"],
-])("with the guard, %s becomes %s during a pause", async (before, after) => {
-  const { deploy, holdWithout, stopAll, waitForTtl, open, expectExclusion } = await startContention(true);
+])("with the full guard, %s becomes %s during a pause", async (before, after) => {
+  const { deploy, holdWithout, stopAll, waitForTtl, open, expectExclusion } = await startContention("full");
   await deploy(before);
   await holdWithout(before, before.slice(0, Math.ceil(before.length / 2) - 1));
   await stopAll();
@@ -52,15 +52,15 @@ test.each([
 test.each([
   ["a second step does not wait for the locks from before the first", "abc", "c", "abcde"],
   ["a master is swapped in one step", "abc", "a", "abd"],
-])("there are two holders if %s", async (_, before, missed, after) => {
-  const { holdWithout, deploy, log } = await startContention();
+])("without the guard, there are two holders if %s", async (_, before, missed, after) => {
+  const { holdWithout, deploy, log } = await startContention("off");
   await holdWithout(before, missed);
   await deploy(after);
   expect(log.overlaps).toBeGreaterThan(0);
 });
 
 test("there are two holders if an empty master returns at once without the guard", async () => {
-  const { holdWithout, deploy, server, log } = await startContention();
+  const { holdWithout, deploy, server, log } = await startContention("off");
   await holdWithout("abc", "a");
   await server("c").kill();
   await server("c").restart();
@@ -68,8 +68,8 @@ test("there are two holders if an empty master returns at once without the guard
   expect(log.overlaps).toBeGreaterThan(0);
 });
 
-test("the guard does not prevent two holders if the new masters are a quorum by themselves", async () => {
-  const { open, enter, log } = await startContention(true);
+test("the full guard does not prevent two holders if the new masters are a quorum by themselves", async () => {
+  const { open, enter, log } = await startContention("full");
   const [old, young] = [open("a"), open("abc")];
   await until(async () => (await enter(old)) !== null, "the first quarantine to end");
   await until(async () => {

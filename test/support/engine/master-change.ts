@@ -8,7 +8,7 @@ export const TTL_MS = 1500;
 export const RESOURCE = "contended";
 
 /** Real servers `a` to `e`, and processes that contend for one lock and log their critical sections. */
-export async function startContention(isGuarded = false) {
+export async function startContention(mode: "auto" | "full" | "off") {
   const { servers, stop } = await startRedisServers(5);
   const opened: Redlock[] = [];
   let running: (() => Promise<void>)[] = [];
@@ -18,7 +18,7 @@ export async function startContention(isGuarded = false) {
   const server = (name: string) => servers["abcde".indexOf(name)] as TestServer;
 
   function open(letters: string): Redlock {
-    const guard = isGuarded ? ({ mode: "full", maxTtlMs: TTL_MS } as const) : undefined;
+    const guard = mode === "full" ? { mode, maxTtlMs: TTL_MS } : { mode };
     const urls = [...letters].map((name) => server(name).url);
     const redlock = new Redlock(urls, { retryCount: 0, nodeTimeoutMs: 500, guard });
     opened.push(redlock);
