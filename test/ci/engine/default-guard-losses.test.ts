@@ -194,6 +194,15 @@ test("a holder hears at once that the only node has lost its lock, and restores 
   expect(await servers[0].client.exists(LOCK)).toBe(0);
 });
 
+test("a holder gives up a lock that a restarted node has lost, if no quorum confirms it", async (context) => {
+  const { servers, connect } = await startNodes(context, 3);
+  const lock = await connect().acquire([LOCK], 3_600_000);
+  await servers[1].kill();
+  await servers[0].restart();
+  await until(() => lock.signal.aborted, "the signal");
+  expect(await servers[0].client.exists(LOCK)).toBe(0);
+});
+
 test("a holder restores its key at once if a quorum confirms the lock, without prolonging it", async (context) => {
   const { servers, connect } = await startNodes(context, 3);
   const [a, b, c] = servers;

@@ -12,6 +12,8 @@ export interface TrueAttempt {
   readonly isFenced: boolean;
   /** The grants and refusals that had arrived at the decision. */
   readonly heard: readonly TrueVote[];
+  /** The servers that had neither answered nor timed out. */
+  readonly pending: readonly GuardedServer[];
   /** The token that each server had then. */
   readonly tokens: ReadonlyMap<GuardedServer, string | null>;
 }
@@ -58,12 +60,17 @@ export function ignoresEmptiedQuorum(attempt: TrueAttempt): boolean {
 
 /** The exception of the promise under which `second` was granted while `first` was held; null if there is none. */
 export function findException(first: Hold, second: Hold): "no key" | "longer TTL" | "first use" | null {
-  const { heard, tokens, ttlMs } = second.attempt;
+  const { heard, pending, tokens, ttlMs } = second.attempt;
   const isLost = grantsOf(second.attempt).some(
     ({ server, at }) => (server.lostTokens.get(first.token) ?? at + 1) <= at,
   );
   if (!isLost) return null;
-  const isNew = ({ marker }: TrueVote) => marker.cause === "missing" && marker.admittedAt > first.from;
+  // A node with the key that is merely slower must be waited for, unless the others' votes show no reason to.
+  const isUnheard = pending.some((server) => tokens.get(server) === first.token);
+  const areAllAdmitted = heard.some(({ marker }) => marker.admission?.ids.length === tokens.size);
+  if (isUnheard && !areAllAdmitted && (first.attempt.ttlMs <= ttlMs || knewTtl(first, second))) return null;
+  const isNew = ({ marker }: TrueVote) =>
+    marker.cause === "missing" && (marker.admittedAt > first.from || marker.admission?.membership !== tokens.size);
   const [young, others] = [heard.filter(isNew), heard.filter((vote) => !isNew(vote))];
   // Others may answer once the new nodes are admitted, but must not have the key.
   const wasAdmitted =

@@ -72,6 +72,7 @@ export class GuardWorld {
     }
     await this.#clock.until(Promise.all([this.#contend(), this.#contend(), this.#contend()]));
     await this.#expectRecovery();
+    if (this.#settings.fencing) await this.#loseFences();
     const excepted = this.#compareHolds();
     return { grants: this.#holds.length, excepted, violations: this.#violations };
   }
@@ -94,7 +95,8 @@ export class GuardWorld {
     const from = this.#clock.now();
     const hold = { token: lock.token, attempt, fence: lock.fencingToken, from, until: from + lock.remaining() };
     this.#holds.push(hold);
-    if (this.#chance(0.3)) this.#clock.schedule(50 + this.#below(1000), () => this.#endanger(lock.token));
+    if (this.#chance(0.3) || ttlMs > 60_000)
+      this.#clock.schedule(50 + this.#below(1000), () => this.#endanger(lock.token));
     const stop = () => {
       hold.until = Math.min(hold.until, this.#clock.now());
     };
@@ -151,8 +153,16 @@ export class GuardWorld {
         const [first, shown] = [own[0], own.find(isShown)];
         return hasAnswered && shown ? [{ ...shown, isPassing: shown !== first }] : [];
       });
+      const pending = this.#servers.filter((_, index) => poll.ballots()[index]?.vote.kind === "pending");
       const tokens = new Map(this.#servers.map((server) => [server, server.token]));
-      const attempt = { startedAt: poll.startedAt, ttlMs: poll.ttlMs, isFenced: this.#settings.fencing, heard, tokens };
+      const attempt = {
+        startedAt: poll.startedAt,
+        ttlMs: poll.ttlMs,
+        isFenced: poll.proposal !== undefined,
+        heard,
+        tokens,
+        pending,
+      };
       this.#attempts.set(poll.token, attempt);
       // A paused process reads its replies late, and must take the losses in them for more recent than they are.
       const isPrompt = this.#clock.now() - poll.startedAt < 1000;
@@ -239,12 +249,40 @@ export class GuardWorld {
     }
   }
 
+  /** A minority misses some fences, a node that has them loses them, and nobody needs one until its quarantine is over. */
+  async #loseFences(): Promise<void> {
+    const lockOnce = async (thenMs: number, fencing = true): Promise<void> => {
+      const { engine } = this.#startProcess(this.#servers);
+      const outcome = await this.#clock.until(engine.tryAcquire([RESOURCE], 3000, { fencing }));
+      if (outcome.kind === "acquired") {
+        const { token, fencingToken: fence } = outcome.lock;
+        const [attempt, now] = [this.#attempts.get(token) as TrueAttempt, this.#clock.now()];
+        this.#holds.push({ token, attempt, fence, from: now, until: now });
+        await this.#clock.until(outcome.lock.release());
+      }
+      await this.#clock.advance(thenMs);
+    };
+    await this.#clock.advance(200_000);
+    await lockOnce(1000);
+    const present = [...this.#servers];
+    for (const server of present) server.save();
+    for (const server of present.splice(0, (present.length - 1) >> 1))
+      this.#inflict(server, this.#pick(["kept", "hang"]), 4000);
+    for (const thenMs of [10, 10, 5000]) await lockOnce(thenMs);
+    this.#inflict(this.#pick(present), this.#pick(["stale", "empty"]), 20);
+    await this.#clock.advance(1000);
+    await lockOnce(200_000, false);
+    if (this.#chance(0.5)) this.#inflict(this.#pick(present), "hang", 4000);
+    for (const thenMs of [15_000, 10]) await lockOnce(thenMs);
+  }
+
   /** @returns the number of excepted overlaps */
   #compareHolds(): number {
     let excepted = 0;
     for (const [index, second] of this.#holds.entries()) {
       for (const first of this.#holds.slice(0, index)) {
-        const isLower = (second.fence ?? 1) <= (first.fence ?? 0) && second.attempt.startedAt > first.from;
+        const isLower =
+          (second.fence ?? Number.POSITIVE_INFINITY) <= (first.fence ?? 0) && second.attempt.startedAt > first.from;
         if (isLower && !dependsOnClocks(first, second))
           this.#violations.push(`the fence at ${second.from} is not higher than that at ${first.from}`);
         if (second.from >= first.until - 1e-6) continue;
