@@ -61,7 +61,7 @@ export const ACQUIRE_MUTANTS: readonly Mutant[] = [
     seenIn: "much like redlock-py, whose quorum counted only the nodes connected",
     edits: [
       [
-        "engine/core/acquire.ts",
+        "engine/core/grant.ts",
         "const result = tally({ granted,",
         "const result = tally({ granted: granted + faults,",
       ],
