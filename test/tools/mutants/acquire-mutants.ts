@@ -65,6 +65,11 @@ export const ACQUIRE_MUTANTS: readonly Mutant[] = [
         "const result = tally({ granted,",
         "const result = tally({ granted: granted + faults,",
       ],
+      [
+        "engine/core/grant.ts",
+        'if (vote.kind === "granted" && (vote.marker',
+        'if (vote.kind !== "refused" && vote.kind !== "pending" && (vote.marker',
+      ],
     ],
     caughtBy: "a silent majority costs one time limit, and then nothing",
     isSeenBy: RANDOM_FAULTS,
