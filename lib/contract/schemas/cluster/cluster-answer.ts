@@ -107,7 +107,7 @@ export const nodeSchema = z
     quarantineReason: z.string().nullable().describe("Why the node is quarantined; null if it is not."),
     recentLoss: z
       .strictObject({
-        cause: z.string().describe("`missing`, `emptied`, `restarted`, `evicted` or `replica`."),
+        cause: z.string().describe("`missing`, `emptied`, `restarted`, `evicted`, `reset` or `replica`."),
         reason: z.string().describe("The cause, for display."),
         quarantinedForMs: remainingMs.describe("Longest time left until the node counts as any other (ms)."),
         isEmptied: z.boolean().describe("It restarted empty. While a quorum did, each lock waits for its own TTL."),
