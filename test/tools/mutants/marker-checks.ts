@@ -1,6 +1,6 @@
 // The checks of `real-stage.ts` for the marker of the guard mode auto. Each returns what is broken, in words, or null.
 
-import type { Marker } from "@/lib/engine/core";
+import type { MarkedVote, Marker } from "@/lib/engine/core";
 import { Guard } from "@/lib/engine/redis";
 import { MARKER_KEY } from "@/lib/engine/redis/scripts/keys";
 import { createMasters } from "@/lib/masters";
@@ -129,7 +129,7 @@ export const MARKER_CHECKS = {
       defer(() => node.close());
       await untilNodeVotes(node);
       const readMarker = async (resource: string): Promise<Marker> => {
-        const { marker } = await node.acquire(request({ resources: [resource] }));
+        const { marker }: MarkedVote = await node.acquire(request({ resources: [resource] }));
         if (marker === undefined) throw new Error("a vote has no marker");
         return marker;
       };
