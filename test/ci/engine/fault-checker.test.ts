@@ -12,7 +12,7 @@ test("over the same fault this engine stays green, and a library that fails goes
   const { output, lastLine } = await runFault("--scenario", "late third vote", "--seed", "1");
   // Which of the libraries fails depends on how late a busy machine is.
   expect(output).toMatch(/\| late third vote[^|]*\| ok, refused \| .*\*\*V\*\* .*while another holds it/);
-  expect(lastLine, output).toMatch(/^violations 0, grants \d+, faults 5, /);
+  expect(lastLine, output).toMatch(/^violations 0, grants \d+, faults 6, /);
 }, 60_000);
 
 let withoutCompiler: string;

@@ -2,11 +2,15 @@ import { expect, test } from "vitest";
 import { runFault } from "../../support/engine/run-fault";
 import { SCENARIOS } from "../../tools/fault/scenario-run";
 
-test("the engine stays green in every scripted fault", async () => {
-  const { code, output, lastLine } = await runFault("--scenario", "all", "--client", "engine", "--seed", "1");
-  expect(lastLine, output).toMatch(new RegExp(`^violations 0, grants \\d+, faults ${SCENARIOS.length}, seed \\d+$`));
-  expect(code, output).toBe(0);
-}, 240_000);
+test.each(["auto", "full"])(
+  "the guard %s keeps its promise in every scripted fault",
+  async (guard) => {
+    const { code, output, lastLine } = await runFault("--scenario", "all", "--guard", guard, "--seed", "1");
+    expect(lastLine, output).toMatch(new RegExp(`^violations 0, grants \\d+, faults ${SCENARIOS.length}, seed \\d+$`));
+    expect(code, output).toBe(0);
+  },
+  240_000,
+);
 
 // What is known of the libraries is the proof that each theme sees.
 test.each([

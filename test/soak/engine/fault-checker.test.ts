@@ -7,14 +7,18 @@ const SECONDS = 60;
 /** Its clocks go far and hardly, forward and back. Another may be tried by hand; a failing run prints what is needed to repeat it. */
 const SEED = 20_263;
 
-test(`real processes under random faults for ${SECONDS} s never hold one lock twice (seed ${SEED})`, async () => {
-  const { code, output, lastLine } = await runFault("--seconds", `${SECONDS}`, "--seed", `${SEED}`);
-  expect(lastLine, output).toMatch(new RegExp(`^violations 0, grants \\d+, faults \\d+, seed ${SEED}$`));
-  // Among its faults, or said to be left out on this machine.
-  expect(output.includes("clock-step") && output.includes("slow-fsync"), output).toBe(true);
-  // Also non-zero when the run saw too little to say anything.
-  expect(code, output).toBe(0);
-}, 240_000);
+test.each(["auto", "full"])(
+  `real processes with the guard %s keep its promise under random faults for ${SECONDS} s (seed ${SEED})`,
+  async (guard) => {
+    const { code, output, lastLine } = await runFault("--guard", guard, "--seconds", `${SECONDS}`, "--seed", `${SEED}`);
+    expect(lastLine, output).toMatch(new RegExp(`^violations 0, grants \\d+, faults \\d+, seed ${SEED}$`));
+    // Among its faults, or said to be left out on this machine.
+    expect(output.includes("clock-step") && output.includes("slow-fsync"), output).toBe(true);
+    // Also non-zero when the run saw too little to say anything.
+    expect(code, output).toBe(0);
+  },
+  240_000,
+);
 
 test("a client without a guard is seen to break the promise when nodes forget their votes, so the checker sees", async () => {
   const { code, output } = await runFault(

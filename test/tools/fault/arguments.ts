@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
 import { oneOf, wholeNumber } from "../../support/console/command";
-import { CLIENTS, type ClientKind } from "./clients";
+import { type ClientKind, ENGINES, hasGuard, isEngine, LIBRARIES } from "./clients";
 import { NEMESES, type NemesisKind, REMEMBERING, SHIMMED } from "./plan";
 
 /** The arguments of `npm run fault`. */
@@ -11,15 +11,13 @@ export interface FaultArguments {
   readonly workers: number;
   readonly contenders: number;
   readonly ttlMs: number;
-  /** Wider for scenarios: a single late vote may decide what becomes of them. */
+  /** Of `engine-full`. Wider for scenarios: a single late vote may decide what becomes of them. */
   readonly nodeTimeoutMs: number;
   /** Null: not said. */
   readonly client: ClientKind | null;
   readonly nemeses: readonly NemesisKind[];
   /** Named one by one: then none may be left out for want of what it needs. */
   readonly areNemesesNamed: boolean;
-  /** Whether the engine keeps nodes out that may have forgotten votes; the libraries have no such thing. */
-  readonly hasGuard: boolean;
   /** Whether most acquires of the engine are fair, beside others that are not. */
   readonly isFair: boolean;
   /** Names of scripted scenarios, or `all`; null = random faults. */
@@ -29,8 +27,10 @@ export interface FaultArguments {
 }
 
 export const USAGE = `npm run fault -- [--seconds 30] [--seed N] [--nodes 5] [--workers 2] [--contenders 3] [--ttl 1500]
-  [--node-timeout 100] [--client ${CLIENTS.join("|")}]
-  [--guard full|off] [--nemesis none | ${NEMESES.join(",")}]
+  [--client engine|${LIBRARIES.join("|")}]
+  [--guard auto|full|off]   of the engine (default: auto, with no option set)
+  [--node-timeout 100]      with --guard full
+  [--nemesis none | ${NEMESES.join(",")}]
                             (default: all; without the guard, and for the libraries, all in which no node forgets;
                             ${SHIMMED.join(" and ")} need a C compiler)
   [--fair]                  most clients of the engine queue for their locks, beside others that do not
@@ -53,17 +53,15 @@ export function faultArguments(argv: readonly string[]): FaultArguments {
     least: number,
     most: number,
   ): number => wholeNumber(name, values[name], { fallback, least, most });
+  const client = clientOf(values.client, values.guard);
   const isForReadme = values.readme === true;
-  if (isForReadme && (values.scenario !== "all" || values.client !== undefined)) {
-    throw new RangeError("--readme writes the whole table: give --scenario all, and no --client");
+  if (isForReadme && (values.scenario !== "all" || client !== null)) {
+    throw new RangeError("--readme writes the whole table: give --scenario all, and no --client or --guard");
   }
-  const client = values.client === undefined ? null : oneOf("client", values.client, CLIENTS);
   const isFair = values.fair === true;
-  if (isFair && ((client ?? "engine") !== "engine" || values.scenario !== undefined)) {
+  if (isFair && (!isEngine(client ?? "engine") || values.scenario !== undefined)) {
     throw new RangeError("--fair is for random faults on the engine: no other client, and no scenario");
   }
-  const hasGuard =
-    oneOf("guard", values.guard ?? "full", ["full", "off"]) === "full" && (client ?? "engine") === "engine";
   return {
     seconds: whole("seconds", 30, 1, 86_400),
     seed: whole("seed", Number(process.hrtime.bigint() % 1_000_000n), 0, 2 ** 32 - 1),
@@ -73,17 +71,23 @@ export function faultArguments(argv: readonly string[]): FaultArguments {
     ttlMs: whole("ttl", 1500, 100, 60_000),
     nodeTimeoutMs: whole("node-timeout", values.scenario === undefined ? 100 : 250, 1, 10_000),
     client,
-    nemeses: nemesesOf(values.nemesis, hasGuard),
+    nemeses: nemesesOf(values.nemesis, client ?? "engine"),
     areNemesesNamed: !["none", "all", undefined].includes(values.nemesis),
-    hasGuard,
     isFair,
     scenario: values.scenario ?? null,
     isForReadme,
   };
 }
 
-function nemesesOf(text: string | undefined, hasGuard: boolean): readonly NemesisKind[] {
-  if (text === undefined) return hasGuard ? NEMESES : REMEMBERING;
+function clientOf(name: string | undefined, guard: string | undefined): ClientKind | null {
+  if (name === undefined && guard === undefined) return null;
+  const client = oneOf("client", name ?? "engine", ["engine", ...LIBRARIES] as const);
+  const mode = oneOf("guard", guard ?? "auto", ["auto", "full", "off"] as const);
+  return client === "engine" ? ENGINES[mode] : client;
+}
+
+function nemesesOf(text: string | undefined, client: ClientKind): readonly NemesisKind[] {
+  if (text === undefined) return hasGuard(client) ? NEMESES : REMEMBERING;
   if (text === "none") return [];
   if (text === "all") return NEMESES;
   return text.split(",").map((name) => oneOf("nemesis", name, NEMESES));

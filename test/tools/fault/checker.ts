@@ -1,4 +1,5 @@
 import { claimsOf, type Interval, intervalsOf, type Overlap, overlaps } from "@/lib/lab";
+import type { JudgedOverlap } from "./exceptions";
 import { type FenceViolation, fenceViolations, workerOf } from "./fence-checker";
 import { claimRecords, type FaultRecord } from "./history";
 
@@ -15,6 +16,7 @@ export interface InflictedFault {
 export type Violation =
   /** I1: two clients claim one resource at the same time. */
   | Overlap
+  | JudgedOverlap
   /** I2: handed out with nothing left of its validity. */
   | { readonly kind: "expired_grant"; readonly interval: Interval; readonly validityMs: number }
   /** I4: an extension requested after the end of the validity revived the lock. */

@@ -1,20 +1,42 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { RedlockEngine } from "@/lib/engine/core";
+import { type Lock, RedlockEngine } from "@/lib/engine/core";
 import { Guard, Redlock, systemClock, systemRandom } from "@/lib/engine/redis";
 import { createMasters } from "@/lib/masters";
 import { watchFences } from "./fence-watch";
 
-/** The engine as a run configures it, the engine with its default guard (off) and timeouts, and three libraries to compare with. */
-export const CLIENTS = ["engine", "engine-default", "redlock-5", "redlock-4", "sesamecare"] as const;
+/** The engine in each guard mode. `engine` has no option set, apart from the retries that every client gets. */
+export const ENGINES = { auto: "engine", full: "engine-full", off: "engine-off" } as const;
+
+/** To compare with. */
+export const LIBRARIES = ["redlock-5", "redlock-4", "sesamecare"] as const;
+
+export const CLIENTS = [...Object.values(ENGINES), ...LIBRARIES] as const;
 
 export type ClientKind = (typeof CLIENTS)[number];
+
+export function isEngine(kind: ClientKind): kind is (typeof ENGINES)[keyof typeof ENGINES] {
+  return kind.startsWith("engine");
+}
+
+export function hasGuard(kind: ClientKind): boolean {
+  return kind === ENGINES.auto || kind === ENGINES.full;
+}
+
+/** How a lock was won. */
+export interface Votes {
+  readonly token: string;
+  /** The nodes that granted or refused it within their timeouts. */
+  readonly answered: readonly number[];
+}
 
 /** A lock as its holder has it. */
 export interface HeldLock {
   /** Null = none was requested. */
   readonly fence: number | null;
+  /** Resolves once every node has answered or timed out. Only the engine has it, for an acquire with `options`. */
+  readonly votes?: Promise<Votes>;
   /** Milliseconds of validity left by the client's own word; zero or less when there is none. */
   remainingMs(): number;
   /** Rejects when it did not work. */
@@ -50,9 +72,9 @@ export interface LockClient {
 export interface ClientOptions {
   readonly kind: ClientKind;
   readonly urls: readonly string[];
-  /** Restart guard of the engine; null = none. */
-  readonly guard: { readonly members: readonly string[]; readonly maxTtlMs: number } | null;
-  /** What concerns the fences of a guarded engine; by default its wall clock is right. */
+  /** Used only by `engine-full`, as are `fences` and `nodeTimeoutMs`. */
+  readonly guard: { readonly members: readonly string[]; readonly maxTtlMs: number };
+  /** What concerns the fences of the engine; by default its wall clock is right. */
   readonly fences?: {
     /** How far its wall clock is ahead, milliseconds. */
     readonly skewMs: number;
@@ -70,7 +92,7 @@ export interface ClientOptions {
 
 export function createClient(options: ClientOptions): LockClient {
   const { kind } = options;
-  return kind === "engine" || kind === "engine-default" ? engineClient(options) : peerClient(options, PACKAGES[kind]);
+  return isEngine(kind) ? engineClient(options) : peerClient(options, PACKAGES[kind]);
 }
 
 /** The engine over the connections of one worker, and what ends these. */
@@ -84,9 +106,8 @@ function engineOf({
   nodeTimeoutMs,
 }: ClientOptions): [RedlockEngine, () => void] {
   const retries = { retryCount, retryDelay: retryDelayMs, retryJitter: retryDelayMs / 2 };
-  const settings = kind === "engine-default" ? retries : { ...retries, nodeTimeoutMs };
-  if (guard === null || kind === "engine-default") {
-    const redlock = new Redlock(urls, settings);
+  if (kind !== "engine-full") {
+    const redlock = new Redlock(urls, kind === "engine-off" ? { ...retries, guard: { mode: "off" } } : retries);
     return [redlock, () => void redlock.quit()];
   }
   // Not `Redlock`: it names the members by its URLs, and each worker has links, hence URLs, of its own.
@@ -97,27 +118,36 @@ function engineOf({
   if (fences !== undefined) watchFences(masters, fences.onGuess);
   const wallClock = () => Date.now() + (fences?.skewMs ?? 0);
   const ports = { clock: systemClock, random: systemRandom, wallClock };
-  return [new RedlockEngine(masters, { ...ports, settings }), close];
+  return [new RedlockEngine(masters, { ...ports, settings: { ...retries, nodeTimeoutMs } }), close];
 }
 
 function engineClient(options: ClientOptions): LockClient {
   const [redlock, disconnect] = engineOf(options);
-  return {
-    async acquire(resource, ttlMs, { isFenced, isFair = false } = { isFenced: false }) {
-      const patience = isFair ? { fair: true, waitMs: 2 * ttlMs } : isFenced ? { retryCount: 0 } : {};
-      const lock = await redlock.acquire([resource], ttlMs, { fencing: isFenced, ...patience });
-      return {
-        fence: lock.fencingToken,
-        remainingMs: () => lock.remaining(),
-        extend: async (ms) => void (await lock.extend(ms)),
-        release: async () => void (await lock.release()),
-        keepAlive(ms, onExtended) {
-          const onExtend = ({ kind }: { readonly kind: string }): void => {
-            if (kind === "extended") onExtended();
-          };
-          return redlock.keepAlive(lock, ms, { onExtend }).stop;
-        },
+  const heldLock = (lock: Lock): HeldLock => ({
+    fence: lock.fencingToken,
+    remainingMs: () => lock.remaining(),
+    extend: async (ms) => void (await lock.extend(ms)),
+    release: async () => void (await lock.release()),
+    keepAlive(ms, onExtended) {
+      const onExtend = ({ kind }: { readonly kind: string }): void => {
+        if (kind === "extended") onExtended();
       };
+      return redlock.keepAlive(lock, ms, { onExtend }).stop;
+    },
+  });
+  return {
+    async acquire(resource, ttlMs, wishes) {
+      // Scenarios read the error of `acquire`. Random runs need the ballots, which only `tryAcquire` returns.
+      if (wishes === undefined) return heldLock(await redlock.acquire([resource], ttlMs));
+      const { isFenced, isFair } = wishes;
+      const patience = isFair ? { fair: true, waitMs: 2 * ttlMs } : { retryCount: isFenced ? 0 : options.retryCount };
+      const outcome = await redlock.tryAcquire([resource], ttlMs, { fencing: isFenced, ...patience });
+      if (outcome.kind === "not_acquired") throw new Error(outcome.refusal);
+      const votes = outcome.settled().then((ballots) => ({
+        token: outcome.lock.token,
+        answered: ballots.flatMap(({ vote }, node) => (vote.kind === "granted" || vote.kind === "refused" ? node : [])),
+      }));
+      return { ...heldLock(outcome.lock), votes };
     },
     using: (resource, ttlMs, routine) => redlock.using([resource], ttlMs, (signal) => routine(() => signal.aborted)),
     disconnect,

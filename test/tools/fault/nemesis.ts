@@ -4,6 +4,7 @@ import type { ServerShim } from "@/lib/embedded";
 import { nowMs } from "@/lib/lab";
 import type { Link } from "../../support/servers/link";
 import type { InflictedFault } from "./checker";
+import type { DataLoss } from "./exceptions";
 import type { FaultNode } from "./fault-nodes";
 import { describeFault, mustTakeTurns, type PlannedFault } from "./plan";
 
@@ -18,6 +19,7 @@ export interface FaultWorker {
 /** Applies the faults of a plan to real processes and connections, and records when. */
 export class Nemesis {
   readonly log: InflictedFault[] = [];
+  readonly losses: DataLoss[] = [];
   readonly #nodes: readonly FaultNode[];
   readonly #workers: readonly FaultWorker[];
   /** Under way or waiting for their turn: on a busy machine a restart may take longer than planned. */
@@ -67,6 +69,8 @@ export class Nemesis {
     const node = this.#nodes[fault.node];
     if (node === undefined) throw new RangeError(`no node ${fault.node}`);
     const { server, shim } = node;
+    const fromMs = nowMs();
+    const noteLoss = (): void => void this.losses.push({ node: fault.node, fromMs, untilMs: nowMs() });
     switch (fault.kind) {
       case "pause-node":
         server.pause();
@@ -83,12 +87,16 @@ export class Nemesis {
       case "kill-aof":
       case "kill-empty":
         await server.kill();
-        if (fault.kind === "kill-empty") node.forget();
+        if (fault.kind === "kill-empty") {
+          node.forget();
+          noteLoss();
+        }
         await pauseMs(fault.forMs);
         await server.restart();
         break;
       case "flush":
         await server.client.flushall();
+        noteLoss();
         break;
       case "clock-step":
         shimOf(shim, fault).stepClock(fault.byMs);

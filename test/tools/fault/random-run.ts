@@ -6,11 +6,16 @@ import { nowMs } from "@/lib/lab";
 import { Link } from "../../support/servers/link";
 import type { FaultArguments } from "./arguments";
 import { checkHistory, type InflictedFault, type Violation } from "./checker";
+import { hasGuard } from "./clients";
+import { type DataLoss, type JudgedOverlap, judgeOverlaps } from "./exceptions";
 import { type FaultNode, startFaultNodes } from "./fault-nodes";
 import { readHistory } from "./history";
+import { watchKeys } from "./key-watch";
 import { type FaultWorker, Nemesis } from "./nemesis";
 import { planFaults } from "./plan";
 import { FINISH, type WorkerNews, type WorkerTask } from "./worker-task";
+
+const RESOURCES = ["fault:a", "fault:b", "fault:c"];
 
 const READY_WITHIN_MS = 20_000;
 
@@ -35,6 +40,8 @@ export interface RunPlaces {
 /** What one run found. */
 export interface RunResult {
   readonly violations: readonly Violation[];
+  /** The overlaps that the default guard does not promise to prevent. For other clients, every overlap is a violation. */
+  readonly excepted: readonly JudgedOverlap[];
   readonly grants: number;
   readonly faults: readonly InflictedFault[];
   readonly startMs: number;
@@ -44,25 +51,39 @@ export interface RunResult {
 export async function runRandom(asked: FaultArguments, places: RunPlaces, signal: AbortSignal): Promise<RunResult> {
   const { nodes, stop } = await startFaultNodes(asked.nodes, join(places.folder, "nodes"), places.shim);
   const workers: FaultWorker[] = [];
+  const stopWatching = watchKeys(
+    nodes.map(({ server }) => server.client),
+    RESOURCES,
+  );
   try {
     const tasks: WorkerTask[] = [];
     for (let index = 0; index < asked.workers; index += 1) {
       const links = await Promise.all(nodes.map(({ server }) => Link.start(server.port)));
-      const members = asked.hasGuard ? nodes.map(({ server }) => `127.0.0.1:${server.port}`) : null;
+      const members = nodes.map(({ server }) => `127.0.0.1:${server.port}`);
       const task = taskOf(index, links, members, { asked, places });
       tasks.push(task);
       workers.push({ name: task.name, links, process: startWorker(task, places) });
     }
     await Promise.all(workers.map((worker) => heard(worker, "ready", READY_WITHIN_MS)));
-    const { startMs, faults } = await inflict(asked, { nodes, workers, signal });
+    const { startMs, faults, losses } = await inflict(asked, { nodes, workers, signal });
     const finished = workers.map((worker) => heard(worker, "finished", FINISHED_WITHIN_MS));
     for (const worker of workers) worker.process.send(FINISH);
     await Promise.all(finished);
     const records = readHistory(tasks.map(({ history }) => history));
     writeFileSync(join(places.folder, "faults.json"), JSON.stringify(faults, null, 2));
     const grants = records.filter(({ kind }) => kind === "granted").length;
-    return { violations: checkHistory(records, faults), grants, faults, startMs };
+    const violations = checkHistory(records, faults);
+    if ((asked.client ?? "engine") !== "engine") return { violations, excepted: [], grants, faults, startMs };
+    const starts = nodes.map((_, node) => ({ node, fromMs: startMs, untilMs: startMs }));
+    const facts = { nodes: nodes.length, losses: [...starts, ...losses], readings: stopWatching() };
+    writeFileSync(join(places.folder, "nodes.json"), JSON.stringify(facts));
+    const overlaps = judgeOverlaps(records, facts);
+    const broken = overlaps.filter(({ exception }) => exception === null);
+    const excepted = overlaps.filter(({ exception }) => exception !== null);
+    const others = violations.filter(({ kind }) => kind !== "overlap");
+    return { violations: [...broken, ...others], excepted, grants, faults, startMs };
   } finally {
+    stopWatching();
     for (const worker of workers) {
       worker.process.kill("SIGKILL");
       for (const link of worker.links) link.close();
@@ -78,7 +99,11 @@ async function inflict(
     readonly workers: readonly FaultWorker[];
     readonly signal: AbortSignal;
   },
-): Promise<{ readonly startMs: number; readonly faults: readonly InflictedFault[] }> {
+): Promise<{
+  readonly startMs: number;
+  readonly faults: readonly InflictedFault[];
+  readonly losses: readonly DataLoss[];
+}> {
   const { nodes, workers, signal } = parts;
   signal.throwIfAborted();
   const nemesis = new Nemesis(nodes, workers);
@@ -98,26 +123,27 @@ async function inflict(
     signal.removeEventListener("abort", onAbort);
     nemesis.healAll();
   }
-  return { startMs, faults: nemesis.log };
+  return { startMs, faults: nemesis.log, losses: nemesis.losses };
 }
 
 function taskOf(
   index: number,
   links: readonly Link[],
-  guardMembers: readonly string[] | null,
+  guardMembers: readonly string[],
   { asked, places }: { readonly asked: FaultArguments; readonly places: RunPlaces },
 ): WorkerTask {
   const name = `worker-${index}`;
-  const { client, contenders, isFair, ttlMs, nodeTimeoutMs, seed } = asked;
+  const client = asked.client ?? "engine";
+  const { contenders, isFair, ttlMs, nodeTimeoutMs, seed } = asked;
   mkdirSync(places.folder, { recursive: true });
   const history = join(places.folder, `${name}.jsonl`);
   writeFileSync(history, "");
   return {
     name,
-    client: client ?? "engine",
+    client,
     urls: links.map((link) => link.url),
     guardMembers,
-    resources: ["fault:a", "fault:b", "fault:c"],
+    resources: RESOURCES,
     contenders,
     isFair,
     ttlMs,
@@ -126,7 +152,7 @@ function taskOf(
     history,
     root: places.root,
     // A node that forgot its votes in the end may be needed for the majority: one quarantine more.
-    liveWithinMs: (guardMembers === null ? 1.15 : 2.3) * ttlMs + 250 + 4 * nodeTimeoutMs + BUSY_MS,
+    liveWithinMs: (hasGuard(client) ? 2.3 : 1.15) * ttlMs + 250 + 4 * nodeTimeoutMs + BUSY_MS,
   };
 }
 

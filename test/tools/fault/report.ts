@@ -1,5 +1,6 @@
 import type { Interval } from "@/lib/lab";
 import type { InflictedFault, Violation } from "./checker";
+import type { Exception, JudgedOverlap } from "./exceptions";
 import type { FencedGrant } from "./fence-checker";
 
 /** Faults from so long before a violation are shown with it. */
@@ -16,6 +17,16 @@ export interface RunSummary {
 /** The line a run ends with. */
 export function closingLine({ violations, grants, faults, seed }: RunSummary): string {
   return `violations ${violations}, grants ${grants}, faults ${faults}, seed ${seed}`;
+}
+
+/** The overlaps that the default guard does not promise to prevent, counted by cause. */
+export function describeExcepted(excepted: readonly JudgedOverlap[]): string {
+  const count = (cause: Exception): number => excepted.filter(({ exception }) => exception === cause).length;
+  return [
+    "Overlaps that only --guard full prevents:",
+    `  ${count("no_key")} when no node had the first holder's key any longer`,
+    `  ${count("new_quorum")} when a quorum had just lost its markers, and no other node answered`,
+  ].join("\n");
 }
 
 /** Why a run proves nothing although it found nothing; null when it may count. */
@@ -46,7 +57,11 @@ export function describeViolation(violation: Violation, faults: readonly Inflict
       const { first, second, overlapMs } = violation;
       const title = `overlap of ${overlapMs.toFixed(1)} ms on ${first.resource}:`;
       const lines = around(first.fromMs, Math.max(first.untilMs, second.untilMs));
-      return [title, show(first), show(second), "  faults around it:", ...lines].join("\n");
+      const facts =
+        "keyOn" in violation
+          ? [`  the first key was on nodes [${violation.keyOn}], and [${violation.answered}] answered`]
+          : [];
+      return [title, show(first), show(second), ...facts, "  faults around it:", ...lines].join("\n");
     }
     case "expired_grant": {
       const { interval, validityMs } = violation;

@@ -3,10 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runCommand, say } from "../../support/console/command";
 import { type FaultArguments, faultArguments, USAGE } from "./arguments";
+import { hasGuard } from "./clients";
 import { outfitFor } from "./outfit";
 import { runRandom } from "./random-run";
-import { closingLine, describeViolation, whyBlind } from "./report";
-import { isRed, runScenarios } from "./scenario-run";
+import { closingLine, describeExcepted, describeViolation, whyBlind } from "./report";
+import { isExcepted, isRed, runScenarios } from "./scenario-run";
 import { scenarioTable, writeScenarioTable } from "./scenario-table";
 
 /** Where the bundled parts are. */
@@ -44,10 +45,11 @@ async function runRandomly(wished: FaultArguments, bundle: Bundle, signal: Abort
       `${nemeses.join(",") || "no nemesis"}, ${seconds} s, seed ${seed}`,
   );
   const places = { ...bundle, folder, shim };
-  const { violations, grants, faults, startMs } = await runRandom(asked, places, signal).catch((cause) => {
+  const { violations, excepted, grants, faults, startMs } = await runRandom(asked, places, signal).catch((cause) => {
     throw new Error(`The run broke off; what there is of its history is in ${folder}`, { cause });
   });
   for (const violation of violations) say(`\n${describeViolation(violation, faults, startMs)}`);
+  if (excepted.length > 0) say(`\n${describeExcepted(excepted)}`);
   const summary = { violations: violations.length, grants, faults: faults.length, seed };
   // A plan of clock steps alone has only a few long ones, so their number means nothing.
   const blind = whyBlind(summary, { seconds, hasNemeses: nemeses.some((kind) => kind !== "clock-step") });
@@ -79,9 +81,10 @@ async function runScripted(
     const { cells, grants } = await runScenarios(request);
     say(scenarioTable(cells));
     if (asked.isForReadme) writeScenarioTable(root, cells);
-    // The exit code depends on the chosen client, by default the engine. The others are for comparison.
-    const own = cells.filter((cell) => cell.client === (client ?? "engine"));
-    const violations = own.filter(isRed).length;
+    // The exit code depends on the chosen client, by default the engine with either guard. The others are for comparison.
+    const red = cells.filter((cell) => (client !== null || hasGuard(cell.client)) && isRed(cell));
+    for (const cell of red.filter(isExcepted)) say(`Only --guard full prevents two holders in: ${cell.scenario.name}`);
+    const violations = red.filter((cell) => !isExcepted(cell)).length;
     say(closingLine({ violations, grants, faults: cells.length, seed }));
     return violations === 0 ? 0 : 1;
   } finally {

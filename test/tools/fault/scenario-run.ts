@@ -87,3 +87,8 @@ export async function runScenarios(
 export function isRed({ outcome }: ScenarioCell): boolean {
   return outcome.kind === "violated" || outcome.kind === "not_live" || outcome.kind === "broken";
 }
+
+/** Whether the engine had two holders where its default guard does not promise to prevent them. */
+export function isExcepted({ client, scenario, outcome }: ScenarioCell): boolean {
+  return client === "engine" && scenario.needsFullGuard === true && outcome.kind === "violated";
+}

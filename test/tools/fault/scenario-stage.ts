@@ -1,6 +1,6 @@
 import { basename, join } from "node:path";
 import type { ShimBuild } from "@/lib/embedded";
-import { Guard, membersOf } from "@/lib/engine/redis";
+import { Guard, membersOf, Redlock } from "@/lib/engine/redis";
 import { nowMs } from "@/lib/lab";
 import { createMasters } from "@/lib/masters";
 import { Link } from "../../support/servers/link";
@@ -82,7 +82,8 @@ async function setTheStage(
     ends.push(() => client.disconnect());
     return counted(client, onGrant);
   };
-  if (kind === "engine") await bootstrap(addresses, scenario.ttlMs);
+  if (kind === "engine-full") await bootstrap(addresses, scenario.ttlMs);
+  if (kind === "engine") await takeFirstLock(addresses);
   const urlsOf = (of: readonly Link[]): readonly string[] => of.map(({ url }) => url);
   const a = open({ ...optionsFor(urlsOf(links), addresses), ...scenario.a });
   const b = open(optionsFor(urlsOf(rivalLinks), addresses));
@@ -93,7 +94,7 @@ async function setTheStage(
   return {
     ...{ a, b, links, rivalLinks, nodes, ttlMs: scenario.ttlMs },
     async open(list, { kind: other = kind, isFirst = false } = {}) {
-      if (isFirst && other === "engine") await bootstrap(list, scenario.ttlMs);
+      if (isFirst && other === "engine-full") await bootstrap(list, scenario.ttlMs);
       return open({ ...optionsFor(list), kind: other });
     },
     async startHolder(way): Promise<Holder> {
@@ -148,6 +149,21 @@ async function bootstrap(list: readonly string[], maxTtlMs: number): Promise<voi
     }
   } finally {
     for (const master of masters) await master.close();
+  }
+}
+
+/**
+ * The nodes' first lock, by a client that waits for all of them. The default guard quarantines a new node that is too
+ * slow for the first use, and on a busy machine that would be a second fault in every scenario.
+ */
+async function takeFirstLock(list: readonly string[]): Promise<void> {
+  const redlock = new Redlock(list, { nodeTimeoutMs: BOOTSTRAP_TIMEOUT_MS });
+  try {
+    await until(() => redlock.status().every(({ isVoting }) => isVoting), "the nodes to be connected");
+    const lock = await redlock.acquire(["fault:first"], PLAYED_WITHIN_MS);
+    await (await lock.release()).settled();
+  } finally {
+    await redlock.quit();
   }
 }
 

@@ -7,8 +7,9 @@ import { type Scenario, type ScenarioOutcome, shown } from "./scenario";
 import type { ScenarioCell } from "./scenario-run";
 
 const TITLES: Readonly<Record<ClientKind, string>> = {
-  engine: "this engine, guard on",
-  "engine-default": "this engine, default (guard off)",
+  engine: "this engine, no option set",
+  "engine-full": "this engine, guard `full`",
+  "engine-off": "this engine, guard `off`",
   "redlock-5": "redlock 5",
   "redlock-4": "redlock 4",
   sesamecare: "sesamecare",

@@ -51,6 +51,8 @@ export interface Scenario {
   readonly needsShim?: boolean;
   /** A client may refuse these nodes from the start, so the wait for the first lock is short. */
   readonly isRefusalExpected?: boolean;
+  /** The default guard does not promise to prevent two holders. */
+  readonly needsFullGuard?: boolean;
   /** How A behaves; a single try with the defaults of ioredis unless said. */
   readonly a?: Partial<Pick<ClientOptions, "retryCount" | "retryDelayMs" | "commandTimeoutMs">>;
   play(stage: Stage): Promise<ScenarioOutcome>;

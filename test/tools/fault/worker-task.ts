@@ -1,4 +1,4 @@
-import type { ClientKind } from "./clients";
+import { type ClientKind, isEngine } from "./clients";
 
 /** The task of one worker process, passed as a JSON file. */
 export interface WorkerTask {
@@ -6,8 +6,8 @@ export interface WorkerTask {
   readonly client: ClientKind;
   /** Of this worker's own links, in node order. */
   readonly urls: readonly string[];
-  /** The masters as every worker names them, for the restart guard; null = no guard. The URLs differ from worker to worker. */
-  readonly guardMembers: readonly string[] | null;
+  /** The masters as every worker names them, for the guard mode `full`. The URLs differ from worker to worker. */
+  readonly guardMembers: readonly string[];
   readonly resources: readonly string[];
   readonly contenders: number;
   /** Two of three contenders use fair locks. */
@@ -27,7 +27,7 @@ export interface WorkerTask {
  * and never both on one resource.
  */
 export function isFenced({ client, resources }: Pick<WorkerTask, "client" | "resources">, resource: string): boolean {
-  return client === "engine" && resources.indexOf(resource) % 3 !== 2;
+  return isEngine(client) && resources.indexOf(resource) % 3 !== 2;
 }
 
 /** Sent by a worker over its channel. */

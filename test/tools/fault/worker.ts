@@ -29,7 +29,7 @@ class Worker {
     this.#client = createClient({
       kind: task.client,
       urls: task.urls,
-      guard: task.guardMembers === null ? null : { members: task.guardMembers, maxTtlMs: task.ttlMs },
+      guard: { members: task.guardMembers, maxTtlMs: task.ttlMs },
       fences: {
         skewMs: SKEW_MS * new SeededRandom(task.seed).fraction(),
         onGuess: () => this.#write({ kind: "guess", id: `${task.name}:guess`, atMs: nowMs() }),
@@ -84,6 +84,7 @@ class Worker {
       untilMs: atMs + lock.remainingMs(),
       ...(lock.fence === null ? {} : { fence: lock.fence }),
     });
+    void lock.votes?.then((votes) => this.#write({ kind: "votes", id: grant.id, ...votes }));
   }
 
   async #hold(id: string, lock: HeldLock, random: SeededRandom): Promise<void> {

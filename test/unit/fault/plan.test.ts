@@ -97,12 +97,13 @@ describe("a step of a clock", () => {
 
 describe("the arguments", () => {
   test("leave out what makes nodes forget where no guard is, unless it is asked for", () => {
-    expect(faultArguments([])).toMatchObject({ nemeses: NEMESES, hasGuard: true });
+    expect(faultArguments([])).toMatchObject({ nemeses: NEMESES, client: null });
+    expect(faultArguments(["--guard", "full"])).toMatchObject({ nemeses: NEMESES, client: "engine-full" });
     expect(REMEMBERING).not.toContain("flush");
     expect(REMEMBERING).not.toContain("clock-step");
     expect(REMEMBERING).toContain("slow-fsync");
-    expect(faultArguments(["--guard", "off"])).toMatchObject({ nemeses: REMEMBERING, hasGuard: false });
-    expect(faultArguments(["--client", "redlock-5"])).toMatchObject({ nemeses: REMEMBERING, hasGuard: false });
+    expect(faultArguments(["--guard", "off"])).toMatchObject({ nemeses: REMEMBERING, client: "engine-off" });
+    expect(faultArguments(["--client", "redlock-5"])).toMatchObject({ nemeses: REMEMBERING, client: "redlock-5" });
     expect(faultArguments(["--client", "redlock-5", "--nemesis", "all"]).nemeses).toContain("kill-empty");
     expect(faultArguments(["--nemesis", "hold,flush"]).nemeses).toEqual(["hold", "flush"]);
     expect(faultArguments(["--nemesis", "none"]).nemeses).toEqual([]);

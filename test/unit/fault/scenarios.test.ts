@@ -33,8 +33,10 @@ describe("the table in test/tools/fault/README.md", () => {
     }
   });
 
-  test("has nothing red for this engine with the guard on", () => {
-    for (const [, name, engine] of rowsOf(table)) expect(engine, name).toMatch(/^(ok|refuses)/);
+  test("has nothing red for the full guard, and only different lists with no option set", () => {
+    const redIn = (column: number) => rowsOf(table).flatMap((row) => (row[column]?.startsWith("**") ? row[1] : []));
+    expect(redIn(2)).toEqual(["two clients with different node lists"]);
+    expect(redIn(3)).toEqual([]);
   });
 
   test("adds up to its summary", () => {
@@ -45,7 +47,7 @@ describe("the table in test/tools/fault/README.md", () => {
 describe("a table", () => {
   test("has a column for each client that was played, and marks what is red", () => {
     const table = scenarioTable([cellOf({ kind: "ok", note: "" }), cellOf(violated("12 ms"), "redlock-4")]);
-    expect(table.split("\n")[0]).toBe("| Scenario | this engine, guard on | redlock 4 |");
+    expect(table.split("\n")[0]).toBe("| Scenario | this engine, no option set | redlock 4 |");
     expect(table).toContain("| ok | **V** 12 ms |");
   });
 

@@ -21,6 +21,7 @@ export const MEMBERSHIP_SCENARIOS: readonly Scenario[] = [
     name: "two clients with different node lists",
     says: "A names three masters and holds two of them, B names five",
     ttlMs: 3000,
+    needsFullGuard: true,
     async play({ b, nodes, ttlMs, open }) {
       const three = nodes.slice(0, 3);
       const a = await open(
