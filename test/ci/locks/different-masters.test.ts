@@ -5,6 +5,7 @@ import { incidentListSchema, isPossibleOverlap, issueListSchema, TIMING_ERROR_MS
 import { fingerprintOf, Redlock } from "@/lib/engine/redis";
 import { callApi, dataOf } from "../../support/console/api";
 import { apiConsole } from "../../support/console/api-console";
+import { ageMarkers } from "../../support/engine/default-guard";
 import { until } from "../../support/until";
 
 const OtherRedlock: typeof import("@/lib/engine/compat").default = createRequire(import.meta.url)("redlock-5").default;
@@ -35,6 +36,8 @@ test("clients of the engine on different masters are a warning first, and a prov
   await (await young.acquire(["orders:3"], TTL_MS)).release();
   await untilIssue("warning different_masters");
   expect(await listIncidents("orders:1")).toEqual([]);
+  // While d and e are new, the restart guard prevents the overlap.
+  await ageMarkers([..."abcde"].map(server), 2 * TTL_MS);
 
   const first = await old.acquire(["orders:1"], TTL_MS);
   // The console cannot order two starts that are closer than its timing error.
