@@ -21,9 +21,10 @@ async function untilLosses(...causes: (string | undefined)[]) {
   await settled();
 }
 
+/** The lock expires, since the console cannot tell a release from a loss in a restart that follows within 250 ms. */
 async function lockBriefly() {
-  const { lock } = await api.acquire("warm-up");
-  expect((await api.act("warm-up", "release", { token: lock?.token })).status).toBe(200);
+  expect((await api.acquire("warm-up", { ttlMs: 2000 })).outcome).toBe("acquired");
+  await until(async () => (await api.holders("warm-up")).every((value) => value === null), "the lock to expire");
   await settled();
 }
 
