@@ -24,6 +24,9 @@ import { pause } from "./waiting-line";
 /** How much too early a timer may fire, in milliseconds. */
 export const TIMER_ERROR_MS = 1;
 
+/** How long a first use waits for a node that is connected, but slow. */
+const FIRST_USE_WAIT_MS = 1000;
+
 /** The validated arguments of one call of `acquire` or `tryAcquire`, which may make several attempts. */
 export interface AcquireCall {
   readonly resources: readonly string[];
@@ -262,7 +265,10 @@ class AcquirePoll extends Poll<MarkedVote, Decision> implements AcquireRequest, 
     if (needsPendingVotes(votes, this.quorum)) return true;
     // Quarantined nodes may count once every node has granted.
     const withoutPending = votes.map((vote) => (vote.kind === "pending" ? TIMEOUT : vote));
-    return decideGrant(withoutPending, this) === "quarantined";
+    if (decideGrant(withoutPending, this) === "quarantined") return true;
+    // A node that is left out of a first use stays quarantined, and may have a key from before it.
+    const isEarly = this.#engine.clock.now() < this.startedAt + FIRST_USE_WAIT_MS;
+    return isEarly && this.hasLateNode && firstUse(withoutPending, this) !== null;
   }
 
   protected decide(votes: readonly VoteSoFar<MarkedVote>[]): Decision | null {

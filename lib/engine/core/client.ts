@@ -12,10 +12,17 @@ export interface NodeWarning {
    * - `eviction_policy`: the node's `maxmemory-policy` allows it to evict locks.
    * - `keys_evicted`: the node has evicted keys in the last ten minutes.
    * - `cluster_mode`: the node is part of a Redis Cluster.
+   * - `unguarded`: the restart guard cannot keep its marker on the node, which votes without it.
    * - `clock_offset`: the node's clock differs from those of the other nodes.
    * - `check_unavailable`: some safety checks cannot be made on the node.
    */
-  readonly code: "eviction_policy" | "keys_evicted" | "cluster_mode" | "clock_offset" | "check_unavailable";
+  readonly code:
+    | "eviction_policy"
+    | "keys_evicted"
+    | "cluster_mode"
+    | "unguarded"
+    | "clock_offset"
+    | "check_unavailable";
   /** The risk in words, for people. Programs should compare `code`. */
   readonly message: string;
 }

@@ -123,6 +123,11 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     return this.send(node, nodeIndex);
   }
 
+  /** Whether a node has the request, and has not answered within its time limit. */
+  protected get hasLateNode(): boolean {
+    return [...(this.#awaited?.values() ?? [])].some(({ kind }) => kind === "timeout");
+  }
+
   /** The votes as the ballots show them. */
   protected present(votes: readonly VoteSoFar<Vote>[]): readonly VoteSoFar<Vote>[] {
     return votes;

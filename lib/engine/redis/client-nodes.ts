@@ -48,7 +48,7 @@ export class ClientNodes {
     const shared = { nodeTimeoutMs, serverIds: new ServerIds(), clocks: new Clocks(clockErrorMs), guard, coalesce };
     this.nodes = members.map(({ link, target }) =>
       target.kind === "cluster"
-        ? new ClusterNode(target.id, target.cluster, nodeTimeoutMs)
+        ? new ClusterNode(target.id, target.cluster, nodeTimeoutMs, guard.mode === "auto")
         : new ApplicationNode(
             { ...target, ...shared, selectedDatabase: target === link.target ? undefined : target.database },
             link,

@@ -3,6 +3,7 @@ import {
   type ExtendRequest,
   type Fault,
   type NodeId,
+  type NodeWarning,
   type PromisedVerbs,
   passVote,
   type RequestOf,
@@ -16,6 +17,7 @@ import type { Send } from "./connection/connection";
 import { NodeLimits } from "./connection/node-limits";
 import { withinLimit } from "./connection/time-limit";
 import { type ClusterUser, SharedCluster } from "./follow/shared-cluster";
+import { warnOfNoGuard } from "./health/warnings";
 import { Presences } from "./identity/presence";
 import type { BootstrapAnswer, MasterStatus } from "./master";
 import { sendWhenResumed } from "./resume";
@@ -39,6 +41,7 @@ export class ClusterNode extends SendingNode {
   readonly presences: Presences;
   readonly #cluster: SharedCluster;
   readonly #votes: ClusterVotes;
+  readonly #warnings: readonly NodeWarning[];
   readonly #listeners = new Set<() => void>();
   readonly #user: ClusterUser = {
     onChange: () => {
@@ -59,8 +62,9 @@ export class ClusterNode extends SendingNode {
   };
   #isClosed = false;
 
-  constructor(id: NodeId, cluster: Cluster, nodeTimeoutMs?: number) {
+  constructor(id: NodeId, cluster: Cluster, nodeTimeoutMs?: number, isGuardWanted = false) {
     super();
+    this.#warnings = isGuardWanted ? [warnOfNoGuard("it is a Redis Cluster")] : [];
     this.id = id;
     this.limits = new NodeLimits(nodeTimeoutMs);
     this.#cluster = SharedCluster.join(cluster, this.#user);
@@ -92,10 +96,16 @@ export class ClusterNode extends SendingNode {
     else sendWhenResumed(resuming, { request, sink, nodeIndex }, send);
   }
 
-  status(): Pick<MasterStatus, "condition" | "isVoting" | "quarantinedForMs" | "faults"> {
+  status(): Pick<MasterStatus, "condition" | "isVoting" | "quarantinedForMs" | "faults" | "warnings"> {
     const isVoting = (this.#cluster.isReady || this.#cluster.isResting) && !this.#isClosed;
     const faults = isVoting ? [] : [`The cluster is not reachable: ${this.#cluster.reason}.`];
-    return { condition: isVoting ? "admitted" : "unreachable", isVoting, quarantinedForMs: 0, faults };
+    return {
+      condition: isVoting ? "admitted" : "unreachable",
+      isVoting,
+      quarantinedForMs: 0,
+      faults,
+      warnings: this.#warnings,
+    };
   }
 
   onChange(listener: () => void): void {

@@ -65,6 +65,16 @@ describe.concurrent("new nodes", () => {
     });
   }
 
+  test("are all admitted although one is slow", async (context) => {
+    const { servers, connect } = await startNodes(context, 5);
+    const client = connect(servers, { nodeTimeoutMs: undefined });
+    await untilVoting(client);
+    await servers[0].client.call("CLIENT", "PAUSE", 200);
+    await lockOnce(client);
+    await Promise.all([servers[3].kill(), servers[4].kill()]);
+    context.expect(await tryOnce(connect())).toBe("acquired");
+  });
+
   test("give one lock to one of eight clients that start together", async (context) => {
     const { connect } = await startNodes(context, 5);
     const outcomes = await Promise.all(Array.from({ length: 8 }, () => connect().tryAcquire(["job"], 60_000)));
@@ -168,8 +178,8 @@ describe.concurrent("with no option set", () => {
     const denials = await readStat(servers[0], "errorstat_NOPERM");
     for (let round = 0; round < 100; round += 1) context.expect(await tryOnce(client)).toBe("acquired");
     context.expect((await readStat(servers[0], "errorstat_NOPERM")) - denials).toBeLessThan(30);
-    context.expect(warnings.map(({ code }) => code)).toEqual(Array(3).fill("check_unavailable"));
-    context.expect(client.status()[0]?.warnings?.[0]?.message).toContain("the restart guard");
+    const unguarded = warnings.filter(({ code }) => code === "unguarded").map(({ message }) => message);
+    context.expect(unguarded).toEqual(Array(3).fill(context.expect.stringContaining("~redlock:{guard}:*")));
   });
 
   test("a missing password is named as the cause, and the node votes once it needs none", async (context) => {

@@ -22,6 +22,16 @@ async function startCluster(): Promise<TestServer> {
   return server;
 }
 
+test("a Cluster locks without the restart guard, and causes one warning", async () => {
+  const { port } = await startCluster();
+  const redlock = new Redlock([new Cluster([{ host: "127.0.0.1", port }])], { nodeTimeoutMs: 5000 });
+  onTestFinished(() => redlock.quit());
+  const codes: string[] = [];
+  redlock.on("warning", ({ code }) => codes.push(code));
+  for (const resource of ["one", "two"]) await redlock.acquire([resource], 30_000);
+  expect(codes).toEqual(["unguarded"]);
+});
+
 const CLIENTS = [
   ["ioredis 5", Cluster5],
   ["ioredis 6", Cluster as unknown as typeof Cluster5],

@@ -41,7 +41,7 @@ import type { Losses } from "./losses";
 import { ProxyFallback } from "./proxy-fallback";
 import { RefusedCommands } from "./refused-commands";
 import { UnsafePeriods } from "./unsafe-periods";
-import { Warnings } from "./warnings";
+import { describeMarkerError, Warnings, warnOfNoGuard } from "./warnings";
 import { deletionRefusal, unknownsOf } from "./writes";
 
 /** Receives the replies to INFO that the handshake and the probes read anyway. */
@@ -68,9 +68,6 @@ export interface HealthOptions {
 const FENCES_DOUBTFUL_MS = 10 * 60 * 1000;
 
 const MARKER_LENGTH_MAX = 4096;
-
-const UNGUARDED =
-  "the restart guard, whose scripts need the keys ~redlock:{guard}:* together with those of any lock (a sharded server refuses that)";
 
 const NEEDS_GUARD =
   "acquiring through Sentinel needs the full restart guard (REDLOCK_GUARD=full), since a failover may lose locks";
@@ -363,7 +360,6 @@ export class Health {
     const unavailable = [
       runId === null && "restarts and duplicate servers (INFO)",
       evictionPolicy === null && "eviction (INFO)",
-      typeof this.guard.auto?.refusal === "string" && UNGUARDED,
       this.clock.isUnavailable && "clock steps and late requests (TIME)",
       this.#proxy.isConfirmed && "permissions, and all but one of the servers behind the proxy",
       this.#proxy.isActive &&
@@ -374,7 +370,9 @@ export class Health {
     // Such a server refuses commands that it does support.
     const isRefusing = this.#facts.isLoading || ["busy", "login"].includes(serverCause(refusal ?? "").code);
     const offsetMs = this.clock.isWrong && this.clock.barringDeviationMs === 0 ? this.clock.deviationMs : 0;
-    return this.#warnings.list(this.#facts, offsetMs, isRefusing ? [] : unavailable);
+    const warnings = this.#warnings.list(this.#facts, offsetMs, isRefusing ? [] : unavailable);
+    const markerError = this.guard.auto?.refusal ?? null;
+    return markerError === null ? warnings : [...warnings, warnOfNoGuard(describeMarkerError(markerError))];
   }
 
   async #read(isRoutine: boolean): Promise<void> {

@@ -1,5 +1,6 @@
 import type { NodeWarning } from "@/lib/engine/core";
 import { formatDuration } from "@/lib/engine/core";
+import { isCrossSlot, isDenied } from "../connection/denial";
 import { performance } from "../timers";
 import type { Facts } from "./facts";
 
@@ -10,7 +11,21 @@ export function mayEvict({ memoryMax, evictionPolicy }: Facts): boolean {
   return (memoryMax ?? 0) > 0 && evictionPolicy !== null && evictionPolicy !== "noeviction";
 }
 
-/** Risks of a node that votes because the restart guard is off. */
+/** For a node on which the guard mode auto cannot keep its marker. */
+export function warnOfNoGuard(reason: string): NodeWarning {
+  return {
+    code: "unguarded",
+    message: `It votes without the restart guard, so it may grant a lock that it has lost: ${reason}.`,
+  };
+}
+
+/** @param error the server's reply to a script with the marker's key */
+export function describeMarkerError(error: string): string {
+  if (isCrossSlot(error)) return "the server is sharded";
+  return isDenied(error) ? "grant its user the keys ~redlock:{guard}:*" : error;
+}
+
+/** Risks of a node that votes without the full restart guard. */
 export class Warnings {
   #evictedAt = Number.NEGATIVE_INFINITY;
 
@@ -42,7 +57,7 @@ export class Warnings {
       warnings.push({
         code: "cluster_mode",
         message:
-          "Cluster mode is on: this node can only lock resources in its own hash slots, and a failover may lose locks.",
+          "Cluster mode is on: this node can only lock resources in its own hash slots, and a failover may lose locks. The restart guard cannot check it.",
       });
     }
     if (clockOffsetMs !== 0) {
