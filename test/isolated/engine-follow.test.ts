@@ -6,6 +6,7 @@ import { createClient as createClient4 } from "redis-4";
 import { createClient as createClient6 } from "redis-6";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type GivenClient, Redlock } from "@/lib/engine/redis";
+import { ageMarkers, lockOnce, PATIENT } from "../support/engine/default-guard";
 import { startRedisServers, type TestServers } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
@@ -24,6 +25,17 @@ const LOGIN = { username: "app", password: "first" };
 beforeAll(async () => {
   servers = await startRedisServers(2);
   port = servers.servers[0]?.port ?? 0;
+  // Both have long been in use. After a move to an empty server, the restart guard would make each lock wait.
+  for (const { url, client } of servers.servers) {
+    const redlock = new Redlock([url], PATIENT);
+    await lockOnce(redlock);
+    await redlock.quit();
+    await until(
+      async () => /uptime_in_seconds:([2-9]|\d\d)/.test(await client.info("server")),
+      "an uptime of two seconds",
+    );
+  }
+  await ageMarkers(servers.servers, 3_600_000);
 });
 afterAll(() => servers.stop());
 beforeEach(async () => {

@@ -101,9 +101,11 @@ export class NodeAutoGuard implements AutoGuard {
     const { runId: before } = this.#facts;
     const now = performance.now();
     if (before !== null && facts.runId !== null && facts.runId !== before) {
+      const startedAt = now - Math.max(0, (facts.uptimeMs ?? 0) - UPTIME_ERROR_MS);
+      // A client that gets its address only after it was created has seen a server that nobody locks on.
+      const wasReaddressed = this.#marker === undefined && startedAt < this.#contactAt;
       // A promoted replica has a long uptime, but the old server was still there at the last contact.
-      const at = Math.max(now - Math.max(0, (facts.uptimeMs ?? 0) - UPTIME_ERROR_MS), this.#contactAt);
-      this.#replaced = { runId: markerField(before), at };
+      this.#replaced = wasReaddressed ? null : { runId: markerField(before), at: Math.max(startedAt, this.#contactAt) };
       this.#isRestartUnannounced = true;
     }
     const formerId = facts.replicationId === null ? null : (facts.formerReplicationId ?? "00000000");
