@@ -43,7 +43,7 @@ export const nodes: Command = {
         for (const text of [...faults, ...notes]) output.note(`${id}: ${plain(text)}`);
         if (recentLoss) {
           const left = formatDuration(Math.ceil(recentLoss.quarantinedForMs / 1000) * 1000);
-          output.note(`${id}: Quarantined for up to ${left}: ${plain(recentLoss.reason)}.`);
+          output.note(`${id}: Quarantined for ${left}, or a lock's longer TTL: ${plain(recentLoss.reason)}.`);
         }
         if (identification?.reason)
           output.note(`${id}: Identify holders is ${identification.state}: ${plain(identification.reason)}.`);

@@ -4,6 +4,7 @@ import {
   type Clock,
   type Counted,
   checkOptions,
+  describeQuarantine,
   type Lock as EngineLock,
   type LockKey,
   type NodeStatus,
@@ -179,7 +180,7 @@ export class CompatClient extends EventEmitter {
       if (willWait) endWait ??= await this.#engine.beginRetries(keys, options);
       return attempt;
     }).finally(() => endWait?.());
-    if (outcome.kind !== "acquired") throw new ExecutionError(NO_QUORUM, attempts);
+    if (outcome.kind !== "acquired") throw new ExecutionError(NO_QUORUM, attempts, describeQuarantine(outcome));
     const lock = new Lock(this, resources, outcome.lock.token, attempts, outcome.lock.expiration);
     handles.set(lock, { handle: outcome.lock, isReleased: false });
     return lock;

@@ -51,8 +51,9 @@ export class ExecutionError extends Error {
   readonly attempts: Attempts;
   override name = "ExecutionError";
 
-  constructor(message: string, attempts: Attempts) {
-    super(message);
+  /** @param cause why, if the restart guard refused the lock */
+  constructor(message: string, attempts: Attempts, cause: string | null = null) {
+    super(message, cause === null ? undefined : { cause });
     this.message = message;
     this.attempts = attempts;
   }

@@ -94,7 +94,7 @@ export class ReleaseRequestedError extends Error {
 
 const HELD_HERE =
   ". The holder is this process. Locks are not reentrant: if the call is nested, remove it; if not, raise waitMs";
-const FIRST_START = ". If no client can currently hold a lock, such as on first deployment, call bootstrap()";
+const END_QUARANTINE = ". Wait, or if you are sure that no client holds any lock, call bootstrap()";
 
 /**
  * Builds the error that `acquire` throws.
@@ -121,10 +121,16 @@ export function acquireError(
   const wasRefused = count((kind) => kind === "refused") > 0 && (isContested || 2 * faults < outcome.ballots.length);
   const isLocked = outcome.refusal === "held_by_other" || (outcome.refusal === "deadline" && wasRefused);
   const lockedNote = isHeldHere ? HELD_HERE : "";
-  const outageNote = isQuarantined ? FIRST_START : "";
+  const outageNote = isQuarantined ? END_QUARANTINE : "";
   const note = isLocked ? lockedNote : outageNote;
   const message = `could not acquire ${resources.join(", ")} in ${tries}: ${reason}${note}`;
   return isLocked ? new ResourceLockedError(message, outcome, details) : new ExecutionError(message, outcome, details);
+}
+
+/** The votes and the way out, if the restart guard kept a node from counting; otherwise null. */
+export function describeQuarantine({ ballots, refusal }: FailedAcquire): string | null {
+  if (!ballots.some(({ vote }) => vote.kind === "quarantined")) return null;
+  return `${describeBallots(ballots)}${refusal === "quorum_unreachable" ? END_QUARANTINE : ""}`;
 }
 
 export function extendError(

@@ -19,6 +19,7 @@ export { formatCountdown, formatDuration } from "./duration";
 export type { EngineEvent, EngineOptions } from "./engine";
 export {
   describeBallots,
+  describeQuarantine,
   describeRefusal,
   describeVote,
   ExecutionError,

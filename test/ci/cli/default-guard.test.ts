@@ -49,7 +49,7 @@ test("an emptied quorum is an outage for run, which names the way out, and nodes
   expect(err).toMatch(/b: quarantined, it restarted without its data.*c: quarantined.*another \d+s.*"End quarantine"/);
   expect(await run(["nodes"])).toMatchObject({
     code: 0,
-    err: expect.stringMatching(/b: Quarantined for up to .*: it restarted without its data/),
+    err: expect.stringMatching(/b: Quarantined for .*: it restarted without its data/),
   });
   expect(await run(["bootstrap", "--no-lock-is-held", "--reason", "test"])).toMatchObject({ code: 0 });
   expect(await runJob()).toMatchObject({ code: 0 });

@@ -143,6 +143,15 @@ test("a refusal names the node, the cause, the time left and the way out", async
       `${a.port}: quarantined for another [\\d.]+s: .+ once every node answers.+${c.port}: granted.+bootstrap`,
     ),
   );
+  const compat = new CompatRedlock(
+    servers.map(({ url }) => url),
+    { ...PATIENT, retryCount: 0 },
+  );
+  onTestFinished(() => compat.quit());
+  await expect(compat.acquire([LOCK], TTL_MS)).rejects.toHaveProperty(
+    "cause",
+    expect.stringMatching(/quarantined.+bootstrap/),
+  );
   expect((await client.bootstrap()).map(({ kind }) => kind)).toEqual(["done", "unreachable", "done"]);
   await client.acquire([LOCK], TTL_MS, { retryCount: 0 });
 });

@@ -26,7 +26,7 @@ test("a program sees that new masters are quarantined, and lets them vote", asyn
   const redlock = new Redlock(urls(), { guard: { mode: "full" }, retryCount: 0, nodeTimeoutMs: 5000 });
   const errors: string[] = [];
   redlock.on("error", ({ message }) => errors.push(message));
-  await expect(redlock.acquire(["r"], 5000)).rejects.toThrow("such as on first deployment, call bootstrap()");
+  await expect(redlock.acquire(["r"], 5000)).rejects.toThrow("no client holds any lock, call bootstrap()");
   // A node may report more than once while its connections are made.
   const reported = () => new Set(errors.map((message) => message.split(": ")[0]));
   await until(() => reported().size === 3, "each quarantine to be reported");

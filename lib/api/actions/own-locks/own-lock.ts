@@ -81,7 +81,8 @@ function explainRefusal(hasFullGuard: boolean, ...[refusal, votes, attempt]: Par
     return { kind, refusal, reason: reasonOf(cause, votes, attempt) };
   }
   const nodes = failed.map(({ node, vote, reason }) => `${node}: ${vote}${reason ? `, ${reason}` : ""}`).join("; ");
-  const reason = `Redis is unavailable (${nodes}). ${reasonOf("quorum_unreachable", votes, attempt)}`;
+  const isGuarded = failed.some(({ vote }) => vote === "quarantined");
+  const reason = `${isGuarded ? "The restart guard refused the lock" : "Redis is unavailable"} (${nodes}). ${reasonOf("quorum_unreachable", votes, attempt)}`;
   return { kind: "outage", refusal, reason };
 }
 
