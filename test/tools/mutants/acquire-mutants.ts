@@ -60,11 +60,7 @@ export const ACQUIRE_MUTANTS: readonly Mutant[] = [
     name: "faults count as votes",
     seenIn: "much like redlock-py, whose quorum counted only the nodes connected",
     edits: [
-      [
-        "engine/core/grant.ts",
-        "const result = tally({ granted,",
-        "const result = tally({ granted: granted + faults,",
-      ],
+      ["engine/core/grant.ts", "const result = tally({ granted,", "const result = tally({ granted: granted + faults,"],
       [
         "engine/core/grant.ts",
         'if (vote.kind === "granted" && (vote.marker',
