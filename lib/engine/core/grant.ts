@@ -16,7 +16,7 @@ import { describeLoss, quarantineFor } from "./quarantine";
 const FIRST_USE_MS = 10_000;
 
 /** How long a connected holder may take to find a restart and check its locks. */
-const HOLDER_NOTICE_MS = 2000;
+export const HOLDER_NOTICE_MS = 2000;
 
 type Vote = MarkedVote | Pending;
 

@@ -31,6 +31,7 @@ export {
 } from "./errors";
 export type { RedlockEvents, RedlockWarning } from "./events";
 export type { KeepAlive, KeepAliveOptions } from "./extension";
+export { HOLDER_NOTICE_MS } from "./grant";
 export type * from "./identity";
 export type { Inspection, LockHolder } from "./inspect";
 export { linkSignals, withLinkedSignal } from "./linked-signal";

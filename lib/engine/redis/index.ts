@@ -16,6 +16,7 @@ export type {
   BootstrapAnswer,
   DrainAnswer,
   MasterStatus,
+  RecentLoss,
 } from "./master";
 export { Redlock, type ScriptSettings } from "./redlock";
 export type { RedlockSettings } from "./settings";

@@ -38,6 +38,7 @@ import { type HoldEvent, step } from "./step";
 import { recallTtl } from "./validity/ttl";
 import { findLostHold } from "./validity/validity";
 import { Attempts } from "./verdict/attempts";
+import { GuardRefusals } from "./verdict/guard-refusals";
 
 /**
  * The delay after which an ended hold is counted, when an operator's action and the fate of its holder are known. A
@@ -85,6 +86,7 @@ export class Holds {
   readonly families = this.familyRecords.families;
   readonly values = new ValueScopes();
   readonly attempts = new Attempts();
+  readonly guardRefusals = new GuardRefusals();
   readonly baselines: Baselines;
   readonly series: Series;
   readonly ledger = new HoldLedger();
@@ -95,6 +97,8 @@ export class Holds {
   /** See `ViewContext.lacksQuorum`. */
   lacksQuorum = false;
   readonly #inferredEnds = new RecentMap<number>(2000);
+  /** By family, the TTL of its latest hold, if that had a token of the engine. An inferred hold shows neither. */
+  readonly #engineTtls = new RecentMap<number>(2000);
   readonly #actedOn = new RecentMap<true>(20_000);
   readonly #rules: LockRules | undefined;
   readonly #isRetired: IsRetired;
@@ -243,9 +247,16 @@ export class Holds {
     this.#step(entry, seen, seen.at);
     // A renewal with `fromMs` raised the TTL greatly. It is offered for storage at once, because CLI commands learn of
     // it only from the stored hold.
-    const { renewedAt } = entry.hold.record;
+    const { renewedAt, kind, ttlMs } = entry.hold.record;
     if (renewedAt !== record.renewedAt && renewedAt.at(-1)?.fromMs !== undefined) this.#offer(entry, seen.at);
-    this.baselines.intervals.noteRenewals(this.families.find(resource), renewalTimes, entry.hold.renewalTimes);
+    const family = this.families.find(resource);
+    this.baselines.intervals.noteRenewals(family, renewalTimes, entry.hold.renewalTimes);
+    if (kind !== "hold" || record.kind === "hold") return;
+    if (seen.isEngineToken && ttlMs !== null) this.#engineTtls.set(family, ttlMs);
+    else this.#engineTtls.delete(family);
+    // An overlap waits for this, also if the hold is never confirmed.
+    if (seen.isEngineToken && this.table.listPast(resource).some(({ hold }) => hold.record.end === "lost"))
+      this.#settleLater(entry, seen.at);
   }
 
   /**
@@ -281,7 +292,10 @@ export class Holds {
       byLayout ?? this.familyRecords.findLayoutPurpose(inferred.resource),
     );
     const { age } = PURPOSES[purpose];
-    if (!isCountable(purpose, inferred.heldMs)) return;
+    const { resource, endedAt, heldMs } = inferred;
+    const ttlMs = this.#engineTtls.get(this.families.find(resource));
+    if (!isCountable(purpose, heldMs) || this.#isRefusedByGuard(resource, endedAt - (heldMs ?? 0), endedAt, ttlMs))
+      return;
     // A short hold that seems to begin after the current hold did is taken for a write to that hold's key.
     const { valueSince = null, record } = this.findCurrentState(inferred.resource) ?? {};
     const isRewrite = (valueSince ?? record?.firstSeenAt ?? now) < inferred.endedAt - (inferred.heldMs ?? 0);
@@ -488,12 +502,27 @@ export class Holds {
       if (!isLasting(hold)) {
         // This entry was queued while the hold lasted. The hold's end has queued a later one, which settles it.
         if (isQueuedAgain) continue;
-        const isAttempt = this.attempts.hasFailed(hold);
+        const { resource, startedAt, seenAt, ttlMs, end, actions } = hold.record;
+        const mayBeRefused = hold.mayBeRefused && end === "released" && actions.length === 0;
+        const isAttempt =
+          this.attempts.hasFailed(hold) ||
+          (mayBeRefused && this.#isRefusedByGuard(resource, startedAt, seenAt, ttlMs ?? undefined));
         this.#step(entry, { kind: "settled", at: now, holder: hold.findHolder?.() ?? null, isAttempt }, now);
-      }
+      } else if (hold.mayBeRefused) this.#step(entry, { kind: "lasted" }, now);
       this.#offer(entry, now);
       this.#noteOverlapping(hold.record);
     }
+  }
+
+  #settleLater(entry: HoldEntry, now: number): void {
+    if (this.#settling.length < SETTLING_MAX) this.#settlesAt.set(entry, now + SETTLE_MS);
+    pushBounded(this.#settling, { entry, at: now + SETTLE_MS }, SETTLING_MAX, "settling_holds");
+  }
+
+  #isRefusedByGuard(resource: string, startedAt: number, endedAt: number, ttlMs: number | undefined): boolean {
+    return (
+      ttlMs !== undefined && this.guardRefusals.isRefused({ startedAt, endedAt, ttlMs }, this.table.list(resource))
+    );
   }
 
   #step(entry: HoldEntry, observation: Observation, now: number): void {
@@ -521,8 +550,7 @@ export class Holds {
           this.baselines.expectations.noteOverdue(resource, false);
           this.vacancies.noteEnd(entry, this.#rules?.match(resource) ?? null);
         }
-        if (this.#settling.length < SETTLING_MAX) this.#settlesAt.set(entry, now + SETTLE_MS);
-        pushBounded(this.#settling, { entry, at: now + SETTLE_MS }, SETTLING_MAX, "settling_holds");
+        this.#settleLater(entry, now);
         break;
       case "lost":
       case "claimed":
