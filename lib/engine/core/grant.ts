@@ -18,6 +18,8 @@ const FIRST_USE_MS = 10_000;
 /** How long a connected holder may take to find a restart and check its locks. */
 export const HOLDER_NOTICE_MS = 2000;
 
+const GRANTED: Vote = { kind: "granted" };
+
 type Vote = MarkedVote | Pending;
 
 /** What a decision needs besides the votes. */
@@ -142,6 +144,7 @@ export function explainVotes(votes: readonly Vote[], request: GrantRequest, gran
 
 function withoutMarker(vote: Vote): Vote {
   if (vote.kind === "pending" || (vote.marker === undefined && !vote.isPassing)) return vote;
+  if (vote.kind === "granted" && vote.fence === undefined) return GRANTED;
   const { marker: _marker, isPassing: _isPassing, ...plain } = vote;
   return plain;
 }

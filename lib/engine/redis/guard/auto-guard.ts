@@ -32,6 +32,14 @@ export interface MarkedReply {
   readonly marker?: Marker | undefined;
 }
 
+/** What a vote says about the server, apart from times. */
+interface Description extends Required<Pick<GuardInput, "sent">> {
+  readonly mode: string;
+  readonly version: string;
+  readonly claims: string;
+  readonly isDirect: boolean;
+}
+
 interface AutoGuardSetup {
   /** On the connection of the votes. */
   readonly send: Send;
@@ -60,6 +68,8 @@ export class NodeAutoGuard implements AutoGuard {
   #lacksInfoInScripts = false;
   #refusal: { readonly reason: string; readonly until: number } | null = null;
   #admittedId: string | null = null;
+  /** Reused until INFO or a reply brings something new. */
+  #usual: Description | null = null;
 
   constructor(setup: AutoGuardSetup) {
     this.#setup = setup;
@@ -110,6 +120,7 @@ export class NodeAutoGuard implements AutoGuard {
     }
     const formerId = facts.replicationId === null ? null : (facts.formerReplicationId ?? "00000000");
     this.#facts = facts;
+    this.#usual = null;
     this.#server = [facts.runId, facts.evictedKeys, formerId].map(markerField).join("|");
     this.#contactAt = now;
   }
@@ -133,8 +144,16 @@ export class NodeAutoGuard implements AutoGuard {
    * @returns null if the node cannot be guarded
    */
   input(notAfter: number, ttlMs: number, isDirect: boolean): GuardInput | null {
-    const { isCluster, runId, evictionPolicy } = this.#facts;
-    if (isCluster || this.refusal !== null) return null;
+    if (this.#facts.isCluster || this.refusal !== null) return null;
+    const usual = this.#usual;
+    const isUsual = usual !== null && usual.isDirect === isDirect && ttlMs <= this.longestTtlMs;
+    const { mode, version, claims, sent } = isUsual ? usual : this.#describe(ttlMs, isDirect);
+    // Without a deadline, the server's clock could not be read.
+    return { keys: KEYS, args: [notAfter, mode, version, notAfter > 0 ? claims : `${claims}${wallNow()}`], sent };
+  }
+
+  #describe(ttlMs: number, isDirect: boolean): Description {
+    const { runId, evictionPolicy } = this.#facts;
     const [marker, server, replaced] = [this.#marker, this.#server, this.#replaced];
     const isNews = server !== this.#reportedServer;
     const mayEvict = evictionPolicy !== null && evictionPolicy !== "noeviction";
@@ -143,9 +162,12 @@ export class NodeAutoGuard implements AutoGuard {
     const formerRunId = replaced?.runId ?? (this.#setup.isSingleServer() ? marker?.runId : "") ?? "";
     const agoMs = replaced === null ? 0 : Math.floor(performance.now() - replaced.at);
     const version = isNews ? "" : (marker?.version ?? "");
-    const mode = version !== "" && reads === "" && ttlMs <= this.longestTtlMs ? "auto" : "recheck";
-    const claims = `${flags}|${server}|${formerRunId}|${agoMs}|${this.#nonce}`;
-    return { keys: KEYS, args: [notAfter, mode, version, claims, ttlMs, wallNow()], sent: { marker, server } };
+    const isKnown = version !== "" && ttlMs <= this.longestTtlMs;
+    const claims = [flags, server, formerRunId, agoMs, this.#nonce, Math.max(ttlMs, this.longestTtlMs), ""].join("|");
+    const mode = isKnown && reads === "" ? "auto" : "recheck";
+    const description = { mode, version, claims, isDirect, sent: { marker, server } };
+    if (isKnown && replaced === null) this.#usual = description;
+    return description;
   }
 
   /** Separates the marker from the reply of a script. @param receivedAt monotonic */
@@ -156,6 +178,7 @@ export class NodeAutoGuard implements AutoGuard {
     const [, text, now, error, lacksInfo, value] = reply.value as readonly unknown[];
     const marker = parseMarker(String(text), Number(now) - receivedAt);
     const failure = String(error);
+    this.#usual = null;
     this.#lacksInfoInScripts ||= lacksInfo === 1;
     if (marker === undefined || isDenied(failure)) {
       this.noteRefusal(failure);

@@ -49,12 +49,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -64,7 +65,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
@@ -304,12 +305,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -319,7 +321,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
@@ -605,12 +607,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -620,7 +623,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
@@ -835,12 +838,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -850,7 +854,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
@@ -1041,12 +1045,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -1056,7 +1061,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
@@ -1442,12 +1447,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -1457,7 +1463,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
@@ -1625,12 +1631,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -1640,7 +1647,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
@@ -1840,12 +1847,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -1855,7 +1863,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
@@ -2101,12 +2109,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -2116,7 +2125,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
@@ -2363,12 +2372,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -2378,7 +2388,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
@@ -2651,12 +2661,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -2666,7 +2677,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
@@ -2823,12 +2834,13 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -2838,7 +2850,7 @@ local function checkMarker(guard)
   if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end

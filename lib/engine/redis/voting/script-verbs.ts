@@ -3,6 +3,7 @@ import type {
   AcquireVote,
   Fault,
   FenceReading,
+  MarkedVote,
   Marker,
   RaiseFenceRequest,
   RaiseFenceVote,
@@ -21,7 +22,7 @@ import type { Health } from "../health/health";
 import { ACQUIRE_QUEUED, GRANT_NEXT_WAITER, RAISE_FENCE, READ_FENCE, RESTORE_FENCE } from "../lua/scripts.generated";
 import { FENCE_KEY, fenceKeys, queueKeys } from "../scripts/keys";
 import { runScript, type Script, type ScriptInput } from "../scripts/script";
-import { VERB } from "../scripts/verbs";
+import { type AnyVote, VERB } from "../scripts/verbs";
 import { fenceFault, type Judgement, UNEXPECTED, verdictOf, voteOf } from "../scripts/votes";
 import { performance } from "../timers";
 import { type CleanUp, releaseResultOf, sendRelease } from "./clean-up";
@@ -78,9 +79,11 @@ export function judge({ health }: VotingSetup, reply: Reply, resources: readonly
 }
 
 /** The vote of an acquire as `MarkedVote`. */
-export function withMarker<Vote extends { readonly kind: string }>(vote: Vote, marker: Marker | undefined): Vote {
+export function withMarker<Vote extends AnyVote>(vote: Vote, marker: Marker | undefined): Vote | MarkedVote {
   const isVote = vote.kind === "granted" || vote.kind === "refused" || "lacksFence" in vote;
-  return marker !== undefined && isVote ? Object.assign({ marker }, vote) : vote;
+  if (marker === undefined || !isVote) return vote;
+  // Copying is slow, and nearly every vote is this one.
+  return vote === VERB.acquire.done ? { kind: "granted", marker } : Object.assign({ marker }, vote);
 }
 
 /** A request of a fair lock. */

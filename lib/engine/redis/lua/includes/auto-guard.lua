@@ -12,8 +12,8 @@
                      formerRunId  a run ID that the client saw at this address earlier, or empty
                      agoMs        how long ago that server was replaced, at least
                      nonce        random, for the marker's ID
-    ARGV[7]        longest TTL of this call, or in the other nodes' markers, ms
-    ARGV[8]        the client's time, for a user who may not run TIME
+                     ttl          longest TTL of this call, or in any node's marker, ms
+                     now          the client's time if it could not read the server's, or empty
 
   Reply, if the marker has another version or something failed:
     { -2, marker or '', now, error or '', 1 if INFO failed, the script's own reply }
@@ -54,13 +54,14 @@ local function checkMarker(guard)
     guard.report = { -2, '', 0, text.err, 0 }
     return
   end
-  local version, ttl = guard.args[5], tonumber(guard.args[7])
+  local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
   if isKnown and guard.mode == 'auto' then return end
 
-  local claimed, flags, formerRunId, agoMs, nonce = {}, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)$')
+  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
+  ttl = tonumber(ttl)
   local stored = parseMarker(text)
   local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
   local isChanged, cause = updateFacts(guard, marker, flags, claimed)
@@ -72,7 +73,7 @@ local function checkMarker(guard)
 
   local now = guard.now > 0 and guard.now or clockMs(true)
   local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(guard.args[8]) end
+  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
   if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
   if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
   if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
