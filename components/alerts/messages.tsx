@@ -7,7 +7,7 @@ type Delivery = AlertList["deliveries"][number];
 
 const TONES = { delivered: "plain", waiting: "unk", failed: "alarm" } as const;
 const LABELS = { delivered: "Delivered", waiting: "Pending", failed: "Failed" } as const;
-const BEGINNINGS = { began: "", ended: "Resolved: ", test: "Test: " } as const;
+const BEGINNINGS = { began: "", ended: "Resolved: ", test: "Test: ", missed: "" } as const;
 
 /** The last messages to webhooks, with their failures. */
 export function Messages({ deliveries }: { readonly deliveries: readonly Delivery[] }) {

@@ -8,7 +8,7 @@ import { Leadership } from "./leadership";
 import { alertListOf, recheckAlerts } from "./list";
 import { maintenanceIn } from "./node-rules";
 import { listNotices } from "./notices";
-import { measureRoom, Outbox, type OutboxOptions, withNews, withResults } from "./outbox";
+import { hasFailed, measureRoom, Outbox, type OutboxOptions, withNews, withResults } from "./outbox";
 import { markUnconfirmed, observeProblems } from "./problems";
 import { type Channel, isSuperseded, progress, resolveAll } from "./progress";
 import { isAlertSilenced } from "./silences";
@@ -117,7 +117,7 @@ export class Alerts {
     await this.#change((state) => this.#leadership.leave(state));
   }
 
-  /** Of the alerts, by cause, and of the last messages that were given up. Without a request to the store. */
+  /** Of the alerts, by cause, and of the last messages that have failed. Without a request to the store. */
   counts(): {
     readonly byCause: Readonly<Record<AlertCause, number>>;
     readonly failed: number;
@@ -126,7 +126,7 @@ export class Alerts {
     const { alerts, messages } = this.#latest;
     const lasting = alerts.filter((alert) => alert.goneAt === null && !isSuperseded(alert, alerts));
     const counted = ALERT_CAUSES.map((cause) => [cause, lasting.filter((alert) => alert.cause === cause).length]);
-    const failed = messages.filter(({ nextAt, failure }) => nextAt === null && failure !== null).length;
+    const failed = messages.filter(hasFailed).length;
     return { byCause: Object.fromEntries(counted), failed, failuresTotal: this.#outbox.failures };
   }
 
@@ -216,6 +216,9 @@ export class Alerts {
       resolvesWhileSilenced: form === "alertmanager",
       resendsAlone: form === "alertmanager" && !isStored,
       room: measureRoom(state.messages, id),
+      queued: new Set(
+        state.messages.flatMap(({ webhook, nextAt, alertId }) => (webhook === id && nextAt !== null ? alertId : [])),
+      ),
     }));
     const isSilenced = (alert: StoredAlert): boolean => isAlertSilenced(alert, silences);
     const { alerts, news } = progress(before, observed, { channels: [BROWSERS, ...channels], isSilenced, now });

@@ -20,7 +20,11 @@ export function shiftAlert(alert: StoredAlert, stepMs: number, now: number): Sto
   const { since, goneAt, until } = alert;
   const shiftMs = Math.min(stepMs, now - (goneAt ?? since));
   const shift = (time: number): number => Math.max(0, time + shiftMs);
-  return { ...alert, since: shift(since), goneAt: goneAt && shift(goneAt), until: until && shift(until) };
+  const members = alert.members?.map((member) => ({
+    ...member,
+    since: member.since && Math.min(now, shift(member.since)),
+  }));
+  return { ...alert, members, since: shift(since), goneAt: goneAt && shift(goneAt), until: until && shift(until) };
 }
 
 /**

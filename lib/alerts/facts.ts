@@ -11,7 +11,7 @@ import type {
   Issue,
   LockState,
 } from "@/lib/contract";
-import type { AlertState, Problem, StoredAlert } from "./state";
+import type { AlertState, Member, Problem, StoredAlert } from "./state";
 
 /** Locks or nodes with one cause. */
 export interface IssueFacts extends Pick<Issue, "id" | "kind" | "severity"> {
@@ -88,6 +88,11 @@ export interface Before extends Pick<AlertState, "alerts" | "mutes" | "maintenan
 }
 
 export interface Finding extends Problem {
+  /** Its holds or overlaps that are not silenced, see `describeHolds`. */
+  readonly holds?: {
+    readonly followed: readonly Pick<Member, "resource" | "fingerprint" | "isProven">[];
+    readonly count: number;
+  };
   /** For an overflow alert: the IDs of its issues, which are too many to store, and whether one of them is new. */
   readonly overflow?: { readonly issues: readonly string[]; readonly hasGrown: boolean };
 }

@@ -19,7 +19,7 @@ export interface Receiver {
 }
 
 const NO_ACTION = "No action is needed for this alert.";
-const BEGINNINGS = { began: "", ended: "Resolved: ", test: "Test: " } as const;
+const BEGINNINGS = { began: "", ended: "Resolved: ", test: "Test: ", missed: "" } as const;
 
 const json: Form = (message, { cluster, linkTo }) => {
   const { id, event, cause, title, text, runbookUrl, page, since, at } = message;
@@ -98,7 +98,9 @@ const teams: Form = (message, { cluster, linkTo }) => {
 };
 
 /** The same as in prometheus-rules.yml, so that one route serves both. */
-const ALERTMANAGER_LABELS: Readonly<Record<Message["cause"] | "test", { alertname: string; severity: string }>> = {
+const ALERTMANAGER_LABELS: Readonly<
+  Record<Message["cause"] | "test" | "missed", { alertname: string; severity: string }>
+> = {
   no_quorum: { alertname: "RedlockNoQuorum", severity: "critical" },
   one_failure_away: { alertname: "RedlockOneFailureAway", severity: "warning" },
   two_holders: { alertname: "RedlockTwoHolders", severity: "critical" },
@@ -106,32 +108,46 @@ const ALERTMANAGER_LABELS: Readonly<Record<Message["cause"] | "test", { alertnam
   no_expiry: { alertname: "RedlockLockWithoutExpiry", severity: "warning" },
   quarantined: { alertname: "RedlockNodeQuarantined", severity: "warning" },
   test: { alertname: "RedlockTest", severity: "info" },
+  missed: { alertname: "RedlockMissedAlerts", severity: "warning" },
 };
 /** Longer than a usual `group_wait`, within which Alertmanager drops an alert that resolves. */
 const TEST_ALERT_MS = 120_000;
 
 /**
- * API v2. The labels identify the alert, so they hold nothing that changes over time or differs between consoles.
+ * API v2. The labels identify the alert, so they hold nothing that changes over time or differs between consoles. Only a new label set
+ * notifies again, so an update is a second alert with the label `update`. It lasts until the next update, or the end.
  *
  * Alertmanager compares the times with its own clock: an alert that ends in its future fires, and one that starts there can be rejected.
  */
 const alertmanager: Form = (message, { cluster, linkTo }, { labels, now = message.at } = {}) => {
   const { id, alertId = id, event, title, text, runbookUrl, page, since, at } = message;
-  const cause = event === "test" ? "test" : message.cause;
-  const endsAt = { began: null, ended: Math.min(at, now), test: now + TEST_ALERT_MS }[event];
-  return [
-    {
-      labels: { ...ALERTMANAGER_LABELS[cause], cluster, ...labels, cause, alert_id: alertId },
-      annotations: {
-        summary: title,
-        description: text,
-        next_step: describeNextStep(message),
-        runbook_url: runbookUrl,
-      },
-      startsAt: new Date(Math.min(since, at, now)).toISOString(),
-      endsAt: endsAt === null ? undefined : new Date(endsAt).toISOString(),
-      generatorURL: linkTo(page),
+  const cause = event === "test" || event === "missed" ? event : message.cause;
+  const briefly = now + TEST_ALERT_MS;
+  const endsAt = { began: null, ended: Math.min(at, now), test: briefly, missed: briefly }[event];
+  const create = (update: number, endsAt: number | null) => ({
+    labels: {
+      ...ALERTMANAGER_LABELS[cause],
+      cluster,
+      ...labels,
+      cause,
+      alert_id: alertId,
+      ...(update > 0 && { update: String(update) }),
     },
+    annotations: {
+      summary: title,
+      description: text,
+      next_step: describeNextStep(message),
+      runbook_url: runbookUrl,
+    },
+    startsAt: new Date(Math.min(since, at, now)).toISOString(),
+    endsAt: endsAt === null ? undefined : new Date(endsAt).toISOString(),
+    generatorURL: linkTo(page),
+  });
+  const { revision = 0, isUpdate } = message;
+  return [
+    create(0, endsAt),
+    ...(revision > 0 ? [create(revision, endsAt)] : []),
+    ...(revision > 1 && isUpdate ? [create(revision - 1, Math.min(at, now))] : []),
   ];
 };
 
@@ -142,14 +158,15 @@ function listLinks({ page, runbookUrl }: Message, linkTo: Frame["linkTo"]): { ti
 
 /** The title first. A resolved alert has a next step only if something remains to be done. */
 function linesOf(
-  { event, title, text, nextStep, endReason, ending, successor }: Message,
+  { event, title, text, nextStep, endReason, ending, successor, gained }: Message,
   cluster: string,
 ): readonly [string, ...string[]] {
   const first = `${BEGINNINGS[event]}${title} (cluster ${cluster})`;
   if (endReason !== undefined) return [first, endReason];
-  if (successor !== undefined) return [first, describeSuccessor(successor), `Next step: ${successor.nextStep}`];
-  if (ending !== undefined) return [first, ending.text, ...(ending.nextStep ? [`Next step: ${ending.nextStep}`] : [])];
-  return event === "ended" ? [first] : [first, text, `Next step: ${nextStep}`];
+  if (event !== "ended") return [first, text, `Next step: ${nextStep}`];
+  const step = successor?.nextStep ?? ending?.nextStep;
+  const lines = [successor ? describeSuccessor(successor) : ending?.text, gained, step && `Next step: ${step}`];
+  return [first, ...lines.filter((line) => line !== undefined)];
 }
 
 export const FORMS = { json, slack, teams, alertmanager } as const;

@@ -11,8 +11,17 @@ import {
   matchSilencedLocks,
   resourceIdOf,
 } from "@/lib/contract";
-import { describeLock, type Facts, type IssueFacts, isAnswering, listAlertingIssues, type Rule } from "./facts";
-import { shownName } from "./lock-rules";
+import {
+  describeLock,
+  type Facts,
+  type Finding,
+  type IssueFacts,
+  isAnswering,
+  listAlertingIssues,
+  type Rule,
+} from "./facts";
+import { listNames, NAMED_MAX, shownName } from "./lock-rules";
+import { describeHolds } from "./members";
 import { describeScope } from "./silences";
 import type { Problem, Silence } from "./state";
 
@@ -20,7 +29,6 @@ import type { Problem, Silence } from "./state";
 const LASTS_MS = 90_000;
 /** A first holder without an expiry may rely on the lock for ever. The message about the end then comes after this time, milliseconds. */
 const ENDLESS_MS = 24 * 60 * 60 * 1000;
-const NAMED_MAX = 5;
 const HOLDERS_MAX = 20;
 const TWO_PRIMARIES = "two_holders-primaries-";
 
@@ -97,7 +105,7 @@ function listClaimed(facts: Facts, incidents: readonly DoubleHolder[]): Claimed[
     });
 }
 
-function describeRisk(claimed: readonly Claimed[], silences: readonly Silence[]): Problem[] {
+function describeRisk(claimed: readonly Claimed[], silences: readonly Silence[]): Finding[] {
   const [first] = claimed;
   if (first === undefined) return [];
   const names = claimed.map(({ resource }) => resource);
@@ -111,14 +119,14 @@ function describeRisk(claimed: readonly Claimed[], silences: readonly Silence[])
       nextStep: advice ? formatSteps(advice) : "Open the issue in the console.",
       page: names.length === 1 ? getLockPath(resourceIdOf(resource)) : `/?cause=${issue.id}`,
       scope: describeScope(claimed, matchSilencedLocks(silences)),
+      holds: describeHolds(names.map(toLostHold), matchSilencedLocks(silences)),
       until: null,
     },
   ];
 }
 
-function listNames(names: readonly string[]): string {
-  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
-  return `${names.slice(0, NAMED_MAX).map(shownName).join(", ")}${more}`;
+function toLostHold(resource: string): { resource: string; fingerprint: null } {
+  return { resource, fingerprint: null };
 }
 
 /** Until when both may rely on the lock. */
@@ -132,7 +140,12 @@ function problemOf(
   incidents: [DoubleHolder, ...DoubleHolder[]],
   claimed: readonly string[],
   silences: readonly Silence[],
-): Problem {
+): Finding {
+  const overlaps = incidents.map((each) => ({
+    resource: each.lock.resource,
+    fingerprint: each.id,
+    isProven: !isPossibleOverlap(each),
+  }));
   const proven = incidents.filter((incident) => !isPossibleOverlap(incident));
   const first = proven[0] ?? incidents[0];
   const names = listResources(incidents);
@@ -150,6 +163,7 @@ function problemOf(
       [...names, ...claimed].map((resource) => ({ resource })),
       matchSilencedLocks(silences),
     ),
+    holds: describeHolds([...overlaps, ...claimed.map(toLostHold)], matchSilencedLocks(silences)),
     holders: listFirstHolders(incidents),
     until: Math.max(...incidents.map(endOf)),
   };

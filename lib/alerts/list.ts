@@ -1,4 +1,4 @@
-import { type AlertList, decodeLockScope, type KeyFilter } from "@/lib/contract";
+import { type AlertList, decodeLockScope, type KeyFilter, matchSilencedLocks } from "@/lib/contract";
 import type { Facts } from "./facts";
 import { appendHosts } from "./lock-rules";
 import { markUnconfirmed, observeProblems } from "./problems";
@@ -18,6 +18,8 @@ export function alertListOf(
   const shown = alerts.filter((alert) => !isSuperseded(alert, alerts));
   const lasting = shown.filter(({ goneAt }) => goneAt === null);
   const silences = mutes.filter(({ until }) => until > now);
+  const areAllCovered = (names: readonly string[]): boolean =>
+    names.length > 0 && names.every(matchSilencedLocks(silences));
   const listed = shown.map((alert) => {
     const { id, cause, title, text, nextStep, runbookUrl, page, since, goneAt, told } = alert;
     const [first] = alert.locks;
@@ -35,11 +37,15 @@ export function alertListOf(
       page,
       since,
       firstSince: alert.firstSince,
-      occurrences: alert.occurrences?.filter(({ endedAt }) => now - endedAt < KEPT_MS),
+      occurrences: alert.occurrences
+        ?.filter(({ endedAt }) => now - endedAt < KEPT_MS)
+        .map((each) => ({ ...each, isSilenced: isAlertSilenced(alert, silences) || areAllCovered(each.resources) })),
       endedAt: goneAt,
       ending: alert.ending,
       successor: goneAt === null ? undefined : findSuccessor([alert], lasting),
-      raisedAt: hasSilencedLocks ? null : (told[browsers]?.since ?? null),
+      raisedAt: hasSilencedLocks
+        ? null
+        : ((told[browsers]?.revision ? told[browsers].at : told[browsers]?.since) ?? null),
       isUnconfirmed: goneAt === null && alert.isUnconfirmed === true,
       isSilenced: hasSilencedLocks || isAlertSilenced(alert, silences),
       resources: listResources(alert),

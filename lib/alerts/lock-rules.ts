@@ -27,12 +27,14 @@ import {
   listAlertingIssues,
   type Rule,
 } from "./facts";
+import { describeHolds } from "./members";
 import { describeScope } from "./silences";
 import type { Problem, StoredAlert } from "./state";
 
 /** Longest part of a lock's name in a message. */
 const NAME_MAX = 100;
 const HOLDERS_MAX = 4;
+export const NAMED_MAX = 5;
 /** Locks that an alert stores, to read them by name before it resolves. */
 const FOLLOWED_MAX = 12;
 const PATTERNS_MAX = 10;
@@ -189,7 +191,7 @@ export function appendHosts(text: string, locks: readonly AlertLock[]): string {
   return `${text} ${label} ${hosts.slice(0, HOLDERS_MAX).join(", ")}.`;
 }
 
-function problemOf(kind: Kind, issue: IssueFacts, facts: Facts, isCovered: (name: string) => boolean): Problem {
+function problemOf(kind: Kind, issue: IssueFacts, facts: Facts, isCovered: (name: string) => boolean): Finding {
   const described = describeCritical(issue, FOLLOWED_MAX);
   const { id, locks, items, advice } = described;
   const [first] = items;
@@ -212,6 +214,7 @@ function problemOf(kind: Kind, issue: IssueFacts, facts: Facts, isCovered: (name
       .trim(),
     page: locks === 1 && first !== undefined ? getLockPath(first.id) : `/?cause=${id}`,
     scope: describeScope(issue.locks, isCovered),
+    holds: describeHolds(issue.locks, isCovered),
     ...followLocks(kind, items, locks, facts),
   };
 }
@@ -299,6 +302,12 @@ function nodesWith({ nodes }: LockState, kind: Kind, fingerprint: string | null)
   const isMeant = (node: LockState["nodes"][number]) =>
     kind === "no_expiry" ? node.remainingMs === null : node.fingerprint === fingerprint;
   return nodes.filter((node) => isThere(node) && isMeant(node)).map(({ node }) => node);
+}
+
+/** The first few names, and the number of the others. */
+export function listNames(names: readonly string[]): string {
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
+  return `${names.slice(0, NAMED_MAX).map(shownName).join(", ")}${more}`;
 }
 
 /** The name of a lock or holder for a message: on one line, and not too long. */

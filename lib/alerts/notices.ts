@@ -10,6 +10,8 @@ const STORM_ABOVE = 10;
 export interface Notice
   extends Pick<Problem, "id" | "cause" | "title" | "text" | "nextStep" | "operatorStep" | "runbookUrl" | "page"> {
   readonly since: number;
+  /** See `told.revision`. */
+  readonly revision: number;
   /** The alerts behind it. */
   readonly members: readonly StoredAlert[];
 }
@@ -23,7 +25,8 @@ export function listNotices(alerts: readonly StoredAlert[], channel: string): Ma
       const [first] = members;
       const { since = null, summary } = first.told[channel] ?? {};
       const words = summary === undefined ? first : { ...describeMembers(members), title: summary.title };
-      return [id, { ...words, id, since: since ?? first.since, members }];
+      const revision = Math.max(...members.map(({ told }) => told[channel]?.revision ?? 0));
+      return [id, { ...words, id, revision, since: since ?? first.since, members }];
     }),
   );
 }
@@ -53,7 +56,7 @@ export function summarize(due: readonly StoredAlert[], waiting: number): Pick<To
   };
 }
 
-function describeMembers(members: readonly StoredAlert[]): Omit<Notice, "id" | "since" | "members"> {
+function describeMembers(members: readonly StoredAlert[]): Omit<Notice, "id" | "since" | "revision" | "members"> {
   const locks = members.flatMap((alert) => alert.locks);
   const runbooks = [...new Set(members.map(({ runbookUrl }) => runbookUrl))];
   return {

@@ -2,17 +2,21 @@ import { randomUUID } from "node:crypto";
 import { STEP_MS_MIN } from "./clock";
 import { joinEndings, prependEnding } from "./ending";
 import { FORMS, type Frame, type Receiver } from "./forms";
-import { appendHosts } from "./lock-rules";
+import { appendHosts, listNames } from "./lock-rules";
+import { withMissed } from "./missed";
 import { listNotices } from "./notices";
 import { type Failure, type PostOptions, post, type Reply } from "./post";
 import type { News } from "./progress";
 import type { AlertState, Message, StoredAlert } from "./state";
 import type { Webhook } from "./webhook";
 
-/** Delays before each retry. After the last retry the message has failed. */
-const RETRY_MS = [5000, 15_000, 60_000, 300_000, 900_000];
-/** A message that the receiver keeps postponing is not retried beyond this age. */
-const DEADLINE_MS = 60 * 60 * 1000;
+/** Delays before the first retries, and before each later one. */
+const FIRST_RETRIES_MS = [5000, 15_000];
+const RETRY_MS = 60_000;
+/** After this many attempts a message counts as failed. It is still retried, unless its alert has ended. */
+const TRIES_UNTIL_FAILED = 20;
+/** The end of an alert, or a summary, is retried for about a day. */
+const TRIES_MAX = 1440;
 /** A request that takes longer no longer holds back messages about other alerts. */
 const SLOW_MS = 1000;
 /** Alertmanager resolves an alert that is not sent again within its `resolve_timeout`. */
@@ -62,7 +66,7 @@ export class Outbox {
     this.#onSent = onSent;
   }
 
-  /** Deliveries of this process that failed and are not retried. */
+  /** Deliveries of this process that have failed, see `hasFailed`. */
   get failures(): number {
     return this.#failures;
   }
@@ -87,8 +91,9 @@ export class Outbox {
       if (!this.#isReady(webhook) || pending.find((other) => isSameSequence(other, message)) !== message) continue;
       this.#start(id, webhook, async () => {
         const failure = await this.#postMessage(message);
-        if (failure !== null && scheduleRetry(message, failure, this.#options.wallClock()) === null)
-          this.#failures += 1;
+        const tries = message.tries + 1;
+        const isFailing = failure?.kind === "permanent" ? tries <= TRIES_UNTIL_FAILED : tries === TRIES_UNTIL_FAILED;
+        if (failure !== null && isFailing) this.#failures += 1;
         this.#results.set(id, failure);
       });
     }
@@ -144,7 +149,9 @@ export class Outbox {
 
   async #postMessage(message: Message): Promise<Failure | null> {
     const webhook = this.#webhooks.get(message.webhook);
-    if (webhook === undefined) return { kind: "temporary", reason: "The webhook is no longer in REDLOCK_ALERTS." };
+    // Another console may still have it.
+    const kind = message.tries + 1 < TRIES_UNTIL_FAILED ? "temporary" : "permanent";
+    if (webhook === undefined) return { kind, reason: "The webhook is no longer in REDLOCK_ALERTS." };
     return this.#post(message.webhook, webhook, (receiver) =>
       FORMS[webhook.form](message, this.#options.frame, receiver),
     );
@@ -190,36 +197,57 @@ function isSameSequence(a: Message, b: Message): boolean {
 }
 
 /** @returns the time of the next attempt; null when there is none */
-function scheduleRetry({ tries, at }: Message, failure: Failure, now: number): number | null {
-  if (failure.kind === "permanent") return null;
-  const delayMs = RETRY_MS[tries];
-  if (failure.kind !== "throttled") return delayMs === undefined ? null : now + delayMs;
-  // Age alone ends no message, since the clock may have stepped.
-  return delayMs === undefined && Math.abs(now + failure.waitMs - at) > DEADLINE_MS ? null : now + failure.waitMs;
+function scheduleRetry({ tries, event }: Message, failure: Failure, now: number): number | null {
+  if (failure.kind === "permanent" || (event !== "began" && tries >= TRIES_MAX)) return null;
+  return now + (failure.kind === "throttled" ? failure.waitMs : (FIRST_RETRIES_MS[tries] ?? RETRY_MS));
 }
 
-/** The stored messages with what became of them. */
+/** Whether a message was given up, or has not been accepted for a long time. */
+export function hasFailed({ nextAt, failure, tries }: Message): boolean {
+  return failure !== null && (nextAt === null || tries >= TRIES_UNTIL_FAILED);
+}
+
+/** The stored messages with what became of them. One that has failed joins the webhook's summary if its alert has ended. */
 export function withResults(messages: readonly Message[], results: Results, now: number): Message[] {
-  return messages.map((message) => {
+  let after = messages.map((message) => {
     const failure = results.get(message.id);
     if (failure === undefined || message.nextAt === null) return message;
     const nextAt = failure === null ? null : scheduleRetry(message, failure, now);
     return { ...message, tries: message.tries + 1, triedAt: now, failure: failure?.reason ?? null, nextAt };
   });
+  // Only right after an attempt, when it is known not to be on its way.
+  const failed = after.filter(
+    (each) => results.has(each.id) && each.event === "began" && each.nextAt !== null && hasFailed(each),
+  );
+  for (const message of failed) {
+    const sequence = after.filter((other) => other.nextAt !== null && isSameSequence(other, message));
+    const endIndex = sequence.findIndex(({ event }) => event === "ended");
+    if (endIndex < 0) continue;
+    // The receiver of an update knows that the alert fired, so it still needs the end.
+    const dropped = sequence.slice(0, message.isUpdate ? endIndex : endIndex + 1);
+    after = after.map((each) => (dropped.includes(each) ? { ...each, nextAt: null, failure: message.failure } : each));
+    after = withMissed(after, message, now);
+  }
+  return after;
 }
 
 /** The stored messages and new ones. */
 export function withNews(messages: readonly Message[], news: readonly News[], now: number): Message[] {
   const waiting = messages.filter(({ nextAt }) => nextAt !== null);
   const done = messages.filter(({ nextAt }) => nextAt === null);
-  return [...done.slice(-DONE_MAX), ...waiting, ...news.map((each) => createMessage(each, now))];
+  let all = [...done.slice(-DONE_MAX), ...waiting];
+  for (const message of news.map((each) => createMessage(each, now)))
+    all = message.event === "missed" ? withMissed(all, message, now) : [...all, message];
+  return all;
 }
 
-function createMessage({ channel, event, alert, order, endReason, successor }: News, now: number): Message {
+function createMessage(news: News, now: number): Message {
+  const { channel, event, alert, order, endReason, successor, isUpdate } = news;
   const { id: alertId, cause, title, nextStep, operatorStep, runbookUrl, page, since, members } = alert;
   const ending = event === "ended" && endReason === undefined ? joinEndings(members) : undefined;
   const locks = members.flatMap((member) => member.locks);
-  const text = endReason ?? prependEnding(appendHosts(alert.text, locks), ending);
+  const gained = news.gained?.length ? `New since the last message: ${listNames(news.gained)}.` : undefined;
+  const text = endReason ?? [prependEnding(appendHosts(alert.text, locks), ending), gained ?? []].flat().join(" ");
   const facts = {
     alertId,
     cause,
@@ -231,6 +259,9 @@ function createMessage({ channel, event, alert, order, endReason, successor }: N
     endReason,
     ending,
     successor,
+    isUpdate,
+    revision: alert.revision,
+    gained,
     since: Math.min(since, now),
   };
   return { ...facts, id: randomUUID(), event, webhook: channel, at: now, order, tries: 0, nextAt: now, failure: null };

@@ -4,7 +4,7 @@ import type { Before, Facts, Finding, Rule } from "./facts";
 import { twoHolders } from "./holder-rule";
 import { lockRule } from "./lock-rules";
 import { noQuorum, oneFailureAway, quarantined } from "./node-rules";
-import type { Ending, StoredAlert } from "./state";
+import type { Ending, Member, StoredAlert } from "./state";
 
 const RULES: Readonly<Record<AlertCause, Rule>> = {
   no_quorum: noQuorum,
@@ -21,6 +21,7 @@ export interface ObservedProblems {
   /** Whether an alert that is not among the problems is known to be over. */
   readonly isOver: (alert: StoredAlert) => boolean;
   readonly describeEnding?: (alert: StoredAlert) => Ending | undefined;
+  readonly hasEnded?: (hold: Pick<Member, "resource" | "fingerprint">) => boolean;
   readonly recallHolds?: (alert: StoredAlert, problem: Finding) => StoredAlert["earlier"];
 }
 
@@ -32,6 +33,7 @@ export function observeProblems(facts: Facts, before: Before): ObservedProblems 
       .map((problem) => ({ ...problem, runbookUrl: facts.findRunbook?.(problem.locks) })),
     isOver: (alert) => RULES[alert.cause].isOver(alert, facts, before),
     describeEnding: (alert) => describeEnding(alert, facts),
+    hasEnded: ({ resource, fingerprint }) => (facts.findHold?.(resource, fingerprint)?.end ?? null) !== null,
     recallHolds: (alert, problem) => recallHolds(alert, problem, facts),
   };
 }

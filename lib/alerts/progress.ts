@@ -1,9 +1,10 @@
 import type { AlertCause, Successor } from "@/lib/contract";
 import { findResolvedTitle } from "./ending";
 import type { Finding } from "./facts";
+import { closeAbsent, countJoined, listUntold, updateMembers } from "./members";
 import { listNotices, type Notice, summarize } from "./notices";
 import type { ObservedProblems } from "./problems";
-import { isOpen, listResources, type StoredAlert, type Told } from "./state";
+import { countLocks, isOpen, listResources, type StoredAlert, type Told } from "./state";
 import { findSuccessor } from "./successor";
 
 /** Where messages go: a webhook, or the browsers. */
@@ -18,12 +19,18 @@ export interface Channel {
   readonly resendsAlone?: boolean;
   /** Number of messages about locks that its queue can take. The others stay due. */
   readonly room?: number;
+  /** IDs of the alerts that have a message in its queue. What they gain meanwhile waits for that. */
+  readonly queued?: ReadonlySet<string | undefined>;
 }
 
 /** A message that is due. */
 export interface News {
   readonly channel: string;
-  readonly event: "began" | "ended";
+  /** `missed`: the alert has ended, and its first message never found room. */
+  readonly event: "began" | "ended" | "missed";
+  readonly isUpdate?: boolean;
+  /** The locks that have joined since the previous message. */
+  readonly gained?: readonly string[];
   readonly alert: Notice;
   readonly order: number;
   readonly endReason?: string;
@@ -35,8 +42,10 @@ export const KEPT_MS = 60 * 60 * 1000;
 const KEPT_MAX = 500;
 const RESOURCES_MAX = 20;
 const OCCURRENCES_MAX = 10;
-/** An overflow alert that keeps growing is sent again at most this often. */
-const GROWTH_EVERY_MS = 60_000;
+/** The time between messages about what an alert has gained doubles from this, up to `KEPT_MS`. */
+const UPDATE_AFTER_MS = 60_000;
+/** Of all alerts of one channel, so that a storm among alerts that are firing already is no flood. */
+const UPDATES_PER_MINUTE = 3;
 const UNTOLD: Told = { since: null, ends: 0 };
 /** How long a problem must be gone before that is a message, at most for the first time, and at least after it returned, milliseconds. */
 const CALM_MS_MAX = 30_000;
@@ -54,7 +63,7 @@ interface Terms {
  * Compares the alerts with what is seen now.
  *
  * A problem that lasts for `afterMs` is one message, and its end another one. One that returns must be gone twice as long each time before its end is a
- * message, so that a problem that comes and goes sends few. While an alert is silenced nothing is due; what has changed until then is due afterwards.
+ * message, so that a problem that comes and goes sends few. An alert that gains a lock, a hold or a proof is sent again, with growing delays. While an alert is silenced nothing is due; what has changed until then is due afterwards.
  *
  * An alert whose locks are all silenced does not fire, but still resolves where it had fired. It fires again when a silence ends or another lock joins it.
  */
@@ -90,7 +99,10 @@ export function progress(
   });
   const after = seen.map((alert) => {
     const entries = results.flatMap(({ id, told }) => (told.has(alert.id) ? [[id, told.get(alert.id)]] : []));
-    return { ...alert, told: Object.fromEntries(entries) };
+    const isAnnounced = results.some(
+      ({ id, told }) => alert.told[id]?.since == null && told.get(alert.id)?.since != null,
+    );
+    return { ...alert, ...(isAnnounced && closeAbsent(alert)), told: Object.fromEntries(entries) };
   });
   const shown = seen.filter((alert) => !isSuperseded(alert, seen));
   const news = results
@@ -123,8 +135,8 @@ export function resolveAll(
 
 interface Step {
   readonly alert: StoredAlert;
-  /** `waiting`: it fires once it has lasted long enough. */
-  readonly due: News["event"] | "waiting" | null;
+  /** `waiting`: it fires once it has lasted long enough. `gained`, `proven`: it is firing, and has more to tell. */
+  readonly due: News["event"] | "waiting" | "gained" | "proven" | null;
 }
 
 /** The messages for one channel, and what it knows afterward, by alert ID. */
@@ -148,14 +160,17 @@ function notify(channel: Channel, steps: readonly Step[], now: number): { told: 
     const summary = summarize(single, waiting.filter((alert) => alert.cause === cause).length);
     const groups = due.filter((alert) => summary === null || !single.includes(alert)).map((alert) => [alert]);
     for (const group of summary === null ? groups : [single, ...groups]) {
-      if (!group.every(hasRoom)) continue;
+      if (!group.every(hasRoom)) {
+        for (const alert of group) told.set(alert.id, { ...toldOf(alert), isMissed: true });
+        continue;
+      }
       const at = orderAfter(group);
       const announced = group.map((alert) => {
         const next = {
           since: alert.since,
           ends: toldOf(alert).ends,
-          at,
-          growth: alert.growth,
+          updates: toldOf(alert).updates,
+          ...describeTold(alert, at),
           ...(group === single && summary),
         };
         told.set(alert.id, next);
@@ -166,22 +181,74 @@ function notify(channel: Channel, steps: readonly Step[], now: number): { told: 
     }
   }
 
-  for (const notice of listNotices(alerts, channel.id).values()) {
+  for (const alert of select("missed")) {
+    told.set(alert.id, { ...toldOf(alert), isMissed: undefined });
+    news.push({ channel: channel.id, event: "missed", alert: { ...alert, revision: 0, members: [alert] }, order: now });
+  }
+
+  const [gaining, proven] = [new Set(select("gained")), new Set(select("proven"))];
+  const notices = [...listNotices(alerts, channel.id).values()];
+  const lastToldAt = ({ members }: Notice): number => Math.max(...members.map((alert) => toldOf(alert).at ?? 0));
+  let updatesLeft =
+    UPDATES_PER_MINUTE -
+    notices.filter((each) => each.revision > 0 && Math.abs(now - lastToldAt(each)) < 60_000).length;
+  // Those that have waited longest get the updates first.
+  for (const notice of gaining.size > 1 ? notices.toSorted((a, b) => lastToldAt(a) - lastToldAt(b)) : notices) {
     const { members } = notice;
     const at = orderAfter(members);
     const lasting = members.filter((alert) => !ending.has(alert));
-    const event = lasting.length === 0 ? "ended" : lasting.some((alert) => firing.has(alert)) ? "began" : null;
+    const mayUpdate = updatesLeft > 0 && !channel.queued?.has(notice.id);
+    const hasGained = lasting.some((alert) => proven.has(alert) || (mayUpdate && gaining.has(alert)));
+    const isResent = hasGained || lasting.some((alert) => firing.has(alert));
+    const event = lasting.length === 0 ? "ended" : isResent ? "began" : null;
     if (event !== null && !members.every(hasRoom)) continue;
-    if (event !== null) news.push({ channel: channel.id, event, alert: notice, order: at });
+    const revision = notice.revision + Number(hasGained);
+    updatesLeft -= Number(hasGained);
+    if (event !== null) news.push({ ...describeChange(notice, channel.id, event, revision), order: at });
     for (const alert of members) {
       const before = toldOf(alert);
-      if (ending.has(alert)) told.set(alert.id, { since: null, ends: before.ends + 1, at });
-      else if (event === "began") told.set(alert.id, { ...before, at, growth: alert.growth });
+      if (ending.has(alert)) told.set(alert.id, { since: null, ends: before.ends + 1, updates: before.updates, at });
+      else if (event === "began")
+        told.set(alert.id, {
+          ...before,
+          ...describeTold(alert, at),
+          revision,
+          updates: (before.updates ?? 0) + Number(hasGained),
+        });
       // A re-send can undo another console's resolved message, so the merge must see it as the later one.
       else if (channel.resendsAlone && alert.goneAt === null) told.set(alert.id, { ...before, at });
     }
   }
   return { told, news };
+}
+
+/** What a channel knows of an alert after a message about it. */
+function describeTold(alert: StoredAlert, at: number): Partial<Told> {
+  const { growth, title, members } = alert;
+  if (members === undefined) return { at, growth };
+  const hasProof = members.some(({ isProven, since }) => isProven && since !== null);
+  return { at, growth, title, joined: countJoined(alert), holdCount: countLocks(alert), ...(hasProof && { hasProof }) };
+}
+
+/** A further message about an alert. Its end has the title that the channel knows, not that of a lock that joined since. */
+function describeChange(
+  notice: Notice,
+  channel: string,
+  event: "began" | "ended",
+  revision: number,
+): Omit<News, "order"> {
+  const gained = [
+    ...new Set(notice.members.flatMap((alert) => listUntold(alert, channel)).map(({ resource }) => resource)),
+  ];
+  const { title = notice.title, summary } = notice.members[0]?.told[channel] ?? {};
+  const isRenamed = event === "ended" && gained.length > 0 && summary === undefined;
+  return {
+    channel,
+    event,
+    isUpdate: event === "began",
+    gained,
+    alert: { ...notice, revision, ...(isRenamed && { title }) },
+  };
 }
 
 /** Whether a worse alert replaces this one. It then neither fires nor resolves: "resolved" would be a false all-clear. */
@@ -193,14 +260,27 @@ export function isSuperseded({ cause, goneAt }: StoredAlert, alerts: readonly St
 export function lookedAt(
   alert: StoredAlert,
   finding: Finding | undefined,
-  { isOver, describeEnding, recallHolds }: ObservedProblems,
+  { isOver, describeEnding, recallHolds, hasEnded = () => false }: ObservedProblems,
   now: number,
 ): StoredAlert {
-  if (finding === undefined)
-    return alert.goneAt === null && isOver(alert)
-      ? { ...alert, goneAt: now, title: findResolvedTitle(alert), ending: describeEnding?.(alert), earlier: undefined }
-      : alert;
-  const { overflow, ...problem } = finding;
+  if (finding === undefined) {
+    if (!isOpen(alert)) return alert;
+    const unseen = { ...alert, ...updateMembers(alert, undefined, hasEnded, now) };
+    if (alert.goneAt !== null || !isOver(alert)) return unseen;
+    return {
+      ...unseen,
+      goneAt: now,
+      title: findResolvedTitle(alert),
+      ending: describeEnding?.(alert),
+      earlier: undefined,
+    };
+  }
+  const { overflow, holds, ...problem } = finding;
+  // Holds that leave lower the number above which the alert has gained some.
+  const lowered = Object.entries(alert.told).map(([id, told]) => {
+    const isLower = holds !== undefined && holds.count < (told.holdCount ?? 0);
+    return [id, isLower ? { ...told, holdCount: holds.count } : told];
+  });
   const { title, since, goneAt, ending, occurrences = [] } = alert;
   const earlier = goneAt === null ? (alert.allResources ?? []) : [];
   const ended = goneAt === null ? [] : [{ title, since, endedAt: goneAt, resources: listResources(alert), ending }];
@@ -208,7 +288,8 @@ export function lookedAt(
     ...problem,
     allResources: problem.scope && [...new Set([...earlier, ...problem.scope.resources])].slice(0, RESOURCES_MAX),
     earlier: recallHolds?.(alert, finding),
-    told: alert.told,
+    ...updateMembers(alert, holds, hasEnded, now),
+    told: Object.fromEntries(lowered),
     growth: overflow && (alert.growth ?? 0) + Number(overflow.hasGrown),
     since: goneAt === null ? since : now,
     firstSince: alert.firstSince ?? ended[0]?.since,
@@ -228,17 +309,22 @@ interface Sighting {
 /** What a channel must be told now. */
 function eventFor(
   { id, afterMs }: Channel,
-  { cause, goneAt, scope, growth = 0, told }: StoredAlert,
+  alert: StoredAlert,
   { isSeen, wasSilenced, delayedFrom, now }: Sighting,
 ): Step["due"] {
+  const { cause, goneAt, scope, growth = 0, holdCount = 0, told } = alert;
   const before = told[id] ?? UNTOLD;
   // A second holder may have done harm in a moment.
   const lastsMs = cause === "two_holders" ? 0 : afterMs;
   const mayFire = isSeen && !scope?.isSilenced;
-  if (before.since === null && !mayFire) return null;
+  if (before.since === null && !mayFire) return before.isMissed && goneAt !== null ? "missed" : null;
   if (before.since === null) return now - delayedFrom >= lastsMs ? "began" : "waiting";
-  const hasGrown = growth > (before.growth ?? 0) && Math.abs(now - (before.at ?? 0)) >= GROWTH_EVERY_MS;
-  if (mayFire && (wasSilenced || hasGrown)) return "began";
+  if (mayFire && wasSilenced) return "began";
+  const joined = listUntold(alert, id).filter(({ since }) => since !== null && now - since >= lastsMs);
+  if (mayFire && !before.hasProof && joined.some(({ isProven }) => isProven)) return "proven";
+  const hasGained = joined.length > 0 || growth > (before.growth ?? 0) || holdCount > (before.holdCount ?? holdCount);
+  const delayMs = Math.min(KEPT_MS, UPDATE_AFTER_MS * 2 ** (before.updates ?? 0));
+  if (mayFire && hasGained && Math.abs(now - (before.at ?? 0)) >= delayMs) return "gained";
   return goneAt !== null && now - goneAt >= calmMs(afterMs, before.ends) ? "ended" : null;
 }
 

@@ -57,6 +57,18 @@ const earlierSchema = z.object({
   peak: z.object({ count: z.number(), title: z.string() }),
 });
 
+/** A hold or overlap that an alert has or has had, see `members.ts`. */
+const memberSchema = z.object({
+  resource: z.string(),
+  /** For an overlap, the ID of its incident. */
+  fingerprint: z.string().nullable(),
+  isProven: z.boolean().optional(),
+  number: z.number(),
+  /** Null while it is not in the alert. */
+  since: epochMs.nullable(),
+  hasEnded: z.boolean().optional(),
+});
+
 /** Who was told of an alert. */
 const toldSchema = z.object({
   /** Since when the alert lasted, as the message said; null when the last message was about its end. */
@@ -67,6 +79,19 @@ const toldSchema = z.object({
   at: epochMs.optional(),
   /** The alert's `growth` at that time. */
   growth: z.number().optional(),
+  /** The number of its latest member at that time. */
+  joined: z.number().optional(),
+  /** Its least number of holds since then. */
+  holdCount: z.number().optional(),
+  /** The title of that message. */
+  title: z.string().optional(),
+  /** Messages about what the alert had gained: since it last began, and in all. */
+  revision: z.number().optional(),
+  updates: z.number().optional(),
+  /** A message since it last began had a proven overlap. */
+  hasProof: z.boolean().optional(),
+  /** Its first message was due, but the queue was full. */
+  isMissed: z.boolean().optional(),
   /** The message that announced it together with other alerts. */
   summary: z.object({ id: z.string(), title: z.string() }).optional(),
 });
@@ -86,6 +111,9 @@ const alertSchema = problemSchema.extend({
   growth: z.number().optional(),
   /** The first locks that it has had since it began. Missing in alerts of earlier versions. */
   allResources: z.array(z.string()).optional(),
+  members: z.array(memberSchema).optional(),
+  /** The number of its holds, while they are too many to follow. */
+  holdCount: z.number().optional(),
   /** Missing until a hold has left it. */
   earlier: earlierSchema.optional(),
   /** By channel. */
@@ -108,7 +136,15 @@ const messageSchema = problemSchema
     id: z.string(),
     /** Missing in test messages and in those of earlier versions. */
     alertId: z.string().optional(),
-    event: z.enum(["began", "ended", "test"]),
+    event: z.enum(["began", "ended", "test", "missed"]),
+    /** A further message about an alert that is firing. */
+    isUpdate: z.boolean().optional(),
+    /** See `told.revision`. */
+    revision: z.number().optional(),
+    /** A sentence that names the locks that have joined since the previous message. */
+    gained: z.string().optional(),
+    /** For the event `missed`: the number of alerts, and the first titles. */
+    missed: z.object({ count: z.number(), titles: z.array(z.string()) }).optional(),
     /** Why the alert ended, if its problem is not known to be over. */
     endReason: z.string().optional(),
     ending: endingSchema.optional(),
@@ -141,6 +177,7 @@ const stateSchema = z.object({
 export type Problem = z.infer<typeof problemSchema>;
 export type StoredAlert = z.infer<typeof alertSchema>;
 export type Ending = z.infer<typeof endingSchema>;
+export type Member = z.infer<typeof memberSchema>;
 export type Told = z.infer<typeof toldSchema>;
 export type Message = z.infer<typeof messageSchema>;
 export type Silence = z.infer<typeof silenceSchema>;

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { AlertWorld, expectBriefHolds, FIRING_AND_RESOLVED } from "../../support/console/alert-world";
-import { MINUTE_MS, VirtualAlerts } from "../../support/console/virtual-alerts";
+import { createIssues, MINUTE_MS, VirtualAlerts } from "../../support/console/virtual-alerts";
 import { type RunningAlertmanager, startAlertmanager } from "../../support/servers/alertmanager";
 import { startWebhookReceiver } from "../../support/servers/webhook-receiver";
 import { cases } from "../../support/soak";
@@ -47,6 +47,28 @@ test("Alertmanager merges the alerts of two consoles, keeps them firing, resolve
   expect(await manager.alerts()).toMatchObject([
     { labels: { alertname: "RedlockTest", severity: "info", cause: "test" } },
   ]);
+});
+
+test("Alertmanager notifies again when a firing alert gains a lock, and resolves everything at its end", async () => {
+  const pager = await startWebhookReceiver();
+  onTestFinished(() => pager.close());
+  const manager = await startManager(pager.url);
+  const world = await VirtualAlerts.open();
+  world.webhooks = [{ url: manager.url, form: "alertmanager" }];
+  world.fetch = fetch;
+  world.start();
+  for (const [index, [issue]] of [createIssues(["lock:job:20"]), createIssues(["lock:job:21"])].entries()) {
+    world.issues = issue ? [{ ...issue, id: "no_expiry-lock:job:*" }] : [];
+    await world.advance(2 * MINUTE_MS);
+    await until(() => pager.received.length === index + 1, "a notification");
+  }
+  expect(pager.received[1]).toMatchObject({
+    status: "firing",
+    commonAnnotations: { summary: "Lock with no TTL: lock:job:21" },
+  });
+  world.issues = [];
+  await world.advance();
+  expect(await manager.alerts()).toEqual([]);
 });
 
 test.each(

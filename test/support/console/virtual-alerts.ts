@@ -51,6 +51,7 @@ export class VirtualAlerts {
   /** Replaces fields of the nodes that do not vote. */
   missingNode: Partial<ClusterNode> = {};
   issues: readonly Issue[] = [];
+  incidents: Facts["incidents"] = [];
   isDatabaseDown = false;
   /** How far the consoles' wall clock is ahead of the true time. */
   wallLeadMs = 0;
@@ -198,8 +199,8 @@ export class VirtualAlerts {
   }
 
   #readFacts(): Facts {
-    const { cluster, issues } = this;
-    return { now: this.wallClock(), cluster, issues, areIssuesComplete: true, lockOf: () => undefined, incidents: [] };
+    const { cluster, issues, incidents } = this;
+    return { now: this.wallClock(), cluster, issues, areIssuesComplete: true, lockOf: () => undefined, incidents };
   }
 }
 

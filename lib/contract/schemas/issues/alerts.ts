@@ -33,6 +33,7 @@ export const occurrenceSchema = z.strictObject({
   endedAt: epochMs.describe("When the problem ended (Unix time in ms)."),
   resources: z.array(z.string()).describe("Names of the first locks that it had."),
   ending: endingSchema.optional().describe("For an alert about holds: how they ended, and what remained to be done."),
+  isSilenced: z.boolean().optional().describe("A silence covers the alert, or silences cover all of these locks."),
 });
 
 const alertSchema = z
@@ -92,8 +93,10 @@ const deliverySchema = z
     at: epochMs.describe("When the notification was created (Unix time in ms)."),
     webhook: z.string().describe("Name of the receiving webhook."),
     event: z
-      .enum(["began", "ended", "test"])
-      .describe("Whether the notification reports an alert's start, its end, or a test."),
+      .enum(["began", "ended", "test", "missed"])
+      .describe(
+        "Whether the notification reports an alert's start or growth, its end, a test, or alerts that ended undelivered.",
+      ),
     title: z.string(),
     state: z.enum(["waiting", "delivered", "failed"]).describe("State of the delivery."),
     tries: z.number().int().nonnegative().describe("Number of attempts so far."),

@@ -1,0 +1,1 @@
+import "../../ci/alerts/updates.test";
