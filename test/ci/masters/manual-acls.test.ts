@@ -123,14 +123,10 @@ const untilScanned = (): Promise<void> =>
 describe("on one server", () => {
   let server: TestServer;
   let locks: Locks;
-  let hasNoTouch: boolean;
   beforeAll(async () => {
     server = await world.server();
     locks = await fill(server.client);
-    hasNoTouch = String(await server.client.call("CLIENT", "HELP")).includes("NO-TOUCH");
   });
-  /** Redis before 7.2 rejects an ACL that names CLIENT NO-TOUCH. */
-  const keepKnown = (rules: readonly string[]) => rules.filter((rule) => hasNoTouch || rule !== "+client|no-touch");
 
   test("the rows are taken from both tables of the manual", () => {
     expect(ADJUSTMENTS).toEqual(expect.arrayContaining([SCRIPTS, ["+monitor", "+client|list"], ["-memory|usage"]]));
@@ -141,14 +137,14 @@ describe("on one server", () => {
       churn(server.client);
       const others = [["+memory|usage"], ["-eval", "-evalsha"], [...SCRIPTS, "-memory"], ["-memory", "-object"]];
       for (const rules of [...(IS_SOAK ? ADJUSTMENTS : [[], ADJUSTMENTS.flat()]), ...others])
-        expect(await scanLayouts(await addRedisUser(server, user, keepKnown(rules))), rules.join(" ")).toEqual(locks);
+        expect(await scanLayouts(await addRedisUser(server, user, rules)), rules.join(" ")).toEqual(locks);
     });
 
     test.each(
       cases<[string, readonly string[]]>([["no optional row", []]], [["all optional rows", ADJUSTMENTS.flat()]]),
     )("lists every lock in the console with %s", async (_, rules) => {
       churn(server.client);
-      await startConsole(await addRedisUser(server, user, keepKnown(rules)));
+      await startConsole(await addRedisUser(server, user, rules));
       await untilScanned();
       const listNames = async () =>
         (await dataOf(callApi("locks?limit=200"), lockListSchema)).locks.map(({ resource }) => resource).sort();

@@ -61,6 +61,9 @@ test("the operator's page has a line for each server that it says was tried, and
     const lineFor = (name: "Redis" | "Valkey", version: string) => userOnPage(role, { name, version }).join(" ");
     expect(lineFor("Redis", "6.0.16")).not.toMatch(/&|resetchannels/);
     expect(lineFor("Redis", "7.0.15")).toContain("&__redis__:invalidate");
+    // Without it, scans change what a cache evicts. Older servers reject the rule.
+    for (const name of ["Redis", "Valkey"] as const) expect(lineFor(name, "7.2.4")).toContain("+client|no-touch");
+    for (const version of ["6.0.16", "6.2.14", "7.0.15"]) expect(lineFor("Redis", version)).not.toContain("no-touch");
     expect(() => lineFor("Redis", "5.0.14")).toThrow("no line");
   }
 });

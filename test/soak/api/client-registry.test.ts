@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { clientDetailSchema, clientListSchema, type LockState, lockDetailSchema } from "@/lib/contract";
@@ -8,6 +7,7 @@ import { createMasters } from "@/lib/masters";
 import { inventoryOver } from "../../support/locks/inventory-over";
 import { loadReleasedEngine } from "../../support/released-engine";
 import { startRedisServers, type TestServer, type TestServers } from "../../support/servers/redis-server";
+import { listRules } from "../../support/servers/redis-users";
 import { until } from "../../support/until";
 
 const TTL_MS = 120_000;
@@ -167,8 +167,7 @@ test("a malformed record identifies nobody", async () => {
 });
 
 test("the Reader ACL shows names and crashes, and what to grant for the rest", async () => {
-  const rules = /ACL SETUSER console (.*)/.exec(readFileSync("docs/redis-permissions.md", "utf8"))?.[1] ?? "";
-  await server.client.call("ACL", "SETUSER", "reader", ...rules.split(" "));
+  await server.client.call("ACL", "SETUSER", "reader", ...(await listRules(server, "Reader")));
   await leaveLock("job");
   await openClient("running").acquire(["invoice"], TTL_MS);
   const inventory = await openConsole({}, server.url.replace("//", "//reader:PASSWORD@"));

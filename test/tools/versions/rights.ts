@@ -99,7 +99,7 @@ async function playAll(
         });
       }
       const refused = await refusals(stage.servers);
-      // NO-TOUCH is an optional grant.
+      // Before Redis 7.2, the ACL has no rule for NO-TOUCH.
       const harmful = refused.filter((refusal) => !harmless.includes(refusal) && !refusal.includes("client|no-touch"));
       same(harmful, [], "what the servers refused");
       const stats = await everywhere(stage.servers, (client) => client.info("commandstats"));
