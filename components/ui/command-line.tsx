@@ -6,7 +6,7 @@ import { CopyButton } from "./copy-button";
 /** One command, without the name of the program. */
 export type Command = readonly CommandWord[];
 
-export const CliProgram = createContext("npx redlock-console");
+export const CliProgram = createContext("npx --no-install redlock-console");
 
 /** The same action on the command line. It names this console, since the shell's settings may name another. */
 export function CommandLine({ commands }: { readonly commands: readonly Command[] }) {

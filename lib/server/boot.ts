@@ -47,7 +47,7 @@ export function openInstance(): Promise<ConsoleRuntime> {
 
 const OTHER_SERVER =
   "Redlock Console does not run under `next dev` or `next start`, which would skip its login rule, Host check and content security policy. " +
-  "Run `npm run dev` or `npm start` in a checkout, or `npx redlock-console` where it is installed.";
+  "Run `npm run dev` or `npm start` in a checkout, or `npx --no-install redlock-console` where it is installed.";
 
 /** Starts the console before the first request. Never throws: the launcher gets a failure from `ready`. */
 export async function boot(): Promise<void> {

@@ -50,7 +50,7 @@ async function dispatch(args: readonly string[], host: Host): Promise<number> {
   if (host.installed) {
     const { platform, env } = process;
     setLauncherDefaults({
-      program: host.program ?? "npx redlock-console",
+      program: host.program ?? "npx --no-install redlock-console",
       // Only when needed: `homedir` throws for a container's user without a home folder.
       get dataDir(): string {
         return systemDataFolder({ platform, home: homedir(), env });

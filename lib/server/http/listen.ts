@@ -47,7 +47,7 @@ export function listen(server: Server, { host, port }: Address, verb: StartComma
 export function portSentence(code: string | undefined, { host, port }: Address, verb: StartCommand): string {
   const free = port < 1024 || port > 65_000 ? 3001 : port + 1;
   const command = verb === "start" ? "npm start" : `npm run ${verb}`;
-  const other = verb === "npx" ? `npx redlock-console --port ${free}` : `PORT=${free} ${command}`;
+  const other = verb === "npx" ? `npx --no-install redlock-console --port ${free}` : `PORT=${free} ${command}`;
   switch (code) {
     case "EADDRINUSE":
       return `Port ${port} is already in use. A console may already run there, or another program. To use another port: ${other}`;

@@ -169,7 +169,7 @@ const TABLE = {
     unsuitable: /\bsnap$/m,
     sources: [apt("chromium", "chromium-common", "fonts-liberation"), { kind: "playwright", packages: ["chromium"] }],
     install: { dnf: "chromium", pacman: "chromium", apk: "chromium", brew: "--cask google-chrome" },
-    hint: "Or run `npx playwright install --with-deps chromium`, or set CHROMIUM_PATH to a browser.",
+    hint: "Or run `npx --no-install playwright install --with-deps chromium`, or set CHROMIUM_PATH to a browser.",
     prelude: 'export FONTCONFIG_FILE="$root/fonts.conf"',
     files: { "fonts.conf": FONTS },
   },

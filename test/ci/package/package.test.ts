@@ -156,10 +156,10 @@ describe("the console from its package", () => {
   test("names another port when its own is taken", async () => {
     const port = new URL(started.url).port;
     const options = { cwd: folder, env: environment, limitMs: START_MS_MAX };
-    const { code, output } = await runProgram("npx", ["redlock-console", "--port", port], options);
+    const { code, output } = await runProgram("npx", ["--no-install", "redlock-console", "--port", port], options);
     expect([code, output]).toEqual([
       1,
-      expect.stringMatching(`Port ${port} is already in use. .* npx redlock-console --port \\d+`),
+      expect.stringMatching(`Port ${port} is already in use. .* npx --no-install redlock-console --port \\d+`),
     ]);
   });
 
@@ -172,7 +172,7 @@ describe("the console from its package", () => {
   });
 
   test("has the command line and the engine", async () => {
-    expect(await run(folder, "npx", "redlock-console", "help")).toContain("force-expire");
+    expect(await run(folder, "npx", "--no-install", "redlock-console", "help")).toContain("force-expire");
     const program = 'import("redlock-console").then(({ Redlock }) => console.log(typeof Redlock))';
     expect(await run(folder, process.execPath, "-e", program)).toBe("function\n");
   });

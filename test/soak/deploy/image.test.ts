@@ -66,7 +66,7 @@ test("the image keeps every action through damage and an outage", { timeout: TRI
   );
   await logIn(inside);
   await forceExpireDuringOutage(inside, (script) =>
-    withDocker(`docker exec -i --user 0 console sh -e <<'END'\n${script.replaceAll("npx ", "")}END`),
+    withDocker(`docker exec -i --user 0 console sh -e <<'END'\n${script.replaceAll("npx --no-install ", "")}END`),
   );
   expect(await onHost(`find ${volume} ! -uid 10001`)).toBe("");
 

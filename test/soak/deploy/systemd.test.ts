@@ -31,7 +31,7 @@ async function bootWithPackage(context: TestContext, ...parts: "released"[]) {
 }
 
 async function addSettings(shell: Shell): Promise<void> {
-  const hash = await shell(`echo ${PASSWORD} | npx redlock-console password`);
+  const hash = await shell(`echo ${PASSWORD} | npx --no-install redlock-console password`);
   const settings = readSnippet("deployment", "6379\n   REDLOCK_USERS='").replace("HASH", hash);
   await shell(`cat >>${SETTINGS} <<'END'\n${settings}END`);
 }
@@ -87,7 +87,7 @@ test("a new service keeps every action through damage and an outage", { timeout:
 
   await createRole(inside);
   const moved = await inInstallation(`echo REDLOCK_DATABASE_URL=${DATABASE_URL} >>${SETTINGS}
-    npx redlock-console restore locks.db
+    npx --no-install redlock-console restore locks.db
     systemctl restart redlock-console`);
   expect(moved).toContain("Created new tables in PostgreSQL");
   await logIn(inside);
@@ -103,10 +103,10 @@ test("an upgrade from the dynamic user keeps the login and the audit log", {
   const { inside, inInstallation } = await bootWithDynamicUser(context);
   expect(await inside(`realpath ${DATA}`)).toBe("/var/lib/private/redlock-console");
 
-  await inInstallation(`npx redlock-console backup before.db --env-file ${SETTINGS} --data-dir ${DATA}
+  await inInstallation(`npx --no-install redlock-console backup before.db --env-file ${SETTINGS} --data-dir ${DATA}
     systemctl stop redlock-console`);
   await inside(readSnippet("deployment", "useradd"));
-  await inInstallation("npx redlock-console config");
+  await inInstallation("npx --no-install redlock-console config");
   await inside(readSnippet("deployment", "enable --now"));
   await logIn(inside);
   await acquire(inside, "orders:after");
@@ -130,19 +130,21 @@ test("an upgrade with PostgreSQL shows no secret to other users", { timeout: TRI
     await expectAudited(inside, "orders:before", `orders:${name}`);
     expect(await findExposed(inside, secrets)).toEqual([]);
     await inside(`grep -qa ${headers} /proc/$(systemctl show -P MainPID redlock-console)/environ`);
-    expect(await inInstallation(`npx redlock-console backup ${name}.db`)).toMatch(/Backed up PostgreSQL.*verified/);
+    expect(await inInstallation(`npx --no-install redlock-console backup ${name}.db`)).toMatch(
+      /Backed up PostgreSQL.*verified/,
+    );
   };
 
   // The changelog's "systemd from 0.6".
   await setPassword("change-me");
-  await inInstallation(`npx redlock-console backup before.db --env-file ${SETTINGS} --data-dir ${DATA}
+  await inInstallation(`npx --no-install redlock-console backup before.db --env-file ${SETTINGS} --data-dir ${DATA}
     systemctl stop redlock-console`);
   await inside(readSnippet("deployment", "useradd"));
-  const listed = await inInstallation("npx redlock-console config");
+  const listed = await inInstallation("npx --no-install redlock-console config");
   expect(listed).toContain("OTEL_EXPORTER_OTLP_HEADERS in .env is ignored");
   expect(listed).toContain("HOST in .env is ignored");
   await inside(`grep ^OTEL_ ${SETTINGS} >>${PROCESS_SETTINGS}; sed -i /^OTEL_/d ${SETTINGS}`);
-  expect(await inInstallation("npx redlock-console config --env-file .env")).toContain("HOST=0.0.0.0");
+  expect(await inInstallation("npx --no-install redlock-console config --env-file .env")).toContain("HOST=0.0.0.0");
   await inside(readSnippet("deployment", "enable --now"));
   await expectSafeAndWorking("upgraded");
 
@@ -153,7 +155,7 @@ test("an upgrade with PostgreSQL shows no secret to other users", { timeout: TRI
     printf '[Service]\\nEnvironment=PGPASSWORD=change-me\\n' >${override}/override.conf
     systemctl daemon-reload`);
   expect(await findExposed(inside, secrets)).toEqual(["change-me"]);
-  expect(await inInstallation("npx redlock-console backup failed.db || true")).toContain("Cannot back up");
+  expect(await inInstallation("npx --no-install redlock-console backup failed.db || true")).toContain("Cannot back up");
 
   // The changelog's "systemd from 0.7".
   await inside(`runuser -u postgres -- psql -c "ALTER ROLE redlock PASSWORD 'changed-password'"; rm -r ${override}
@@ -166,7 +168,7 @@ test("an upgrade with PostgreSQL shows no secret to other users", { timeout: TRI
   // A restore into SQLite on a machine where the service has not created its data folder yet.
   const restored = await inInstallation(`systemctl stop redlock-console
     rm -r ${DATA}; sed -i /^REDLOCK_DATABASE_URL=/d ${SETTINGS}
-    npx redlock-console restore repaired.db`);
+    npx --no-install redlock-console restore repaired.db`);
   const [chown = "false"] = /chown .*/.exec(restored) ?? [];
   await inside(`${chown.replace("USER", "redlock-console")}; systemctl start redlock-console`);
   await logIn(inside);

@@ -38,7 +38,7 @@ export async function installed(base: string, source: string): Promise<string> {
   return folder;
 }
 
-/** `npx redlock-console` without a network, until five nodes vote. */
+/** `npx --no-install redlock-console` without a network, until five nodes vote. */
 export async function startConsole(folder: string) {
   const words = ["redlock-console", "--port", "0", "--data-dir", "./data"];
   const child = spawn("npx", words, { cwd: folder, env: { ...environment, ...OFFLINE } });

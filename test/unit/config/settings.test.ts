@@ -166,7 +166,7 @@ test("the listing tells a cluster's own settings from inherited ones, without se
 });
 
 test("an installed console has its own data folder, and takes PORT only from a file that was named", () => {
-  setLauncherDefaults({ dataDir: "/var/console", program: "npx redlock-console" });
+  setLauncherDefaults({ dataDir: "/var/console", program: "npx --no-install redlock-console" });
   write("PORT=4000");
   expect(read().config).toMatchObject({ port: 3000, dataDir: "/var/console" });
   expect(read({ REDLOCK_ENV_FILE: ".env", REDLOCK_DATA_DIR: "/mine" }).config).toMatchObject({
@@ -176,7 +176,7 @@ test("an installed console has its own data folder, and takes PORT only from a f
 });
 
 describe("`config` names the lines that an installed console ignores", () => {
-  beforeEach(() => setLauncherDefaults({ dataDir: "/var/console", program: "npx redlock-console" }));
+  beforeEach(() => setLauncherDefaults({ dataDir: "/var/console", program: "npx --no-install redlock-console" }));
 
   test("HOST and PORT, with a way to see the service's values", () => {
     write("HOST=0.0.0.0\nPORT=4000\nREDLOCK_ALLOW_INSECURE=1");

@@ -219,7 +219,7 @@ test("the printed commands name a program that exists where there is no npx", ({
   writeFileSync(join(bin, "redlock-console"), "", { mode: 0o755 });
   expect(findCliProgram(bin, script)).toBe("redlock-console");
   writeFileSync(join(bin, "npx"), "", { mode: 0o755 });
-  expect(findCliProgram(bin, script)).toBe("npx redlock-console");
+  expect(findCliProgram(bin, script)).toBe("npx --no-install redlock-console");
 });
 
 test("no command in the manual has a secret among its arguments, and the unit has none in `Environment=`", () => {

@@ -50,7 +50,7 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
       config: { ...config, hasLogin: false, tokens: [] },
       lab: new Lab({ folder: "", clientProgram: "", isReadOnly: true, isAllowed: true, newId: () => "id" }),
       stopping: new AbortController().signal,
-      cliProgram: "npx redlock-console",
+      cliProgram: "npx --no-install redlock-console",
       isInImage: false,
       invocation: { flags: [], variables: [] },
       summaries: () => [],
