@@ -76,6 +76,10 @@ function problemOf(url: string, labels: Set<string>, places: Set<string>): strin
   const read = readNodeUrl(url);
   if ("problem" in read) return read.problem;
   const { place, label, database } = read;
+  // A resolver reads 6380 as the address 0.0.24.236, which would then be sent the password.
+  const servers = "sentinels" in place ? place.sentinels : "host" in place ? [place] : [];
+  if (servers.some(({ host }) => /^[1-9]\d*$/.test(host)))
+    return "a number alone is not a host. Put a colon before the port, as in redis://host:port.";
   const query = new URLSearchParams(/^[^?#]*\?([^#]*)/.exec(url)?.[1]);
   if (query.getAll("db").some((db) => Number(db) !== database))
     return `it selects database ${database}, and another one with db=. Keep only the one that your clients use.`;

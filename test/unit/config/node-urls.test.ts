@@ -213,3 +213,15 @@ test.each(["REDIS_TTL", "REDIS_USE_SSL", "LOCK_REDIS_HOST"])("an unknown %s is n
 test("the rest of a password that looks like a variable is not named", () => {
   expect(read("REDIS_HOST=a\nREDIS_PASSWORD=x\nREDISWc9x7Qk=1").errors).toEqual([expect.not.stringMatching(/Wc9/i)]);
 });
+
+test.each([
+  "redis://127.0.0.1;6380",
+  "redis://127.0.0.1,6380#a",
+  "redis://127.0.0.1; redis://6380",
+  "127.0.0.1,6380,password=Wc9",
+  "sentinel://127.0.0.1,26379/main",
+])("the port in %s is not taken for another server, which would get the password", (nodes) => {
+  const form = connectionBodySchema.parse({ id: "x", nodes, password: "Wc9" });
+  expect(() => readConnectionForm(form)).toThrow("Put a colon before the port");
+  expect(read(nodes).errors).toEqual([expect.stringContaining("Put a colon before the port")]);
+});
