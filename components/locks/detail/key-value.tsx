@@ -8,6 +8,7 @@ import {
   useCluster,
   useForbiddenReason,
   useHoldChange,
+  useIsSessionOver,
   useMe,
   useValueReads,
 } from "@/lib/web";
@@ -31,7 +32,7 @@ export function ShowValue({ lock }: Props): ReactNode {
   const me = useMe();
   const isPermitted = useForbiddenReason("admin", lock.resource) === null;
   if (cluster === undefined || me === undefined) return null;
-  if (isPermitted && cluster.showsValues) return <ValueButton lock={lock} />;
+  if (isPermitted && cluster.showsValues) return <ValueButton key={me.name} lock={lock} />;
   const reading = findKeyReading(lock);
   const node = cluster.nodes.find(({ id }) => id === reading?.node);
   if (reading === undefined || node === undefined) return null;
@@ -53,7 +54,8 @@ function ValueButton({ lock }: Props): ReactNode {
   const { isBusy, problem, act } = useAct();
   const lastRead = useValueReads().find(({ id }) => id === lock.id);
   const change = useHoldChange(lastRead, lock);
-  if (answer !== null && endsHold(findHoldChange(answer.hold, lock))) setAnswer(null);
+  const isSessionOver = useIsSessionOver();
+  if (answer !== null && (isSessionOver || endsHold(findHoldChange(answer.hold, lock)))) setAnswer(null);
   useEffect(() => {
     if (answer !== null && answer.value.values.length > 0)
       rememberValueRead({ id: lock.id, readAt: answer.value.readAt, hold: answer.hold, isOutdated: false });

@@ -17,7 +17,7 @@ import {
   resourceIdOf,
   type Trace,
 } from "@/lib/contract";
-import { change, formatDuration, Store, useCluster, useRunningTrace, useStore } from "@/lib/web";
+import { change, formatDuration, Store, useCluster, useIsSessionOver, useRunningTrace, useStore } from "@/lib/web";
 import { IdentityNote } from "../../clients/client-identity";
 import { NodeText } from "../../nodes/node-text";
 import { RisingCounters } from "../../nodes/rising-counters";
@@ -39,13 +39,17 @@ import { TraceLanes } from "./trace-lanes";
 
 const ROLE_TONES = { holder: "ok", waiter: "risk", other: "plain" } as const;
 
-/** The response to the trace that this page started. Only it can have values, so it is dropped with the page. */
+/** The response to the trace that this page started. Only it can have values, so it goes with the page or the session. */
 const ownTrace = new Store<{ readonly id: string; readonly trace: Trace } | null>(() => null);
 
 /** The trace that the lock's page started, unless a later one has replaced it. */
 export function useOwnTrace({ id, trace: last }: LockDetail): Trace | null {
   const own = useStore(ownTrace, null);
   useEffect(() => () => ownTrace.set(null), []);
+  const isSessionOver = useIsSessionOver();
+  useEffect(() => {
+    if (isSessionOver && own !== null) ownTrace.set(null);
+  }, [isSessionOver, own]);
   if (own?.id !== id) return null;
   return last && last.at - last.durationMs > own.trace.startedAt + own.trace.durationMs ? null : own.trace;
 }

@@ -1,8 +1,9 @@
-import { screen } from "@testing-library/react";
+import { act, screen } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it } from "vitest";
 import { LockSection } from "@/components/locks/detail/lock-section";
 import type { KeyValue } from "@/lib/contract";
+import { noteSession } from "@/lib/web/requests/session-end";
 import { type Answer, clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 
@@ -47,6 +48,16 @@ it("reads the value only on request, shows it as text, and forgets it when hidde
   await userEvent.click(screen.getByText("Show value"));
   await screen.findByLabelText("Stored value");
   expect(countReads()).toBe(2);
+});
+
+it("drops the value when the session ends, so that the next person to log in does not see it", async () => {
+  showLock({}, true);
+  await userEvent.click(await screen.findByText("Show value"));
+  await screen.findByLabelText("Stored value");
+  act(() => noteSession(true));
+  expect(screen.queryByLabelText("Stored value")).toBeNull();
+  act(() => noteSession(false));
+  expect(screen.queryByLabelText("Stored value")).toBeNull();
 });
 
 it("says why the console refused", async () => {
