@@ -72,6 +72,18 @@ export class Access {
     this.#sessions.resumeLogouts(shutdown);
   }
 
+  /**
+   * Ends the sessions whose entries changed while the console was stopped. From then on, it reads the settings even if
+   * no request arrives, so that a change that is undone later still ends its sessions.
+   */
+  async watchSettings(shutdown: AbortSignal): Promise<void> {
+    if (!this.#options.hasLogin) return;
+    this.#refresh();
+    const timer = setInterval(() => this.#refresh(), FOLLOW_MS).unref();
+    shutdown.addEventListener("abort", () => clearInterval(timer));
+    await this.#sessions.revoke((basis) => !this.#bases.has(basis)).catch(this.#options.onStoreFailure);
+  }
+
   get hasLogin(): boolean {
     return this.#options.hasLogin;
   }
@@ -200,7 +212,7 @@ export class Access {
     const revoked = new Set([...this.#bases].filter((basis) => !bases.has(basis)));
     this.#bases = bases;
     // No request waits for the deletion or depends on it: these sessions are already refused.
-    if (revoked.size > 0) this.#sessions.revoke(revoked).catch(() => undefined);
+    if (revoked.size > 0) this.#sessions.revoke((basis) => revoked.has(basis)).catch(() => undefined);
   }
 }
 

@@ -106,12 +106,12 @@ export class LoginSessions {
   }
 
   /** Ends the sessions of removed or changed entries, so that restoring an entry does not revive them. */
-  async revoke(bases: ReadonlySet<string>): Promise<void> {
+  async revoke(isRevoked: (basis: string) => boolean): Promise<void> {
     const ids = new Set<string>();
-    for (const [id, { session }] of this.#known) if (session !== null && bases.has(session.basis)) ids.add(id);
+    for (const [id, { session }] of this.#known) if (session !== null && isRevoked(session.basis)) ids.add(id);
     for (const id of ids) this.#remember(id, null, Number.POSITIVE_INFINITY);
-    const stored = await this.#options.sessions.findIds([...bases]).catch(this.#options.onStoreFailure);
-    for (const id of stored ?? []) ids.add(id);
+    const stored = await this.#options.sessions.list().catch(this.#options.onStoreFailure);
+    for (const { id, basis } of stored ?? []) if (isRevoked(basis)) ids.add(id);
     for (const id of ids) await this.#end(id);
   }
 

@@ -20,7 +20,14 @@ interface ReadOptions {
 
 /** Validates all settings. Never throws; with any of `errors` the console must not start. */
 export function readEnvironment(env: Variables, { isTerminal = false, readFile = readTextFile }: ReadOptions = {}) {
-  const context: ReadContext = { readFile, errors: [], warnings: [], unreadable: new Set(), files: new Map() };
+  const context: ReadContext = {
+    readFile,
+    errors: [],
+    warnings: [],
+    unreadable: new Set(),
+    empty: new Set(),
+    files: new Map(),
+  };
   const { values, given } = readTable(CONSOLE_SETTINGS, env, context);
   const oidc = readTable(OIDC_SETTINGS, env, context);
   const provider = buildProvider(oidc.values, oidc.given, context);
@@ -43,6 +50,7 @@ export function readEnvironment(env: Variables, { isTerminal = false, readFile =
   };
   const { envFile: _envFile, ...consoleConfig } = effective;
   const unreadable = findUnreadableAccess(values, context);
+  const emptyFiles = (["users", "tokens"] as const).filter((key) => context.empty?.has(CONSOLE_SETTINGS[key].variable));
   return {
     config: {
       ...single.config,
@@ -54,6 +62,7 @@ export function readEnvironment(env: Variables, { isTerminal = false, readFile =
       hasLogin,
       isPublicUrlSet: given.has("publicUrl"),
       ...(unreadable.length > 0 && { unreadable }),
+      ...(emptyFiles.length > 0 && { emptyFiles }),
     },
     displayed: [
       ...(clusters ?? [single]).flatMap(({ displayed }) => displayed),

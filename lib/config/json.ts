@@ -93,7 +93,7 @@ export function isObject(value: unknown): value is Record<string, unknown> {
 /** Reads JSON, or the file that `text` names, and warns of duplicate keys. */
 export function readJson(
   text: string,
-  { readFile, files, warnings }: ReadContext,
+  { readFile, files, warnings, empty }: ReadContext,
   variable: string,
   isSecret = false,
 ): { parsed?: unknown; problem?: string; locate?: Locate } {
@@ -102,7 +102,9 @@ export function readJson(
   // No path has several lines, so that is JSON with a mistake at its start.
   if (/^([[{]|\/\*)|\n/.test(text)) return parseJson("\n".repeat(file?.skippedLines ?? 0) + text, file?.path, warn);
   try {
-    return parseJson(readFile(text), text.includes("://") ? undefined : text, warn);
+    const content = readFile(text);
+    if (content.trim() === "") empty?.add(variable);
+    return parseJson(content, text.includes("://") ? undefined : text, warn);
   } catch (error) {
     // Text that does not look like a path may be the secret itself, and the error of reading it would repeat it.
     if (isSecret && (/:\/\/|["{]/.test(text) || !/^[./~]|\.json$/i.test(text)))

@@ -16,6 +16,8 @@ export interface ReadContext {
   readonly warnings: string[];
   /** Variables that failed as a whole rather than in single entries. */
   readonly unreadable: Set<string>;
+  /** Variables that failed because their file is empty. */
+  readonly empty?: Set<string>;
   /** The files of `NAME_FILE` by `NAME`, for the positions in errors. */
   readonly files?: Map<string, SettingFile>;
   /** The nodes get a password that is not in their addresses. */
@@ -119,6 +121,7 @@ export function readText({ variable, secret, shared }: Setting, env: Variables, 
     if (FENCE.test(content)) return fail(`${fileVariable} points to ${path}: ${FENCE_MISTAKE}.`);
     const skippedLines = content.split("\n").findIndex((line) => !/^\s*(#|$)/.test(line));
     context.files?.set(variable, { path, skippedLines: Math.max(0, skippedLines) });
+    if (content.trim() === "") context.empty?.add(variable);
     // Otherwise a secret that is still empty would silently start the embedded cluster.
     return unquote(fileVariable, content) ?? fail(`${fileVariable} points to ${path}, which is empty.`);
   } catch (error) {

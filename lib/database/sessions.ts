@@ -35,10 +35,9 @@ export class Sessions {
     return { ...row, person, sealedIdToken };
   }
 
-  /** IDs of the sessions that depend on one of these settings digests. */
-  async findIds(bases: readonly string[]): Promise<readonly string[]> {
-    const rows = await this.#store.database.selectFrom("sessions").select("id").where("basis", "in", bases).execute();
-    return rows.map(({ id }) => id);
+  /** Each session's ID, and the digest of the settings that it depends on. */
+  list(): Promise<readonly Pick<Session, "id" | "basis">[]> {
+    return this.#store.database.selectFrom("sessions").select(["id", "basis"]).execute();
   }
 
   /** Moves the end of a session. @throws WriteFailure */

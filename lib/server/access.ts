@@ -7,24 +7,35 @@ import { createOutboundFetch } from "./outbound-fetch";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
 
+/** A file is empty for a moment while it is rewritten. After this many milliseconds, it is meant to allow nobody. */
+const EMPTY_FILE_MS = 5000;
+
+type Source = NonNullable<Config["unreadable"]>[number];
+
 /** The login of a console. Its settings are read again while it runs. */
 export function accessOf(config: Config, [record]: readonly OpenRecord[], wallClock: () => number): Access {
   if (record === undefined) throw new RangeError("The configuration has no cluster.");
   let settings: AccessSettings = config;
   let reported = "";
+  let emptySince = new Map<Source, number>();
   // Those of the start were printed then.
   let knownWarnings = readSettings().warnings;
   const reread = (): AccessSettings => {
     const { config: next, errors, warnings } = readSettings();
-    const found = errors.join("\n");
+    const now = wallClock();
+    emptySince = new Map(next.emptyFiles?.map((source) => [source, emptySince.get(source) ?? now]));
+    const kept = (next.unreadable ?? []).filter(
+      (source) => Math.abs(now - (emptySince.get(source) ?? now)) < EMPTY_FILE_MS,
+    );
+    const found = [...errors, ...kept].join("\n");
     if (found !== reported && found !== "") {
-      const fields = { errors, keptUnchanged: next.unreadable ?? [] };
+      const fields = { errors, keptUnchanged: kept };
       log("error", "The settings have errors. Valid users, tokens and roles still take effect.", fields);
     }
     reported = found;
     for (const warning of warnings) if (!knownWarnings.includes(warning)) log("warn", warning);
     knownWarnings = warnings;
-    settings = mergeSettings(settings, next);
+    settings = mergeSettings(settings, next, kept);
     return settings;
   };
   return new Access({
@@ -43,9 +54,8 @@ export function accessOf(config: Config, [record]: readonly OpenRecord[], wallCl
 }
 
 /** Each source takes effect on its own, so an error in one cannot delay a revocation in another. */
-function mergeSettings(previous: AccessSettings, next: Config): AccessSettings {
-  const pick = (source: NonNullable<Config["unreadable"]>[number]): AccessSettings =>
-    next.unreadable?.includes(source) ? previous : next;
+function mergeSettings(previous: AccessSettings, next: Config, kept: readonly Source[]): AccessSettings {
+  const pick = (source: Source): AccessSettings => (kept.includes(source) ? previous : next);
   const { provider } = pick("provider");
   return {
     users: pick("users").users,

@@ -85,5 +85,6 @@ async function start(): Promise<ConsoleRuntime> {
   if (home.__redlockConsole !== undefined) home.__redlockConsole.scheduler = console.scheduler;
   // Not in commands: they may use the same data folder with another database.
   console.access.resumeLogouts(console.requests.ended);
+  void console.access.watchSettings(console.requests.ended);
   return console;
 }
