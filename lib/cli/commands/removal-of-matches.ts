@@ -101,7 +101,7 @@ export async function runRemovalOfMatches(verb: RemovalVerb, given: Arguments, s
   const { targets, statuses, closed, connected, skipped } = plan;
   const mayRepeat = ({ resource }: Target): boolean => found.dryRuns.get(resource)?.answer?.mayRepeat === true;
   const previewId = formatPreviewId(targets, mayRepeat);
-  const { excluded, beyondLimit } = found;
+  const { excluded, otherCase, beyondLimit } = found;
   const matches = found.matches.length + beyondLimit;
   const preview = {
     dryRun: reason === null,
@@ -113,6 +113,7 @@ export async function runRemovalOfMatches(verb: RemovalVerb, given: Arguments, s
     connected,
     skipped,
     excluded,
+    otherCase,
     targets: targets.map((target) => ({ ...target, situation: found.dryRuns.get(target.resource)?.answer?.situation })),
   };
   const { notes, warnings } = describeOmissions(found, plan);

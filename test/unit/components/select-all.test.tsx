@@ -14,7 +14,7 @@ const many = Array.from({ length: 501 }, (_, index) =>
 /** Every lock but the first is stuck. */
 const matches = many.map((lock, index) => (index === 0 ? lock : { ...lock, status: "stuck" as const }));
 
-function open(answer: (query: URLSearchParams) => LockList, connected?: string) {
+function open(answer: (query: URLSearchParams) => LockList, connected?: string, address?: string) {
   const seen = stubApi({
     "GET /cluster": () => [clusterOf()],
     "GET /locks": ({ query }) => [answer(query)],
@@ -28,7 +28,7 @@ function open(answer: (query: URLSearchParams) => LockList, connected?: string) 
       return [{ items }];
     },
   });
-  show(<LocksSection />);
+  show(<LocksSection />, { query: address });
   return () => seen.flatMap(({ body }) => (body?.dryRun === false ? [body] : []));
 }
 
@@ -59,6 +59,24 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
     await screen.findByText("499 force-expired");
     const expected = matches.slice(2).map(({ resource }) => ({ resource, holdId: `hold of ${resource}` }));
     expect(listBatches()).toMatchObject([{ items: expected, statuses: ["stuck"] }]);
+  });
+
+  it("leaves alone what a pattern matches only in another letter case, and counts it", async () => {
+    const names = ["lock:import:1", "lock:import:A", "lock:Import:1"];
+    const locks = names.map((resource) => ({
+      ...lockView("held", HELD_SPECS, { resource }),
+      status: "stuck" as const,
+    }));
+    const listBatches = open(() => lockList(locks), undefined, "?q=lock:import:*");
+    await userEvent.click(await screen.findByLabelText("Select all"));
+    await userEvent.click(await screen.findByText("Select all 3 matches"));
+    await userEvent.keyboard("{Enter}");
+    await screen.findByText(/Left alone: 1 lock .* another letter case/, {}, { timeout: 10_000 });
+    await userEvent.click(screen.getByText("holder crashed"));
+    await userEvent.type(screen.getByLabelText(/to confirm/), "2");
+    await userEvent.click(screen.getByText("Force-expire 2"));
+    await screen.findByText("2 force-expired");
+    expect(listBatches()).toMatchObject([{ items: [{ resource: "lock:import:1" }, { resource: "lock:import:A" }] }]);
   });
 
   it.each([false, true])("includes a connected holder only by a separate choice: %s", async (isChosen) => {

@@ -5,6 +5,7 @@ import type { LockList, LockState } from "../../schemas/locks/answers";
 import type { LocksQuery } from "../../schemas/locks/inputs";
 import { compareLocks } from "../locks/lock-order";
 import type { LockStatusKind } from "../locks/lock-status";
+import { createOtherCaseTest } from "../search/search-words";
 import { readLockPages } from "./lock-pages";
 import { type ItemResult, MATCHES_MAX, type MatchesPlan, type MatchesPreview, type Target } from "./matches";
 
@@ -48,7 +49,9 @@ export async function previewMatches<Result extends ItemResult>(
     readLockPages((range) => list({ ...query, ...range, ...more }), "attention", MATCHES_MAX, compareWithoutAge);
   const found = await readMatches({ count: "excluded" });
   // A released lock stays in the list for a moment.
-  const matches = found.locks.filter(({ verdict }) => verdict !== "free");
+  const listed = found.locks.filter(({ verdict }) => verdict !== "free");
+  const isOtherCase = createOtherCaseTest(q ?? "");
+  const matches = listed.filter(({ resource }) => !isOtherCase(resource));
   const items = matches.flatMap(({ id, resource, holder }) =>
     holder === null ? [] : { id, resource, fingerprint: holder.fingerprint },
   );
@@ -60,6 +63,7 @@ export async function previewMatches<Result extends ItemResult>(
     dryRuns: new Map(results.map((result, index) => [items[index]?.resource ?? "", result])),
     rechecked: rechecked.locks,
     excluded: found.excluded ?? [],
+    otherCase: listed.length - matches.length,
     beyondLimit: found.total - found.locks.length,
     isScanComplete: !mayLackLocks(found.scan) && !mayLackLocks(rechecked.scan),
   };

@@ -50,6 +50,8 @@ export interface MatchesPreview<Result extends ItemResult = ItemResult> {
   /** The same search again, for the statuses. One from before the dry run could belong to an earlier hold with the same value. */
   readonly rechecked: readonly Match[];
   readonly excluded: NonNullable<LockList["excluded"]>;
+  /** The number of locks that are not among the matches, because a pattern fits them only in another letter case. */
+  readonly otherCase: number;
   /** The number of matches after the first `MATCHES_MAX`. */
   readonly beyondLimit: number;
   readonly isScanComplete: boolean;
@@ -258,7 +260,7 @@ export function describeSkipped({ count, label, messages }: Skipped): string {
 
 /** What a preview leaves out, apart from the statuses that are not included. */
 export function describeOmissions(
-  { excluded, beyondLimit, isScanComplete }: MatchesPreview,
+  { excluded, otherCase, beyondLimit, isScanComplete }: MatchesPreview,
   { skipped }: MatchesPlan,
 ): { readonly notes: readonly string[]; readonly warnings: readonly string[] } {
   const [notes, warnings]: [string[], string[]] = [skipped.map(describeSkipped), []];
@@ -269,6 +271,8 @@ export function describeOmissions(
     else
       warnings.push(`The exclusion ${term} spared no lock. Check its spelling: a pattern must match the whole name.`);
   }
+  if (otherCase > 0)
+    notes.push(`Left alone: ${countOf(otherCase, "lock")} that the pattern matches only in another letter case.`);
   if (beyondLimit > 0)
     warnings.push(
       `Only the first ${MATCHES_MAX} matches are covered. Repeat the action for the other ${countOf(beyondLimit, "lock")}.`,

@@ -63,10 +63,24 @@ export function createGlobTest(word: string): ((name: string) => boolean) | null
 }
 
 function matchAsGlob(word: string): (name: string) => boolean {
-  const glob = word.toLowerCase();
+  const matches = matchInSameCase(word.toLowerCase());
+  return (name) => matches(name.toLowerCase());
+}
+
+function matchInSameCase(glob: string): (name: string) => boolean {
   // Redis gives backslashes and brackets a meaning, but a pasted name such as `App\Jobs\Import*` has them as characters.
   const matchers = [...new Set([glob, glob.replace(/[\\[]/g, "\\$&")])].map(globMatcher);
-  return (name) => matchers.some((matches) => matches(name.toLowerCase()));
+  return (name) => matchers.some((matches) => matches(name));
+}
+
+/** Whether a name matches a pattern of the search only if letter case is ignored. A change leaves such a lock alone. */
+export function createOtherCaseTest(q: string): (name: string) => boolean {
+  const tests = searchWords(q).flatMap(({ text }) => {
+    if (createGlobTest(text) === null) return [];
+    const [inAnyCase, inSameCase] = [createNameTest(text), matchInSameCase(text)];
+    return (name: string) => inAnyCase(name) && !inSameCase(name) && !name.includes(text);
+  });
+  return (name) => tests.some((test) => test(name));
 }
 
 /** Whether a name contains a word, in any letter case, or matches it as a glob. */

@@ -24,7 +24,14 @@ export async function confirmSearch(
   const skipsUnverifiable = dice.chance(0.8);
   const runPreview = async () => {
     const preview = await send({ fingerprint: holder.fingerprint }, { dryRun: true });
-    const found = { matches: [lock], rechecked: [lock], excluded: [], beyondLimit: 0, isScanComplete: true };
+    const found = {
+      matches: [lock],
+      rechecked: [lock],
+      excluded: [],
+      otherCase: 0,
+      beyondLimit: 0,
+      isScanComplete: true,
+    };
     const dryRuns = new Map([[resource, preview]]);
     const { targets } = planMatches({ ...found, dryRuns }, LOCK_STATUSES, "connected", !skipsUnverifiable);
     return { preview, targets, mayRepeat: () => preview.answer?.mayRepeat === true };
