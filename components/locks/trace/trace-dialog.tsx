@@ -25,7 +25,7 @@ const NOT_STOPPED = "The request reached no running trace. Try again, or cancel 
 const DURATIONS_MS = [2000, TRACE_MS_DEFAULT, 15_000, TRACE_MS_MAX];
 
 type Request = {
-  readonly body: { durationMs: number; allNodes?: "if_safe" | "always" };
+  readonly body: { durationMs: number; allNodes?: "if_safe" | "always"; acceptMemoryRisk?: boolean };
   readonly extraTimeoutMs: number;
   readonly signal: AbortSignal;
 };
@@ -66,6 +66,8 @@ export function TraceDialog<
   const [isForced, setForced] = useState(false);
   const coversAll = nodes.length > 1 && (obstacle === null || isForced);
   const scope = coversAll ? ({ allNodes: isForced ? "always" : "if_safe" } as const) : {};
+  const [acceptsRisk, setAcceptsRisk] = useState(false);
+  const risk = acceptsRisk && { acceptMemoryRisk: true };
   // Closing the dialog aborts the request, which ends MONITOR.
   const request = useRef<AbortController | null>(null);
   useEffect(() => () => request.current?.abort(), []);
@@ -73,7 +75,7 @@ export function TraceDialog<
     request.current = new AbortController();
     setStartedAt(performance.now());
     setStopProblem(null);
-    setTrace(await run({ body: { durationMs, ...scope }, extraTimeoutMs: durationMs, signal: request.current.signal }));
+    setTrace(await run({ body: { durationMs, ...scope, ...risk }, extraTimeoutMs: durationMs, signal: request.current.signal }));
   };
   const stop = async ({ detail: clicks }: MouseEvent): Promise<void> => {
     // The button has replaced the one that starts, so a double click on that reaches it.
@@ -101,6 +103,14 @@ export function TraceDialog<
             {warnings.map((warning) => (
               <Problem key={warning} text={warning} />
             ))}
+            {warnings.length > 0 && !isForced && (
+              <Choice
+                label="Accept the memory risk"
+                hint="Otherwise a node that is short of memory is not traced, because that could evict locks."
+                isChosen={acceptsRisk}
+                onChange={setAcceptsRisk}
+              />
+            )}
             <SelectField
               label="Duration"
               hint={`${hint} Traces are recorded in the audit log.`}

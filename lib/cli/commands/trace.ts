@@ -52,6 +52,7 @@ export const trace: Command = {
       help: "trace only this node (default: all masters, or without NAME the first that responds)",
     },
     "all-nodes": { type: "boolean", help: "with NAME: trace all masters, even if one is busy or short of memory" },
+    "accept-memory-risk": { type: "boolean", help: "trace a node that is short of memory, which can evict locks" },
     verbose: {
       type: "boolean",
       help: "with NAME: also print every fix, and on several masters the attempts and their commands",
@@ -110,12 +111,13 @@ export const trace: Command = {
     output.note(`Tracing for ${untilHolder ? "up to " : ""}${time(durationMs)}.`);
     const printer = new TracePrinter(output, showsShortValues ? isShortAndHarmless : () => true, nodes.length > 1);
     const allNodes = coversAll ? (isForced ? "always" : "if_safe") : undefined;
+    const risk = (values["accept-memory-risk"] === true || (isForced && !coversAll)) && { acceptMemoryRisk: true };
     const request =
       resource === null
-        ? session.call("POST /trace", { body: { durationMs, node }, signal })
+        ? session.call("POST /trace", { body: { durationMs, node, ...risk }, signal })
         : session.call("POST /locks/{id}/trace", {
             params: { id: resourceIdOf(resource) },
-            body: { durationMs, untilHolder, node, allNodes, ...(showValues && { showValues }) },
+            body: { durationMs, untilHolder, node, allNodes, ...risk, ...(showValues && { showValues }) },
             signal,
           });
     if (resource !== null && session.direct !== null && values.json !== true && !coversAll)

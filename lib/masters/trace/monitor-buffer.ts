@@ -32,6 +32,8 @@ export interface MonitorBuffer {
   readonly maySubscribe: boolean;
   /** Why a stalled console could fill the server's memory, and the cure; null if it cannot. */
   readonly risk: string | null;
+  /** Why the server has too little memory for the buffer, and the cure; null if it has enough. */
+  readonly shortage: string | null;
 }
 
 /** Checks whether MONITOR's output buffer could fill the server's memory; null if the server cannot be reached. */
@@ -43,22 +45,32 @@ export function checkMonitorBuffer(master: Master, createClient: ClientFactory):
       send("INFO", "memory"),
       send("INFO", "keyspace"),
     ]);
-    const subscribed = await send("subscribe", LIMITING_CHANNEL);
-    if (isRefusal(subscribed)) return { maySubscribe: false, risk: NOT_SUBSCRIBED };
-    if (subscribed.kind !== "answer") return { maySubscribe: false, risk: UNCONFIRMED, isUnanswered: true };
     const [setting = "", ...info] = [limits, ...sections].map((reply) =>
       reply.kind === "answer" ? String(reply.value) : "",
     );
-    return { maySubscribe: true, risk: findBufferRisk(info.join("\n"), setting) };
+    const shortage = findShortage(info.join("\n"), setting);
+    const subscribed = await send("subscribe", LIMITING_CHANNEL);
+    if (isRefusal(subscribed)) return { maySubscribe: false, risk: NOT_SUBSCRIBED, shortage };
+    if (subscribed.kind !== "answer") return { maySubscribe: false, risk: UNCONFIRMED, shortage, isUnanswered: true };
+    return { maySubscribe: true, risk: findBufferRisk(info.join("\n"), setting), shortage };
   });
 }
 
 /** @param setting `client-output-buffer-limit`; empty where CONFIG is refused, and the default is assumed */
 export function findBufferRisk(info: string, setting: string): string | null {
-  const read = (name: string): string => new RegExp(`^${name}:(\\S+)`, "m").exec(info)?.[1] ?? "";
-  const limitBytes = Number(/pubsub (\d+)/.exec(setting)?.[1] ?? DEFAULT_LIMIT_BYTES);
-  if (limitBytes === 0)
+  if (readLimit(setting) === 0)
     return "the server does not limit what it buffers for the console (set a hard limit for pubsub in client-output-buffer-limit, which also disconnects slow subscribers)";
+  return findShortage(info, setting);
+}
+
+function readLimit(setting: string): number {
+  return Number(/pubsub (\d+)/.exec(setting)?.[1] ?? DEFAULT_LIMIT_BYTES);
+}
+
+/** A server without a buffer limit needs at least as much memory as one with the default. */
+function findShortage(info: string, setting: string): string | null {
+  const read = (name: string): string => new RegExp(`^${name}:(\\S+)`, "m").exec(info)?.[1] ?? "";
+  const limitBytes = readLimit(setting) || DEFAULT_LIMIT_BYTES;
   const maxBytes = Number(read("maxmemory"));
   const freeBytes = Math.max(0, maxBytes - Number(read("used_memory")));
   const fitsCache = FITS_INTO_CACHE * limitBytes <= maxBytes * estimateEvictableShare(read("maxmemory_policy"), info);

@@ -15,6 +15,8 @@ export interface TraceRequest extends MonitorLimits {
   readonly reading?: KeyReading;
   /** Whether the answer has the first bytes of that key's values. */
   readonly keepsValues?: boolean | undefined;
+  /** Whether to trace a server that is short of memory, where the trace could evict locks. */
+  readonly acceptsMemoryRisk?: boolean | undefined;
   /** Returns an additional listener for the calls on a server, if there is one. */
   listen?(serverId: string): CallListener | undefined;
   /** MONITOR starts when this resolves, so that several nodes can start together. */
@@ -64,6 +66,7 @@ export type TraceAnswer =
       /** A server's MONITOR does not show script calls, so refused attempts may be missing. */
       readonly missesScripts: boolean;
     }
+  | { readonly kind: "short_of_memory"; readonly reason: string }
   | MonitorFailure;
 
 /**
@@ -144,7 +147,8 @@ export async function trace(
   const results = await Promise.all(
     servers.map(async (server, index) => {
       const { id, createClient } = server;
-      const { maySubscribe = true, risk = null } = (await checkMonitorBuffer(master, createClient)) ?? {};
+      const { maySubscribe = true, risk = null, shortage } = (await checkMonitorBuffer(master, createClient)) ?? {};
+      if (shortage && !request.acceptsMemoryRisk) return { kind: "short_of_memory", reason: shortage } as const;
       let [startedAt, confirmedAt, hasEnded] = [0, 0, false];
       const started = (): void => {
         confirmedAt = performance.now();

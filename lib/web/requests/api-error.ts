@@ -20,7 +20,7 @@ const NEXT_STEPS: Readonly<Record<ApiErrorCode, string>> = {
   lab_busy: "Watch the current run, or take it over and stop it.",
   lab_unavailable: "Fix this error and try again.",
   trace_busy: "Try again when it finishes.",
-  trace_unavailable: "Ask the Redis administrator whether MONITOR can be allowed.",
+  trace_unavailable: "If the cause persists, ask the Redis administrator.",
   too_many_requests: "Wait a few seconds, then try again.",
   internal: "Try again. If the error persists, search the console's log for the request ID.",
   not_recorded: "Do not repeat the action. Check the lock's current state, then fix the audit log error.",

@@ -97,3 +97,23 @@ test("it answers without a trace if that could fill a node's memory, or is refus
   expect(refused.err).toMatch(/The lock was not traced. MONITOR is unavailable/);
   for (const { out } of [risky, refused]) expect(out).toContain("Advice:");
 });
+
+test("a node that is short of memory gets no MONITOR until the risk is accepted", async () => {
+  const setLimit = (limit: string) => Promise.all(admins.map((admin) => admin.config("SET", "maxmemory", limit)));
+  onTestFinished(() => setLimit("0").then(() => undefined));
+  await setLimit("40mb");
+  for (const admin of admins) {
+    await admin.acl("SETUSER", "default", "+monitor");
+    await admin.config("RESETSTAT");
+  }
+  const countTraced = async () =>
+    (await Promise.all(admins.map((admin) => admin.info("commandstats")))).filter((stats) =>
+      stats.includes("cmdstat_monitor"),
+    ).length;
+  const options = ["--duration", "200ms", "--yes"];
+  for (const words of [["trace"], ["trace", "lock:other"], ["trace", "lock:other", "--node", "a"]])
+    expect((await cli.run([...words, ...options])).err).toMatch(/not started.*memory free.*--accept-memory-risk/s);
+  expect(await countTraced()).toBe(0);
+  await cli.run(["trace", "lock:other", "--node", "a", "--accept-memory-risk", ...options]);
+  expect(await countTraced()).toBe(1);
+});

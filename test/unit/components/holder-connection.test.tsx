@@ -85,9 +85,10 @@ it.each([
   const start = await screen.findByRole("button", { name });
   for (const warning of warnings) await screen.findByText(warning);
   expect(listPosts()).toEqual([]);
+  if (warnings.length > 0) await userEvent.click(screen.getByLabelText(/Accept the memory risk/));
   await userEvent.click(start);
   await screen.findByText("No renewal.");
-  expect(listPosts()).toEqual([{ durationMs: 12_000 }]);
+  expect(listPosts()).toEqual([{ durationMs: 12_000, ...(warnings.length > 0 && { acceptMemoryRisk: true }) }]);
 });
 
 it("an unknown holder is explained while Identify holders is paused", async () => {

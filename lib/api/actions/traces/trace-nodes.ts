@@ -23,6 +23,7 @@ export interface Limits {
   readonly signal: AbortSignal;
   readonly isDone?: () => boolean;
   readonly keepsValues?: boolean;
+  readonly acceptsMemoryRisk?: boolean | undefined;
   readonly onStart?: (master: Master, read: () => TraceProgress) => void;
 }
 export type Target = { readonly master: Master; readonly reading?: KeyReading };
@@ -119,6 +120,7 @@ export async function traceNodes(
       ...(endedBy === "duration" ? [] : [EARLY_END[endedBy]]),
       ...(endedBy === "byte_limit" && areAllTraced ? [SHARED_LIMIT] : []),
       ...(isReplica(target) ? [ON_REPLICA] : []),
+      ...(areAllTraced ? [] : listShortages(answers)),
       ...describeRisks(
         [...answers].map(([{ id }, each]) => ({ node: id, risks: each?.kind === "traced" ? each.risks : [] })),
       ),
@@ -127,11 +129,22 @@ export async function traceNodes(
     return { ...result, node: master.id, isReplica: isReplica(target), notes, answers };
   }
   const refusals = Array.from(answers, ([{ id }, answer]) => `node ${id}: ${describeFailure(answer)}`).join("; ");
+  if (listShortages(answers).length > 0)
+    throw new AppError(
+      "trace_unavailable",
+      `The trace was not started, because it could evict locks (${refusals}). To trace anyway, select "Accept the memory risk", add --accept-memory-risk, or send acceptMemoryRisk.`,
+    );
   if ([...answers.values()].every((answer) => answer?.kind === "unanswered"))
     throw new AppError("trace_unavailable", `MONITOR did not start (${refusals}). Try again.`);
   throw new AppError(
     "trace_unavailable",
     `MONITOR is unavailable (${refusals}). A trace needs the ACL permissions +monitor +client|list. Some proxies and managed services do not support it.`,
+  );
+}
+
+function listShortages(answers: Traced["answers"]): string[] {
+  return [...answers].flatMap(([{ id }, answer]) =>
+    answer?.kind === "short_of_memory" ? `Node ${id} was not traced: ${answer.reason}.` : [],
   );
 }
 

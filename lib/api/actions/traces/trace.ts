@@ -61,6 +61,10 @@ const REFUSED_MAX = 50;
 const SIMILAR_KEYS_MAX = 5;
 
 const durationSchema = z.number().int().min(1).max(TRACE_MS_MAX);
+const memoryRiskSchema = z
+  .boolean()
+  .optional()
+  .describe("Also traces a node that is short of memory, where the trace could evict locks.");
 
 /** The nodes to trace, in order of preference. @param notes why the others are not traced */
 type Plan = { readonly targets: readonly Target[]; readonly areAllTraced: boolean; readonly notes?: readonly string[] };
@@ -97,8 +101,9 @@ export const trace = endpoint("POST /locks/{id}/trace", {
       .enum(["if_safe", "always"])
       .optional()
       .describe(
-        "Traces every master, unless `node` is given. With `if_safe`, only one is traced if a master is busy, or a trace could fill its memory.",
+        "Traces every master, unless `node` is given. With `if_safe`, only one is traced if a master is busy, or a trace could fill its memory. `always` implies `acceptMemoryRisk`.",
       ),
+    acceptMemoryRisk: memoryRiskSchema,
     showValues: z
       .boolean()
       .optional()
@@ -110,8 +115,9 @@ export const trace = endpoint("POST /locks/{id}/trace", {
     const durationMs = body.durationMs ?? (body.untilHolder ? TRACE_MS_MAX : inventory.lookup.suggestTraceMs(resource));
     const isDone = (): boolean => body.untilHolder === true && inventory.lookup.findConnection(resource) !== null;
     const keepsValues = body.showValues === true;
+    const acceptsMemoryRisk = body.acceptMemoryRisk === true || body.allNodes === "always";
     const run = (): Promise<Concluded> =>
-      runTrace(context, { resource, durationMs, signal, isDone, keepsValues }, () =>
+      runTrace(context, { resource, durationMs, signal, isDone, keepsValues, acceptsMemoryRisk }, () =>
         planTrace(masters, resource, body, signal),
       );
     const traced = await (keepsValues ? asValueReading(resource, context, run) : run());
@@ -146,13 +152,14 @@ export const traceRefused = endpoint("POST /trace", {
   body: z.strictObject({
     durationMs: durationSchema.default(TRACE_MS_DEFAULT).describe("How long to trace (ms)."),
     node: z.string().min(1).optional().describe("ID of the node to trace; by default the first that responds."),
+    acceptMemoryRisk: memoryRiskSchema,
   }),
   answer: refusedKeysSchema,
   async run({ body, signal }, context: ActionContext): Promise<RefusedKeys> {
     const { inventory, masters } = context.cluster;
     const chosen = selectNode(masters, body.node);
     const targets = chosen.filter((master) => master.status().state !== "down").map((master) => ({ master }));
-    const request = { resource: null, durationMs: body.durationMs, signal };
+    const request = { resource: null, durationMs: body.durationMs, signal, acceptsMemoryRisk: body.acceptMemoryRisk };
     const traced = await runTrace(context, request, async () => ({ targets, areAllTraced: false }));
     const { keys, node, durationMs, endedBy, notes } = traced;
     const locks = await inventory.lookup.readLocks(keys.map(({ resource }) => resource));
