@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
 /** A program that downloads the package that it is told to run, followed by a package's name or an option. */
-const FETCHING = /\b(?:npx|npm exec|pnpm dlx|yarn dlx|bunx) (?!--no-install )(?:-|redlock|openapi|playwright)/;
+const FETCHING = /\b(?:npx|npm exec|pnpm dlx|yarn dlx|bunx) (?!--no-install\b)(?:-|redlock|openapi|playwright)/;
 /** The manual has no prose about npx outside of backticks, so there any following word is a package. */
 const FETCHING_IN_MANUAL = /\bnpx (?!--no-install\b)/;
 
