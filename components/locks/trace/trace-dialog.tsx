@@ -75,7 +75,13 @@ export function TraceDialog<
     request.current = new AbortController();
     setStartedAt(performance.now());
     setStopProblem(null);
-    setTrace(await run({ body: { durationMs, ...scope, ...risk }, extraTimeoutMs: durationMs, signal: request.current.signal }));
+    setTrace(
+      await run({
+        body: { durationMs, ...scope, ...risk },
+        extraTimeoutMs: durationMs,
+        signal: request.current.signal,
+      }),
+    );
   };
   const stop = async ({ detail: clicks }: MouseEvent): Promise<void> => {
     // The button has replaced the one that starts, so a double click on that reaches it.

@@ -71,15 +71,21 @@ test.for([
   ["CONFIG SET maxmemory 40mb", /has only \d+ MB of memory free/],
   ["CONFIG SET client-output-buffer-limit pubsub_0_0_0", /set a hard limit/],
   ["ACL SETUSER default resetchannels", /&__redis__:invalidate/],
-] as const)("after %s, a trace warns beforehand, and still runs for a script", async ([command, warning]) => {
-  const world = await AlertWorld.start();
-  const [name = "", ...args] = command.split(" ").map((word) => word.replaceAll("_", " "));
-  await world.redis.call(name, ...args);
-  const { call } = await world.startConsole();
-  expect((await call("GET /trace", {})).warnings).toEqual([expect.stringMatching(warning)]);
-  const { endedBy, notes } = await call("POST /trace", { body: { durationMs: 50 } });
-  expect([endedBy, notes[0]]).toEqual(["duration", expect.stringMatching(warning)]);
-});
+] as const)(
+  "after %s, a trace warns beforehand, and only a lack of memory needs an override",
+  async ([command, warning]) => {
+    const world = await AlertWorld.start();
+    const [name = "", ...args] = command.split(" ").map((word) => word.replaceAll("_", " "));
+    await world.redis.call(name, ...args);
+    const { call } = await world.startConsole();
+    expect((await call("GET /trace", {})).warnings).toEqual([expect.stringMatching(warning)]);
+    const isShortOfMemory = command.includes("maxmemory");
+    if (isShortOfMemory) await expect(call("POST /trace", { body: { durationMs: 50 } })).rejects.toThrow(warning);
+    const body = { durationMs: 50, acceptMemoryRisk: isShortOfMemory };
+    const { endedBy, notes } = await call("POST /trace", { body });
+    expect([endedBy, notes[0]]).toEqual(["duration", expect.stringMatching(warning)]);
+  },
+);
 
 test("killed connections are no outage, and a killed server is one", async () => {
   const world = await AlertWorld.start();
