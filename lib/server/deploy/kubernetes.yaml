@@ -1,20 +1,9 @@
 # One console on SQLite. Its settings are in the Secret `redlock-console`. In a copy of this file, set the image, then:
 #   kubectl create secret generic redlock-console --from-env-file ~/redlock-console.env
-#   kubectl apply -f kubernetes.yaml
+#   kubectl apply -f kubernetes-volume.yaml -f kubernetes.yaml
 # Do not add the Secret here: if a setting is removed from `stringData`, `kubectl apply` leaves it in effect.
 # docs/deployment.md has the steps, how to change settings, and what changes with PostgreSQL and behind an Ingress.
 
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: redlock-console
-spec:
-  # SQLite needs block storage or a local disk, not NFS.
-  accessModes: [ReadWriteOnce]
-  resources:
-    requests:
-      storage: 2Gi
----
 apiVersion: apps/v1
 kind: Deployment
 metadata:

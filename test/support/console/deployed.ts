@@ -12,8 +12,8 @@ import { START_MS_MAX } from "./installed";
 
 type Settings = Readonly<Record<string, string>>;
 
-const manifest = parseAllDocuments(readFileSync("lib/server/deploy/kubernetes.yaml", "utf8")).map((each) =>
-  each.toJS(),
+const manifest = ["kubernetes.yaml", "kubernetes-volume.yaml"].flatMap((name) =>
+  parseAllDocuments(readFileSync(`lib/server/deploy/${name}`, "utf8")).map((each) => each.toJS()),
 );
 export const KUBERNETES = Object.fromEntries(manifest.map((each) => [each.kind, each]));
 const [container] = KUBERNETES.Deployment.spec.template.spec.containers;

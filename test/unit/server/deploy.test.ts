@@ -242,3 +242,7 @@ test("the manual's token command works for a user without a passwd entry", ({ on
   const { config, errors } = readEnvironment({ REDLOCK_TOKENS });
   expect([errors, config.tokens]).toMatchObject([[], [{ name: `uid-${process.getuid?.()}`, role: "operator" }]]);
 });
+
+test("deleting what kubernetes.yaml lists keeps the data volume", () => {
+  expect(read("kubernetes.yaml").match(/^kind: .*/gm)).toEqual(["kind: Deployment", "kind: Service"]);
+});
