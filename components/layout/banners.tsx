@@ -25,10 +25,19 @@ export function StaleBanner() {
   );
 }
 
-/** Says what is missing while the console's database is down. */
+/** Says what is missing while the console's database is down. On the first page, it also reports a large audit log. */
 export function DatabaseBanner(): ReactNode {
-  const outage = useCluster().data?.databaseOutage;
-  return outage && <OutageBanner outage={outage} className="border-b" />;
+  const { databaseOutage, largeAuditLog } = useCluster().data ?? {};
+  const isHome = usePathname() === "/";
+  if (databaseOutage) return <OutageBanner outage={databaseOutage} className="border-b" />;
+  if (!isHome || largeAuditLog === undefined) return null;
+  return (
+    <div role="status" className="border-line border-b bg-risk-soft">
+      <p className="mx-auto max-w-[1600px] px-4 py-2 md:px-6">
+        <b className="text-risk">Large audit log.</b> {largeAuditLog.message}
+      </p>
+    </div>
+  );
 }
 
 type OutageProps = { readonly outage: NonNullable<Cluster["databaseOutage"]>; readonly className: string };

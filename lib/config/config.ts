@@ -61,6 +61,8 @@ export function readEnvironment(env: Variables, { isTerminal = false, readFile =
       /** Every request needs a login or a token, even while the lists of both are empty. */
       hasLogin,
       isPublicUrlSet: given.has("publicUrl"),
+      /** Only a limit that somebody has set may delete audit log entries. */
+      isStoreLimitSet: given.has("storeMaxMb"),
       ...(unreadable.length > 0 && { unreadable }),
       ...(emptyFiles.length > 0 && { emptyFiles }),
     },

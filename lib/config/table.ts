@@ -162,7 +162,7 @@ export const CONSOLE_SETTINGS = {
   storeMaxMb: optional("REDLOCK_STORE_MAX_MB", schema.integer(10, 1_000_000), {
     value: "MB",
     help: "maximum size of the database",
-    defaultText: "no limit in PostgreSQL; 500 in SQLite",
+    defaultText: "no limit in PostgreSQL; 500 in SQLite, not counting the audit log",
   }),
   alerts: setting("REDLOCK_ALERTS", webhooks, [], {
     value: "JSON|FILE",

@@ -24,5 +24,5 @@ export { identifyDatabase, listFiles as listPendingFiles, writeDurably } from ".
 export { HistorySpool } from "./pending/history-spool";
 export { BUCKET_MS, type Measurement, MeasurementRecorder } from "./recording/measurements";
 export { RetentionClock } from "./recording/retention-clock";
-export { trimStore } from "./recording/trim";
+export { findLargeAuditLog, trimStore } from "./recording/trim";
 export { trimHistory } from "./recording/trim-history";

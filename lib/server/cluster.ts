@@ -96,6 +96,7 @@ export function openCluster(
   });
   const recorder = new HoldRecorder(store, wallClock, inventory.record);
   const { correct } = new OwnStalls(() => inventory.eventLoopDelay.recentMs);
+  let largeAuditLog: Cluster["largeAuditLog"];
   const cluster = (): Cluster => ({
     ...clusterOf(
       {
@@ -113,6 +114,7 @@ export function openCluster(
       wallClock(),
     ),
     ...(store.failure && { databaseOutage: { message: store.failure.message, rulesLoaded: rules.isLoaded } }),
+    ...(largeAuditLog && { largeAuditLog }),
   });
   const onClusterChange = (listener: () => void) => onAnyChange([...masters, embedded, demonstration, store], listener);
   const events = new EventHub({ ...clocks, inventory, cluster, incidents, onClusterChange });
@@ -148,6 +150,9 @@ export function openCluster(
       onClusterChange,
       config,
       isClusterRemoved,
+      onAuditLogSize: (large) => {
+        largeAuditLog = large;
+      },
     });
   };
   return {

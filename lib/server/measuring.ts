@@ -1,8 +1,9 @@
 import { once } from "node:events";
-import { assessAvailability, isUnanswered } from "@/lib/contract";
+import { assessAvailability, type Cluster, isUnanswered } from "@/lib/contract";
 import { type Clocks, repeat } from "@/lib/engine/core";
 import {
   BUCKET_MS,
+  findLargeAuditLog,
   HistorySpool,
   LearnedSync,
   MeasurementRecorder,
@@ -32,6 +33,8 @@ interface MeasuringParts
     Pick<OpenRecord, "isClusterRemoved">,
     Pick<ClusterRuntime, "store" | "inventory" | "incidents" | "recorder" | "config"> {
   readonly cluster: ClusterRuntime["status"];
+  /** Called after each trim under the default size limit; with undefined if the audit log fits. */
+  readonly onAuditLogSize?: (large: Cluster["largeAuditLog"]) => void;
   /** @returns unsubscribes */
   readonly onClusterChange: (listener: () => void) => () => void;
 }
@@ -225,15 +228,31 @@ function measurementOf({ inventory, cluster, incidents, wallClock }: MeasuringPa
   };
 }
 
-async function trimmed(
-  { store, config, wallClock, isClusterRemoved }: MeasuringParts,
+interface TrimParts extends Pick<MeasuringParts, "store" | "wallClock" | "isClusterRemoved" | "onAuditLogSize"> {
+  readonly config: Pick<MeasuringParts["config"], "retentionMs" | "storeMaxMb" | "isStoreLimitSet">;
+}
+
+/** Applies the retention period and the size limit. */
+export async function trimmed(
+  { store, config, wallClock, isClusterRemoved, onAuditLogSize }: TrimParts,
   clockLeadMs: number,
 ): Promise<void> {
   const { storeMaxMb } = config;
   const retentionMs = config.retentionMs + clockLeadMs;
   const maxBytes = storeMaxMb === null ? null : storeMaxMb * MEGABYTE;
   await trimHistory(store, wallClock() - retentionMs);
-  const deleted = await trimStore(store, wallClock(), { retentionMs, maxBytes }, isClusterRemoved);
+  const sparesAudit = !config.isStoreLimitSet;
+  const deleted = await trimStore(store, wallClock(), { retentionMs, maxBytes, sparesAudit }, isClusterRemoved);
   if (deleted > 0)
     log("warn", `The database exceeded REDLOCK_STORE_MAX_MB, so the oldest ${deleted} audit log entries were deleted.`);
+  if (!sparesAudit || maxBytes === null) return;
+  const bytes = await findLargeAuditLog(store, maxBytes);
+  const large =
+    bytes === null
+      ? undefined
+      : {
+          message: `The audit log takes ${Math.ceil(bytes / MEGABYTE)} MB, more than the database's default size limit of ${storeMaxMb} MB. No entries are deleted. Check the free disk space, or set REDLOCK_STORE_MAX_MB to a limit that includes the audit log.`,
+        };
+  if (large) log("warn", large.message);
+  onAuditLogSize?.(large);
 }

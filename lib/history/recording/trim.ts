@@ -14,6 +14,8 @@ export interface StoreLimits {
   readonly retentionMs: number;
   /** Size limit of the SQLite file, or of this cluster's PostgreSQL rows; null for no limit. */
   readonly maxBytes: number | null;
+  /** The audit log does not count toward the limit, and is never trimmed. Only for SQLite. */
+  readonly sparesAudit?: boolean;
 }
 
 type IsRemoved = (cluster: string) => boolean;
@@ -58,7 +60,7 @@ export function trimStore(
 async function trim(
   store: Store,
   now: number,
-  { retentionMs, maxBytes }: StoreLimits,
+  { retentionMs, maxBytes, sparesAudit = false }: StoreLimits,
   isRemoved: IsRemoved,
 ): Promise<number> {
   await deleteExpired(store, now, retentionMs);
@@ -68,10 +70,13 @@ async function trim(
 
   // The size in PostgreSQL is an estimate, so measuring again after it has fit could start the next stage by chance.
   let excess = Number.POSITIVE_INFINITY;
+  let auditBytes = 0;
   const measureExcess = async (): Promise<number> => {
-    if (excess > 0) excess = (await usedBytes(store)) - maxBytes;
+    if (excess > 0) excess = (await usedBytes(store)) - auditBytes - maxBytes;
     return excess;
   };
+  if ((await measureExcess()) <= 0) return 0;
+  if (sparesAudit) auditBytes = await measureAuditLog(store);
   if ((await measureExcess()) <= 0) return 0;
   for (const other of stores.slice(1)) await deleteExpired(other, now, retentionMs);
   await trimFamilies(stores, "ordinary", measureExcess);
@@ -85,7 +90,7 @@ async function trim(
       for (const each of stores) await deleteBefore(each, now - keptMs, "size");
     }
   }
-  return (await measureExcess()) > 0 ? deleteOldestActions(store, now) : 0;
+  return !sparesAudit && (await measureExcess()) > 0 ? deleteOldestActions(store, now) : 0;
 }
 
 /**
@@ -147,6 +152,21 @@ async function fileBytes({ database }: Store): Promise<number> {
   const pages = sql<{ bytes: number }>`
     SELECT (page_count - freelist_count) * page_size AS bytes
     FROM pragma_page_count(), pragma_freelist_count(), pragma_page_size()`;
+  const { rows } = await pages.execute(database);
+  return rows[0]?.bytes ?? 0;
+}
+
+/** The size of the audit log in the SQLite file, if it alone exceeds `maxBytes`; otherwise null. */
+export async function findLargeAuditLog(store: Store, maxBytes: number): Promise<number | null> {
+  const bytes = (await fileBytes(store)) > maxBytes ? await measureAuditLog(store) : 0;
+  return bytes > maxBytes ? bytes : null;
+}
+
+/** Bytes of the audit log's tables and indexes in the SQLite file. This reads all their pages. */
+async function measureAuditLog({ database }: Store): Promise<number> {
+  const pages = sql<{ bytes: number }>`
+    SELECT sum((SELECT pgsize FROM dbstat WHERE aggregate = TRUE AND dbstat.name = listed.name)) AS bytes
+    FROM sqlite_schema AS listed WHERE tbl_name IN ('actions', 'action_resources')`;
   const { rows } = await pages.execute(database);
   return rows[0]?.bytes ?? 0;
 }

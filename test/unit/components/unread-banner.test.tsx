@@ -29,3 +29,9 @@ it("a database outage is shown with its cause and the missing rules", async () =
     /Database unavailable.*Rules are not loaded.*No response/,
   );
 });
+
+it("the first page says when the audit log has outgrown the default size limit", async () => {
+  stubApi({ "GET /cluster": () => [clusterOf({ largeAuditLog: { message: "It takes 600 MB." } })] });
+  show(<DatabaseBanner />);
+  expect((await screen.findByRole("status")).textContent).toBe("Large audit log. It takes 600 MB.");
+});

@@ -30,6 +30,7 @@ describe("the environment", () => {
       guard: "full",
       isGuardChosen: false,
       isPublicUrlSet: false,
+      isStoreLimitSet: false,
       provider: null,
       readOnly: false,
       lab: true,

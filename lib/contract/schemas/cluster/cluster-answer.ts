@@ -245,6 +245,10 @@ export const clusterSchema = z
     embedded: z.boolean().describe("The console runs these nodes itself."),
     readOnly: z.boolean(),
     showsValues: z.literal(true).optional().describe("Present if admins may read the values of keys."),
+    largeAuditLog: z
+      .strictObject({ message: z.string().describe("Its size, and what to do, for display.") })
+      .optional()
+      .describe("Present while the audit log alone exceeds the database's default size limit, which does not trim it."),
     databaseOutage: z
       .strictObject({
         message: z.string(),
