@@ -1,9 +1,8 @@
 import { systemClock } from "@/lib/engine/redis";
 import { type ClientFactory, Connection, type MasterStatus, type Reply } from "@/lib/engine/redis/node-api";
+import { DOWN_LOGIN_MS } from "./login-risk";
 
 const CHECK_EVERY_MS = 250;
-/** How long a former master is watched. If it comes back within this time, that is still noticed. */
-const WATCH_MS = 10 * 60_000;
 
 /**
  * Finds out how long a master accepts writes after its Sentinels have named another one. They make it a replica only some seconds later, and
@@ -26,7 +25,7 @@ export class FormerMaster {
     });
     this.#connection = connection;
     this.#timer = setInterval(() => {
-      if (systemClock.now() - replacedAt > WATCH_MS) void this.close();
+      if (systemClock.now() - replacedAt > DOWN_LOGIN_MS) void this.close();
       else if (connection.isUsable && !connection.hasUnanswered)
         void connection.send("INFO", "replication").then((reply) => this.#learn(reply));
     }, CHECK_EVERY_MS).unref();

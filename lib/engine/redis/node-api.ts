@@ -3,7 +3,7 @@
 export { inHome, readNodeUrl } from "../node-url";
 export { ClusterVotes, replyFromError } from "./cluster-votes";
 export { addressOf } from "./connection/address";
-export { type CauseCode, isCertificateCause } from "./connection/cause";
+export { type CauseCode, CauseError, isCertificateCause } from "./connection/cause";
 export { SAFE_OPTIONS } from "./connection/client-options";
 export type { Argument } from "./connection/command";
 export type { ClientFactory } from "./connection/connection";

@@ -14,6 +14,7 @@ import { ReadServer } from "../read-server";
 import { NoTouch } from "../reading/no-touch";
 import { ServerLog } from "../replication/server-log";
 import type { RisingCounters } from "../rising-counters";
+import { type LoginGate, REPORTED_AS_FAILED } from "./login-gate";
 import type { MemberInfo } from "./topology";
 
 const CLUSTER_DOWN = "CLUSTERDOWN The cluster is down";
@@ -29,19 +30,14 @@ export class Member extends VotingNode {
   readonly server: ReadServer;
   readonly log: ServerLog;
   readonly counters: RisingCounters;
+  readonly gate: LoginGate;
   info: MemberInfo;
   /** A read that failed. The shard counts as unread until `retry` succeeds. */
   failure: { readonly reason: string; retry(): Promise<boolean> } | null = null;
 
-  constructor(
-    info: MemberInfo,
-    createSeedClient: ClientFactory,
-    seedGuard: Guard | undefined,
-    counters: RisingCounters,
-  ) {
-    const { host, port, address } = info;
-    // The path of a Unix socket would take precedence, and lead to the seed.
-    const createClient: ClientFactory = (safe) => createSeedClient({ ...safe, host, port, path: undefined });
+  constructor(info: MemberInfo, gate: LoginGate, seedGuard: Guard | undefined, counters: RisingCounters) {
+    const { address } = info;
+    const { createClient } = gate;
     // A member has no restart guard. Only a read-only console passes its guard on, which keeps the member from trying
     // scripts: its Redis user may lack the permission.
     const guard = seedGuard?.isReadOnly ? { guard: seedGuard } : {};
@@ -55,6 +51,7 @@ export class Member extends VotingNode {
     this.createClient = createClient;
     this.noTouch = new NoTouch(this.reads, () => this.status().version);
     this.keyGuard = new KeyGuard(createClient);
+    this.gate = gate;
     this.info = info;
   }
 
@@ -77,7 +74,7 @@ export class Member extends VotingNode {
     // A certificate error gets advice: the URL's TLS settings work for the configured member, so it is not obvious that
     // they must change.
     if (isDown) return isCertificateCause(cause) ? withNextStep(cause) : reason;
-    return this.info.hasFailed ? "the cluster reports it as failed" : null;
+    return this.info.hasFailed ? REPORTED_AS_FAILED : null;
   }
 
   /** Whether nothing answers at its announced address, although the cluster does not report it as failed. */

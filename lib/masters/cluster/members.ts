@@ -1,8 +1,18 @@
 import { type ClientFactory, type Guard, keyArgument, type Send, withinLimit } from "@/lib/engine/redis/node-api";
 import type { ShardGap } from "../master";
 import { RisingCounters } from "../rising-counters";
+import { LoginGate } from "./login-gate";
 import { Member } from "./member";
-import { compareTopologies, countSlots, hashSlot, readTopology, SLOTS, servesSlot, type Topology } from "./topology";
+import {
+  compareTopologies,
+  countSlots,
+  hashSlot,
+  type MemberInfo,
+  readTopology,
+  SLOTS,
+  servesSlot,
+  type Topology,
+} from "./topology";
 
 const REFRESH_MS = 500;
 const TIMEOUT_MS = 1000;
@@ -15,6 +25,7 @@ const FIRST_MEMBER_MS = 3000;
 /** The connection on which cluster mode was detected. */
 interface Seed {
   readonly host: string;
+  readonly port: number | undefined;
   readonly send: Send;
   readonly createClient: ClientFactory;
   readonly guard: Guard | undefined;
@@ -206,12 +217,18 @@ export class Members {
     await this.#adopt(best.topology);
   }
 
+  #createMember(info: MemberInfo): Member {
+    const { host, port, createClient, guard, ownErrors } = this.#seed;
+    const gate = new LoginGate(info, createClient, info.host === host && info.port === port);
+    return new Member(info, gate, guard, new RisingCounters(ownErrors));
+  }
+
   async #adopt(topology: Topology): Promise<void> {
     const connecting: Promise<unknown>[] = [];
     const next = topology.map((info) => {
       const key = `${info.id} ${info.address}`;
-      const { createClient, guard, ownErrors } = this.#seed;
-      const member = this.#connected.get(key) ?? new Member(info, createClient, guard, new RisingCounters(ownErrors));
+      const member = this.#connected.get(key) ?? this.#createMember(info);
+      member.gate.update(info);
       if (!this.#connected.has(key)) {
         this.#connected.set(key, member);
         member.onChange(() => this.notify());

@@ -60,7 +60,8 @@ export class RedisCluster {
     const { options } = createClient({ ...SAFE_OPTIONS, lazyConnect: true });
     this.#setup = setup;
     this.#database = options.db ?? 0;
-    this.members = new Members({ host: options.host ?? "localhost", send: sendToSeed, createClient, guard, ownErrors });
+    const { host = "localhost", port } = options;
+    this.members = new Members({ host, port, send: sendToSeed, createClient, guard, ownErrors });
     this.members.onUpdate(() => this.#review());
     this.#router = new Router(this.members, { ...options, path: undefined });
     this.send = this.#router.send;

@@ -23,6 +23,7 @@ export class ListedConnection {
   /** The recent readings, oldest first. */
   #readings: ServerInfo[] = [];
   #problem: string | null = "no response";
+  #isStopped = false;
   #refusedUntil = Number.NEGATIVE_INFINITY;
 
   constructor(createClient: ClientFactory, place: { readonly host: string; readonly port: number }) {
@@ -40,9 +41,9 @@ export class ListedConnection {
     return this.#readings.length === 1 && this.info?.role === "replica" && this.info.readOnlyErrors > 0;
   }
 
-  describe(): Pick<ServerReading, "info" | "problem" | "refusedWrites"> {
+  describe(): Pick<ServerReading, "info" | "problem" | "isStopped" | "refusedWrites"> {
     const { info } = this;
-    if (info === null) return { info, problem: this.#problem ?? "no response" };
+    if (info === null) return { info, problem: this.#problem ?? "no response", isStopped: this.#isStopped };
     const [first = info] = this.#readings;
     const count = info.readOnlyErrors - first.readOnlyErrors;
     const withinMs = Math.round(info.receivedAt - first.receivedAt);
@@ -93,7 +94,8 @@ export class ListedConnection {
     await connection?.close();
   }
 
-  #fail(problem: string | null): void {
+  #fail(problem: string | null, isStopped = false): void {
+    this.#isStopped = isStopped;
     this.#problem = problem;
     this.#readings = [];
   }
@@ -108,7 +110,7 @@ export class ListedConnection {
         // While it is silent, it may still open or reply.
         if (connection.isOpen || connection.hasUnanswered || connection !== this.#connection) return;
         if (REFUSAL_CAUSES.includes(connection.cause.code)) this.#refusedUntil = systemClock.now() + REFUSED_AGAIN_MS;
-        this.#fail(connection.reason);
+        this.#fail(connection.reason, connection.cause.code === "not_listening");
         void this.close();
       },
     });

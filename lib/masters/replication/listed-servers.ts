@@ -4,7 +4,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { systemClock } from "@/lib/engine/redis";
-import { type ClientFactory, SAFE_OPTIONS, type Sentinels, withinLimit } from "@/lib/engine/redis/node-api";
+import { type ClientFactory, type Sentinels, withinLimit } from "@/lib/engine/redis/node-api";
+import { DOWN_LOGIN_MS, findLoginRisk } from "../login-risk";
 import { ListedConnection } from "./listed-connection";
 import type { GroupReading, KeyOnServer } from "./readings";
 import { type ListedServer, SentinelListReader, type SentinelLists } from "./sentinel-lists";
@@ -19,6 +20,7 @@ const KEY_MS_MAX = 400;
 const SECOND_READING_MS = 900;
 
 const NO_PASSWORD = "a Sentinel cannot reach it, so the console does not send its password there";
+const NO_MAJORITY = "no majority of the Sentinels lists it, so the console does not send its password there";
 const FOREIGN_LOOPBACK = "a Sentinel on another machine names a loopback address";
 const TOO_MANY = `the console reads at most ${CONTACTED_MAX} servers of a node`;
 
@@ -37,6 +39,8 @@ export class ListedServers {
   readonly #connections = new Map<string, ListedConnection>();
   /** The listed addresses at which this process has read the primary. */
   readonly #formerPrimaries = new Set<string>();
+  /** Since when each listed address has been in doubt without a break, in monotonic milliseconds. */
+  #doubtedSince = new Map<string, number>();
   #lists: SentinelLists = { servers: [], views: [] };
   #everyMs = READ_EVERY_MS;
   #timer: NodeJS.Timeout | undefined;
@@ -105,6 +109,7 @@ export class ListedServers {
     // Without a reply, the servers stay listed, but nothing vouches for their addresses.
     const stale = this.#lists.servers.map((server) => ({ ...server, isInDoubt: true }));
     this.#lists = lists.views.length > 0 ? lists : { servers: stale, views: [] };
+    this.#dateDoubts();
     const former = primary.failover?.fromRunId === undefined ? null : primary.failover.from;
     for (const address of [primary.address, former]) if (address) this.#formerPrimaries.add(address);
     const contacted = this.#lists.servers.toSorted((a, b) => this.#rank(a) - this.#rank(b)).slice(0, CONTACTED_MAX);
@@ -121,9 +126,17 @@ export class ListedServers {
     );
   }
 
+  #dateDoubts(): void {
+    const now = systemClock.now();
+    const doubted = this.#lists.servers.filter(({ isInDoubt, hasMajority }) => isInDoubt || !hasMajority);
+    this.#doubtedSince = new Map(
+      doubted.map(({ address, downMs }) => [address, Math.min(this.#doubtedSince.get(address) ?? now, now - downMs)]),
+    );
+  }
+
   /** Sorts first the servers that matter most: a former primary, and then those that the Sentinels reach. */
-  #rank({ address, isInDoubt }: ListedServer): number {
-    return address === this.#setup.primary.failover?.from ? -1 : Number(isInDoubt);
+  #rank({ address }: ListedServer): number {
+    return address === this.#setup.primary.failover?.from ? -1 : Number(this.#doubtedSince.has(address));
   }
 
   #forgetOthers(contacted: readonly string[]): void {
@@ -137,11 +150,14 @@ export class ListedServers {
   }
 
   /** Why no new connection may be opened to a server; null if one may. */
-  #findRefusal({ address, isInDoubt, isForeignLoopback }: ListedServer): string | null {
+  #findRefusal({ address, isInDoubt, hasMajority, isForeignLoopback }: ListedServer): string | null {
     if (isForeignLoopback) return FOREIGN_LOOPBACK;
-    if (!isInDoubt || this.#formerPrimaries.has(address)) return null;
-    const { options } = this.#setup.createClient({ ...SAFE_OPTIONS, lazyConnect: true });
-    const hasPassword = "passwordFile" in options || Boolean(options.password);
-    return hasPassword && options.tls === undefined ? NO_PASSWORD : null;
+    const doubtedSince = this.#doubtedSince.get(address);
+    if (doubtedSince === undefined) return null;
+    const risk = findLoginRisk(this.#setup.createClient);
+    if (risk === "nobody") return null;
+    const wasTrusted = this.#formerPrimaries.has(address) || (risk === "same_ca" && hasMajority);
+    if (wasTrusted && systemClock.now() - doubtedSince <= DOWN_LOGIN_MS) return null;
+    return isInDoubt ? NO_PASSWORD : NO_MAJORITY;
   }
 }

@@ -38,7 +38,8 @@ export class NodeReplication implements Replication {
     const info = !reads.isDown && log.address === address ? log.info : null;
     const problem = reads.isDown ? reads.reason : "no reply to INFO";
     const { offsets, onlineAt, failover } = log;
-    const primary = { address, info, problem: info === null ? problem : null };
+    const isStopped = reads.isDown && reads.cause.code === "not_listening";
+    const primary = { address, info, problem: info === null ? problem : null, isStopped };
     return [{ primary, offsets, onlineAt, failover, others: [], ...this.#listed?.list() }];
   }
 

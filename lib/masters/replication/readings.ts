@@ -53,6 +53,8 @@ export interface ServerReading {
   readonly info: ServerInfo | null;
   /** Why `info` is null. */
   readonly problem: string | null;
+  /** Its host refuses connections to its port, so it serves no client. */
+  readonly isStopped?: boolean;
   readonly listing?: Listing | undefined;
   /** Its READONLY errors, if they are rising. */
   readonly refusedWrites?: { readonly count: number; readonly withinMs: number } | undefined;

@@ -16,6 +16,8 @@ export interface ListedServer extends Listing {
   readonly address: string;
   /** Some Sentinel cannot reach it, so another service may have its address by now. */
   readonly isInDoubt: boolean;
+  /** A majority of all Sentinels list it. */
+  readonly hasMajority: boolean;
   /** A Sentinel on another machine names a loopback address, which means another server here. */
   readonly isForeignLoopback: boolean;
 }
@@ -24,6 +26,9 @@ export interface SentinelLists {
   readonly servers: readonly ListedServer[];
   readonly views: readonly SentinelView[];
 }
+
+/** What one Sentinel says about a server. */
+type Entry = Omit<ListedServer, "hasMajority">;
 
 type Sentinel = ReturnType<Sentinels["listAgreeing"]>[number];
 
@@ -45,13 +50,17 @@ export class SentinelListReader {
           this.#ask(sentinel, "INFO", "server"),
         ]);
         const entries = Array.isArray(replicas) ? replicas.flatMap((entry) => toListedServer(entry, sentinel)) : [];
-        return { entries, views: toView(master, info, primary) };
+        return { sentinel: sentinel.address, entries, views: toView(master, info, primary) };
       }),
     );
-    const servers = new Map<string, ListedServer>();
+    const servers = new Map<string, Entry>();
     for (const entry of answers.flatMap(({ entries }) => entries))
       if (entry.address !== primary) servers.set(entry.address, merge(entry, servers.get(entry.address) ?? entry));
-    return { servers: [...servers.values()], views: answers.flatMap(({ views }) => views) };
+    const listed = [...servers.values()].map((server) => {
+      const listing = answers.filter(({ entries }) => entries.some(({ address }) => address === server.address));
+      return { ...server, hasMajority: this.#sentinels.isMajority(listing.map(({ sentinel }) => sentinel)) };
+    });
+    return { servers: listed, views: answers.flatMap(({ views }) => views) };
   }
 
   /** @returns null without an answer */
@@ -65,7 +74,7 @@ export class SentinelListReader {
   }
 }
 
-function toListedServer(entry: unknown, sentinel: Sentinel): ListedServer[] {
+function toListedServer(entry: unknown, sentinel: Sentinel): Entry[] {
   const [host, port] = [readSentinelField(entry, "ip"), Number(readSentinelField(entry, "port"))];
   if (!host || !(port > 0)) return [];
   const flags = readSentinelField(entry, "flags")?.split(",") ?? [];
@@ -86,7 +95,7 @@ function toListedServer(entry: unknown, sentinel: Sentinel): ListedServer[] {
 }
 
 /** A server has failed only if every Sentinel says so. One is enough for a doubt. */
-function merge(one: ListedServer, other: ListedServer): ListedServer {
+function merge(one: Entry, other: Entry): Entry {
   return {
     ...one,
     hasFailed: one.hasFailed && other.hasFailed,

@@ -38,7 +38,7 @@ export function listServerNotes({ role, problem, isNeverPromoted, isWritable, re
     refusedWrites &&
     `Refuses writes from a client: ${countOf(refusedWrites.count, "READONLY error")} in ${formatWholeSeconds(refusedWrites.withinMs)}`;
   return [
-    isOtherPrimary({ role }) && "Accepts writes",
+    isOtherPrimary({ role }) && (problem === undefined ? "Accepts writes" : "May still accept writes"),
     role === "unrelated" && "Does not replicate this primary",
     problem !== undefined && `Not read: ${problem}`,
     isNeverPromoted && "Excluded from failovers",

@@ -10,7 +10,7 @@ const serverSchema = z
       .enum(["primary", "replica", "former_primary", "second_primary", "unrelated"])
       .meta({ title: "ServerRole" })
       .describe(
-        "`former_primary` and `second_primary` accept writes beside the primary. " +
+        "`former_primary` and `second_primary` accept writes beside the primary, or with a `problem`, did when last read. " +
           "`unrelated`: it is listed, but does not have the primary's data.",
       ),
     sync: z

@@ -17,6 +17,8 @@ export interface FileOptions extends RedisOptions {
   readonly passwordFile?: PasswordFile | undefined;
   /** In place of host and port. */
   readonly masterOf?: MasterFinder | undefined;
+  /** The URL has a `fingerprint` or a `servername`, so another service at the same address fails the handshake. */
+  readonly verifiesIdentity?: boolean;
 }
 
 /** See `Sentinels`. */

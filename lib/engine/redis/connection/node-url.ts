@@ -38,7 +38,8 @@ export function parseNodeUrl(text: string): NodeEndpoint {
   const { place, database, label, servername, fingerprint } = read;
   const files = { ...read.files, servername, fingerprint };
   const Connector = fileConnector(files);
-  const login = { ...loginOf(read, files.password_file), db: database, Connector };
+  const identity = (servername ?? fingerprint) === undefined ? {} : { verifiesIdentity: true };
+  const login = { ...loginOf(read, files.password_file), ...identity, db: database, Connector };
   if ("path" in place) {
     const { path } = place;
     return { id: nodeId(label || path), address: path, place: path, database, connect: { path, ...login } };

@@ -126,6 +126,13 @@ export class Sentinels {
       }));
   }
 
+  /** Whether the Sentinels at these addresses are a majority. As in `#count`, none counts twice. */
+  isMajority(addresses: readonly string[]): boolean {
+    const links = this.#links.filter(({ address }) => addresses.includes(address));
+    const ids = new Set(links.flatMap(({ id }) => id ?? []));
+    return Math.max(ids.size, links.filter(({ isDiscovered }) => !isDiscovered).length) >= this.#needed;
+  }
+
   /** Closes the socket when the Sentinels name another master. */
   watch(socket: Socket): void {
     this.#sockets.add(socket);

@@ -34,14 +34,18 @@ export interface Moment {
   toEpoch(at: number): number;
 }
 
-/** @param before the previous findings about this primary, which date those that last */
-export function assessServers(group: GroupReading, moment: Moment, before: readonly ServerFinding[] = []): ServerGroup {
-  const servers = listServers(group, moment.now).map((server) =>
+type Assessment = Pick<ServerGroup, "servers" | "findings">;
+
+/** @param before the previous assessment of this primary, which dates the findings that last */
+export function assessServers(group: GroupReading, moment: Moment, before?: Assessment): ServerGroup {
+  const servers = keepUnreadPrimaries(listServers(group, moment.now), group, before).map((server) =>
     server.lagMs === undefined ? server : { ...server, lagMs: Math.round(server.lagMs) },
   );
   const readAt = moment.toEpoch(moment.now);
   const date = (finding: ServerFinding, severity: ServerFinding["severity"], knownMs = 0): ServerFinding => {
-    const earlier = before.find(({ kind, headline }) => kind === finding.kind && headline === finding.headline);
+    const earlier = before?.findings.find(
+      ({ kind, headline }) => kind === finding.kind && (kind === "two_primaries" || headline === finding.headline),
+    );
     const since = earlier?.since ?? readAt - knownMs;
     return { ...finding, since, severity: readAt - since >= ISSUE_AFTER_MS ? severity : undefined };
   };
@@ -63,6 +67,21 @@ export function assessServers(group: GroupReading, moment: Moment, before: reado
       (group.primary.info?.role === "primary" && group.primary.info.formerReplicationId !== null) || undefined,
     findings,
   };
+}
+
+/**
+ * A second primary that can no longer be read may still serve its clients, so it keeps its role. That applies only once
+ * it is an issue: after a planned failover, the former primary is often shut down within seconds.
+ */
+function keepUnreadPrimaries(servers: Server[], { others }: GroupReading, before: Assessment | undefined): Server[] {
+  if (!before?.findings.some(({ kind, severity }) => kind === "two_primaries" && severity)) return servers;
+  return servers.map((server) => {
+    const { address, problem, sync } = server;
+    const earlier = before.servers.find((each) => each.address === address && isOtherPrimary(each));
+    const isUnknown = others.some((each) => each.address === address && each.info === null && !each.isStopped);
+    const hasRejoined = isKeepingUp(server) || sync === "copying" || sync === "behind";
+    return earlier && isUnknown && !hasRejoined ? { address, role: earlier.role, problem } : server;
+  });
 }
 
 function lacksReplica({ primary }: GroupReading, replicas: readonly Server[], candidates: readonly Server[]): boolean {
@@ -96,7 +115,16 @@ function adviseOnFailover({ sentinels = [], shard }: GroupReading, candidates: r
 }
 
 function describeTwoPrimaries(servers: readonly Server[]): ServerFinding {
-  const others = joinWithAnd(servers.filter(isOtherPrimary).map(({ address }) => address));
+  const all = servers.filter(isOtherPrimary);
+  const read = all.filter(({ problem }) => problem === undefined);
+  const others = joinWithAnd((read.length > 0 ? read : all).map(({ address }) => address));
+  if (read.length === 0)
+    return {
+      kind: "two_primaries",
+      headline: `${servers[0]?.address} is the primary, and it is unknown whether ${others} still accepts writes too`,
+      effect: "Clients that still reach it can hold a lock at the same time as those of the primary.",
+      nextStep: `Check ${others}, which the console can no longer read. If it is gone for good, remove it from the console's nodes, or from the Sentinels with SENTINEL RESET.`,
+    };
   return {
     kind: "two_primaries",
     headline: `${servers[0]?.address} is the primary, but ${others} also accepts writes`,

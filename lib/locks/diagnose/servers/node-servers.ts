@@ -33,7 +33,7 @@ export class NodeServers {
       const before = this.#assessed.find(
         (each) => each.master === master && each.reading.primary.address === reading.primary.address,
       );
-      return { master, reading, group: assessServers(reading, moment, before?.group.findings) };
+      return { master, reading, group: assessServers(reading, moment, before?.group) };
     });
     return this.#assessed;
   }

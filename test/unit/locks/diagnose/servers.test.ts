@@ -1,7 +1,7 @@
 // Every state of the servers behind a node, from the text of INFO to what is said.
 
 import { describe, expect, test } from "vitest";
-import { formatServerFinding, type Server, type ServerFinding } from "@/lib/contract";
+import { formatServerFinding, type Server } from "@/lib/contract";
 import { assessServers } from "@/lib/locks/diagnose/servers/assess-servers";
 import { type LockOnGroup, listLockFindings } from "@/lib/locks/diagnose/servers/lock-findings";
 import type { GroupReading, ServerReading } from "@/lib/masters";
@@ -55,7 +55,7 @@ const OFFSETS = Array.from({ length: 11 }, (_, second) => ({ at: NOW - 10_000 + 
 const DOWN = { master_link_status: "down", master_link_down_since_seconds: 12 };
 const LOADING = { master_link_status: "down", master_link_down_since_seconds: -1, master_sync_in_progress: 1 };
 
-function assess(group: Partial<GroupReading>, now = NOW, before: readonly ServerFinding[] = []) {
+function assess(group: Partial<GroupReading>, now = NOW, before?: ReturnType<typeof assessServers>) {
   const whole = { primary: primary([]), others: [], offsets: OFFSETS, onlineAt: new Map(), failover: null, ...group };
   return assessServers(whole, { now, toEpoch: (at) => at }, before);
 }
@@ -237,10 +237,37 @@ test.for([
   ["no replica in sync", "a replica is copying", "warning"],
 ] as const)("%s is a fact at once, and an issue after 30 unbroken seconds", ([, state, severity]) => {
   const [group] = STATES[state] ?? [{}];
-  const first = assess(group).findings;
+  const first = assess(group);
   expect(assess(group, NOW + 29_000, first).findings).toMatchObject([{ since: NOW, severity: undefined }]);
   expect(assess(group, NOW + 30_000, first).findings).toMatchObject([{ since: NOW, severity }]);
-  expect(assess(group, NOW + 30_000, []).findings).toMatchObject([{ severity: undefined }]);
+  expect(assess(group, NOW + 30_000).findings).toMatchObject([{ severity: undefined }]);
+});
+
+describe("a second primary that can no longer be read", () => {
+  const [both] = STATES["the former primary accepts writes"] ?? [{}];
+  const lost = { ...both, others: [{ ...unread(R1, true), problem: "no response" }] };
+  const critical = () => assess(both, NOW + MINUTE, assess(both));
+
+  test("is unknown, and stays an issue", () => {
+    const { findings, servers } = assess(lost, NOW + 60 * MINUTE, assess(lost, NOW + 2 * MINUTE, critical()));
+    expect(findings).toMatchObject([{ kind: "two_primaries", severity: "critical", since: NOW }]);
+    expect(findings[0]?.headline).toContain(`unknown whether ${R1}`);
+    expect(findings[0]?.nextStep).not.toContain("stop the clients");
+    expect(servers[1]).toMatchObject({ role: "former_primary", problem: "no response" });
+  });
+
+  test.for<[string, Partial<GroupReading>]>([
+    ["refuses connections", { others: [{ ...unread(R1, true), isStopped: true }] }],
+    ["replicates the primary", { ...lost, primary: primary([line(R1)]) }],
+    ["is no longer listed", { others: [] }],
+  ])("is resolved once it %s", ([, group]) => {
+    const { findings } = assess(group, NOW + 3 * MINUTE, assess(lost, NOW + 2 * MINUTE, critical()));
+    expect(findings.map(({ kind }) => kind)).not.toContain("two_primaries");
+  });
+
+  test("raises no issue if it went within the seconds of a planned failover", () => {
+    expect(assess(lost, NOW + MINUTE, assess(both)).findings.map(({ kind }) => kind)).not.toContain("two_primaries");
+  });
 });
 
 test("the time without a replica is that of the one that was in sync last", () => {
