@@ -58,7 +58,7 @@ function Form({ saved, taken }: FormProps): ReactNode {
     keyPatterns,
     readOnly,
     identifyHolders,
-    showValues: saved === undefined || saved.showValues === true,
+    showValues: saved?.showValues === true,
     tlsCa,
     tlsCert,
   });

@@ -12,6 +12,8 @@ import {
   useMe,
   useValueReads,
 } from "@/lib/web";
+import { useClusters } from "../../clusters/clusters-context";
+import { openConnectionDialog } from "../../clusters/connection-dialog";
 import { Button } from "../../ui/button";
 import { ClockTime } from "../../ui/clock-time";
 import { CopyButton } from "../../ui/copy-button";
@@ -22,7 +24,7 @@ import { HOLD_CHANGES, OutdatedValue } from "../outdated-value";
 import { isBusyLock } from "./keep-height";
 
 const HOW_TO_TURN_ON =
-  "To see values here, restart the console with --show-values or REDLOCK_SHOW_VALUES=1. For a connection that was saved in the browser, edit it and select Show values. Admins can then read every key that matches its patterns.";
+  "To see values here, restart the console with --show-values or REDLOCK_SHOW_VALUES=1. For a connection that was saved in the browser, an admin without restrictions selects Show values in its form. Admins can then read every key that matches the key patterns.";
 
 type Props = { readonly lock: LockDetail };
 
@@ -30,6 +32,7 @@ type Props = { readonly lock: LockDetail };
 export function ShowValue({ lock }: Props): ReactNode {
   const cluster = useCluster().data;
   const me = useMe();
+  const { current, mayConnect } = useClusters();
   const isPermitted = useForbiddenReason("admin", lock.resource) === null;
   if (cluster === undefined || me === undefined) return null;
   if (isPermitted && cluster.showsValues) return <ValueButton key={me.name} lock={lock} />;
@@ -38,11 +41,19 @@ export function ShowValue({ lock }: Props): ReactNode {
   if (reading === undefined || node === undefined) return null;
   return (
     <>
-      <Hint text={isPermitted ? HOW_TO_TURN_ON : "Only an admin with permission for this key can see its value here."}>
-        <span className="underline decoration-dotted underline-offset-4">
-          {isPermitted ? "Turn on values" : "Value hidden"}
-        </span>
-      </Hint>
+      {isPermitted && mayConnect && current?.isDemo === false ? (
+        <Button look="link" onClick={() => openConnectionDialog(current.id)}>
+          Turn on values…
+        </Button>
+      ) : (
+        <Hint
+          text={isPermitted ? HOW_TO_TURN_ON : "Only an admin with permission for this key can see its value here."}
+        >
+          <span className="underline decoration-dotted underline-offset-4">
+            {isPermitted ? "Turn on values" : "Value hidden"}
+          </span>
+        </Hint>
+      )}
       <Command text={redisCliCommand(node, lock.resource, reading)} />
     </>
   );

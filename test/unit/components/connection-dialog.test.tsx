@@ -46,7 +46,7 @@ it("offers to connect without a quorum", { timeout: 20_000 }, async () => {
   await screen.findByText("No quorum.");
   await userEvent.click(await screen.findByText("Connect anyway"));
   expect(requests.filter(({ method }) => method === "POST")).toMatchObject([
-    { body: { allowUnreachable: false, showValues: true } },
+    { body: { allowUnreachable: false, showValues: false } },
     { body: { allowUnreachable: true, dryRun: false } },
   ]);
 });

@@ -1,10 +1,12 @@
 import { act, screen } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
+import { ClustersProvider } from "@/components/clusters/clusters-context";
 import { LockSection } from "@/components/locks/detail/lock-section";
 import type { KeyValue } from "@/lib/contract";
 import { noteSession } from "@/lib/web/requests/session-end";
 import { type Answer, clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import * as navigation from "../../support/fakes/next-navigation";
 import { clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
@@ -81,3 +83,24 @@ it.each([
     expect(screen.queryByText("Show value")).toBeNull();
   },
 );
+
+it("leads the admin of a saved connection to its form, where values are still off", { timeout: 20_000 }, async () => {
+  // The real address stays unchanged, because the page's module would remember its cluster for other tests.
+  vi.spyOn(navigation, "useSearchParams").mockReturnValue(new URLSearchParams("cluster=own"));
+  vi.spyOn(window.location, "replace").mockReturnValue();
+  onTestFinished(() => void vi.restoreAllMocks());
+  stubApi({
+    "GET /me": () => [{ name: "ann", role: "admin", patterns: null, clusters: null, permissions: [] }],
+    "GET /cluster": () => [clusterOf()],
+    "GET /locks/job": () => [LOCK],
+    "GET /connections": () => [{ connections: [{ id: "own", nodes: "redis://a", settings: [], keptAlive: [] }] }],
+  });
+  show(
+    <ClustersProvider mayConnect all={[{ id: "own", label: "own", environment: null, isDemo: false }]}>
+      <LockSection id="job" resource="job" />
+    </ClustersProvider>,
+  );
+  await userEvent.click(await screen.findByText("Turn on values…"));
+  await screen.findByText("Edit own");
+  expect(await screen.findByLabelText(/^Show values/)).toHaveProperty("checked", false);
+});
