@@ -34,8 +34,6 @@ export interface Session {
   /** The console's parts in this process; null if a running console answers. */
   readonly direct: Runtime | null;
   readonly rights: Rights;
-  /** What to call the cluster, if it is only the first of several because --cluster was left out. */
-  readonly defaultCluster: string | null;
   /** The console or the nodes, for a prompt. */
   readonly target: string;
   readonly call: Call;

@@ -33,15 +33,12 @@ export async function searchElsewhere(
   }
   const search = await findKeys(lock.resource, given, session);
   const { lines, similarKeys } = search;
-  const { defaultCluster } = session;
-  if (lines.length === 0 && defaultCluster === null) return { ...search, scope: null };
+  if (lines.length === 0) return { ...search, scope: null };
   const { nodes } = await session.readCluster();
-  const databases = [...new Set(nodes.map(({ database }) => `database ${database}`))].join(" and ");
-  const place = defaultCluster === null ? databases : `${databases} of ${defaultCluster}`;
+  const place = [...new Set(nodes.map(({ database }) => `database ${database}`))].join(" and ");
   const advice = [`No key has this exact name in ${place}.`];
   if (similarKeys?.keys.length) advice.push("Check the keys listed above.");
   if (similarKeys?.complete === false) advice.push("The lock may have a prefix or be in another database.");
-  if (defaultCluster !== null) advice.push("Other clusters were not read: select one with --cluster.");
   return { ...search, scope: { place, advice: advice.join(" ") } };
 }
 

@@ -109,7 +109,7 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
   if (name !== "run") guardContainerMemory();
   if (url === null) return runDirectly(command, found, name);
   const { openRemoteSession } = await import("../sessions/remote/session");
-  return command.run(found, await openRemoteSession(url, command, found, name));
+  return command.run(found, await openRemoteSession(url, command, found));
 }
 
 async function runDirectly(command: Command, found: Arguments, name: string): Promise<number> {

@@ -25,7 +25,7 @@ const COMMON_OPTIONS: CommandOptions = {
   cluster: {
     type: "string",
     takes: "ID",
-    help: "a saved connection or an ID from REDLOCK_CLUSTERS; required for changes if there are several",
+    help: "a saved connection or an ID from REDLOCK_CLUSTERS; required if there are several",
   },
   json: { type: "boolean", help: "print JSON" },
 };

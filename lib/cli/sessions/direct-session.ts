@@ -47,7 +47,7 @@ const NO_MASTERS =
  * @throws UsageError for a missing or unknown cluster
  */
 export async function openDirectSession(
-  command: Pick<Command, "readsAll" | "isRead" | "actionOption" | "takes">,
+  command: Pick<Command, "readsAll" | "isRead" | "actionOption">,
   given: Pick<Arguments, "words" | "values" | "output">,
   commandName: string,
 ): Promise<DirectSession> {
@@ -64,9 +64,7 @@ export async function openDirectSession(
   const all = clusterConfigsOf(config);
   const permitted = all.filter(({ id }) => person === null || mayUse(person, id));
   const hasChoice = config.clusters !== null || all.length > 1;
-  const { id: only, defaultCluster } = hasChoice
-    ? selectCluster(permitted, command, given, { name: commandName, url: null })
-    : {};
+  const only = hasChoice ? selectCluster(permitted, given.values) : undefined;
   const isEmbedded = all.some(({ id, nodes }) => nodes === null && id === (only ?? id));
   const embeddedNodes = isEmbedded ? await nodesOfConsole(config.dataDir) : undefined;
   const runtime = await openSingleCluster(config, caller, { ...options, only, embeddedNodes });
@@ -84,7 +82,7 @@ export async function openDirectSession(
     given.output.note(`Warning: rules and recorded holds are not loaded. ${plain(store.failure?.message ?? "")}`);
   }
   return {
-    ...sessionOf(runtime, person, defaultCluster),
+    ...sessionOf(runtime, person),
     async openDatabase(redisDatabase, urls) {
       // A cluster that reads this database has its rules, key patterns and audit log.
       const moved = (runtime.cluster.config.nodes ?? []).map((url) => withDatabase(url, redisDatabase));
@@ -97,11 +95,7 @@ export async function openDirectSession(
 }
 
 /** @param person null: it may only read */
-export function sessionOf(
-  context: Runtime,
-  person: Person | null,
-  defaultCluster: string | null = null,
-): DirectSession {
+export function sessionOf(context: Runtime, person: Person | null): DirectSession {
   const { console, cluster } = context;
   const { inventory, rules, store } = cluster;
   const call = createLocalCall(context, "command");
@@ -113,7 +107,6 @@ export function sessionOf(
   return {
     direct: context,
     rights: context.caller.person,
-    defaultCluster,
     target: cluster.masters.map(formatPlace).join(", ") + (clusterId === null ? "" : ` (cluster ${clusterId})`),
     check(name, locks) {
       const endpoint = findEndpoint(name);

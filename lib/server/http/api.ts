@@ -53,7 +53,7 @@ export function apiOf(endpoints: readonly Endpoint<HttpContext>[]): RouteHandler
     try {
       person = await authenticate(request, first);
       const console = await getConsole();
-      const cluster = first.isOfConsole === true ? undefined : await selectCluster(request, first, person);
+      const cluster = first.isOfConsole === true ? undefined : await selectCluster(request, person);
       end = begin(console, cluster ?? console, first);
       if (method !== "GET" && isFromOtherSite(request)) {
         throw new AppError("cross_origin", "Cross-site request rejected.");
@@ -100,28 +100,19 @@ function begin(
 }
 
 /**
- * The cluster that a request is about, from `?cluster=ID`. Without it, a read is about the first one that the person may use.
+ * The cluster that a request is about, from `?cluster=ID`. It may be left out if the person may use only one.
  *
- * @throws AppError not_found for an unknown id; invalid_request for a change without an id when there are several clusters
+ * @throws AppError not_found for an unknown id; invalid_request without an id when the person may use several clusters
  */
-async function selectCluster(request: Request, { method }: Endpoint, person: Person): Promise<ClusterRuntime> {
-  const { clusters, config } = await getConsole();
+async function selectCluster(request: Request, person: Person): Promise<ClusterRuntime> {
+  const { clusters } = await getConsole();
   const given = new URL(request.url).searchParams.getAll("cluster");
   const [id, second] = given.filter((each) => each !== "");
   if (second !== undefined) throw refusedField("query", "cluster", second, "given twice");
   if (id !== undefined) return getCluster(id);
   const permitted = clusters.map(({ config }) => config.id).filter((each) => mayUse(person, each));
-  if (config.clusters === null) {
-    // An empty value is usually an unset variable in a script that means a saved connection.
-    if (given.length > 0 && clusters.length > 1)
-      throw refusedField("query", "cluster", "", `must not be empty; use one of ${permitted.join(", ")}`);
-    // Saving a connection must not redirect the requests of existing scripts.
-    return getCluster();
-  }
-  if (method !== "GET" && clusters.length > 1) {
-    const rule = `required for changes when there are several clusters: ${permitted.join(", ")}`;
-    throw refusedField("query", "cluster", null, rule);
-  }
+  if (permitted.length > 1)
+    throw refusedField("query", "cluster", null, `required when there are several clusters: ${permitted.join(", ")}`);
   return getCluster(permitted[0]);
 }
 

@@ -1,4 +1,6 @@
 let shown: string | null | undefined;
+/** The cluster in requests of a page whose address names none. */
+let implied: string | null = null;
 
 /**
  * The cluster in the address with which this page was loaded; null for a console without several. It never changes: another cluster is another
@@ -10,6 +12,14 @@ export function clusterOfPage(): string | null {
   return shown;
 }
 
+/**
+ * Makes further requests name the cluster `main`. A page without a cluster in its address was loaded while that was the
+ * only one, and must keep showing it after someone saves a connection.
+ */
+export function nameMainCluster(): void {
+  implied = "main";
+}
+
 /** @param path with or without a query and a hash @param cluster null leaves the path as it is */
 export function withCluster(path: string, cluster: string | null): string {
   if (cluster === null) return path;
@@ -19,7 +29,8 @@ export function withCluster(path: string, cluster: string | null): string {
 
 /** The address of a request or a stream, with the cluster that this page shows. @param path as `/api/v1/locks` */
 export function addressOf(path: string): string {
-  return belowProxy(withCluster(path, clusterOfPage()));
+  const namesCluster = /[?&]cluster=/.test(path);
+  return belowProxy(withCluster(path, clusterOfPage() ?? (namesCluster ? null : implied)));
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { Calls as ClusterCalls } from "@/lib/api/actions";
 import { type Credentials, type ErrorBody, formatRequest, type LoginWays, type Me } from "@/lib/contract";
 import { withLinkedSignal } from "@/lib/engine/core";
-import { addressOf, withCluster } from "./address";
+import { addressOf, nameMainCluster, withCluster } from "./address";
 import { ApiError, knownCode } from "./api-error";
 import { keys } from "./keys";
 import { noteSession } from "./session-end";
@@ -103,10 +103,23 @@ async function request(
 
 async function send(path: string, init: RequestInit): Promise<Response> {
   try {
-    return await fetch(addressOf(path), init);
+    const address = addressOf(path);
+    const response = await fetch(address, init);
+    if (response.status !== 400 || !(await isClusterRefused(response))) return response;
+    nameMainCluster();
+    return addressOf(path) === address ? response : await fetch(addressOf(path), init);
   } catch (cause) {
     throw toTransportError(cause);
   }
+}
+
+/** Whether the console did nothing because of the request's `?cluster=`. */
+async function isClusterRefused(response: Response): Promise<boolean> {
+  const answer = await response
+    .clone()
+    .json()
+    .catch(() => null);
+  return answer?.error?.details?.[0]?.field === "cluster";
 }
 
 function toTransportError(cause: unknown): ApiError {

@@ -238,7 +238,7 @@ test("a password is in one private file, survives an edit, and never reaches a c
   // The other server would accept the same password.
   expect((await connect({ nodes: nodes.replace(a.port, b.port) })).error.message).toMatch(/password is wrong/);
   expect((await send("GET", "connections")).data.connections).toMatchObject([{ nodes, hasPassword: true }]);
-  expect(JSON.stringify(await send("GET", "audit"))).toContain("connection.saved");
+  expect(JSON.stringify(await send("GET", "audit?cluster=main"))).toContain("connection.saved");
 });
 
 test("Identify holders is switched for a read-only connection without its password, and audited", async () => {
@@ -248,7 +248,7 @@ test("Identify holders is switched for a read-only connection without its passwo
   await expect.poll(readState).toBe("off");
   await connect({ nodes, readOnly: true, identifyHolders: true });
   await expect.poll(readState, { timeout: 10_000 }).toBe("on");
-  expect(JSON.stringify(await send("GET", "audit"))).toContain('"identifyHolders":true');
+  expect(JSON.stringify(await send("GET", "audit?cluster=main"))).toContain('"identifyHolders":true');
   await connect({ nodes, readOnly: true, identifyHolders: false });
   await expect.poll(readState).toBe("off");
   await expect.poll(() => a.client.client("LIST")).not.toMatch(/flags=\w*O/);
@@ -308,7 +308,7 @@ test("a node that turns out not to be Redis is not quoted, and its alert resolve
 
 test("the audit log has a connection's addresses only for those who may use it", async () => {
   await connect({});
-  const [entry] = (await send("GET", "audit?action=connection.saved")).data.entries;
+  const [entry] = (await send("GET", "audit?cluster=main&action=connection.saved")).data.entries;
   expect(auditEntryFor({ clusters: ["main"] }, entry, EVERY_KEY).details).toEqual({});
   expect(auditEntryFor({ clusters: ["main", "own"] }, entry, EVERY_KEY).details).toMatchObject({ addresses: [a.url] });
 });
@@ -322,12 +322,15 @@ test("a pasted client certificate connects, and is deleted with its connection",
   expect(readdirSync(join(dataDir, "connections-tls"))).toEqual([]);
 });
 
-test("requests without a cluster stay on the embedded nodes, and faults cannot leave them", async () => {
+test("requests without a cluster are refused, and faults cannot leave the embedded nodes", async () => {
   await connect({ nodes: `${a.url}#a` });
-  expect((await send("POST", "locks", { resources: ["demo"], ttlMs: 30_000 })).data.lock).not.toBeNull();
+  const body = { resources: ["demo"], ttlMs: 30_000 };
+  for (const answer of [await send("POST", "locks", body), await send("GET", "locks/demo")])
+    expect(answer.error.message).toContain("several clusters: main, own");
+  expect((await send("POST", "locks?cluster=main", body)).data.outcome).toBe("acquired");
   expect((await send("POST", "demonstration?cluster=own", { running: true })).error.code).toBe("not_embedded");
   expect((await send("POST", "cluster/nodes/a/faults?cluster=own", { fault: "stop" })).error.code).toBe("not_embedded");
-  expect((await send("POST", "locks?cluster=", { resources: ["x"], ttlMs: 1000 })).error.message).toMatch(/empty/);
+  expect((await send("POST", "locks?cluster=", { resources: ["x"], ttlMs: 1000 })).error.message).toMatch(/main, own/);
   expect(await a.client.dbsize()).toBe(0);
   expect((await send("GET", "audit?cluster=own&action=lock")).data.entries).toEqual([]);
   expect(await (await metrics(new Request("http://127.0.0.1/metrics"))).text()).toMatch(
@@ -335,18 +338,13 @@ test("requests without a cluster stay on the embedded nodes, and faults cannot l
   );
 });
 
-test("an answer about the embedded nodes gives the command for the saved connection", async () => {
+test("a command that reads must name its cluster", async () => {
   const commands = await makeCommandLine();
   onTestFinished(() => commands.remove());
   await connect(LOGIN);
   for (const name of ["why", "show", "list", "holds"]) {
-    const { out } = await commands.run([name, "lock:elsewhere"], { REDLOCK_NODES: "", REDLOCK_DATA_DIR: dataDir });
-    expect(out.split("\n").slice(0, 2)).toEqual([
-      "This command reads only the embedded nodes.",
-      expect.stringMatching(
-        `^For the saved connection own, run: .* ${name} lock:elsewhere --data-dir \\S+ --cluster own$`,
-      ),
-    ]);
+    const answer = await commands.run([name, "lock:elsewhere"], { REDLOCK_NODES: "", REDLOCK_DATA_DIR: dataDir });
+    expect(answer).toEqual({ code: 2, out: "", err: expect.stringContaining("Available: main, own.") });
   }
 });
 
@@ -375,7 +373,7 @@ test("removing a connection closes its sockets and streams, and keeps its record
   expect(pem(file)).not.toContain(SECRET);
   await connect({});
   expect((await send("GET", "rules?cluster=own")).data.rules).toMatchObject([{ pattern: "job:*" }]);
-  expect((await send("GET", "rules")).data.rules).toEqual([]);
+  expect((await send("GET", "rules?cluster=main")).data.rules).toEqual([]);
 });
 
 test("the number of connections is bounded, and a damaged file is not overwritten", async () => {

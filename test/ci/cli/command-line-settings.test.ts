@@ -169,8 +169,12 @@ describe("with several clusters", () => {
     expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining("Select a cluster with --cluster.") });
   });
 
-  test("a read without a name is about the first one, and says so", async () => {
-    expect(await run("nodes")).toMatchObject({ code: 1, out: expect.stringContaining("reads only cluster down.") });
+  test("a read needs the name of one", async () => {
+    expect(await run("nodes")).toMatchObject({
+      code: 2,
+      out: "",
+      err: expect.stringContaining("Available: down, up."),
+    });
     expect(await run("nodes", "--cluster", "up")).toMatchObject({ code: 0 });
   });
 });

@@ -30,7 +30,7 @@ beforeAll(async () => {
   headers = await cookieOf("ann");
 });
 
-test("a read without a cluster is about the first that the person may use", async () => {
+test("a read without a cluster is about the only one that the person may use", async () => {
   expect(await dataOf(callApi("cluster", { headers }), clusterSchema)).toMatchObject({ environment: "staging" });
   expect(await errorOf(callApi("cluster?cluster=prod", { headers }))).toMatchObject({ status: 403 });
 });

@@ -195,17 +195,13 @@ test.each([false, true])(
   },
 );
 
-test("show says which cluster it read, and refers to no search that was refused", async () => {
+test("show refers to no search that was refused", async () => {
   const env = {
     REDLOCK_NODES: "",
     REDLOCK_CLUSTERS: JSON.stringify(["eu", "us"].map((id, index) => ({ id, nodes: [cli.nodes[index]] }))),
     REDLOCK_TOKENS: JSON.stringify([{ name: "deploy", role: "operator", sha256: "a".repeat(64) }]),
   };
-  const { out, err } = await cli.run(["show", "lock:absent"], env);
-  expect(out, err).toMatch(/not searched.*Advice: .*of cluster eu.*Other clusters were not read/s);
-  expect(out).toMatch(
-    /^This command reads only cluster eu.\nFor cluster us, run: .* show lock:absent .*--cluster us.*\n/,
-  );
+  const { out, err } = await cli.run(["show", "lock:absent", "--cluster", "us"], env);
+  expect(out, err).toMatch(/not searched.*Advice: .*another database\.\s*$/s);
   expect(out).not.toContain("above");
-  expect((await cli.run(["show", "lock:absent", "--cluster", "us"], env)).out).toMatch(/another database\.\s*$/);
 });

@@ -46,9 +46,8 @@ describe("with several clusters", () => {
     expect(await clusterOf("POST", "/x?cluster=staging")).toBe("staging");
   });
 
-  test("a read without a name is about the first, a change is refused with the names", async () => {
-    expect(await clusterOf("GET", "/x")).toBe("prod");
-    expect(await errorOf(send("POST", "/x"))).toMatchObject({
+  test.each(["GET", "POST"])("%s without a name is refused with the names", async (method) => {
+    expect(await errorOf(send(method, "/x"))).toMatchObject({
       status: 400,
       code: "invalid_request",
       message: expect.stringContaining("prod, staging, reader, hung"),
@@ -102,7 +101,6 @@ describe("every route of the API", () => {
   test.each(ofCluster)("$method $path takes ?cluster=", async ({ method, path }) => {
     const message = "Unknown cluster. Available: prod, staging, reader, hung.";
     expect(await errorOf(ask(method, path, "?cluster=other"))).toMatchObject({ status: 404, message });
-    if (method === "get") return;
     expect(await errorOf(ask(method, path))).toMatchObject({ status: 400, details: [{ field: "cluster" }] });
   });
 });

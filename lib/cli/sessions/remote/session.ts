@@ -24,12 +24,7 @@ const URL_PLACEHOLDER = "<URL of the console that you mean>";
 const identitySchema = z.tuple([meSchema.loose(), z.object({ clusters: z.array(z.object({ id: z.string() })) })]);
 
 /** Opens a session that asks the console at `url`. @throws ConsoleError, UsageError */
-export async function openRemoteSession(
-  url: string,
-  command: Command,
-  given: Arguments,
-  commandName: string,
-): Promise<Session> {
+export async function openRemoteSession(url: string, command: Command, given: Arguments): Promise<Session> {
   const { config } = readSettings();
   const named = await findNamedTarget(url, given.values);
   const reportConflict = (conflict: string): void => {
@@ -40,10 +35,7 @@ export async function openRemoteSession(
   if (named?.kind === "conflict") reportConflict(named.text);
   const client = new ConsoleClient(url, config, given.signal);
   const [person, { clusters }] = await readIdentity(client, url);
-  const { id, defaultCluster } = selectCluster(clusters, command, given, {
-    name: commandName,
-    url: named === null ? url : URL_PLACEHOLDER,
-  });
+  const id = selectCluster(clusters, given.values);
   const caller = createCaller(person);
   const check: Session["check"] = (name, locks) => {
     const cluster = { config: { id, readOnly: config.readOnly } };
@@ -68,7 +60,6 @@ export async function openRemoteSession(
     direct: null,
     target: cluster === null ? url : `${url} (cluster ${cluster})`,
     rights: person,
-    defaultCluster,
     call,
     check,
     readCluster: () => call("GET /cluster", {}),

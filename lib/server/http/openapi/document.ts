@@ -5,10 +5,7 @@ import { describeField, type JsonSchema, SchemaComponents } from "./schemas";
 /** Version of the API, not of the console. */
 const API_VERSION = "1.0.0";
 
-const clusterIdSchema = z
-  .string()
-  .optional()
-  .describe("Cluster ID, if the console has several. Without it, a read uses the first.");
+const clusterIdSchema = z.string().optional().describe("Cluster ID. Required if the caller may use several clusters.");
 
 /** The description of one method of one path. */
 type Described = Pick<
