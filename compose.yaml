@@ -1,5 +1,6 @@
 # The console alone, for your own Redis:
-#   REDLOCK_NODES=redis://redis.example.com:6379 REDLOCK_ALLOW_INSECURE=1 docker compose up --build
+#   REDLOCK_NODES=redis://redis.example.com:6379 docker compose up --build
+# Log in as admin, with the password from: docker exec console cat /data/admin-password
 # Other settings go in the file .env. After a change, run `up` again: `restart` keeps the old settings.
 # It needs Docker Compose 2.24 or later.
 
@@ -16,7 +17,7 @@ services:
       - path: .env
         required: false
     environment:
-      # Compose takes these two from the shell or from .env. Without the second, the console needs a login to start.
+      # Compose takes these two from the shell or from .env.
       REDLOCK_NODES:
       REDLOCK_ALLOW_INSECURE:
       # These three override .env, whose values may be meant for `npm start`.

@@ -45,6 +45,7 @@ jobs:
           persist-credentials: false
       - name: Build and start the image, and check that it can write its database
         run: |
-          REDLOCK_NODES=redis://127.0.0.1:6379 REDLOCK_ALLOW_INSECURE=1 docker compose up --build -d
+          REDLOCK_NODES=redis://127.0.0.1:6379 docker compose up --build -d
           trap 'docker logs console' EXIT
           curl --fail --max-time 5 --retry 30 --retry-delay 2 --retry-all-errors 'http://127.0.0.1:3000/readyz?require=database'
+          docker exec console test -s /data/admin-password

@@ -7,13 +7,13 @@ import { buffer } from "node:stream/consumers";
 
 /** As OWASP recommends for 32 MB of memory. */
 const [LOG_N, R, P] = [15, 8, 3];
-const [SALT_BYTES, KEY_BYTES] = [16, 32];
+export const SALT_BYTES = 16;
+const KEY_BYTES = 32;
 /** Without characters that a shell, a `.env` file or JSON would change. */
 const HASH = /^scrypt:(1[0-7]):(8):([1-9]):([\w-]{22}):([\w-]{43})$/;
 
 /** @returns `scrypt:log2(N):r:p:SALT:KEY` */
-export async function hashPassword(password: string): Promise<string> {
-  const salt = randomBytes(SALT_BYTES);
+export async function hashPassword(password: string, salt: Buffer = randomBytes(SALT_BYTES)): Promise<string> {
   const key = await deriveKey(password, salt, [LOG_N, R, P]);
   return ["scrypt", LOG_N, R, P, salt.toString("base64url"), key.toString("base64url")].join(":");
 }

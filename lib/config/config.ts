@@ -35,12 +35,9 @@ export function readEnvironment(env: Variables, { isTerminal = false, readFile =
   const clusters = values.clusters === null ? null : readClusters(values.clusters, env, context);
 
   const hasLogin = given.has("users") || given.has("tokens") || provider !== null;
-  if (!isLoopback(values.host) && !hasLogin && !values.allowInsecure) {
-    context.errors.push(
-      `HOST is ${values.host}, which other machines can reach, and no login is configured: set REDLOCK_USERS, REDLOCK_TOKENS or REDLOCK_OIDC_ISSUER, or ` +
-        "REDLOCK_ALLOW_INSECURE=1 if everybody who reaches it may release locks, or leave HOST at 127.0.0.1.",
-    );
-  }
+  const needsAdmin = !isLoopback(values.host) && !hasLogin && !values.allowInsecure;
+  // Consoles that share PostgreSQL have their own data folders, so each would have another password.
+  if (needsAdmin && values.databaseUrl !== null) context.errors.push(explainMissingLogin(values.host));
   const effective = {
     ...values,
     publicUrl: values.publicUrl ?? consoleUrl(values) + values.basePath,
@@ -60,6 +57,8 @@ export function readEnvironment(env: Variables, { isTerminal = false, readFile =
       provider,
       /** Every request needs a login or a token, even while the lists of both are empty. */
       hasLogin,
+      /** No login is configured, so the console requires that of an admin whom it creates. Direct commands need none. */
+      ...(needsAdmin && { hasGeneratedAdmin: true }),
       isPublicUrlSet: given.has("publicUrl"),
       /** Only a limit that somebody has set may delete audit log entries. */
       isStoreLimitSet: given.has("storeMaxMb"),
@@ -79,6 +78,13 @@ export function readEnvironment(env: Variables, { isTerminal = false, readFile =
     ],
     errors: context.errors,
   };
+}
+
+export function explainMissingLogin(host: string): string {
+  return (
+    `HOST is ${host}, which other machines can reach, and no login is configured: set REDLOCK_USERS, REDLOCK_TOKENS or REDLOCK_OIDC_ISSUER, or ` +
+    "REDLOCK_ALLOW_INSECURE=1 if everybody who reaches it may release locks, or leave HOST at 127.0.0.1."
+  );
 }
 
 function listPublicUrlWarnings({ publicUrl, basePath }: Values<typeof CONSOLE_SETTINGS>): readonly string[] {

@@ -3,6 +3,7 @@ import { Access, type AccessSettings } from "@/lib/access";
 import { readSettings } from "@/lib/config";
 import { Sessions } from "@/lib/database";
 import type { Config } from "./env";
+import type { User } from "./generated-admin";
 import { createOutboundFetch } from "./outbound-fetch";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
@@ -12,10 +13,20 @@ const EMPTY_FILE_MS = 5000;
 
 type Source = NonNullable<Config["unreadable"]>[number];
 
-/** The login of a console. Its settings are read again while it runs. */
-export function accessOf(config: Config, [record]: readonly OpenRecord[], wallClock: () => number): Access {
+/**
+ * The login of a console. Its settings are read again while it runs.
+ *
+ * @param generatedAdmin can log in until the settings have a login
+ */
+export function accessOf(
+  config: Config,
+  [record]: readonly OpenRecord[],
+  wallClock: () => number,
+  generatedAdmin: User | null = null,
+): Access {
   if (record === undefined) throw new RangeError("The configuration has no cluster.");
   let settings: AccessSettings = config;
+  let admin = generatedAdmin;
   let reported = "";
   let emptySince = new Map<Source, number>();
   // Those of the start were printed then.
@@ -36,10 +47,11 @@ export function accessOf(config: Config, [record]: readonly OpenRecord[], wallCl
     for (const warning of warnings) if (!knownWarnings.includes(warning)) log("warn", warning);
     knownWarnings = warnings;
     settings = mergeSettings(settings, next, kept);
-    return settings;
+    if (next.hasLogin) admin = null;
+    return admin === null ? settings : { ...settings, users: [admin] };
   };
   return new Access({
-    hasLogin: config.hasLogin,
+    hasLogin: config.hasLogin || generatedAdmin !== null,
     readSettings: reread,
     fetch: createOutboundFetch(config),
     sessions: new Sessions(record.store),

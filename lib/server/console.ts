@@ -18,6 +18,7 @@ import { Connections } from "./connections/connections";
 import { watchCpuShortage } from "./cpu-shortage";
 import type { ClusterConfig, Config } from "./env";
 import { StreamQuota } from "./events/quota";
+import { loadGeneratedAdmin } from "./generated-admin";
 import { followOthers, logAvailability, openRecords, type RecordOptions } from "./record";
 import { Requests } from "./requests";
 import { AccessLog } from "./telemetry/access-log";
@@ -75,6 +76,7 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
   // A command has no other requests to serve.
   const scheduler = new Scheduler(systemClock, isCommand ? undefined : watchCpuShortage());
   const name = isCommand ? "command" : String(config.port);
+  const generatedAdmin = config.hasGeneratedAdmin && !isCommand ? await loadGeneratedAdmin(config) : null;
   const { initial: records, add: addRecord } = await openRecords(config, clocks, name, options);
   if (!isCommand && records[0] !== undefined) logAvailability(records[0].store);
   /** Of closed clusters, by ID, while they deliver their last messages. */
@@ -120,7 +122,7 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
     invocation: getInvocation(),
     lab: createLab(config),
     connections: new Connections(config, clusters, replaceCluster),
-    access: accessOf(config, records, clocks.wallClock),
+    access: accessOf(config, records, clocks.wallClock, generatedAdmin),
     accessLog: new AccessLog(),
     scheduler,
     streamQuota: new StreamQuota(scheduler),

@@ -144,10 +144,10 @@ function warn(warning: string): void {
   console.warn(`Warning: ${plain(warning)}`);
 }
 
-function warnOfOpenAccess({ hasLogin, isPublicUrlSet, publicUrl, allowedHosts }: Config): void {
+function warnOfOpenAccess({ hasLogin, hasGeneratedAdmin, isPublicUrlSet, publicUrl, allowedHosts }: Config): void {
   const names = [...(isPublicUrlSet ? [new URL(publicUrl).hostname] : []), ...allowedHosts];
   const external = names.find((name) => !isLoopback(name));
-  if (hasLogin || external === undefined) return;
+  if (hasLogin || hasGeneratedAdmin || external === undefined) return;
   warn(
     `This console has no login, so a proxy in front of ${external} is its only protection, and the audit log names nobody. ` +
       "Anyone who reaches it, or only /api/v1, can force-expire locks. To set up a login, see docs/access.md.",

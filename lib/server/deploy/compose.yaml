@@ -1,5 +1,7 @@
 # A console with five masters, PostgreSQL and Prometheus on one machine: to try it, and as a template. In a checkout,
 # or in the folder of the installed package:
+#   docker compose -f lib/server/deploy/compose.yaml run --rm --no-deps console password
+#   export REDLOCK_USERS='[{"name":"admin","role":"admin","password":"HASH"}]'
 #   docker compose -f lib/server/deploy/compose.yaml up --build
 # It needs Docker Compose 2.23.1 or later. After a change, run `up` again: `restart` keeps the old settings.
 
@@ -15,10 +17,8 @@ services:
       REDLOCK_NODES: >-
         redis://valkey-a:6379#a redis://valkey-b:6379#b redis://valkey-c:6379#c redis://valkey-d:6379#d redis://valkey-e:6379#e
       REDLOCK_DATABASE_URL: postgres://console:console@postgres:5432/console
-      # Only this machine can reach the port. Set REDLOCK_USERS instead before others can.
-      REDLOCK_ALLOW_INSECURE: "1"
-      # Refuses other host names than this one, which Prometheus uses, and localhost. That prevents DNS rebinding.
-      REDLOCK_ALLOWED_HOSTS: console
+      # Compose takes it from the shell. With PostgreSQL, the console does not start without a login.
+      REDLOCK_USERS:
       REDLOCK_METRICS_OPEN: "1"
     ports: ["127.0.0.1:3000:3000"]
     volumes: ["console:/data"]

@@ -122,7 +122,8 @@ describe("the console from its package", () => {
         { REDLOCK_ALLOW_INSECURE: "1", REDLOCK_LOG_LEVEL: "error", REDLOCK_PUBLIC_URL: "https://locks.example.com" },
         "warn",
       ],
-      ["that is refused", {}, "error"],
+      ["with a generated admin", {}, "warn"],
+      ["that is refused", { REDLOCK_DATABASE_URL: "postgres://127.0.0.1/console" }, "error"],
     ] as const)("logs only JSON at a start %s", async ([, settings, level], { onTestFinished }) => {
       const { servers, stop } = await startRedisServers(1);
       onTestFinished(stop);

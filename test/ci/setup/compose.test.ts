@@ -40,9 +40,9 @@ describe("the checkout's compose.yaml", () => {
     expect(ports).toMatchObject([{ host_ip: "127.0.0.1", published: "3000", target: config.port }]);
   });
 
-  test("gives no access if the login is missing from the settings", async () => {
-    const { problems } = await resolveService({}, "REDLOCK_NODES=redis://a.example.com:6379");
-    expect(problems).toEqual([expect.stringContaining("no login")]);
+  test("requires the generated admin if the login is missing from the settings", async () => {
+    const { config, problems } = await resolveService({}, "REDLOCK_NODES=redis://a.example.com:6379");
+    expect([problems, config.hasGeneratedAdmin]).toEqual([[], true]);
   });
 
   test("takes settings from a .env file, even one that was written for npm start", async () => {

@@ -141,7 +141,7 @@ describe("the environment", () => {
     [{ REDLOCK_OIDC_ROLES: '["viewer"]' }, "each group to a role"],
     [{ REDLOCK_OIDC_ROLES: '{ "sre": "root" }' }, "sre: role must be one of viewer, operator, admin"],
     [{ REDLOCK_OIDC_ROLES: '{ "sre": { "role": "admin", "pattern": "a" } }' }, "sre: unknown field pattern"],
-    [{ HOST: "0.0.0.0" }, "REDLOCK_ALLOW_INSECURE"],
+    [{ HOST: "0.0.0.0", REDLOCK_DATABASE_URL: "postgres://db/console" }, "REDLOCK_ALLOW_INSECURE"],
   ])("refuses %j with a sentence", (env, part) => {
     const { errors } = readEnvironment(env);
     expect(errors.join("\n")).toContain(part);

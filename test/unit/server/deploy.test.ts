@@ -18,6 +18,7 @@ import { findCliProgram } from "@/lib/setup/launcher/program.mjs";
 import { copyManuals } from "@/lib/setup/package/manuals.mjs";
 import { environmentIn, instructionsIn } from "../../support/console/containerfile";
 import { KUBERNETES } from "../../support/console/deployed";
+import { quickHash } from "../../support/fakes/quick-hash";
 import { readSnippet } from "../../support/manual-snippet";
 
 const FOLDER = "lib/server/deploy";
@@ -44,9 +45,9 @@ const compose: {
 const { services } = compose;
 const started = services.console ?? {};
 
-test("the container refuses to start without a login, and its port is the one that it checks and exposes", () => {
+test("the container requires a login, and its port is the one that it checks and exposes", () => {
   const { config, warnings, errors } = readEnvironment(image);
-  expect([warnings, errors]).toEqual([[], [expect.stringContaining("no login")]]);
+  expect([warnings, errors, config.hasGeneratedAdmin]).toEqual([[], [], true]);
   expect(container.EXPOSE).toEqual([String(config.port)]);
   expect(container.VOLUME).toEqual([config.dataDir]);
   expect(container.USER?.join()).toMatch(/^[1-9]\d*$/);
@@ -148,7 +149,15 @@ test("the pod for restoring has the console's image, user and volumes, and valid
 });
 
 describe("the compose file", () => {
-  const { config, warnings, errors } = readEnvironment({ ...image, ...started.environment });
+  const [, users = ""] = /REDLOCK_USERS='(.*)'/.exec(readSnippet("deployment", "export REDLOCK_USERS")) ?? [];
+  const REDLOCK_USERS = users.replace("HASH", quickHash("password"));
+  const { config, warnings, errors } = readEnvironment({ ...image, ...started.environment, REDLOCK_USERS });
+
+  test("takes its login from the shell, and does not start without one", () => {
+    expect(started.environment).toHaveProperty("REDLOCK_USERS", null);
+    const { REDLOCK_USERS: _, ...others } = started.environment ?? {};
+    expect(readEnvironment({ ...image, ...others }).errors).toEqual([expect.stringContaining("no login")]);
+  });
 
   test("has valid settings, and services for all of its addresses", () => {
     expect([warnings, errors]).toEqual([[], []]);
@@ -169,9 +178,11 @@ describe("the compose file", () => {
   test.for([
     ["localhost", 200],
     ["127.0.0.1", 200],
-    ["console", 200],
     ["other.example", 403],
-  ])("makes the console answer the host name %s with %i", async ([name, status], { onTestFinished }) => {
+  ])("of the checkout makes a console without a login answer the host name %s with %i", async ([name, status], { onTestFinished }) => {
+    const { REDLOCK_ALLOWED_HOSTS: hosts } = parse(readFileSync("compose.yaml", "utf8")).services.console.environment;
+    const REDLOCK_ALLOWED_HOSTS = /:-(.*)\}/.exec(hosts)?.[1];
+    const { config } = readEnvironment({ ...image, REDLOCK_ALLOW_INSECURE: "1", REDLOCK_ALLOWED_HOSTS });
     const server = createServer((request, response) => refuseForeignName(request, response, config) || response.end());
     onTestFinished(() => void server.close());
     await once(server.listen(0, "127.0.0.1"), "listening");

@@ -1,0 +1,46 @@
+import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { getConsoleHandle } from "@/lib/server/http/console-handle";
+import { callApi } from "../../support/console/api";
+import { startConsoleForTest } from "../../support/console/api-console";
+import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
+
+let cli: CommandLine;
+beforeAll(async () => {
+  cli = await makeCommandLine();
+});
+afterAll(() => cli.remove());
+
+const start = (settings: object = {}) =>
+  startConsoleForTest((env) => Object.assign(env, { HOST: "0.0.0.0", REDLOCK_NODES: cli.nodes.join() }, settings));
+const logIn = (password: string) => callApi("session", { method: "POST", body: { name: "admin", password } });
+
+test("only the owner of the data folder gets in, also after a restart, until a login is configured", async () => {
+  const REDLOCK_DATA_DIR = await start();
+  const file = join(REDLOCK_DATA_DIR, "admin-password");
+  const password = readFileSync(file, "utf8").trim();
+  expect(statSync(file).mode & 0o777).toBe(0o600);
+  expect((await callApi("locks")).status).toBe(401);
+  expect((await logIn("a guess")).status).toBe(401);
+  const headers = { cookie: String((await logIn(password)).headers.get("set-cookie")?.split(";")[0]) };
+  expect((await (await callApi("me", { headers })).json()).data).toMatchObject({ name: "admin", role: "admin" });
+  expect(await cli.run(["acquire", "job"], { HOST: "0.0.0.0", REDLOCK_DATA_DIR })).toMatchObject({ code: 0 });
+
+  await getConsoleHandle()?.shutdown();
+  await start({ REDLOCK_DATA_DIR });
+  expect((await callApi("locks", { headers })).status).toBe(200);
+
+  process.env.REDLOCK_TOKENS = "[]";
+  await expect.poll(async () => (await callApi("locks", { headers })).status, { timeout: 10_000 }).toBe(401);
+  await getConsoleHandle()?.shutdown();
+  await start({ REDLOCK_DATA_DIR });
+  expect((await logIn(password)).status).toBe(401);
+});
+
+test("the console does not start with an empty password, or without a place for one", async () => {
+  const file = join(cli.folder, "admin-password");
+  writeFileSync(file, "");
+  await expect(start({ REDLOCK_DATA_DIR: cli.folder })).rejects.toThrow("no complete password");
+  await expect(start({ REDLOCK_DATA_DIR: join(file, "data") })).rejects.toThrow("no login is configured");
+});
