@@ -5,4 +5,4 @@ export { Access, type AccessSettings, personOfToken } from "./access";
 export { cookieIn, SESSION_COOKIE, setCookie } from "./cookie";
 export type { Provider, ProviderSettings } from "./oidc";
 export type { LoginFailure } from "./oidc-failure";
-export { SALT_BYTES, hashPassword, readPassword } from "./password";
+export { hashPassword, readPassword, SALT_BYTES } from "./password";

@@ -1,7 +1,7 @@
 export { listUnknownClusters } from "./access";
 export { consoleUrl, isLoopback } from "./address";
 export { ONLY_CLUSTER } from "./clusters";
-export { explainMissingLogin, type Config, readEnvironment } from "./config";
+export { type Config, explainMissingLogin, readEnvironment } from "./config";
 export { describeConnection, hideLogin, listDatabases, readConnectionForm, withDatabase } from "./connection-form";
 export { listSettings, maskedLines, settingsLines } from "./listing";
 export { FLAGS, nearest } from "./names";

@@ -4,7 +4,7 @@ export { addEntries, entryOf } from "./actions-table";
 export { addRows } from "./add-rows";
 export { isDatabaseFailure, isTransient } from "./availability";
 export { BackupError, createBackup, describeDatabase, restoreBackup } from "./backup";
-export { FIRST_CLUSTER, storedClusterName } from "./cluster-name";
+export { FIRST_CLUSTER, storedClusterName, UNNAMED_NODES } from "./cluster-name";
 export { IN_MEMORY, OWNER_ONLY, openDatabase, type StorePlace } from "./database";
 export { addDeletions, type Deletion, joinDeletions, lockDeletions, omitPattern, readDeletions } from "./deletions";
 export { EMBEDDED_CLUSTER, separateEmbeddedRows } from "./embedded-rows";

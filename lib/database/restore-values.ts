@@ -3,7 +3,7 @@
 import type { Transaction } from "kysely";
 import * as z from "zod";
 import { addRows } from "./add-rows";
-import { FIRST_CLUSTER, storedClusterName } from "./cluster-name";
+import { FIRST_CLUSTER, storedClusterName, UNNAMED_NODES } from "./cluster-name";
 import type { StoreDatabase } from "./database";
 import { addDeletions, readDeletions } from "./deletions";
 import type { Tables } from "./tables";
@@ -50,6 +50,8 @@ export async function restoreValues(
 ): Promise<string[]> {
   const warnings: string[] = [];
   for (const { name: sourceName, value } of rows) {
+    // A backup may be restored for other nodes, as after the loss of a site.
+    if (sourceName === UNNAMED_NODES) continue;
     const [, kind, cluster = "", rest] = CLUSTER_ROW.exec(sourceName) ?? [];
     const name = kind === undefined ? sourceName : `${kind} ${rename(cluster)}${rest}`;
     await addRows(to, "store_values", [{ name, value }]);

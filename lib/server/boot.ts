@@ -81,7 +81,7 @@ async function start(): Promise<ConsoleRuntime> {
   await getOwnServer()
     ?.loadPages()
     .catch((error) => log("warn", "The pages could not be loaded in advance.", {}, error));
-  const console = await openConsole(config);
+  const console = await openConsole(config, { checksNodes: true });
   if (home.__redlockConsole !== undefined) home.__redlockConsole.scheduler = console.scheduler;
   // Not in commands: they may use the same data folder with another database.
   console.access.resumeLogouts(console.requests.ended);

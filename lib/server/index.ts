@@ -14,3 +14,4 @@ export { singleSignOn } from "./http/single-sign-on";
 export { getCluster, getConsole } from "./instance";
 export { createOutboundFetch } from "./outbound-fetch";
 export { storePlaceOf } from "./record";
+export { forgetNodes } from "./unnamed-nodes";

@@ -22,6 +22,7 @@ import { LockRules } from "@/lib/locks";
 import type { ClusterRuntime } from "./cluster";
 import { BootError, type ClusterConfig, type Config, clusterConfigsOf, ONLY_CLUSTER } from "./env";
 import { log } from "./telemetry/log";
+import { claimDatabase } from "./unnamed-nodes";
 
 /** After these times, work begins without PostgreSQL. The first exceeds its connection timeout. */
 const OPEN_WAIT_MS = 6000;
@@ -63,6 +64,8 @@ export interface RecordOptions {
   readonly isDatabaseOptional?: boolean;
   /** For commands that only read: where no SQLite file exists, the database is in memory. */
   readonly createsNoFile?: boolean;
+  /** For a console that serves pages: a SQLite database that belongs to other nodes is refused. */
+  readonly checksNodes?: boolean;
 }
 
 /**
@@ -75,7 +78,7 @@ export async function openRecords(
   config: Config,
   clocks: Clocks,
   name: string,
-  { isDatabaseOptional: isOptional = false, createsNoFile = false }: RecordOptions = {},
+  { isDatabaseOptional: isOptional = false, createsNoFile = false, checksNodes = false }: RecordOptions = {},
 ): Promise<Records> {
   const configs = clusterConfigsOf(config);
   const place = storePlaceOf(config);
@@ -113,6 +116,12 @@ export async function openRecords(
     await store.close();
     const reason = failure.message.replace("; the console retries automatically", "");
     throw new BootError(`The audit log cannot be written. ${reason}`, { cause: failure });
+  }
+  if (checksNodes && store.isFile && store.isAvailable && config.clusters === null && config.nodes !== null) {
+    await claimDatabase(store, config.nodes, config.dataDir).catch(async (error) => {
+      await store.close();
+      throw error;
+    });
   }
   const spool = new AuditSpool(store, {
     ...clocks,

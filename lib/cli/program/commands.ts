@@ -8,6 +8,7 @@ import { holds } from "../commands/holds";
 import { importAudit } from "../commands/import-audit";
 import { list } from "../commands/list";
 import { bootstrap, drain, nodes, undrain } from "../commands/nodes";
+import { nodesMoved } from "../commands/nodes-moved";
 import { password } from "../commands/password";
 import { forceExpire, revoke } from "../commands/removal";
 import { requestRelease } from "../commands/request-release";
@@ -47,6 +48,7 @@ export const COMMANDS: Readonly<Record<string, Command | LocalCommand>> = {
   backup,
   restore,
   "import-audit": importAudit,
+  "nodes-moved": nodesMoved,
   config,
   password,
 };

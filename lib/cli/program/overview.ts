@@ -22,7 +22,7 @@ Take a lock:
 Administer:
   rules               mark names as locks or not locks
   nodes, drain, undrain, bootstrap
-  backup, restore, import-audit, config, password, completion
+  backup, restore, import-audit, nodes-moved, config, password, completion
 
 Examples:
   redlock-console why invoice:7 --nodes redis://10.0.0.5

@@ -71,7 +71,9 @@ export class Connections implements ConnectionServices {
     if (role !== "admin" || patterns !== null || clusters !== null)
       return "Connections need an admin who is not limited to some locks or clusters.";
     const isLocal = isLoopback(config.host) && !config.isPublicUrlSet && config.allowedHosts.length === 0;
-    return config.hasLogin || config.hasGeneratedAdmin || isLocal ? null : "Other machines can reach this console, so connections need a login.";
+    return config.hasLogin || config.hasGeneratedAdmin || isLocal
+      ? null
+      : "Other machines can reach this console, so connections need a login.";
   }
 
   list(): Connection[] {

@@ -179,20 +179,25 @@ describe("the compose file", () => {
     ["localhost", 200],
     ["127.0.0.1", 200],
     ["other.example", 403],
-  ])("of the checkout makes a console without a login answer the host name %s with %i", async ([name, status], { onTestFinished }) => {
-    const { REDLOCK_ALLOWED_HOSTS: hosts } = parse(readFileSync("compose.yaml", "utf8")).services.console.environment;
-    const REDLOCK_ALLOWED_HOSTS = /:-(.*)\}/.exec(hosts)?.[1];
-    const { config } = readEnvironment({ ...image, REDLOCK_ALLOW_INSECURE: "1", REDLOCK_ALLOWED_HOSTS });
-    const server = createServer((request, response) => refuseForeignName(request, response, config) || response.end());
-    onTestFinished(() => void server.close());
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    const { port } = server.address() as AddressInfo;
-    const [response] = await once(
-      get({ host: "127.0.0.1", port, agent: false, headers: { host: `${name}:3000` } }),
-      "response",
-    );
-    expect(response.resume().statusCode).toBe(status);
-  });
+  ])(
+    "of the checkout makes a console without a login answer the host name %s with %i",
+    async ([name, status], { onTestFinished }) => {
+      const { REDLOCK_ALLOWED_HOSTS: hosts } = parse(readFileSync("compose.yaml", "utf8")).services.console.environment;
+      const REDLOCK_ALLOWED_HOSTS = /:-(.*)\}/.exec(hosts)?.[1];
+      const { config } = readEnvironment({ ...image, REDLOCK_ALLOW_INSECURE: "1", REDLOCK_ALLOWED_HOSTS });
+      const server = createServer(
+        (request, response) => refuseForeignName(request, response, config) || response.end(),
+      );
+      onTestFinished(() => void server.close());
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      const { port } = server.address() as AddressInfo;
+      const [response] = await once(
+        get({ host: "127.0.0.1", port, agent: false, headers: { host: `${name}:3000` } }),
+        "response",
+      );
+      expect(response.resume().statusCode).toBe(status);
+    },
+  );
 
   test("waits for PostgreSQL's port, and allows for a slow first start", () => {
     expect(services.postgres?.healthcheck).toMatchObject({
