@@ -31,6 +31,8 @@ type Results = ReadonlyMap<string, Failure | null>;
 
 export interface OutboxOptions extends PostOptions {
   readonly frame: Frame;
+  /** Removes what no receiver may get, such as session IDs. Stored alerts keep it, for operators. */
+  readonly mask: (message: Message) => Message;
   /** Re-sends to Alertmanager are not stored as messages, so their failures are reported here. */
   readonly onResendFailure?: (webhook: string, reason: string) => void;
 }
@@ -123,7 +125,7 @@ export class Outbox {
     if (firing.length === 0) return;
     this.#start(id, id, async () => {
       const failure = await this.#post(id, webhook, (receiver) =>
-        firing.flatMap((message) => FORMS.alertmanager(message, this.#options.frame, receiver)),
+        firing.flatMap((message) => FORMS.alertmanager(this.#options.mask(message), this.#options.frame, receiver)),
       );
       if (failure === null) return;
       this.#failures += 1;
@@ -153,7 +155,7 @@ export class Outbox {
     const kind = message.tries + 1 < TRIES_UNTIL_FAILED ? "temporary" : "permanent";
     if (webhook === undefined) return { kind, reason: "The webhook is no longer in REDLOCK_ALERTS." };
     return this.#post(message.webhook, webhook, (receiver) =>
-      FORMS[webhook.form](message, this.#options.frame, receiver),
+      FORMS[webhook.form](this.#options.mask(message), this.#options.frame, receiver),
     );
   }
 

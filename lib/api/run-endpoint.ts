@@ -22,7 +22,7 @@ import {
   refusedInput,
 } from "@/lib/contract";
 import { isDatabaseFailure } from "@/lib/database";
-import { hashKeyName } from "@/lib/locks";
+import { hashKeyName, maskSessionsFor } from "@/lib/locks";
 
 type Context = ConsoleContext & { readonly cluster?: ClusterServices };
 
@@ -71,11 +71,28 @@ export async function runEndpoint<C extends Context>(
     signal: raw.signal,
   };
   checkNames(endpoint, endpoint.changes?.names(input, context) ?? [], context.caller);
+  const { person } = context.caller;
   try {
-    return await outsideRequest.runInAsyncScope(() => endpoint.run(input, context));
+    const asked = endpoint.method === "GET" ? unmaskNames(input, context) : input;
+    const answer = await outsideRequest.runInAsyncScope(() => endpoint.run(asked, context));
+    return endpoint.isOfConsole === true ? answer : maskSessionsFor(person, answer);
   } catch (cause) {
-    throw isDatabaseFailure(cause) ? new AppError("record_unavailable", cause.message, { cause }) : cause;
+    if (isDatabaseFailure(cause)) throw new AppError("record_unavailable", cause.message, { cause });
+    if (!AppError.is(cause)) throw cause;
+    const said = { message: cause.message, details: cause.details };
+    const shown = maskSessionsFor(person, said);
+    throw shown === said ? cause : new AppError(cause.code, shown.message, { details: shown.details });
   }
+}
+
+/** Lets a read name a session's lock as viewers and messages know it. */
+function unmaskNames(input: Input, { cluster }: Context): Input {
+  const unmask = <Part>(part: Part): Part => {
+    const { resource } = Object(part) as { readonly resource?: unknown };
+    if (cluster === undefined || typeof resource !== "string") return part;
+    return { ...part, resource: cluster.inventory.names.unmask(resource) };
+  };
+  return { ...input, params: unmask(input.params), query: unmask(input.query) };
 }
 
 /** Runs an endpoint by name. @throws AppError */

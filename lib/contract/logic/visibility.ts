@@ -1,6 +1,6 @@
 // Who sees a key's name, or text derived from its value. A name can be a session ID, a holder's name can be a token or a
 // password, and the fingerprint of a short value reveals it. These rules apply to output. Searches and removals work
-// with what was read and stored.
+// with what was read and stored. In a name that a reader sees, `lib/locks/common/mask-sessions.ts` masks a session's ID.
 
 import { hasDataWord, hasJobArguments } from "@/lib/masters/layouts";
 import { hasRole, mayChange, mayUse, type Person, type Rights } from "../schemas/access/person";

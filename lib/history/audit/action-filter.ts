@@ -59,17 +59,26 @@ function isAbout(build: Build, resource: string, maySee: KeyFilter): Expression<
   return hidden.length === 0 ? isMatch : build.and([isMatch, build("action", "not in", hidden)]);
 }
 
-/** @param hidesKeys skips the targets of rules and silences, since matches would reveal a hidden name letter by letter */
+/** Covers the names in which `maskSessions` masks an ID, and a few more. */
+function mayNameSession(column: string): Expression<SqlBool> {
+  const name = sql.ref(column);
+  return sql<SqlBool>`((LENGTH(${name}) >= 20 AND (LOWER(${name}) LIKE '%sess%' OR LOWER(${name}) LIKE '%sid:%'))
+    OR (LENGTH(${name}) >= 27 AND REPLACE(${name}, '_LOCK', '') <> ${name}))`;
+}
+
+/** @param hidesKeys skips sessions' names and the targets of rules and silences, since matches would reveal a hidden name letter by letter */
 function hasWord(build: Build, word: string, hidesKeys: boolean): Expression<SqlBool> {
   const pattern = `%${escapeLikePattern(word.toLowerCase())}%`;
   // SQLite lowers only ASCII, so the word is also compared as the database lowers it: otherwise "Ärger" would not find itself.
   const asTyped = /^\p{ASCII}*$/u.test(word) ? [] : [`%${escapeLikePattern(word)}%`];
   const isIn = (column: string, text = pattern) =>
     build.or([text, ...asTyped].map((each) => sql<SqlBool>`LOWER(${sql.ref(column)}) LIKE LOWER(${each}) ESCAPE '\\'`));
-  const others = build.selectFrom("action_resources").select("action_seq").where(isIn("resource"));
+  const isInName = (column: string) =>
+    hidesKeys ? build.and([isIn(column), build.not(mayNameSession(column))]) : isIn(column);
+  const others = build.selectFrom("action_resources").select("action_seq").where(isInName("resource"));
   return build.or([
     ...["person", "reason", "outcome"].map((column) => isIn(column)),
-    hidesKeys ? build.and([isIn("target"), build("action", "not in", PATTERN_ACTIONS)]) : isIn("target"),
+    hidesKeys ? build.and([isInName("target"), build("action", "not in", PATTERN_ACTIONS)]) : isIn("target"),
     // `force-expire`, as the pages write it, is `lock.force_expired`.
     isIn("action", pattern.replaceAll("-", "\\_")),
     build("seq", "in", others),

@@ -44,14 +44,14 @@ interface EventSources {
 
 /** What happened in a range and fits the filter, newest first. */
 export async function eventsIn(store: Store, asked: HistoryReadOptions, known: EventSources): Promise<HistoryEvent[]> {
-  const { tz: _, kind, ...filter } = asked;
+  const { tz: _, kind, showText = (text) => text, ...filter } = asked;
   const isAnyAction = filter.actor !== undefined || filter.action !== undefined || filter.correlation !== undefined;
   const others = isAnyAction || kind === "action" ? [] : otherEvents(known);
   const fits = fitsWords(filter.q ?? "");
   const chosen = others
     .filter(({ event, resources, words }) => {
       const isAbout = filter.resource === undefined || resources.includes(filter.resource);
-      return isAbout && (kind === undefined || event.kind === kind) && fits(words);
+      return isAbout && (kind === undefined || event.kind === kind) && fits(filter.q ? showText(words) : words);
     })
     .map(({ event }) => event)
     .toSorted(newestFirst);

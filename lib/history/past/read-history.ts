@@ -21,6 +21,8 @@ const STEPS_MAX = 1440;
 /** A query of the history. `kind` and the fields of `ActionFilter` filter only the events. */
 export interface HistoryReadOptions extends Omit<ActionFilter, keyof Range>, Range {
   readonly kind?: HistoryKind;
+  /** Turns the words of an event into what the reader sees, and so may search. */
+  readonly showText?: (text: string) => string;
   /** Time zone of the summary. */
   readonly tz: string;
 }

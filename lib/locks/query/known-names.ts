@@ -10,6 +10,7 @@ import {
   showStoredDeclaredName,
 } from "@/lib/contract";
 import { hasLockWord, type Layouts } from "@/lib/masters/layouts";
+import { isMaskedName, maskSessions } from "../common/mask-sessions";
 import type { LockStore } from "../diagnose/lock-store";
 import type { Patterns } from "../observe/mirror/patterns";
 import { isCoveredByCycles } from "../recognize/proofs";
@@ -34,6 +35,14 @@ export class KnownNames {
   /** The confirmed locks that were held lately, once for each hold in memory. */
   listRecentNames(): Iterable<Pick<HoldRecord, "resource" | "observedBy">> {
     return this.#store.holds.table.listConfirmed();
+  }
+
+  /** The listed or recently held lock that a name with a masked session ID stands for. Any other name is returned as it is. */
+  unmask(name: string): string {
+    if (!isMaskedName(name)) return name;
+    for (const locks of [this.listNames(), this.listRecentNames()])
+      for (const { resource } of locks) if (maskSessions(resource) === name) return resource;
+    return name;
   }
 
   /**

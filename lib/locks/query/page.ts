@@ -13,6 +13,7 @@ import {
   type StreamEvents,
   splitExclusions,
 } from "@/lib/contract";
+import { findReadableStart } from "../common/mask-sessions";
 import type { LockStore } from "../diagnose/lock-store";
 import { IDLE_MS_MAX } from "../diagnose/rows/kept-orders";
 import { encodeListing, findFirstIndex, isUnfiltered, type Listing } from "../diagnose/rows/lock-rows";
@@ -68,7 +69,7 @@ function countExcluded({ rows }: LockStore, listing: Listing, context: ViewConte
  * Pages through an order in which no lock ever changes its position. The cursor holds the last name of the page, so any
  * console can continue from it.
  */
-function pageByLastName(rows: readonly LockRow[], query: LocksQuery, order: Order): Rows {
+function pageByLastName(rows: readonly LockRow[], query: LocksQuery & Listing, order: Order): Rows {
   const { cursor, offset = 0, limit } = query;
   const after = cursor === undefined ? null : readLastName(cursor, rows, query);
   const start = after === null ? offset : findFirstIndex(rows, (row) => order.compareTo(row, after, after) > 0);
@@ -76,19 +77,29 @@ function pageByLastName(rows: readonly LockRow[], query: LocksQuery, order: Orde
   const last = page.at(-1)?.resource;
   if (last === undefined || start + page.length >= rows.length) return { page, nextCursor: null };
   const whole = encodePageCursor(order.name, hashListing(query), last);
-  if (whole.length <= CURSOR_MAX) return { page, nextCursor: whole };
+  const readable = cutBeforeSessions(last, rows, query);
+  if (whole.length <= CURSOR_MAX && readable === last) return { page, nextCursor: whole };
   // Drop trailing digits, since a truncated number would sort at a different position.
-  const prefix = last.slice(0, CURSOR_NAME_MAX).replace(/\d+$/, "");
+  const prefix = readable.slice(0, CURSOR_NAME_MAX).replace(/\d+$/, "");
   return { page, nextCursor: encodePageCursor(order.name, hashListing(query), prefix, hashName(last)) };
 }
 
-/** The name after which a page begins. A cursor has only the beginning and the hash of a very long one. */
-function readLastName(cursor: string, rows: readonly LockRow[], query: LocksQuery): string {
+/** Cuts a name where a masked session ID begins in any of the rows. A cursor's position among such IDs would reveal them. */
+function cutBeforeSessions(name: string, rows: readonly LockRow[], { reader }: Listing): string {
+  return rows.reduce((rest, { resource }) => {
+    const start = findReadableStart(reader, resource);
+    return start !== null && rest.toLowerCase().startsWith(start.toLowerCase()) ? rest.slice(0, start.length) : rest;
+  }, name);
+}
+
+/** The name after which a page begins. A cursor has only the beginning and the hash of a very long one, or of a session's. */
+function readLastName(cursor: string, rows: readonly LockRow[], query: LocksQuery & Listing): string {
   const [sort, listing, name, nameHash] = decodePageCursor(cursor);
   // Before version 0.7, the cursor of an unfiltered list had the name in place of the listing's hash.
   const isSameList = listing === hashListing(query) || (isUnfiltered(query) && listing === name);
   if (sort !== query.sort || !isSameList || typeof name !== "string")
     throw cursorRefused("it belongs to another query");
+  if (cutBeforeSessions(name, rows, query) !== name) throw cursorRefused("the list has changed");
   const alike = nameHash === undefined ? [] : rows.filter(({ resource }) => resource.startsWith(name));
   if (alike.length === 0) return name;
   const last = alike.find(({ resource }) => hashName(resource) === nameHash);

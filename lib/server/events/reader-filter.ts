@@ -1,5 +1,6 @@
 import {
   clusterFor,
+  encodePermissions,
   type KeyFilter,
   type LockState,
   maySeeEveryKey,
@@ -7,7 +8,23 @@ import {
   type Reader,
   resourceOfId,
 } from "@/lib/contract";
+import { maskSessionsFor } from "@/lib/locks";
 import type { StreamEvent } from "./hub";
+
+/** The masked forms of an event's data, by the readers' permissions. Equal readers share the work and the encoded bytes. */
+const maskedData = new WeakMap<object, Map<string, object>>();
+
+/** Masks the session IDs in the data of one reader's events. */
+export function createSessionMask(reader: Reader): (data: object) => object {
+  if (maySeeEveryKey(reader)) return (data) => data;
+  const permissions = encodePermissions(reader);
+  return (data) => {
+    const forms = maskedData.get(data) ?? new Map<string, object>();
+    const masked = forms.get(permissions) ?? maskSessionsFor(reader, data);
+    maskedData.set(data, forms.set(permissions, masked));
+    return masked;
+  };
+}
 
 /**
  * Removes from the events of all locks what one reader may not see. An event that loses nothing keeps its data, whose encoded bytes all streams

@@ -15,7 +15,7 @@ import { clientOf } from "../http/client";
 import type { HttpContext } from "../http/session";
 import { followPage, followTopic } from "./feeds";
 import type { StreamEvent } from "./hub";
-import { createReaderFilter } from "./reader-filter";
+import { createReaderFilter, createSessionMask } from "./reader-filter";
 import { slowFigures } from "./slow-figures";
 import { type EventWriter, type OutgoingEvent, serverSentEvents } from "./writer";
 
@@ -39,7 +39,8 @@ const events = endpoint("GET /events", {
   answer: null,
   async run({ query, headers }, context: HttpContext) {
     const { clock, events, inventory, status } = context.cluster;
-    const { with: topics = [], families, figures, ...view } = query;
+    const { with: topics = [], families, figures, ...asked } = query;
+    const view = { ...asked, watch: asked.watch.map((name) => inventory.names.unmask(name)) };
     const readers = createTopicReaders(families, context);
     return streamFor(context, async (direct) => {
       const writer = figures === "slow" ? slowFigures(direct, clock) : direct;
@@ -158,6 +159,7 @@ function streamFor(
     slot: streamQuota.acquire(client),
     leaving: [request.signal, requests.ended, removal.signal],
     newId: () => events.newId(),
+    show: createSessionMask(person),
   };
   return serverSentEvents(source, (writer) => {
     writer.onEnd(access.follow(request.headers, person, writer.end));

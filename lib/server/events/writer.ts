@@ -24,6 +24,8 @@ interface StreamSource extends Clocks {
   readonly leaving: readonly AbortSignal[];
   /** Id for an event without one: higher than every id before. */
   newId(): number;
+  /** An event's data as this client may see it. */
+  show?(data: object): object;
 }
 
 export interface OutgoingEvent {
@@ -56,7 +58,7 @@ const PING = encoder.encode(": ping\n");
  * @param begin starts writing; what it throws ends the stream
  */
 export function serverSentEvents(
-  { slot, leaving, newId, clock, wallClock }: StreamSource,
+  { slot, leaving, newId, clock, wallClock, show = (data) => data }: StreamSource,
   begin: (writer: EventWriter) => Promise<void>,
 ): Response {
   const { signal: gone, unlink } = linkSignals(leaving);
@@ -87,7 +89,7 @@ export function serverSentEvents(
     }
   };
   const writer: EventWriter = {
-    send: ({ id, name, data }) => send(() => bytesOf(name, data, () => id ?? newId())),
+    send: ({ id, name, data }) => send(() => bytesOf(name, show(data), () => id ?? newId())),
     schedule: (task) =>
       new Promise((resolve) => {
         const abandon = (): void => resolve(null);

@@ -1,3 +1,5 @@
+import { maskSessions } from "@/lib/locks";
+
 /** One metric with all its series. Names and units follow the rules of Prometheus: seconds, bytes, `_total` for counters. */
 export interface Family {
   readonly name: string;
@@ -28,7 +30,7 @@ function textOf({ name, type, help, series }: Family): string {
 }
 
 function labelsOf(labels: Series["labels"]): string {
-  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escaped(value)}"`);
+  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escaped(maskSessions(value))}"`);
   return pairs.length === 0 ? "" : `{${pairs.join(",")}}`;
 }
 

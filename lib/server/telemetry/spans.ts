@@ -29,6 +29,7 @@ import {
   type VoteOf,
   type VoteSink,
 } from "@/lib/engine/core";
+import { maskSessions } from "@/lib/locks";
 
 /** Names of locks in one span, and the longest part of each. */
 const NAMED_MAX = 10;
@@ -90,7 +91,7 @@ export class TracedEngine extends RedlockEngine {
 
 /** A lock can have a thousand names. */
 function attributesOf(resources: readonly string[]): Attributes {
-  const names = resources.slice(0, NAMED_MAX).map((name) => name.slice(0, TEXT_MAX));
+  const names = resources.slice(0, NAMED_MAX).map((name) => maskSessions(name).slice(0, TEXT_MAX));
   return { "redlock.resources": names, "redlock.resource_count": resources.length };
 }
 

@@ -75,7 +75,7 @@ describe.each(["viewer", "operator of orders"])("%s", (name) => {
   });
 
   test.each(["events", `events?limit=50&watch=sess:${SECRET}`])("follows locks but no session in %s", async (path) => {
-    const [session, lock] = [`sess:${SECRET}:2`, `lock:session:${randomUUID()}`];
+    const [session, lock] = [`sess:${SECRET}:2`, "lock:session:7"];
     const act = async () => {
       for (const key of [session, lock]) await redis.set(key, randomUUID(), "EX", 600);
     };

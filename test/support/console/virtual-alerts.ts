@@ -122,6 +122,7 @@ export class VirtualAlerts {
     let isKilled = false;
     const isDown = (): boolean => this.isDatabaseDown || isKilled;
     const alerts = new Alerts({
+      mask: (message) => message,
       clock,
       wallClock,
       store: failWhile(isDown, this.store),

@@ -53,6 +53,7 @@ import {
   readReruns,
   readStats,
 } from "@/lib/history";
+import { maskSessionsFor } from "@/lib/locks";
 import { type ActionContext, type ConsoleContext, keyFilterOf, share } from "../context";
 import { lockParamsSchema } from "../input";
 import { readExactKey } from "./exact-key";
@@ -302,7 +303,8 @@ export const listHistory = endpoint("GET /history", {
       const now = Math.round(wallClock());
       const to = query.to ?? now;
       const range = { ...query, from: Math.min(query.from ?? Math.max(0, to - DAY_MS), to), to };
-      const asked = { ...range, maySee: findAuditFilter(context) };
+      const showText = (text: string): string => maskSessionsFor(context.caller.person, text);
+      const asked = { ...range, maySee: findAuditFilter(context), showText };
       const history = await readHistory(store, asked, now, keyFilterOf(context), inventory.familyOf);
       const events = history.events.map((event) =>
         event.kind === "double_holder"

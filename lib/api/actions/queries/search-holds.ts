@@ -24,7 +24,7 @@ import {
 } from "@/lib/contract";
 import { isDatabaseFailure } from "@/lib/database";
 import { findGaps, findHoldsBy, findHoldsNamed } from "@/lib/history";
-import { deriveHolderMarks } from "@/lib/locks";
+import { deriveHolderMarks, maskSessionsFor } from "@/lib/locks";
 import { createConcurrencyLimit } from "../concurrency-limit";
 import { type ActionContext, keyFilterOf } from "../context";
 import { readExactKey } from "./exact-key";
@@ -71,7 +71,9 @@ export const searchHolds = endpoint("POST /holds/search", {
     const marks = deriveHolderMarks(word === undefined ? q : readHolderText(word));
     const [hasName, maySee, part] = [searchedName({ q, exclude }), keyFilterOf(context), nameInSearch(q)];
     const fits = (name: string): boolean =>
-      hasName(name) && (!family || inventory.familyOf(name) === inventory.familyOf(family)) && maySee(name);
+      hasName(maskSessionsFor(person, name)) &&
+      (!family || inventory.familyOf(name) === inventory.familyOf(family)) &&
+      maySee(name);
     const hasNameWord = words.some((each) => each.text !== "" && !isFilterWord(each));
     const [byHolder, byName] = await limitSearches(context.console, async () => [
       hasRole(person, "operator") ? await findHoldsBy(store, marks, (name) => maySeeKey(person, name)) : null,

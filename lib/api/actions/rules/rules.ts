@@ -17,7 +17,7 @@ import {
   rulePreviewQuerySchema,
   rulePreviewSchema,
 } from "@/lib/contract";
-import { findDataKeys, isPatternWithin, LockRules } from "@/lib/locks";
+import { findDataKeys, isPatternWithin, LockRules, maskSessionsFor } from "@/lib/locks";
 import { globMatcher, hasDataWord, hasLockWord, isHelperKey } from "@/lib/masters/layouts";
 import { createConcurrencyLimit } from "../concurrency-limit";
 import { type ActionContext, type Caller, type ClusterServices, keyFilterOf } from "../context";
@@ -103,7 +103,9 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
   // Brings the list up to date on a console that nobody is watching.
   const { scan } = await cluster.inventory.list({ q: "", sort: "verdict", limit: 1 });
   const maySee = keyFilterOf(context);
-  const applies = (name: string): boolean => matches(name) && rules.match(name) === draft && maySee(name);
+  // Matches with a session's ID would reveal it letter by letter.
+  const isReadable = (name: string): boolean => maySee(name) && maskSessionsFor(context.caller.person, name) === name;
+  const applies = (name: string): boolean => matches(name) && rules.match(name) === draft && isReadable(name);
   for (const { resource, confirmedBy } of cluster.inventory.names.listNames()) {
     if (applies(resource))
       (confirmedBy === null || undoesCycles(draft, resource, context) ? possible : confirmed).push(resource);

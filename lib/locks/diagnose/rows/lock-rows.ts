@@ -17,6 +17,7 @@ import {
   VERDICTS,
 } from "@/lib/contract";
 import { DueHeap } from "../../common/due-heap";
+import { maskSessionsFor } from "../../common/mask-sessions";
 import { deriveHolderMarks } from "../../holds/holders/holder-marks";
 import type { ViewContext } from "../../observe/context";
 import type { Families } from "../../recognize/families";
@@ -280,16 +281,31 @@ function filterOf(listing: Listing, families: Families): (row: LockRow, at: Mome
   const family = listing.family ? families.find(listing.family) : null;
   const fitsPattern = listing.pattern ? createPatternTest(listing.pattern) : null;
   const hasKeyless = includesFree(listing);
+  // Matches with a session's ID would reveal it letter by letter.
+  const isByName = Boolean(listing.q || listing.exclude || listing.pattern);
+  const fitsAsShown = (row: LockRow, at: Moment): boolean => {
+    const name = isByName ? maskSessionsFor(reader, row.resource) : row.resource;
+    return (fitsPattern === null || fitsPattern(name)) && fits(name === row.resource ? row : renameRow(row, name), at);
+  };
   return (row, at) =>
     (hasKeyless || !row.isKeyless) &&
     (family === null || families.find(row.family) === family) &&
-    (fitsPattern === null || fitsPattern(row.resource)) &&
     (!verdict?.length || verdict.includes(row.verdict)) &&
     (certainty === undefined || row.certainty === certainty) &&
     (layout === undefined || row.recognition?.id === layout) &&
     (node === undefined || row.hasKeyOn(node)) &&
     (reader === undefined || maySeeLock(reader, row)) &&
-    fits(row, at);
+    fitsAsShown(row, at);
+}
+
+/** A view of a row under another name. A copy would lack its methods and private fields. */
+function renameRow(row: LockRow, resource: string): LockRow {
+  return new Proxy(row, {
+    get(target, field) {
+      const value: unknown = field === "resource" ? resource : Reflect.get(target, field);
+      return typeof value === "function" ? value.bind(target) : value;
+    },
+  });
 }
 
 /** Binary search for the index of the first row that passes `isBehind`. All later rows must pass it too. */
