@@ -42,7 +42,7 @@ Settings are flags too, such as --nodes URLS, --url URL, --token TOKEN, --env-fi
 --data-dir FOLDER and --database-url URL. For all, run help settings.
 
 Exit codes: ${EXIT.done} done, ${EXIT.refused} refused or free, ${EXIT.usage} usage or settings error, ${EXIT.unknown} unknown or incomplete.
-run returns the program's code, ${EXIT.notStarted} if the lock is held, ${EXIT.outage} if Redis cannot grant it, or ${EXIT.lost} if it lost it.`;
+run returns the program's code, ${EXIT.notStarted} if the lock is held, ${EXIT.outage} in an outage, or ${EXIT.lost} if it was lost.`;
 
 /** Commander with stricter option values, and with errors that never repeat a value, which may be a secret. */
 class Program extends Commander {
