@@ -13,6 +13,7 @@ export { findHarm } from "./diagnose/waits/trace-harms";
 export { deriveHolderMarks } from "./holds/holders/holder-marks";
 export {
   decideKey,
+  EXPIRY_SPREAD_MS,
   isOneOf,
   type KeyDecision,
   type KeyFacts,

@@ -18,7 +18,14 @@ import { plain, printTable, time } from "../output/text";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { createEmergencyCall, noteEmergencyAudit } from "../sessions/emergency";
-import { explainPartial, noteOtherKeys, readScope, suggestUnclearKeys } from "../suggestions/other-keys";
+import {
+  explainPartial,
+  hasExpiryMoved,
+  noteOtherKeys,
+  readScope,
+  suggestAnyExpiry,
+  suggestUnclearKeys,
+} from "../suggestions/other-keys";
 import { reasonOf } from "./nodes";
 import { MATCHES_OPTIONS, type RemovalVerb, runRemovalOfMatches } from "./removal-of-matches";
 
@@ -133,7 +140,15 @@ function defineRemoval(
         for (const line of formatSituations([unconfirmed])) output.note(line);
         printCautions({ ...unconfirmed, dryRun: false, serverFindings: undefined }, output);
       }
-      const answer = await act(false);
+      const answer = await act(false).catch(async (error) => {
+        if (!hasExpiryMoved(error)) throw error;
+        if (!mustAsk) throw suggestAnyExpiry(removal, error, session);
+        output.note(error.message);
+        if (!(await isConfirmed("Force-expire it all the same?", session.target, signal))) return null;
+        expiry = "any";
+        return act(false);
+      });
+      if (answer === null) return EXIT.refused;
       output.answer(answer, () => printAnswer(verb, answer, output));
       // The preview cannot know of a failed wake-up.
       const unseen = answer.warnings?.filter(({ kind }) => kind === "waiters_not_woken");

@@ -129,11 +129,11 @@ async function identifyHold(
     // No failure may cost the diagnosis.
     .catch(() => null);
   if (preview?.holdId === undefined) return { words: [], caveat: NOT_IDENTIFIED };
-  const { holdId, mayRepeat, expiry } = preview;
+  const { holdId, expiry } = preview;
   // A direct command's watch ends with it.
   const isWatched = session.direct === null && parseHoldId(holdId).isWatched;
-  // Without a watch, only the expiry tells, or the engine's token, which never repeats.
-  const isDistinct = mayRepeat ? !holdId.includes("never") : holder.client != null;
+  // Without a watch, only the expiry tells holds apart.
+  const isDistinct = !holdId.includes("never");
   // Only a constant has an `expiry`.
   const caveat = expiry === undefined ? ONLY_VALUE : ONLY_CONSTANT;
   return { words: ["--hold", holdId], caveat: isWatched || isDistinct ? null : caveat };

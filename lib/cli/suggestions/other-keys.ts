@@ -103,6 +103,24 @@ export function suggestUnclearKeys(removal: Removal, error: unknown, session: Se
   return new AppError(error.code, message, { details: error.details });
 }
 
+/** Whether a force-expire was refused only because someone has written an unwatched key since the preview. */
+export function hasExpiryMoved(error: unknown): error is AppError {
+  return AppError.is(error) && "hasExpiryMoved" in Object(error.details);
+}
+
+/** Adds the command that deletes the key by its value to such a refusal. */
+export function suggestAnyExpiry(removal: Removal, { code, message, details }: AppError, session: Session): AppError {
+  const options: Values = { ...removal.values, expiry: "any" };
+  const words = ["hold", "only-nodes", "expiry", "reason", "exact", "emergency", "yes"].flatMap(
+    (name): CommandWord[] => {
+      const value = options[name];
+      return typeof value === "string" ? [[`--${name}`, value]] : value ? [`--${name}`] : [];
+    },
+  );
+  const command = session.formatCommand([...toWords(removal), ...words]);
+  return new AppError(code, `${message} If the holder's work has stopped, run: ${command}`, { details });
+}
+
 /** The lines of `why` with the commands for the keys on nodes that a force-expire missed. */
 export async function describeFinishCommands(lock: LockDetail, session: Session): Promise<string[]> {
   const { resource, missedKeys, unclearKeys } = lock;

@@ -76,6 +76,11 @@ export class KeyHistory {
     return fate === "gap" ? undefined : fate;
   }
 
+  /** Whether the watch of a node has been interrupted since a monotonic time, as by a restart or a failover. */
+  wasInterrupted(node: string, since: number): boolean {
+    return (this.#findWatch(node)?.interruption?.at ?? Number.NEGATIVE_INFINITY) > since;
+  }
+
   /** Classifies keys that were just read. @param entries of the audit log, which this process may not know yet */
   findAges(
     { resource, fingerprint }: { readonly resource: string; readonly fingerprint: string },

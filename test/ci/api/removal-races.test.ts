@@ -131,9 +131,10 @@ test("a deletion whose connection closes before the reply is partial, and the ne
   const before = await preview();
   const master = masters[0] as Master;
   const release = master.releaseLock.bind(master);
-  vi.spyOn(master, "releaseLock").mockImplementationOnce(async (...given) => {
+  vi.spyOn(master, "releaseLock").mockImplementationOnce(async (recipe) => {
     link.holdExisting("replies");
-    const answer = release(...given);
+    // The guard would open a new connection, whose replies are not held.
+    const answer = release(recipe);
     await until(async () => (await server.client.exists(KEY)) === 0, "the deletion");
     link.cutClients();
     return answer;
@@ -179,8 +180,7 @@ test("on a shard whose clock is 6s behind, finishing deletes only the old key", 
   expect([await cluster.client.get(old), await cluster.client.get(taken)]).toEqual([null, VALUE]);
 });
 
-// A limit that the manual states.
-test("until the Sentinels report a manual failover, a force-expire deletes the key only on the former master", async () => {
+test("until the Sentinels report a manual failover, a force-expire is partial, and names the other primary", async () => {
   const master = await world.server("--repl-diskless-sync-delay", "0");
   const replica = await world.server("--replicaof", `127.0.0.1 ${master.port}`);
   await master.client.set(KEY, VALUE, "EX", 600);
@@ -198,7 +198,11 @@ test("until the Sentinels report a manual failover, a force-expire deletes the k
     (await group[0]?.client.call("SENTINEL", "FAILOVER", "shop").catch(String)) === "OK";
   await until(startFailover, "the failover");
   await until(async () => (await replica.client.role())[0] === "master", "the promotion");
-  expect(await outcomeOf(forceExpire({ holdId }))).toBe("expired");
+  await until(async () => (await forceExpire({ holdId, dryRun: true })).outcome === "partial", "both primaries");
+  expect(await forceExpire({ holdId })).toMatchObject({
+    outcome: "partial",
+    nodes: [{ result: "deleted", reason: expect.stringContaining(`:${replica.port}`) }],
+  });
   expect([await master.client.get(KEY), await replica.client.get(KEY)]).toEqual([null, VALUE]);
 });
 

@@ -52,7 +52,7 @@ function findKnowledge({ caller }: Case, watch: Watch): "commands" | "writes" | 
 /** The later holds that the manual says may be removed. */
 function isDocumentedLimit(each: Case, watch: Watch): boolean {
   const knowledge = findKnowledge(each, watch);
-  if (knowledge === "nothing") return each.value === "fixed ID" || (!each.hasTtl && each.caller !== "command");
+  if (knowledge === "nothing") return !each.hasTtl && (each.value === "fixed ID" || each.caller !== "command");
   return knowledge === "writes" && each.event === "taken again in one step" && each.hasTtl && each.value !== "constant";
 }
 
@@ -61,7 +61,7 @@ function isIndistinguishable(each: Case, watch: Watch): boolean {
   if (each.value === "engine" || (each.event === "nothing" && each.hasTtl)) return false;
   const knowledge = findKnowledge(each, watch);
   // A command lacks the watch of the console that made the preview.
-  if (knowledge === "nothing") return (each.hasTtl || each.caller === "command") && each.value !== "fixed ID";
+  if (knowledge === "nothing") return each.hasTtl || (each.caller === "command" && each.value !== "fixed ID");
   if (knowledge === "writes") return each.event === "renewed" && (!each.hasTtl || each.value === "constant");
   return knowledge === "a gap";
 }

@@ -125,6 +125,26 @@ const KNOWN_RACES: Record<string, Partial<Script> & Pick<Script, "events">> = {
       ["b before confirmation", "restart and contender"],
     ],
   },
+  "a constant with a fixed end changes hands just before the deletion": {
+    ttl: "fixed",
+    events: [["a confirmation change 1", "handover"]],
+  },
+  "a worker's ID with a fixed end changes hands in one tracking report": {
+    value: "worker",
+    ttl: "fixed",
+    events: [["a before confirmation", "merged handover"]],
+  },
+  "a value that looks unique changes hands between two direct commands": {
+    route: "direct",
+    value: "token-like",
+    events: [["a before confirmation", "handover"]],
+  },
+  "a waiter with the holder's value gets a promoted replica as the holder renews": {
+    nodeCount: 3,
+    value: "token-like",
+    ttl: "short",
+    events: [["b before confirmation", "failover"]],
+  },
   "the connection closes after the deletion": {
     events: [["a confirmation change 1", "lost reply"]],
   },
@@ -162,7 +182,7 @@ test("at maxclients, a key without a TTL is deleted unguarded, which misses only
   const stuck = await playScript({ ...USUAL, ttl: "none", events: [full] }, new Score());
   await playScript({ ...USUAL, ttl: "none", events: [full, ["a confirmation change 1", "handover"]] }, raced);
   expect(stuck.format()).toContain("confirmation by console: expired");
-  expect(raced.counts["excepted deletion: no TTL, and a handover just before an unguarded change"]).toBe(1);
+  expect(raced.counts["excepted deletion: a handover just before an unguarded change"]).toBe(1);
 });
 
 test.for([

@@ -66,8 +66,9 @@ test.for(["locked", "9f2c4e1ab07d43c8a5e6f1302b9d8c74"])(
       page: 1,
       // The keys, a fence, and the expiry times.
       preview: 3,
-      // The keys with their expiry times, a fence, the deletion, and the keys again.
-      confirmation: 4,
+      // The keys with their expiry times, a fence, the deletion, and the keys again. The guard of a constant adds
+      // WATCH, another fence and MULTI.
+      confirmation: value === "locked" ? 7 : 4,
     });
   },
 );

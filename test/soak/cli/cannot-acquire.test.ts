@@ -313,10 +313,12 @@ describe("a key that is there", () => {
     expect(answer + (await run(url, "why", "orders", "--verbose"))).not.toMatch(/expires soon|wait for the TTL/);
   });
 
-  test("the command for a random token says that only the value is compared", async () => {
+  test("the command for a random token with a TTL identifies its hold", async () => {
     const { client, url } = await startServer();
     await client.set(LOCK, randomBytes(16).toString("hex"), "EX", 3000);
-    expect(await run(url, "why", LOCK)).toMatch(/compares only the value.*\n.* --hold /);
+    const answer = await run(url, "why", LOCK);
+    expect(answer).toContain(" --hold ");
+    expect(answer).not.toContain("compares only the value");
   });
 
   test("a trace says that a cleaner deleted the lock with other keys", async () => {

@@ -81,6 +81,8 @@ export class SimulatedMaster implements Master {
   readonly #usedAt = new Map<string, number>();
   readonly #feeds = new Set<Feed>();
   readonly #listeners = new Set<() => void>();
+  /** The keys that have changed during `runInOneCycle`. */
+  #unreported: Set<string> | null = null;
   #starts = 1;
   #failovers = 0;
   #startedAt = -FIRST_UPTIME_MS;
@@ -146,6 +148,15 @@ export class SimulatedMaster implements Master {
     this.touch(key);
     this.#setup.onSet?.(this, key);
     this.#notify(key);
+  }
+
+  /** Tracking reports each key once for all commands that the server runs in one cycle of its event loop. */
+  runInOneCycle(run: () => void): void {
+    const keys = new Set<string>();
+    this.#unreported = keys;
+    run();
+    this.#unreported = null;
+    for (const key of keys) this.#notify(key);
   }
 
   touch(key: string): void {
@@ -454,7 +465,8 @@ export class SimulatedMaster implements Master {
 
   #notify(key: string): void {
     if (!this.isReachable || this.#setup.refusesTracking) return;
-    for (const { prefixes, listener } of this.#feeds) if (hasPrefix(key, prefixes)) listener.changed([key]);
+    if (this.#unreported !== null) this.#unreported.add(key);
+    else for (const { prefixes, listener } of this.#feeds) if (hasPrefix(key, prefixes)) listener.changed([key]);
   }
 }
 

@@ -44,7 +44,7 @@ const CONNECTION_WARNINGS: Readonly<Record<"open" | "unknown", Warning>> = {
 
 const NOT_WATCHED: Warning = {
   kind: "not_watched",
-  text: "The key is not watched after the preview, so only its value is compared. The value looks unique, but if its client uses it again, this action can affect a later hold.",
+  text: "The key is not watched after the preview. The value looks unique, but if its client uses it again, this action can affect a later hold.",
 };
 
 const ONLY_PRIMARY = "This action does not change that server.";

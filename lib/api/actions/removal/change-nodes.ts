@@ -1,7 +1,7 @@
 // Step 3 of a removal: applies the change on each node, except on replicas.
 
 import { AppError } from "@/lib/contract";
-import type { KeyDecision } from "@/lib/locks";
+import { type KeyDecision, NO_TTL } from "@/lib/locks";
 import { type ChangeAnswer, describeWriteRefusal, findShard } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
@@ -136,8 +136,8 @@ async function changeNode(
   for (let attempt = 1; ; attempt += 1) {
     const guard = toGuard(target, node, decision);
     if (guard !== null) answer = await apply(node, guard);
-    // A renewal between the reading and the change also fails the comparison of the expiry.
-    const mayBeRenewed = answer.kind === "changed" && decision.kind === "expiry";
+    // A renewal between the reading and the change also fails the comparison of the expiry, or the guard.
+    const mayBeRenewed = answer.kind === "changed" && guard?.expiresAt?.some((time) => time !== NO_TTL);
     if (!mayBeRenewed || attempt === ATTEMPTS_MAX) break;
     decision = await target.check.decideAgain(node);
   }

@@ -1,7 +1,7 @@
 // README.md in this folder lists every check between the request and the deletion.
 
 import * as z from "zod";
-import { AppError, endpoint, listStillBlocked, RESTART_WAITERS } from "@/lib/contract";
+import { AppError, endpoint, isOtherPrimary, joinWithAnd, listStillBlocked, RESTART_WAITERS } from "@/lib/contract";
 import { explainFairQueue, type FairQueue, readFairQueues } from "@/lib/locks";
 import type { ActionContext } from "../context";
 import {
@@ -106,6 +106,8 @@ interface Deletion {
   readonly results: NodeResult[];
   /** The nodes on which waiters could not be woken, each with the reason. */
   readonly wakeFailures: string[];
+  /** By node, the further primaries, which may keep the key. */
+  readonly otherPrimaries: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Reads, verifies, deletes and reports. The caller checks permissions and writes the audit entries. */
@@ -155,7 +157,31 @@ async function deleteKeys(context: ActionContext, request: RemovalRequest, targe
     },
     isDryRun: dryRun,
   });
-  return { results, wakeFailures };
+  const otherPrimaries = await findOtherPrimaries(context, request, results);
+  const addReason = (result: NodeResult): NodeResult => {
+    const others = otherPrimaries.get(result.node);
+    if (others === undefined) return result;
+    return { ...result, reason: `this node has two primaries, and the key may remain on ${joinWithAnd(others)}` };
+  };
+  return { results: results.map(addReason), wakeFailures, otherPrimaries };
+}
+
+/** Call it after the deletion, so that no other server can delay that. */
+async function findOtherPrimaries(
+  { cluster: { inventory, masters } }: ActionContext,
+  { dryRun }: RemovalRequest,
+  results: readonly NodeResult[],
+): Promise<Deletion["otherPrimaries"]> {
+  if (!dryRun) await inventory.servers.refresh();
+  const cleared = results.filter(({ result }) => result === "deleted" || result === "gone");
+  const entries = inventory.servers.assess().flatMap(({ master, group }) => {
+    // A server that is a node itself has its own result.
+    const others = group.servers
+      .filter(isOtherPrimary)
+      .flatMap(({ address }) => (masters.some((each) => each.address === address) ? [] : address));
+    return others.length > 0 && cleared.some(({ node }) => node === master.id) ? [[master.id, others] as const] : [];
+  });
+  return new Map(entries);
 }
 
 function reportDeletion(
@@ -169,10 +195,14 @@ function reportDeletion(
     auditToken,
     queue,
   }: StateBefore & { readonly queue: FairQueue | undefined },
-  { results, wakeFailures }: Deletion,
+  deletion: Deletion,
 ): Done<ForceExpireAnswer> {
   const { fingerprint, dryRun, oldKeysOnly } = request;
-  const keysFreeMs = freeFromMs(target, results);
+  const { results, wakeFailures, otherPrimaries } = deletion;
+  const keysFreeMs = freeFromMs(
+    target,
+    results.map((each) => (otherPrimaries.has(each.node) ? { ...each, result: "unreachable" } : each)),
+  );
   const queueFreeMs = queue === undefined ? 0 : queue.clearsInMs;
   const warnings = [...cautions.warnings];
   if (dryRun && !oldKeysOnly && context.cluster.layouts.mayReturn(target.identity?.recognition.id ?? ""))
@@ -180,7 +210,7 @@ function reportDeletion(
   if (wakeFailures.length > 0) warnings.push(warnOfWakeFailures(wakeFailures.sort()));
   if (queue !== undefined) warnings.push({ kind: "queue_blocked", text: explainFairQueue(queue) });
   const answer = {
-    outcome: outcomeOf(request, target, results),
+    outcome: outcomeOf(request, target, deletion),
     dryRun,
     situation,
     oldHolderMayActForMs,
@@ -212,10 +242,10 @@ function warnOfWakeFailures(places: readonly string[]): Warning {
 function outcomeOf(
   { oldKeysOnly }: RemovalRequest,
   target: VerifiedTarget,
-  results: readonly NodeResult[],
+  { results, otherPrimaries }: Deletion,
 ): ForceExpireAnswer["outcome"] {
   if (!results.some(mayHaveChanged)) return "none";
-  const mayStay = results.some((result) => mayRemain(target, result));
+  const mayStay = otherPrimaries.size > 0 || results.some((result) => mayRemain(target, result));
   const targeted = oldKeysOnly
     ? listUnfinishedNodes(target)
     : target.nodes.filter(({ hasTarget, reading }) => hasTarget || reading.kind === "unknown");

@@ -82,7 +82,7 @@ export class HoldCheck {
    * @throws AppError record_unavailable
    */
   async decide(nodes: readonly TargetNode[], expiries: Expiries): Promise<void> {
-    const { expiry } = this.#request;
+    const { expiry, isRevoke } = this.#request;
     const { scope } = this.#target;
     const request = expiry === "any" ? expiry : (this.#previewed ?? expiry) ? "previewed" : "unpreviewed";
     const shown = parseExpiry(expiry) ?? this.#previewed?.expiry ?? (this.#previewed ? [] : [...expiries.values()]);
@@ -93,7 +93,19 @@ export class HoldCheck {
         const watch = await this.#readWatch(node, record, expiresAt);
         // One node cannot show that a quorum has kept the hold, so it relies on its last decision.
         const quorum = (nodes.length === 1 && this.keys.get(node.master)?.quorum && { renewedTo: [] }) || null;
-        return { request, scope, record, expiresAt, watch, shown, quorum, hasLaterHold: false, node, at } as const;
+        return {
+          request,
+          isRevoke,
+          scope,
+          record,
+          expiresAt,
+          watch,
+          shown,
+          quorum,
+          hasLaterHold: false,
+          node,
+          at,
+        } as const;
       }),
     );
     let keys = this.#compare(read);
@@ -141,9 +153,9 @@ export class HoldCheck {
         ({ watch, record }) => watch === "ended" || (record.kind === "spared" && key.record.kind === "unread"),
       );
       const ends = key.expiresAt === null ? key.shown : [key.expiresAt];
-      // A later hold needs a quorum of free nodes, so it cannot have begun while a quorum kept the key. A restart may
-      // have freed one node, where a waiter's key would look like the holder's renewal.
-      const isHeld = kept.length >= quorumOf(this.#target.nodes.length) && !this.#hasRestarted(key.node);
+      // A later hold needs a quorum of free nodes, so it cannot have begun while a quorum kept the key. A restart or
+      // a failover may have freed one node, where a waiter's key would look like the holder's renewal.
+      const isHeld = kept.length >= quorumOf(this.#target.nodes.length) && !this.#mayHaveLostKeys(key.node);
       const facts = {
         ...key,
         quorum: isHeld ? { renewedTo: renewed.map(convertExpiry) } : key.quorum,
@@ -153,7 +165,9 @@ export class HoldCheck {
     });
   }
 
-  #hasRestarted({ master }: TargetNode): boolean {
+  /** A promoted replica has a long uptime, so only the interruption of the watch reveals a failover. */
+  #mayHaveLostKeys({ master, hasTarget }: TargetNode): boolean {
+    if (hasTarget && this.#context.cluster.inventory.keys.wasInterrupted(master.id, this.since)) return true;
     const { keys } = this.#target.ages;
     return keys.some(({ node, startedAt }) => node === master.id && startedAt > this.since - UPTIME_ERROR_MS);
   }

@@ -22,6 +22,7 @@ export interface RemovalRequest {
   readonly includeClosed?: boolean;
   /** Accepts a number that only a rule calls a lock. Only a force-expire of one lock does. */
   readonly allowsNumber?: boolean;
+  readonly isRevoke?: boolean;
   /** When it began to wait for the earlier removals of its lock, in monotonic milliseconds. */
   readonly receivedAt?: number;
   readonly reason: string;

@@ -78,7 +78,7 @@ export function revokeHold(context: ActionContext, request: RemovalRequest): Pro
 async function swapToken(context: ActionContext, request: RemovalRequest): Promise<Done<RevokeAnswer>> {
   const { resource, dryRun } = request;
   if (request.oldKeysOnly) throw new AppError("invalid_request", "Only a force-expire takes oldKeysOnly.");
-  const target = await verifyTarget(context, request);
+  const target = await verifyTarget(context, { ...request, isRevoke: true });
   const { swappable } = target;
   if (swappable === null) throw new AppError("layout_refused", NOT_SWAPPABLE);
 

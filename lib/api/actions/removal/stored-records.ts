@@ -1,7 +1,6 @@
 // What the audit entry of a force-expire stores of each key, so that finishing it can decide that key again.
 
-import { NO_TTL, type StoredRecord } from "@/lib/locks";
-import { EXPIRY_TOLERANCE_MS } from "@/lib/masters";
+import { EXPIRY_SPREAD_MS, isOneOf, NO_TTL, type StoredRecord } from "@/lib/locks";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
 import { readClock } from "./hold-check";
@@ -49,14 +48,17 @@ function findLatestRecord(
   if (isTargeted && key.expiresAt !== null) return { kind: "shown", expiresAt: key.expiresAt, at: key.at };
   if (isTargeted && node.hasTarget && key.decision.kind === "value") return { kind: "shown", at: key.at };
   if (!isTargeted && (record.kind === "spared" || key?.watch === "ended")) return { kind: "spared", at };
-  // The hold was renewed while this node could not be read, so its key may have the shown expiry or that of the others.
-  if (record.kind === "shown" && !node.hasTarget && key?.quorum?.renewedTo.length)
-    return { kind: "unread", expiresAt: record.expiries[0], errorMs: EXPIRY_TOLERANCE_MS, at: key.at };
+  const { keys, clock } = context.cluster.inventory;
+  const findReading = (before: number) => {
+    const earlier = keys.findEarlierExpiry(node.master.id, resource, fingerprint, before);
+    if (earlier === null) return null;
+    const expiresAt = Math.round(readClock(context, node.master, resource) + earlier.expiresAt - clock.now());
+    return { kind: "unread", expiresAt, errorMs: Math.ceil(earlier.errorMs), at: before } as const;
+  };
+  // The node's last reading may show a renewal that the other nodes prove to be this hold's.
+  const last = record.kind === "shown" && !node.hasTarget && key ? findReading(key.at) : null;
+  if (last !== null && isOneOf(last.expiresAt, key?.quorum?.renewedTo ?? [], EXPIRY_SPREAD_MS)) return last;
   if (record.kind === "shown" && record.expiries.length <= 1)
     return { kind: "shown", expiresAt: record.expiries[0], at };
-  const { keys, clock } = context.cluster.inventory;
-  const earlier = keys.findEarlierExpiry(node.master.id, resource, fingerprint, at);
-  if (earlier === null) return { kind: "unread", at };
-  const expiresAt = Math.round(readClock(context, node.master, resource) + earlier.expiresAt - clock.now());
-  return { kind: "unread", expiresAt, errorMs: Math.ceil(earlier.errorMs), at };
+  return findReading(at) ?? { kind: "unread", at };
 }

@@ -22,6 +22,9 @@ const NOT_SHOWN =
   "The keys of the preview are gone, or their nodes cannot be read. Other nodes have the same value, which may be another hold. Nothing was changed.";
 const UNCLEAR =
   "The key has the same value, but the console cannot tell whether it is the previewed hold or a later one. Nothing was changed.";
+const MOVED =
+  "The key's expiry has moved since the preview: its holder is renewing it, or a new holder has the same value. Nothing was changed. " +
+  'Expiry "any" deletes it in either case.';
 const OTHER_DATABASES = "A write to this name in another database of the server has the same effect.";
 const PREVIEW_AGAIN = 'Preview it again. Expiry "any" skips this check, and can remove a new holder\'s lock.';
 const NEEDS_CONSOLE =
@@ -106,6 +109,8 @@ function requirePreviewedHold({ holdId }: RemovalRequest, target: AgedTarget, ke
   if (holdId === undefined && kept.some(({ watch }) => watch !== "none")) throw new AppError("lock_changed", REPEATED);
   if (shown.every(({ watch }) => watch === "ended")) throw createEndedError(target);
   if (shown.length - kept.length >= Math.min(quorumOf(target.nodes.length), shown.length)) return;
+  if (kept.every(({ decision }) => decision.kind === "keep" && decision.reason === "moved"))
+    throw new AppError("lock_changed", MOVED, { details: { doubt: "later_hold", hasExpiryMoved: true } });
   const needsConsole = kept.every(({ watch, expiresAt }) => watch === "other_process" && expiresAt === NO_TTL);
   const wasWritten = kept.some(({ watch }) => watch === "renewed" || watch === "rewritten");
   const unclear = [UNCLEAR, wasWritten && OTHER_DATABASES, PREVIEW_AGAIN].filter(Boolean).join(" ");

@@ -33,6 +33,7 @@ export type KeyWatch = Exclude<KeyFate, "gap"> | "broken" | "other_nodes" | "oth
 export interface KeyFacts {
   /** `unpreviewed` has neither a hold ID nor an expiry, so its record is its own reading. `any` is expiry "any". */
   readonly request: "previewed" | "unpreviewed" | "any" | "finish";
+  readonly isRevoke?: boolean | undefined;
   readonly scope: ValueScope;
   readonly record: KeyRecord;
   /** The key's expiry now; null if the node or the expiry could not be read. */
@@ -50,7 +51,7 @@ export interface KeyFacts {
 
 /** The node always compares the value. It also compares `expiries`, if there are any. */
 export type KeyDecision =
-  | { readonly kind: "keep"; readonly reason: "not_shown" | "later_hold" | "unclear" }
+  | { readonly kind: "keep"; readonly reason: "not_shown" | "later_hold" | "moved" | "unclear" }
   | { readonly kind: "expiry"; readonly expiries: readonly number[] }
   /** Redis must confirm that nobody has written the key since this decision. */
   | { readonly kind: "untouched"; readonly expiries: readonly number[] }
@@ -58,6 +59,7 @@ export type KeyDecision =
 
 const NOT_SHOWN: KeyDecision = { kind: "keep", reason: "not_shown" };
 const LATER_HOLD: KeyDecision = { kind: "keep", reason: "later_hold" };
+const MOVED: KeyDecision = { kind: "keep", reason: "moved" };
 const UNCLEAR: KeyDecision = { kind: "keep", reason: "unclear" };
 const BY_VALUE: KeyDecision = { kind: "value" };
 
@@ -79,9 +81,13 @@ export function decideKey(facts: KeyFacts): KeyDecision {
   const bySeenTime: KeyDecision = { kind: "expiry", expiries: times };
   if (record.kind === "unread")
     return mayHaveSeenTime && watch !== "renewed" && watch !== "rewritten" ? bySeenTime : NOT_SHOWN;
-  // A key that may have been gone between two writes can be a later hold's with the same end, if its value can repeat.
-  // The writes can also be those of another database, which tracking reports under the same name.
-  if (mayHaveSeenTime && (watch !== "rewritten" || isProbablyUnique(scope))) return bySeenTime;
+  if (mayHaveSeenTime) {
+    if (isProbablyUnique(scope)) return bySeenTime;
+    // A later hold can have the same value and end, such as midnight, so any write may be a handover. It can also be a
+    // write in another database, which tracking reports under the same name.
+    if (watch === "renewed" || watch === "rewritten") return UNCLEAR;
+    return watch === "unchanged" ? { kind: "untouched", expiries: times } : bySeenTime;
+  }
 
   const hasTime = expiresAt !== null && expiresAt !== NO_TTL;
   if (hasTime && (isWatchedHold || isOneOf(expiresAt, quorum?.renewedTo ?? [], EXPIRY_SPREAD_MS)))
@@ -90,8 +96,12 @@ export function decideKey(facts: KeyFacts): KeyDecision {
   if (isWatchedHold) return { kind: "untouched", expiries: hasNoTtl ? [NO_TTL] : [] };
 
   const isUnwatched = watch === "none" || (watch === "other_nodes" && quorum !== null);
-  // Comparing the expiry of a unique value would refuse every lock that is being renewed.
-  if (scope === "unique" && (isUnwatched || watch === "other_process")) return BY_VALUE;
+  if (scope === "unique" && (isUnwatched || watch === "other_process")) {
+    // A revoke is meant for a holder that renews, and lets no other holder in.
+    if (facts.isRevoke || watch === "other_nodes" || seen.length === 0) return BY_VALUE;
+    // The value only looks unique, so whoever has moved the expiry may be a later holder.
+    return !hasTime && seen.includes(NO_TTL) ? { kind: "expiry", expiries: [NO_TTL] } : MOVED;
+  }
   if (isUnwatched && expiresAt === NO_TTL && seen.includes(NO_TTL)) return { kind: "untouched", expiries: [NO_TTL] };
   return request === "unpreviewed" && seen.length === 0 ? BY_VALUE : UNCLEAR;
 }
@@ -121,8 +131,8 @@ function decideOldKey({ scope, record, expiresAt, errorMs = 0, watch, shown, has
   if (watch === "renewed" || watch === "rewritten" || expiresAt === NO_TTL) return UNCLEAR;
   if (record.kind === "shown")
     return isOneOf(expiresAt, record.expiries, errorMs + EXPIRY_TOLERANCE_MS) ? old : UNCLEAR;
-  const isAsEarlier = earlier !== undefined && isOneOf(expiresAt, [earlier.expiresAt], errorMs + earlier.errorMs);
-  return isAsEarlier || isOneOf(expiresAt, shown, EXPIRY_SPREAD_MS) ? old : UNCLEAR;
+  if (earlier !== undefined) return isOneOf(expiresAt, [earlier.expiresAt], errorMs + earlier.errorMs) ? old : UNCLEAR;
+  return isOneOf(expiresAt, shown, EXPIRY_SPREAD_MS) ? old : UNCLEAR;
 }
 
 export function isOneOf(time: number, times: readonly number[], toleranceMs: number = EXPIRY_TOLERANCE_MS): boolean {

@@ -156,7 +156,7 @@ function findException(confirmation: Confirmation, previewed: TruePreview, key: 
   const own = previewed.shown.find(({ node }) => node === key.node);
   const isRestored = key.createdAt < previewed.from;
   if (action.unguarded.some(({ node, sentAt }) => node === key.node && sentAt <= key.createdAt))
-    return "no TTL, and a handover just before an unguarded change";
+    return "a handover just before an unguarded change";
   if (isRestored && (own === undefined || truth.wasVisible(key.node, previewed.from, action.until))) return null;
   const beganWatched =
     !isRestored &&
@@ -164,19 +164,28 @@ function findException(confirmation: Confirmation, previewed: TruePreview, key: 
     !action.isDirect &&
     key.createdAt > truth.consoleStartedAt &&
     truth.wasVisible(key.node, key.createdAt - NOTICE_MS, key.createdAt + NOTICE_MS);
-  if (previewed.shown.some((each) => hasSameEnd(each, key))) {
-    if (!beganWatched) return "the same end, without a watch";
-    // Finish has readings of the old key, so only a handover that arrives with its deletion is hidden from it.
-    const isHidden = !isFinishing || action.changed.some((each) => each === key && each.changedAt === key.createdAt);
-    if (isHidden && beganAtRelease(world, action.lock, key)) return "the same end, and acquired with the release";
-  }
+  const isSameEnd = previewed.shown.some((each) => hasSameEnd(each, key));
+  const { value } = world.findSetup(action.lock);
+  if (isSameEnd && !beganWatched) return "the same end, without a watch";
+  // Only a confirmation of a value that does not look unique is guarded. Finish has readings of the old key, so only a
+  // handover that arrives with its deletion is hidden from it.
+  const isHidden = isFinishing
+    ? action.changed.some((each) => each === key && each.changedAt === key.createdAt)
+    : value === "token-like" || own === undefined || !truth.wasVisible(key.node, previewed.from, action.until);
+  if (isSameEnd && isHidden && beganAtRelease(world, action.lock, key))
+    return "the same end, and acquired with the release";
   if (isFinishing && !beganWatched && mayPassAsRenewed(world, previewed, key))
     return "a similar end, on an unread node";
+  if (isFinishing || own === undefined) return null;
+  if (beganWatched && !isSameEnd && value !== "constant" && truth.mergedAt.has(key.createdAt))
+    return "a handover that was reported as one write";
 
-  if (isFinishing || !(history.isPolled || action.isDirect) || own === undefined) return null;
-  if (world.findSetup(action.lock).value === "token-like") return "a reused token, without a watch";
+  if (!(history.isPolled || action.isDirect)) return null;
+  if (value === "token-like" && action.verb === "revoke") return "a revoke of a reused token, without a watch";
   const hasNoTtl = !Number.isFinite(key.expiresAt) && !Number.isFinite(own.expiresAt);
-  return hasNoTtl && preview.isDirect === action.isDirect ? "no TTL, without a watch" : null;
+  return hasNoTtl && (value === "token-like" || preview.isDirect === action.isDirect)
+    ? "no TTL, without a watch"
+    : null;
 }
 
 /** Whether a key on a node that the preview could not read ends within a second of a key of the previewed hold. */

@@ -47,7 +47,7 @@ export type Step = { readonly at: number } & (
   /** Who cannot reach the nodes, or what they have after a restart. */
   | {
       readonly kind: "fault";
-      readonly fault: (typeof NODE_FAULTS)[number];
+      readonly fault: (typeof NODE_FAULTS)[number] | "failover";
       readonly nodes: string;
       readonly lasts: number;
     }
@@ -167,7 +167,10 @@ function pickNodes(dice: Dice, nodeCount: number, max: number): string {
 function* listFaults(dice: Dice, nodeCount: number): Generator<Step> {
   for (const at of dice.times(5, 30)) {
     const nodes = pickNodes(dice, nodeCount, dice.chance(0.3) ? 2 * nodeCount : nodeCount / 2);
-    yield { at, kind: "fault", fault: dice.pick(NODE_FAULTS), nodes, lasts: dice.between(0.5, 25) };
+    const [picked, lasts] = [dice.pick(NODE_FAULTS), dice.between(0.5, 25)];
+    // A replica that lagged has older keys, as a snapshot does, but its uptime does not show the change.
+    const fault = picked === "snapshot" && lasts < 12 ? "failover" : picked;
+    yield { at, kind: "fault", fault, nodes, lasts };
   }
   for (const at of dice.times(40, 200))
     yield { at, kind: "console", fault: dice.pick(["restart", "stall"] as const), lasts: dice.between(0.5, 12) };

@@ -50,11 +50,11 @@ export const CI_SETUPS: readonly Setup[] = (
 ).flatMap(selectSetups);
 
 function listEvents({ nodeCount, ttl, start }: Setup, { kind, step, node }: Point): ScriptEvent[] {
-  const ofLock: ScriptEvent[] = ["handover"];
+  const ofLock: ScriptEvent[] = ["handover", "merged handover"];
   if ((ttl === "long" || ttl === "short") && start !== "leftover") ofLock.push("renewal");
   if (kind === "reply") return ofLock;
   // On one node, the waiter takes the place of a contender.
-  const ofNode: ScriptEvent[] = ["cut", "short cut", "empty restart"];
+  const ofNode: ScriptEvent[] = ["cut", "short cut", "empty restart", "failover"];
   if (nodeCount > 1) ofNode.push("restart and contender");
   // These last, so placing them at a later request would only repeat a script.
   if (kind === "pause") ofNode.push("moved name", "moved name and reconnect", "maxclients");

@@ -46,9 +46,13 @@ export interface Setup extends Omit<LockSetup, "name"> {
 /** These happen before a request or in a pause, and some also between a request and its reply. */
 export type NodeEvent =
   | "handover"
+  /** Tracking reports the release and the acquire as one write. */
+  | "merged handover"
   | "renewal"
   | "empty restart"
   | "restart and contender"
+  /** The promoted replica lacks the key, and a waiter writes its own there as the holder renews on the other nodes. */
+  | "failover"
   | "cut"
   | "short cut"
   /** New connections reach another server from now on. In the second event, the one for changes is among them. */
@@ -272,10 +276,10 @@ class Player {
 
   #play(event: ScriptEvent, master: SimulatedMaster): void {
     const { world } = this;
-    if (event === "handover") {
-      this.#release();
-      this.#acquire();
-    } else if (event === "renewal") this.#renew();
+    if (event === "handover") this.#handOver();
+    else if (event === "merged handover") world.mergeReports(() => this.#handOver());
+    else if (event === "failover") this.#failOver(master);
+    else if (event === "renewal") this.#renew();
     else if (event === "cut") this.#reconnections.push(world.cut(master));
     else if (event === "moved name" || event === "moved name and reconnect")
       world.moveName(master, event !== "moved name");
@@ -287,6 +291,21 @@ class Player {
       if (event === "restart and contender") world.leaveKeys({ ...this.#createApplication(), nodes: master.id });
       this.#wakeWaiter();
     }
+  }
+
+  #handOver(): void {
+    this.#release();
+    this.#acquire();
+  }
+
+  #failOver(master: SimulatedMaster): void {
+    const { nodeCount, ttl, start } = this.#script;
+    this.world.restartEmpty(master, true);
+    if (nodeCount > 1) {
+      if ((ttl === "long" || ttl === "short") && start !== "leftover") this.#renew();
+      this.world.leaveKeys({ ...this.#createApplication(), nodes: master.id });
+    }
+    this.#wakeWaiter();
   }
 
   #reconnect(): void {

@@ -86,6 +86,8 @@ export class Truth {
   readonly removals: TrueRemoval[] = [];
   /** The later holds that a force-expire took for the previewed one, as docs/limits.md allows. Finishing it may delete their keys. */
   readonly mistakenHolds = new Set<string>();
+  /** When a release and an acquire were reported as one write. */
+  readonly mergedAt = new Set<number>();
   readonly revokes: TrueRemoval[] = [];
   /** By `TrueKey.hold`. */
   readonly holders = new Map<string, TrueHolder>();

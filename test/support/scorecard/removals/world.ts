@@ -144,13 +144,19 @@ export class World {
     this.#routings.set(master.id, { ...this.findRouting(master), isFull: true });
   }
 
-  /** The node is back at once. */
-  restartEmpty({ id }: SimulatedMaster): void {
+  /** The node is back at once, after a restart or as a replica that had none of the keys. */
+  restartEmpty({ id }: SimulatedMaster, isFailover = false): void {
     const period = { from: this.now, until: this.now + RECOVERY_MS };
     this.truth.gaps.push({ ...period, nodes: id });
     this.truth.partitions.push(period);
     this.simulation.stopNodes(id);
-    this.simulation.startNodes(id, { isEmpty: true });
+    this.simulation.startNodes(id, { isEmpty: true, isFailover });
+  }
+
+  /** Each node reports these changes of a key as one. */
+  mergeReports(change: () => void): void {
+    this.truth.mergedAt.add(this.now);
+    this.simulation.masters.reduce((inner, master) => () => master.runInOneCycle(inner), change)();
   }
 
   /** One attempt of a new worker, which neither renews nor releases by itself. @returns null if it is refused */
@@ -224,11 +230,11 @@ export class World {
     const masters = this.simulation.masters.filter(({ id }) => wanted.includes(id) && !this.#failing.has(id));
     const nodes = masters.map(({ id }) => id).join("");
     for (const node of nodes) this.#failing.add(node);
-    if (fault === "snapshot") {
+    if (fault === "snapshot" || fault === "failover") {
       for (const master of masters) master.cutReplication();
       await this.pause(lasts);
     }
-    const isRestart = fault === "data" || fault === "snapshot" || fault === "empty";
+    const isRestart = fault === "data" || fault === "snapshot" || fault === "empty" || fault === "failover";
     const length = isRestart ? Math.min(lasts, 8) : lasts;
     const period = { from: this.now, until: this.now + 1000 * length + RECOVERY_MS };
     if (fault !== "application") this.truth.gaps.push({ ...period, nodes });
@@ -241,7 +247,11 @@ export class World {
     else setCut(true);
     await this.pause(length);
     if (isRestart)
-      this.simulation.startNodes(nodes, { isEmpty: fault === "empty", isFromSnapshot: fault === "snapshot" });
+      this.simulation.startNodes(nodes, {
+        isEmpty: fault === "empty",
+        isFromSnapshot: fault === "snapshot",
+        isFailover: fault === "failover",
+      });
     else setCut(false);
     for (const node of nodes) this.#failing.delete(node);
   }

@@ -9,6 +9,7 @@ const READINGS = [NO_TTL, SEEN, SEEN + 1, SEEN + 2, SEEN + 900, SEEN + 1100, REN
 
 const INPUTS: { [Name in keyof Omit<KeyFacts, "errorMs">]: readonly KeyFacts[Name][] } = {
   request: ["previewed", "unpreviewed", "any", "finish"],
+  isRevoke: [false],
   scope: ["engine", "unique", "random", "reusable", "constant"],
   record: [
     { kind: "shown", expiries: [SEEN] },
@@ -101,7 +102,8 @@ describe("in every combination of inputs", () => {
         if (!isChecked(facts)) return true;
         if (facts.request === "unpreviewed") return facts.scope !== "constant" || listRecorded(facts).length === 0;
         const isUnwatched = ["none", "other_nodes", "other_process"].includes(facts.watch);
-        return facts.request === "previewed" && facts.scope === "unique" && isUnwatched;
+        const hasNoOtherCheck = facts.watch === "other_nodes" || listRecorded(facts).length === 0;
+        return facts.request === "previewed" && facts.scope === "unique" && isUnwatched && hasNoOtherCheck;
       },
     );
   });
@@ -122,7 +124,8 @@ describe("in every combination of inputs", () => {
         if (request === "unpreviewed") return false;
         // Writes in another database look like a release and an acquire.
         const mayHaveEnded =
-          watch === "ended" || (watch === "rewritten" && ["reusable", "constant"].includes(facts.scope));
+          watch === "ended" ||
+          (["renewed", "rewritten"].includes(watch) && ["reusable", "constant"].includes(facts.scope));
         return watch === "unchanged" || (expiresAt !== NO_TTL && !mayHaveEnded && !hasLaterHold);
       },
       (decision, { expiresAt }) => changes(decision, expiresAt as number),
@@ -137,6 +140,31 @@ describe("in every combination of inputs", () => {
         ["reusable", "constant"].includes(facts.scope) &&
         facts.quorum === null,
       stays,
+    );
+  });
+
+  test("a watched value that can repeat and has the shown end goes only if nobody has written it", () => {
+    expectAlways(
+      (facts) =>
+        isConfirmation(facts) &&
+        ["reusable", "constant"].includes(facts.scope) &&
+        ["unchanged", "renewed", "rewritten"].includes(facts.watch) &&
+        isNear(facts.expiresAt, listRecorded(facts), 1),
+      ({ kind }, { watch }) => kind === (watch === "unchanged" ? "untouched" : "keep"),
+    );
+  });
+
+  test("an unwatched unique value whose expiry has moved can be revoked, but not force-expired", () => {
+    expectAlways(
+      (facts) =>
+        isConfirmation(facts) &&
+        facts.scope === "unique" &&
+        ["none", "other_process"].includes(facts.watch) &&
+        facts.expiresAt === RENEWED &&
+        listRecorded(facts).length > 0 &&
+        facts.quorum === null &&
+        !facts.hasLaterHold,
+      (decision, facts) => stays(decision) && decideKey({ ...facts, isRevoke: true }).kind === "value",
     );
   });
 
@@ -170,7 +198,7 @@ describe("in every combination of inputs", () => {
         const { record, expiresAt, watch, shown, hasLaterHold } = facts;
         const isRecorded =
           record.kind === "unread"
-            ? isNear(expiresAt, shown, 1000) || (record.earlier !== undefined && isNear(expiresAt, [EARLIER], 20))
+            ? isNear(expiresAt, record.earlier ? [EARLIER] : shown, record.earlier ? 20 : 1000)
             : isNear(expiresAt, listRecorded(facts), 1);
         if (!isRecorded || hasLaterHold || ["ended", "renewed", "rewritten"].includes(watch)) return stays(decision);
         return decision.kind === "expiry" && decision.expiries.join() === `${expiresAt}`;
