@@ -42,14 +42,16 @@ export function updateMembers(
   });
   const added = followed.filter((hold) => !kept.some((member) => member.since !== null && isSame(hold, member)));
   const last = countJoined({ members });
-  // The first ones have the number 0, so an alert that an earlier version announced gains nothing.
-  const joined = added.map((hold, index) => ({ ...hold, since: now, number: members ? last + index + 1 : 0 }));
+  // The number 0 is no news: for the first holds, also of an earlier version's alert, and those that were only counted.
+  const isNew = ({ isProven }: Hold): boolean =>
+    members !== undefined && (holdCount === undefined || isProven === true);
+  const joined = added.map((hold, index) => ({ ...hold, since: now, number: isNew(hold) ? last + index + 1 : 0 }));
   const all = [...kept, ...joined];
   const dropped = all.filter(({ since }) => since === null).slice(0, Math.max(0, all.length - MEMBERS_MAX));
   const isCounted = holds !== undefined && holds.count > FOLLOWED_MAX;
   return {
     members: all.filter((member) => !dropped.includes(member)),
-    holdCount: holds === undefined || isCounted ? (holds?.count ?? holdCount) : undefined,
+    holdCount: isCounted ? holds.count : undefined,
   };
 }
 
@@ -60,7 +62,7 @@ export function closeAbsent({ members }: StoredAlert): Pick<StoredAlert, "member
 
 /** The number of the latest member. */
 export function countJoined({ members = [] }: Pick<StoredAlert, "members">): number {
-  return members.at(-1)?.number ?? 0;
+  return Math.max(0, ...members.map(({ number }) => number));
 }
 
 /** The members that a channel has not been told of, including those that have left since. */

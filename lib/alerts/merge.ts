@@ -67,7 +67,11 @@ function dropRepeats(messages: readonly Message[], storedIds: ReadonlySet<string
     const isRelated = (other: Message): boolean =>
       other.alertId !== undefined && other.alertId === message.alertId && other.webhook === message.webhook;
     const previous = kept.filter((other) => isRelated(other) && (other.nextAt !== null || isDelivered(other))).at(-1);
-    const isRepeat = previous?.event === message.event && storedIds.has(previous.id) !== storedIds.has(message.id);
+    const isAlike =
+      previous?.event === message.event &&
+      message.event !== "missed" &&
+      (previous.revision ?? 0) === (message.revision ?? 0);
+    const isRepeat = isAlike && storedIds.has(previous.id) !== storedIds.has(message.id);
     const isOutdated = messages.some(
       (other) => isRelated(other) && isDelivered(other) && orderOf(other) > orderOf(message),
     );

@@ -8,12 +8,19 @@ const TITLES_MAX = 10;
  * Adds an alert that ended before a webhook could be told of it to that webhook's pending summary.
  *
  * The summary gets a new ID, since the old one may be on its way.
+ *
+ * @param untold the alert's first message and its updates
  */
-export function withMissed(messages: readonly Message[], alert: Message, now: number): Message[] {
+export function withMissed(messages: readonly Message[], untold: readonly Message[], now: number): Message[] {
+  const [alert] = untold;
+  if (alert === undefined) return [...messages];
   const { webhook, cause, since } = alert;
   const pending = messages.find((each) => each.event === "missed" && each.webhook === webhook && each.nextAt !== null);
   const count = (pending?.missed?.count ?? 0) + 1;
-  const titles = [...new Set([...(pending?.missed?.titles ?? []), alert.title])].slice(0, TITLES_MAX);
+  const titles = [...new Set([...(pending?.missed?.titles ?? []), ...untold.map(({ title }) => title)])].slice(
+    0,
+    TITLES_MAX,
+  );
   const summary: Message = {
     id: randomUUID(),
     alertId: "missed",

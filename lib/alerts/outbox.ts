@@ -228,7 +228,11 @@ export function withResults(messages: readonly Message[], results: Results, now:
     // The receiver of an update knows that the alert fired, so it still needs the end.
     const dropped = sequence.slice(0, message.isUpdate ? endIndex : endIndex + 1);
     after = after.map((each) => (dropped.includes(each) ? { ...each, nextAt: null, failure: message.failure } : each));
-    after = withMissed(after, message, now);
+    after = withMissed(
+      after,
+      dropped.filter(({ event }) => event === "began"),
+      now,
+    );
   }
   return after;
 }
@@ -239,7 +243,7 @@ export function withNews(messages: readonly Message[], news: readonly News[], no
   const done = messages.filter(({ nextAt }) => nextAt === null);
   let all = [...done.slice(-DONE_MAX), ...waiting];
   for (const message of news.map((each) => createMessage(each, now)))
-    all = message.event === "missed" ? withMissed(all, message, now) : [...all, message];
+    all = message.event === "missed" ? withMissed(all, [message], now) : [...all, message];
   return all;
 }
 

@@ -4,7 +4,7 @@ import type { Finding } from "./facts";
 import { closeAbsent, countJoined, listUntold, updateMembers } from "./members";
 import { listNotices, type Notice, summarize } from "./notices";
 import type { ObservedProblems } from "./problems";
-import { countLocks, isOpen, listResources, type StoredAlert, type Told } from "./state";
+import { isOpen, listResources, type StoredAlert, type Told } from "./state";
 import { findSuccessor } from "./successor";
 
 /** Where messages go: a webhook, or the browsers. */
@@ -227,7 +227,14 @@ function describeTold(alert: StoredAlert, at: number): Partial<Told> {
   const { growth, title, members } = alert;
   if (members === undefined) return { at, growth };
   const hasProof = members.some(({ isProven, since }) => isProven && since !== null);
-  return { at, growth, title, joined: countJoined(alert), holdCount: countLocks(alert), ...(hasProof && { hasProof }) };
+  return {
+    at,
+    growth,
+    title,
+    joined: countJoined(alert),
+    holdCount: alert.holdCount ?? 0,
+    ...(hasProof && { hasProof }),
+  };
 }
 
 /** A further message about an alert. Its end has the title that the channel knows, not that of a lock that joined since. */
@@ -278,8 +285,8 @@ export function lookedAt(
   const { overflow, holds, ...problem } = finding;
   // Holds that leave lower the number above which the alert has gained some.
   const lowered = Object.entries(alert.told).map(([id, told]) => {
-    const isLower = holds !== undefined && holds.count < (told.holdCount ?? 0);
-    return [id, isLower ? { ...told, holdCount: holds.count } : told];
+    const least = alert.goneAt === null ? (holds?.count ?? 0) : 0;
+    return [id, least < (told.holdCount ?? 0) ? { ...told, holdCount: least } : told];
   });
   const { title, since, goneAt, ending, occurrences = [] } = alert;
   const earlier = goneAt === null ? (alert.allResources ?? []) : [];

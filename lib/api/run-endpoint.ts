@@ -70,7 +70,12 @@ export async function runEndpoint<C extends Context>(
     headers: raw.headers,
     signal: raw.signal,
   };
-  checkNames(endpoint, endpoint.changes?.names(input, context) ?? [], context.caller);
+  const names = endpoint.changes?.names(input, context) ?? [];
+  checkNames(endpoint, names, context.caller);
+  if (
+    names.some((name) => typeof name === "string" && (context.cluster?.inventory.names.unmask(name) ?? name) !== name)
+  )
+    throw new AppError("invalid_request", "This name has a masked session ID. Open the lock, and use its real name.");
   const { person } = context.caller;
   try {
     const asked = endpoint.method === "GET" ? unmaskNames(input, context) : input;

@@ -19,11 +19,20 @@ export async function claimDatabase(store: Store, urls: readonly string[], dataD
   const stored = await readValue(store.database, UNNAMED_NODES);
   if (stored === value) return;
   const previous: readonly string[] = JSON.parse(stored ?? value);
-  if (!previous.some((address) => current.includes(address)))
+  if (!previous.some((address) => current.includes(address)) && (await hasRecords(store)))
     throw new BootError(explainOtherNodes(previous, current, resolve(/* turbopackIgnore: true */ dataDir)));
   await store
     .write((transaction) => writeValue(transaction, { name: UNNAMED_NODES, value }))
     .catch((error) => log("warn", "The addresses of the nodes could not be stored.", {}, error));
+}
+
+/** False after a start with a mistyped address, which saw no lock. A change of a rule is an action too. */
+async function hasRecords({ database, owner }: Store): Promise<boolean> {
+  for (const table of ["actions", "holds", "problem_holds"] as const) {
+    const query = database.selectFrom(table).select("cluster").where("cluster", "=", owner.cluster).limit(1);
+    if ((await query.executeTakeFirst()) !== undefined) return true;
+  }
+  return false;
 }
 
 /** Lets the next start use the database with any nodes. */

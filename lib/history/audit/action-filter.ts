@@ -77,7 +77,9 @@ function hasWord(build: Build, word: string, hidesKeys: boolean): Expression<Sql
     hidesKeys ? build.and([isIn(column), build.not(mayNameSession(column))]) : isIn(column);
   const others = build.selectFrom("action_resources").select("action_seq").where(isInName("resource"));
   return build.or([
-    ...["person", "reason", "outcome"].map((column) => isIn(column)),
+    ...["person", "outcome"].map((column) => isIn(column)),
+    // The reason of an action on a session's lock may have the bare ID.
+    hidesKeys ? build.and([isInName("reason"), build.not(mayNameSession("target"))]) : isIn("reason"),
     hidesKeys ? build.and([isInName("target"), build("action", "not in", PATTERN_ACTIONS)]) : isIn("target"),
     // `force-expire`, as the pages write it, is `lock.force_expired`.
     isIn("action", pattern.replaceAll("-", "\\_")),

@@ -30,7 +30,14 @@ type MaySee = (name: string) => boolean;
  * @param maySee accepts the names that stay readable
  */
 export function maskSessions(text: string, maySee: MaySee = () => false): string {
-  return MAY_NAME_SESSION.test(text) ? text.replace(/\S{20,}/g, (word) => maskWord(word, maySee)) : text;
+  if (!MAY_NAME_SESSION.test(text)) return text;
+  const masked = text.replace(/\S{20,}/g, (word) => maskWord(word, maySee));
+  if (masked === text) return text;
+  // The same ID may also stand alone.
+  return masked.replace(RUN, (run) => {
+    const { core } = findCore(run);
+    return masked.includes(hideId(core)) ? run.replace(core, hideId(core)) : run;
+  });
 }
 
 function maskWord(word: string, maySee: MaySee): string {
@@ -49,11 +56,20 @@ function maskName(name: string, maySee: MaySee): string {
 
 function maskRun(run: string): string {
   if (MASKED.test(run)) return run;
-  const start = LEADING_WORDS.exec(run)?.[0].length ?? 0;
-  const core = run.slice(start).replace(TRAILING_WORDS, "");
+  const { start, core } = findCore(run);
   const isRandom = UUID.test(core) || isScrambled(core) || (/[a-z\d]{12}/i.test(core) && !WORDS.test(core));
   if (core.length < RANDOM_LENGTH_MIN || !isRandom) return run;
-  return `${run.slice(0, start)}hidden-${hash("sha256", core).slice(0, 12)}${run.slice(start + core.length)}`;
+  return `${run.slice(0, start)}${hideId(core)}${run.slice(start + core.length)}`;
+}
+
+/** A run without the words around it. */
+function findCore(run: string): { readonly start: number; readonly core: string } {
+  const start = LEADING_WORDS.exec(run)?.[0].length ?? 0;
+  return { start, core: run.slice(start).replace(TRAILING_WORDS, "") };
+}
+
+function hideId(id: string): string {
+  return `hidden-${hash("sha256", id).slice(0, 12)}`;
 }
 
 /** `maskSessions` for every text in plain data. Parts without a session's name keep their identity. */
@@ -65,13 +81,23 @@ export function maskSessionsIn<Data>(data: Data, maySee?: MaySee): Data {
     return items.every((item, index) => item === data[index]) ? data : (items as Data);
   }
   if (Object.getPrototypeOf(data) !== Object.prototype) return data;
-  let result = data;
-  for (const [field, value] of Object.entries(data)) {
-    // A cursor is opaque, and must come back unchanged.
-    const masked: unknown = field === "nextCursor" ? value : maskSessionsIn(value, maySee);
+  let result = withoutBareIds(data, maySee);
+  for (const [field, value] of Object.entries(result)) {
+    // A cursor is opaque, and must come back unchanged. A runbook's address is an admin's, and names no lock.
+    const masked: unknown = field === "nextCursor" || field === "runbookUrl" ? value : maskSessionsIn(value, maySee);
     if (!Object.is(masked, value)) result = { ...result, [field]: masked };
   }
   return result;
+}
+
+/** Masks the ID of an action's target in its other texts too, such as the reason, where no word shows what it is. */
+function withoutBareIds<Data extends object>(data: Data, maySee?: MaySee): Data {
+  const { target, resource = target } = data as { readonly target?: unknown; readonly resource?: unknown };
+  if (typeof resource !== "string" || maskSessions(resource, maySee) === resource) return data;
+  const ids = (resource.match(RUN) ?? []).flatMap((run) => (maskRun(run) === run ? [] : findCore(run).core));
+  const hide = (_: string, value: unknown): unknown =>
+    typeof value === "string" ? ids.reduce((text, id) => text.replaceAll(id, hideId(id)), value) : value;
+  return JSON.parse(JSON.stringify(data, hide));
 }
 
 /** Data as one reader may see it. */

@@ -82,6 +82,38 @@ test("a first proven overlap is sent at once, although a possible one has just b
   ]);
 });
 
+test("an alert that only loses locks, or keeps its many overlaps, is not sent again", async () => {
+  const { world } = await start();
+  const often = overlap(world, "lock:export", true);
+  world.incidents = createNames("incident", 13).map((id) => ({
+    ...often,
+    id,
+    first: { ...often.first, promisedUntil: null },
+  }));
+  for (const count of [20, 12, 3]) {
+    world.issues = stuck(createNames("lock:job", count));
+    await world.advance(3 * MINUTE_MS);
+  }
+  expect(world.events).toEqual(["began", "began"]);
+  world.issues = stuck(createNames("lock:job", 13));
+  await world.advance(2 * MINUTE_MS);
+  expect(world.messages.at(-1)).toBe("began 13 stuck locks: lock:job:*");
+});
+
+test("the summary after an outage has a proof that came in an update", async () => {
+  const { world } = await start();
+  world.answer(503);
+  for (const [resource, isProven] of [
+    ["lock:export", false],
+    ["billing:nightly", true],
+  ] as const) {
+    world.incidents = [...world.incidents, overlap(world, resource, isProven)];
+    await world.advance();
+  }
+  await world.advance(25 * MINUTE_MS);
+  expect(world.received().at(-1)).toMatchObject({ event: "missed", text: expect.stringContaining("billing:nightly") });
+});
+
 test("Alertmanager gets each update as a new label set, and the end of all", async () => {
   const { world } = await start({ form: "alertmanager" });
   const firing = () => {

@@ -95,13 +95,27 @@ test("the lock alerts, and neither the message nor the issue has the ID", async 
   expect(JSON.stringify(await call("operator", "causes"))).toContain(NAME);
 });
 
+test("a change refuses the masked name, which is no key", async () => {
+  const { locks } = await call("viewer", "locks?q=PHPREDIS");
+  const body = { fingerprint: locks[0].holder.fingerprint, reason: "Its request has ended" };
+  const path = `locks/${locks[0].pathId}/force-expire`;
+  const response = await callApi(path, { headers: await cookieOf("operator"), method: "POST", body });
+  expect((await response.json()).error.message).toContain("use its real name");
+});
+
 test("the audit log has the ID only for operators", async () => {
   const path = `locks/${codedIdOf(NAME)}`;
-  const body = { fingerprint: (await call("operator", path)).holder.fingerprint, reason: "Its request has ended" };
+  const body = {
+    fingerprint: (await call("operator", path)).holder.fingerprint,
+    reason: `The request of ${SECRET} has ended`,
+  };
   const { holdId } = await call("operator", `${path}/force-expire`, { ...body, dryRun: true });
   await call("operator", `${path}/force-expire`, { ...body, holdId });
   expect((await call("operator", "audit?q=k3j9")).entries[0]).toMatchObject({ target: NAME });
   expectMasked(await call("viewer", "audit"));
   expectMasked(await call("viewer", "history"));
   expect((await call("viewer", "audit?q=k3j9")).entries).toEqual([]);
+  expect((await call("viewer", "audit?q=k3j9")).entries).toEqual([]);
+  expect((await call("viewer", "history?q=k3j9")).events).toEqual([]);
+  for (const list of ["audit", "history"]) expect(JSON.stringify(await call("viewer", list))).not.toContain(SECRET);
 });

@@ -52,6 +52,12 @@ test("the data of 0.13 opens, is refused to other nodes, and follows nodes that 
   expect((await visit(folder, shop)).audit).not.toEqual([]);
 });
 
+test("a mistyped first address can simply be corrected", async () => {
+  const folder = join(cli.folder, "mistyped");
+  await visit(folder, { REDLOCK_NODES: `${cli.servers[0]?.url}/15` });
+  expect(await visit(folder, { REDLOCK_NODES: cli.servers[0]?.url })).toMatchObject({ rules: [] });
+});
+
 test("one node in common is enough, and a backup can be restored for other nodes", async () => {
   const [a, b, c] = cli.servers.map(({ url }) => url);
   const [folder, restored] = [join(cli.folder, "first"), join(cli.folder, "restored")];

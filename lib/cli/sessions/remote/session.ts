@@ -2,6 +2,7 @@ import * as z from "zod";
 import { type Call, checkNames, checkPermission, createCaller, findEndpoint } from "@/lib/api/run-endpoint";
 import { readSettings } from "@/lib/config";
 import { AppError, type LockDetail, meSchema, resourceIdOf, sendInBatches } from "@/lib/contract";
+import { maskSessions } from "@/lib/locks";
 import type { Arguments, Command } from "../../command";
 import { plain } from "../../output/text";
 import { containsText, quoteName } from "../../resource";
@@ -52,7 +53,8 @@ export async function openRemoteSession(url: string, command: Command, given: Ar
   const suggestedUrl = named?.kind === "conflict" || conflict !== null ? URL_PLACEHOLDER : url;
   const readLock = async (resource: string): Promise<LockDetail> => {
     const lock = await call("GET /locks/{id}", { params: { id: resourceIdOf(resource) } });
-    if (lock.resource === resource) return lock;
+    // Either side may have a session's name with its ID masked.
+    if (maskSessions(lock.resource) === maskSessions(resource)) return lock;
     throw new ConsoleError("unknown", `${url} did not answer for this lock. A proxy may have changed the path.`);
   };
   const cluster = clusters.length > 1 || "cluster" in given.values ? id : null;

@@ -61,7 +61,7 @@ export async function previewMatches<Result extends ItemResult>(
   return {
     matches,
     dryRuns: new Map(results.map((result, index) => [items[index]?.resource ?? "", result])),
-    rechecked: rechecked.locks,
+    rechecked: rechecked.locks.filter(({ resource }) => !isOtherCase(resource)),
     excluded: found.excluded ?? [],
     otherCase: listed.length - matches.length,
     beyondLimit: found.total - found.locks.length,
