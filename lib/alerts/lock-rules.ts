@@ -214,7 +214,11 @@ function problemOf(kind: Kind, issue: IssueFacts, facts: Facts, isCovered: (name
       .trim(),
     page: locks === 1 && first !== undefined ? getLockPath(first.id) : `/?cause=${id}`,
     scope: describeScope(issue.locks, isCovered),
-    holds: describeHolds(issue.locks, isCovered),
+    // An evaluation must not visit every lock of a large issue.
+    holds:
+      issue.locks.length > FOLLOWED_MAX
+        ? { followed: [], count: issue.locks.length }
+        : describeHolds(issue.locks, isCovered),
     ...followLocks(kind, items, locks, facts),
   };
 }
