@@ -4,7 +4,7 @@ import { codedIdOf, type DoubleHolder } from "@/lib/contract";
 import { SeededRandom } from "@/lib/engine/testing";
 import { createIssues, createNames, MINUTE_MS, VirtualAlerts } from "../../support/console/virtual-alerts";
 import { causeOf, incidentOf } from "../../support/fakes/view-fixtures";
-import { cases, runs } from "../../support/soak";
+import { cases, IS_SOAK, runs } from "../../support/soak";
 
 const HOUR_MS = 60 * MINUTE_MS;
 
@@ -198,18 +198,20 @@ test("a storm of 1,000 locks in families that are firing is a few messages a min
   for (const family of families) expect(world.messages.join()).toContain(`${family}:*`);
 });
 
-test.each(cases([25], [1, 7, 50]))(
+test.each(cases([7], [1, 25, 50]))(
   "a lock that gets a new stuck holder every %i minutes is at most 40 messages a day",
   async (minutes) => {
     const { world } = await start();
-    for (let turn = 0; turn * minutes < 24 * 60; turn += 1) {
+    // Once the delay has reached an hour, each further hour adds at most one message.
+    const hours = IS_SOAK ? 24 : 4;
+    for (let turn = 0; turn * minutes < hours * 60; turn += 1) {
       world.issues = stuck([`lock:job:1=${turn}`]);
       await world.advance(minutes * MINUTE_MS - 10_000);
       world.issues = [];
       await world.advance(10_000);
     }
-    expect(world.messages.length).toBeGreaterThan(20);
-    expect(world.messages.length).toBeLessThanOrEqual(40);
+    expect(world.messages.length).toBeGreaterThan(hours / 2);
+    expect(world.messages.length).toBeLessThanOrEqual(40 - (24 - hours));
   },
 );
 

@@ -8,7 +8,7 @@ test.each(["orders:42", "it's $HOME; `ls`", 'a "b" \\ c', "--holder", "~tilde", 
   "a shell gives the command the lock %j that the dialog shows",
   (resource) => {
     const { container, unmount } = render(<CommandLine commands={[["show", lockWord(resource)]]} />);
-    const [, , ...words] = (container.querySelector("code")?.textContent ?? "").split(" ");
+    const [, , , ...words] = (container.querySelector("code")?.textContent ?? "").split(" ");
     const script = `set -- ${words.join(" ")}; printf '%s' "$2"`;
     expect(resourceOf(execFileSync("sh", ["-c", script], { encoding: "utf8" }))).toBe(resource);
     expect(words.slice(-2)).toEqual(["--url", location.origin]);
