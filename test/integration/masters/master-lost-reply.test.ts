@@ -45,8 +45,10 @@ describe("a lost reply", () => {
     const proxy = await world.proxy(server);
     const node = await world.connected(proxy.url);
     proxy.holdExisting("replies");
+    // The node reconnects by itself, so polling can miss the time in which it is down.
+    const lost = new Promise<void>((resolve) => node.onChange(() => node.status().state === "down" && resolve()));
     proxy.cutClients();
-    await until(() => node.status().state === "down", "the connection to be lost");
+    await lost;
     await node.release({ ...RELEASE, keepTryingForMs: 1 });
     await until(() => node.status().state === "up", "the connection to be back");
     expect(node.outstandingReleases).toBe(0);
