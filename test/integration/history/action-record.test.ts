@@ -60,6 +60,22 @@ describeStores("a record", (newPlace) => {
     await record.close();
   });
 
+  test("finds no part of a session's ID for a reader who sees it masked", async () => {
+    const id = "k3j9v0q8m2n7b5c1x4z6l8p0rt";
+    const name = `PHPREDIS_SESSION:${id}_LOCK`;
+    const record = await recordAt(await newPlace());
+    await record.append(entry("target", { target: name }));
+    await record.append(entry("no prefix", { target: `${id}_LOCK` }));
+    await record.append(entry("second lock", { details: { resources: ["orders:42", name] } }));
+    await record.append(entry("name in reason", { reason: `Waited for ${name}` }));
+    await record.append(entry("ID in reason", { target: name, reason: `The request of ${id} has ended` }));
+    await record.append(entry("plain target", { target: "orders:k3j9", reason: null }));
+    await record.append(entry("plain reason", { reason: "Ticket K3J9" }));
+    expect(await idsOf(record, { q: "k3j9" })).toHaveLength(7);
+    expect(await idsOf(record, { q: "k3j9", maySee: () => false })).toEqual(["plain reason", "plain target"]);
+    await record.close();
+  });
+
   test("shows what two consoles wrote at the same time, once", async () => {
     const place = await newPlace();
     const records = [await recordAt(place), await recordAt(place)];

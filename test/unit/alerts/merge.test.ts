@@ -38,6 +38,24 @@ test.for<[string, Message[], Message[], string[]]>([
     [{ ...sent("began", 1), failure: "Timeout." }],
     ["began 2"],
   ],
+  [
+    "an update is no repeat of the first message",
+    [pending("began", 2, { isUpdate: true, revision: 1 })],
+    [sent("began", 1)],
+    ["began 2"],
+  ],
+  [
+    "the same update is sent once",
+    [pending("began", 2, { isUpdate: true, revision: 1 })],
+    [{ ...sent("began", 1), isUpdate: true, revision: 1 }],
+    [],
+  ],
+  [
+    "each console's summary of missed alerts is kept",
+    [pending("missed", 2, { alertId: "missed" })],
+    [pending("missed", 1, { alertId: "missed" })],
+    ["missed 1", "missed 2"],
+  ],
   ["webhooks are independent", [pending("began", 2, { webhook: "b" })], [sent("began", 1)], ["began 2"]],
 ])("%s, whichever console recovers first", ([, one, other, expected]) => {
   for (const [local, stored] of [
