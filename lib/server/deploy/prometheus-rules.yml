@@ -8,7 +8,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: Clients cannot acquire locks{{ with $labels.cluster }} in cluster {{ . }}{{ end }}.
+          summary: Clients cannot acquire locks{{ with or $labels.exported_cluster $labels.cluster }} in cluster {{ . }}{{ end }}.
           description: Redis refuses writes, or a console cannot reach it. The Nodes page shows the fault.
 
       # Drained and quarantined nodes count as available: clients without the restart guard still use them.
@@ -17,7 +17,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: One more node failure will block all locking{{ with $labels.cluster }} in cluster {{ . }}{{ end }}.
+          summary: One more node failure will block all locking{{ with or $labels.exported_cluster $labels.cluster }} in cluster {{ . }}{{ end }}.
           description: The Nodes page shows the fault. Do not restart other nodes until it is fixed.
 
       # A force-expire counts only if the old holder shows activity afterwards.

@@ -57,6 +57,11 @@ function familiesOf({ status, inventory, tally, config, alerts, recorder }: Metr
       "1 while the console's database can be read and written.",
       Number(now.databaseOutage === undefined),
     ),
+    gauge(
+      "redlock_audit_log_large",
+      "1 while the audit log alone exceeds SQLite's default size limit, which does not trim it.",
+      Number(now.largeAuditLog !== undefined),
+    ),
     ...lockFamilies(inventory),
     ...alertFamilies(alerts.counts()),
     ...countedFamilies(tally),

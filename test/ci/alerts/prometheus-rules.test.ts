@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
+import { DASHBOARD, evaluate, interpolate } from "../../support/console/prometheus";
 
 const RULES = "lib/server/deploy/prometheus-rules.yml";
 const CASES = "test/support/console/prometheus-cases.yml";
@@ -23,6 +24,25 @@ test("every rule has a case in which it fires and one in which it does not", () 
     const outcomes = cases.filter((each) => each.alertname === alert).map((each) => each.exp_alerts.length > 0);
     expect(new Set(outcomes), alert).toEqual(new Set([true, false]));
   }
+});
+
+test("the dashboard keeps a console's clusters apart when the target has its own cluster label", () => {
+  const scrape = [
+    'redlock_spare_nodes{cluster="kubernetes",exported_cluster="shop"} -1',
+    'redlock_spare_nodes{cluster="kubernetes",exported_cluster="mail"} 1',
+    'redlock_alerts{cluster="kubernetes",exported_cluster="shop",cause="stuck"} 2',
+    'redlock_reading_complete{cluster="kubernetes",exported_cluster="mail"} 1',
+  ].join("\n");
+  const tiles = DASHBOARD.panels.filter(({ type }) => type === "stat").slice(0, 2);
+  const queries = tiles.map(({ targets: [first] }) => interpolate(first?.expr ?? ""));
+  const [canLock, stuck] = evaluate({ a: [[5, scrape]] }, 3, queries).map((samples, index) => {
+    const texts = tiles[index]?.fieldConfig.defaults.mappings?.[0]?.options;
+    return Object.fromEntries(
+      samples.map(({ labels, value }) => [labels.exported_cluster, texts?.[value]?.text ?? value]),
+    );
+  });
+  expect(canLock).toEqual({ shop: "No", mail: "Yes" });
+  expect(stuck).toEqual({ shop: 2, mail: 0 });
 });
 
 test.each([

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { createFigures } from "@/lib/history/holds/figures";
 import { getCluster, metrics } from "@/lib/server";
+import { metricsOf } from "@/lib/server/telemetry/metrics";
 import { apiConsole } from "../../support/console/api-console";
 import { withMarkedText } from "../../support/marked-text.mjs";
 import { ownName } from "../../support/own-name";
@@ -13,7 +14,7 @@ const RULES = "lib/server/deploy/prometheus-rules.yml";
 const DASHBOARD = "lib/server/deploy/grafana-dashboard.json";
 const PAGE = resolve("docs/monitoring.md");
 /** Labels that Prometheus or `REDLOCK_CLUSTERS` adds. */
-const ADDED = ["cluster", "job", "instance", "pod"];
+const ADDED = ["cluster", "exported_cluster", "job", "instance", "pod"];
 const { acquire } = apiConsole(3);
 
 /** The expressions of PromQL in a file. */
@@ -99,4 +100,11 @@ test("docs/monitoring.md has the current table of metrics; `--update` writes it"
   });
   const table = ["| Metric | Meaning |", "|---|---|", ...rows].join("\n");
   await expect(withMarkedText(readFileSync(PAGE, "utf8"), "metrics", table)).toMatchFileSnapshot(PAGE);
+});
+
+test("a large audit log shows in the metrics", async () => {
+  expect(await scrape()).toMatch(/^redlock_audit_log_large 0$/m);
+  const cluster = await getCluster();
+  const status = () => ({ ...cluster.status(), largeAuditLog: { message: "It takes 600 MB." } });
+  expect(metricsOf([{ ...cluster, status }])).toMatch(/^redlock_audit_log_large 1$/m);
 });

@@ -39,7 +39,7 @@ async function scrapeWithClusterLabel(jobOptions: object): Promise<(query: strin
   };
 }
 
-test("the manual's relabeling keeps the dashboard's clusters apart when the target has a cluster label", async () => {
+test("the manual's relabeling lets the dashboard select the console's clusters when the target has a cluster label", async () => {
   const block = /```yaml\n(metric_relabel_configs.+?)```/s.exec(readFileSync("docs/monitoring.md", "utf8"))?.[1] ?? "";
   const [plain, relabeled] = [await scrapeWithClusterLabel({}), await scrapeWithClusterLabel(parse(block))];
   const listed = interpolate(DASHBOARD.templating.list.find(({ regex }) => regex)?.query.query ?? "");

@@ -33,6 +33,20 @@ tests:
         eval_time: 10m
         exp_alerts: []
 
+  # The target has its own label `cluster`, so Prometheus has renamed the console's.
+  - interval: 15s
+    input_series:
+      - { series: 'redlock_spare_nodes{cluster="kubernetes",exported_cluster="shop"}', values: "-1x60" }
+      - { series: 'redlock_spare_nodes{cluster="kubernetes",exported_cluster="mail"}', values: "1x60" }
+    alert_rule_test:
+      - alertname: RedlockNoQuorum
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: kubernetes, exported_cluster: shop }
+            exp_annotations:
+              summary: Clients cannot acquire locks in cluster shop.
+              description: Redis refuses writes, or a console cannot reach it. The Nodes page shows the fault.
+
   # One healthy server.
   - interval: 15s
     input_series:
