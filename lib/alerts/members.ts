@@ -28,7 +28,7 @@ export function describeHolds(holds: readonly Hold[], isCovered: (name: string) 
  * @param hasEnded whether a hold is known to be over; its lock can then join again with the same value
  */
 export function updateMembers(
-  { members, holdCount }: StoredAlert,
+  { members, holdCount, allResources }: StoredAlert,
   holds: Finding["holds"],
   hasEnded: (hold: Hold) => boolean,
   now: number,
@@ -42,9 +42,12 @@ export function updateMembers(
   });
   const added = followed.filter((hold) => !kept.some((member) => member.since !== null && isSame(hold, member)));
   const last = countJoined({ members });
-  // The number 0 is no news: for the first holds, also of an earlier version's alert, and those that were only counted.
-  const isNew = ({ isProven }: Hold): boolean =>
-    members !== undefined && (holdCount === undefined || isProven === true);
+  // The number 0 is no news: for the first holds, and those that were only counted.
+  const isNew = ({ resource, isProven }: Hold): boolean => {
+    // An earlier version's alert has no members, but the names of its locks.
+    if (members === undefined) return allResources?.includes(resource) === false;
+    return holdCount === undefined || isProven === true;
+  };
   const joined = added.map((hold, index) => ({ ...hold, since: now, number: isNew(hold) ? last + index + 1 : 0 }));
   const all = [...kept, ...joined];
   const dropped = all.filter(({ since }) => since === null).slice(0, Math.max(0, all.length - MEMBERS_MAX));

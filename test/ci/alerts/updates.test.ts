@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { Facts } from "@/lib/alerts";
 import { codedIdOf, type DoubleHolder } from "@/lib/contract";
+import { readValue, writeValue } from "@/lib/database";
 import { SeededRandom } from "@/lib/engine/testing";
 import { createIssues, createNames, MINUTE_MS, VirtualAlerts } from "../../support/console/virtual-alerts";
 import { causeOf, incidentOf } from "../../support/fakes/view-fixtures";
@@ -55,6 +56,30 @@ test("a lock that replaces another in an open alert is named", async () => {
     "began Stuck lock: lock:job:21",
     "ended Stuck lock: lock:job:21",
   ]);
+});
+
+test.for<[string[], string[]]>([
+  [["lock:job:1"], []],
+  [["lock:job:1", "lock:job:2"], ["New since the last message: lock:job:2."]],
+])("an alert that 0.13 announced is sent again only for a lock that it never had: %j", async ([locks, expected]) => {
+  const { world, stop } = await start();
+  world.issues = stuck(["lock:job:1"]);
+  await world.advance(2 * MINUTE_MS);
+  await stop();
+  const name = "alerts main";
+  const state = JSON.parse((await readValue(world.store.database, name)) ?? "");
+  for (const alert of state.alerts) {
+    alert.members = undefined;
+    for (const [id, { since, ends, at }] of Object.entries<Record<string, number>>(alert.told))
+      alert.told[id] = { since, ends, at };
+  }
+  await world.store.write((transaction) => writeValue(transaction, { name, value: JSON.stringify(state) }));
+
+  world.issues = stuck(locks);
+  world.start();
+  await world.advance(5 * MINUTE_MS);
+  const [, ...updates] = world.received();
+  expect(updates.map(({ text }) => text)).toEqual(expected.map((text) => expect.stringContaining(text)));
 });
 
 test("a lock that leaves before it was due does not become the title of the end", async () => {
