@@ -10,7 +10,7 @@ import {
   nameRedisCluster,
   summarizeReplicas,
 } from "@/lib/contract";
-import { formatRoundTrip, type Timed } from "@/lib/web";
+import { formatRoundTrip, type Timed, useRestartChecks } from "@/lib/web";
 import { IdentifyHoldersButton } from "../clusters/identify-holders";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
@@ -22,6 +22,7 @@ import { FaultControls } from "./fault-controls";
 import { shortenNodeIds } from "./node-labels";
 import { nodeLook } from "./node-looks";
 import { NodeText } from "./node-text";
+import { RestartLine } from "./restart-check";
 import { RisingCounters } from "./rising-counters";
 import { ServerTable } from "./server-table";
 
@@ -41,6 +42,7 @@ export function NodeCard({ node, cluster, onHide }: Props) {
   const others =
     node.servers?.flatMap(({ servers }) => servers.slice(1)).filter(({ role }) => role === "replica") ?? [];
   const replicas = summarizeReplicas(others);
+  const restartCheck = useRestartChecks(cluster).find((each) => each.node === node.id);
   return (
     <article
       aria-label={`Node ${node.id}`}
@@ -86,6 +88,7 @@ export function NodeCard({ node, cluster, onHide }: Props) {
       <ServerTable node={node} readAt={cluster.readAt} takenAt={takenAt} />
       <RisingCounters rising={node.rising} isOnCard />
       <Facts node={node} takenAt={takenAt} />
+      <RestartLine check={restartCheck} />
       {node.state !== "down" && node.role !== "sentinel" && <MirrorLine mirror={node.mirror} />}
       {node.identification && node.role !== "sentinel" && <IdentificationLine {...node.identification} />}
       {quarantineMs > 0 && <DrainControls node={node} />}

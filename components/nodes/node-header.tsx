@@ -1,11 +1,12 @@
 import { ChevronDown } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Cluster, type ClusterNode, nameRedisCluster } from "@/lib/contract";
-import { formatRoundTrip } from "@/lib/web";
+import { formatRoundTrip, useRestartChecks } from "@/lib/web";
 import { WrappingName } from "../ui/resource-name";
 import { PowerButton } from "./fault-controls";
 import { shortenNodeIds } from "./node-labels";
 import { isNodeDown, nodeLook } from "./node-looks";
+import { labelRestartCheck } from "./restart-check";
 
 const WORD_COLORS: Readonly<Record<string, string>> = { ok: "text-mute", risk: "text-risk", bad: "text-bad" };
 /** As much as fits in two lines. Longer addresses show only what tells them apart. */
@@ -18,7 +19,10 @@ type Props = {
   readonly onToggle: () => void;
 };
 
-/** The head of a node's column: its state, which opens its details, its latency, the address of a node with a label, and Stop or Start. */
+/**
+ * The head of a node's column: its state, which opens its details, its latency, whether it can restart, the address of
+ * a node with a label, and Stop or Start.
+ */
 export function NodeHeader({ node, cluster, isOpen, onToggle }: Props): ReactNode {
   const { word, tone } = nodeLook(node);
   const label =
@@ -26,6 +30,8 @@ export function NodeHeader({ node, cluster, isOpen, onToggle }: Props): ReactNod
   const addresses = cluster.nodes.map(({ address }) => address);
   const isTooLong = addresses.some(({ length }) => length > ADDRESS_LENGTH_MAX);
   const address = (isTooLong && shortenNodeIds(addresses).get(node.address)) || node.address;
+  const check = useRestartChecks(cluster).find((each) => each.node === node.id);
+  const restart = labelRestartCheck(check);
   return (
     <div className="mx-auto grid max-w-32 grid-cols-1 justify-items-center">
       <button
@@ -48,6 +54,9 @@ export function NodeHeader({ node, cluster, isOpen, onToggle }: Props): ReactNod
         <p title="Latency" className="tabular-nums">
           <span className="sr-only">Latency </span>
           {formatRoundTrip(isNodeDown(node) ? null : node.roundTripMs)}
+        </p>
+        <p title={restart.title} className={`max-sm:min-h-8 ${check?.answer === "not_yet" ? "text-risk" : ""}`}>
+          {restart.text}
         </p>
         <p title={node.address} className="wrap-anywhere line-clamp-3">
           {node.address !== node.id && <WrappingName text={address} />}

@@ -1,4 +1,11 @@
-import { type Cluster, type ClusterNode, countOf, type LockDetail, labClientName } from "@/lib/contract";
+import {
+  type Cluster,
+  type ClusterNode,
+  countOf,
+  type LockDetail,
+  labClientName,
+  type RestartCheck,
+} from "@/lib/contract";
 import { type AcquireAnswer, ageOf, formatCountdown, formatDuration, type Timed } from "@/lib/web";
 import type { Diagram, DiagramClient, DiagramNode, Label } from "../lab/diagram/model";
 import { describeHolders } from "../lab/diagram/resources";
@@ -6,6 +13,7 @@ import { toneOf } from "../lab/scene/exchange";
 import type { SceneLink } from "../lab/scene/scene-links";
 import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
+import { labelRestartCheck } from "../nodes/restart-check";
 import { RENEW_FOR_MS, RESOURCE } from "./stage-lock";
 import type { FreeClient } from "./use-free-client";
 
@@ -35,12 +43,16 @@ const STATUSES: Record<FreeClient["outcome"]["kind"], Label> = {
   failed: { text: "Request failed", tone: "bad" },
 };
 
-export function buildFreePlayDiagram(state: FreePlayState): Diagram {
+export function buildFreePlayDiagram(state: FreePlayState, restartChecks: readonly RestartCheck[]): Diagram {
   const { cluster, clients } = state;
   const names = shortenNodeIds(cluster.nodes.map(({ id }) => id));
   const nodes = cluster.nodes.map((node) => {
     const seen = describeNode(node, names.get(node.id) ?? node.id, state);
-    return state.disconnected.includes(node.id) ? cutOff(seen, node) : seen;
+    if (state.disconnected.includes(node.id)) return cutOff(seen, node);
+    if (seen.state !== "up") return seen;
+    const check = restartChecks.find((each) => each.node === node.id);
+    const note: Label = { ...labelRestartCheck(check), tone: check?.answer === "not_yet" ? "risk" : "mute" };
+    return { ...seen, notes: [note] };
   });
   const holders = clients.filter(({ outcome }) => outcome.kind === "held").map(({ id }) => id);
   const resource = describeHolders(RESOURCE, holders);

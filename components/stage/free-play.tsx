@@ -1,6 +1,6 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { type Cluster, type ClusterNode, type LabScenarioId, labClientName } from "@/lib/contract";
-import { healFault, setFault, useForbiddenReason, useLock, useOwnTicking } from "@/lib/web";
+import { healFault, setFault, useForbiddenReason, useLock, useOwnTicking, useRestartChecks } from "@/lib/web";
 import { useClusters } from "../clusters/clusters-context";
 import { QuorumDiagram } from "../lab/diagram/quorum-diagram";
 import { useBlockedReason } from "../locks/use-blocked-reason";
@@ -33,6 +33,7 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
   const skipNodes = cluster.embedded ? undefined : disconnected;
   const clients = [useFreeClient("A", skipNodes), useFreeClient("B", skipNodes)];
   const lock = useLock(LOCK_ID).data;
+  const restartChecks = useRestartChecks(cluster);
   const nowMs = useOwnTicking((now) => now);
   const blocked = useBlockedReason(RESOURCE);
   const forbidden = useForbiddenReason("admin");
@@ -124,7 +125,7 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
       </nav>
       {error === null ? <Headline {...describeFreePlay(state)} /> : <Headline text={error} tone="bad" />}
       <QuorumDiagram
-        diagram={buildFreePlayDiagram(state)}
+        diagram={buildFreePlayDiagram(state, restartChecks)}
         onNode={nodesBlocked === null ? clickNode : undefined}
         nodeHint={
           cluster.embedded ? "Click to stop or start. Shift-click to pause." : "Click to disconnect or reconnect."

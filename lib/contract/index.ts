@@ -64,6 +64,7 @@ export * from "./schemas/access/person";
 export * from "./schemas/cluster/cluster-answer";
 export * from "./schemas/cluster/connections";
 export * from "./schemas/cluster/gaps";
+export * from "./schemas/cluster/restart-check";
 export * from "./schemas/cluster/rising";
 export * from "./schemas/cluster/servers";
 export * from "./schemas/history/history";

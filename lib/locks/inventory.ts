@@ -32,6 +32,7 @@ import { KeyHistory } from "./query/key-history";
 import { NamesakeReader } from "./query/key-search/namesake-reader";
 import { KnownNames } from "./query/known-names";
 import { PageFeed, type PageView, pageOf } from "./query/page";
+import { RestartChecker } from "./query/restart/restart-checker";
 import { listTraceWarnings } from "./query/trace-warnings";
 
 /** How long the start waits for the first scans. */
@@ -46,6 +47,7 @@ export class Inventory {
   readonly lookup: LockLookup;
   readonly names: KnownNames;
   readonly keys: KeyHistory;
+  readonly restarts: RestartChecker;
   /** Exchanges records with the database and the audit log. */
   readonly record: RecordExchange;
   readonly freshness: CatchUp;
@@ -100,12 +102,14 @@ export class Inventory {
       progress: parts.progress,
     });
     this.keys = new KeyHistory({ clock: options.clock, view: parts.view, mirror, store, holders, traces });
+    const { scheduler, servers } = parts;
+    this.restarts = new RestartChecker({ options, mirror, store, scheduler, freshness, servers });
     this.record = new RecordExchange(parts);
-    this.scheduler = parts.scheduler;
+    this.scheduler = scheduler;
     this.progress = parts.progress;
     this.clients = clients;
     this.tracing = tracing;
-    this.servers = parts.servers;
+    this.servers = servers;
     this.serverEvents = parts.serverEvents;
     this.eventLoopDelay = parts.delay;
     this.values = store.holds.values;

@@ -162,10 +162,10 @@ function nodeOf(
 
 function toShownLoss({ recentLoss }: MasterStatus): ClusterNode["recentLoss"] {
   if (!recentLoss) return undefined;
-  const { cause, quarantinedForMs, isEmptied } = recentLoss;
+  const { cause, agoMs, quarantinedForMs, isEmptied } = recentLoss;
   // The marker is no longer missing, and nothing shows that such a node ever had a lock.
   const reason = cause === "missing" ? "it is new to the engine, or was flushed or restarted empty" : recentLoss.reason;
-  return { cause, reason, quarantinedForMs, isEmptied };
+  return { cause, reason, agoMs: Math.max(0, Math.round(agoMs)), quarantinedForMs, isEmptied };
 }
 
 function listNodeRising(master: Master, { evictionPolicy }: MasterStatus): ClusterNode["rising"] {

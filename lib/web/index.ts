@@ -71,6 +71,7 @@ export { type RangeRequest, useHolds, useStats } from "./queries/use-holds";
 export { useIssueLock, useLock } from "./queries/use-lock";
 export { type LockPage, presetCounts, useCalmPage, useLockPage, useLocks, useLocksNamed } from "./queries/use-locks";
 export { addNote, endNote, useNotes } from "./queries/use-notes";
+export { useRestartChecks } from "./queries/use-restart-checks";
 export { useReview } from "./queries/use-review";
 export { deleteRule, loadRulePreview, saveRule, useRulePreview, useRules } from "./queries/use-rules";
 export { stopRunningTrace, useRunningTrace } from "./queries/use-running-trace";

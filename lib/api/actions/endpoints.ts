@@ -14,6 +14,7 @@ import { addSilence, listAlerts, removeSilence, testWebhook } from "./issues/ale
 import { listIssues, readIssue } from "./issues/issues";
 import { addNote, endNote, listNotes } from "./issues/notes";
 import { bootstrap } from "./nodes/bootstrap";
+import { canRestart } from "./nodes/can-restart";
 import { listConnections, removeConnection, sampleOtherDatabases, saveConnection } from "./nodes/connections";
 import { drain, undrain } from "./nodes/drain";
 import { healFault, setFault } from "./nodes/faults";
@@ -77,6 +78,7 @@ export const ENDPOINT_GROUPS = {
     endpoints: {
       listClusters,
       readCluster,
+      canRestart,
       bootstrapCluster: bootstrap,
       drainNode: drain,
       undrainNode: undrain,

@@ -1,5 +1,6 @@
 import type { Command, LocalCommand } from "../command";
 import { acquire, extend, release } from "../commands/acquire";
+import { canRestart } from "../commands/can-restart";
 import { clients } from "../commands/clients";
 import { config } from "../commands/config";
 import { find } from "../commands/find";
@@ -42,6 +43,7 @@ export const COMMANDS: Readonly<Record<string, Command | LocalCommand>> = {
   run,
   rules,
   nodes,
+  "can-restart": canRestart,
   drain,
   undrain,
   bootstrap,

@@ -21,7 +21,7 @@ Take a lock:
   run, acquire, extend, release
 Administer:
   rules               mark names as locks or not locks
-  nodes, drain, undrain, bootstrap
+  nodes, can-restart, drain, undrain, bootstrap
   backup, restore, import-audit, nodes-moved, config, password, completion
 
 Examples:

@@ -168,6 +168,16 @@ export class LockStore {
     return { kind: isSame ? "same" : "changed" };
   }
 
+  /** The row that a reading would get, without storing it; null if the key would not be listed. */
+  peek(resource: string, asRead: readonly NodeKeyState[], context: ViewContext): LockRow | null {
+    const before = this.rows.all.get(resource);
+    if (before?.isUntouched(asRead, context)) return before;
+    const { states, known, confirmedBy, facts, assessment } = this.inspector.inspect(resource, context, asRead);
+    const proof = { confirmedBy, observedBy: null };
+    if (!this.#confirmations.isListed(resource, states, proof, facts.layout !== null)) return null;
+    return new LockRow({ states, facts, assessment, proof, claims: known.claims, uneven: null, before }, context);
+  }
+
   /** Compares the clients' lists of masters after a poll. @returns the locks to assess again */
   compareLists(clients: Iterable<Client>, isVisible: (resource: string) => boolean, now: number): string[] {
     const isLock = (name: string): boolean => isVisible(name) && this.#options.rules?.match(name)?.kind !== "not_locks";

@@ -18,6 +18,15 @@ export function useData<Data>(
   return loadable(answer, useConnection().staleBecause);
 }
 
+const POLL_MS = 1500;
+
+/** A failed refresh marks the data as stale, so that an old status does not pass for a current one. */
+export function usePolled<Data>(key: string | null, read: () => Promise<Data>): Loadable<Data> {
+  const response = useSWR(key, read, { refreshInterval: POLL_MS, dedupingInterval: POLL_MS / 2 });
+  const failure = response.error === undefined ? null : asApiError(response.error).message;
+  return loadable(response, useConnection().staleBecause ?? failure);
+}
+
 /** Statistics are written this often. */
 const REFRESH_MS_MIN = 10_000;
 const REFRESH_MS_MAX = 5 * 60_000;

@@ -7,6 +7,7 @@ export const keys = {
   me: `${BASE}/me`,
   session: `${BASE}/session`,
   cluster: `${BASE}/cluster`,
+  restartChecks: `${BASE}/cluster/can-restart`,
   /** The rows that the page shows. */
   locks: `${BASE}/locks`,
   /** @param id percent-encoded, as in `LockState` */

@@ -29,6 +29,10 @@ export interface CommandLine {
   readonly servers: readonly TestServer[];
   /** Their URLs, for the settings. */
   readonly nodes: readonly string[];
+  /** The file that Node.js runs for a command. */
+  readonly program: string;
+  /** The environment of a direct command. */
+  settings(env?: Settings): NodeJS.ProcessEnv;
   /** In a process of its own. @param env over `REDLOCK_NODES` with the three servers */
   start(words: readonly string[], env?: Settings): StartedCommand;
   /** In a process that runs one after another, since loading the program takes half a second of processor time. */
@@ -70,7 +74,8 @@ export async function makeCommandLine(): Promise<CommandLine> {
     return { child, finished, output: () => out };
   };
   return {
-    ...{ folder, dataDir, servers, nodes, start },
+    ...{ folder, dataDir, servers, nodes, start, settings },
+    program: join(program, "cli.mjs"),
     async run(words, env) {
       host.send({ words, env: settings(env) });
       const [finished] = await Promise.race([once(host, "message"), hostEnded]);

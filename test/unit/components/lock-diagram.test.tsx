@@ -107,15 +107,18 @@ it("Present shows votes until the next reading, and sends one release per reques
   const bob = result.current;
   const getOwners = (takenAt: number, view = lockView("free", ["-", "-", "-", "-", "-"])): string[] => {
     const lock = { ...lockDetail(view), takenAt };
-    const { nodes } = buildFreePlayDiagram({
-      disconnected: [],
-      cluster: clusterOf(),
-      lock,
-      clients: [bob],
-      active: bob,
-      nowMs: takenAt,
-      isResetting: false,
-    });
+    const { nodes } = buildFreePlayDiagram(
+      {
+        disconnected: [],
+        cluster: clusterOf(),
+        lock,
+        clients: [bob],
+        active: bob,
+        nowMs: takenAt,
+        isResetting: false,
+      },
+      [],
+    );
     return nodes.flatMap(({ key }) => key?.owner ?? []);
   };
   expect(getOwners(bob.sinceMs - 1)).toEqual(["Bob"]);

@@ -155,7 +155,7 @@ it.each([
   const outcome = { kind: "held", lock: { validityMs: 15_000 }, validity: { untilMs: 5000, isFailing } };
   const alice = { id: "A", outcome, sinceMs: 0, fingerprints: [lock.holder?.fingerprint] } as unknown as FreeClient;
   const state = { cluster: clusterOf(), disconnected, lock, active: undefined, nowMs: 1000, isResetting: false };
-  expect(buildFreePlayDiagram({ ...state, clients: [alice] }).clients).toMatchObject([
+  expect(buildFreePlayDiagram({ ...state, clients: [alice] }, []).clients).toMatchObject([
     { status: { text: "Cannot renew" }, notes: [{ text: "validity left" }, { text: why }] },
   ]);
 });

@@ -109,6 +109,7 @@ export const nodeSchema = z
       .strictObject({
         cause: z.string().describe("`missing`, `emptied`, `restarted`, `evicted`, `reset` or `replica`."),
         reason: z.string().describe("The cause, for display."),
+        agoMs: remainingMs.describe("Time since an engine client found the loss (ms)."),
         quarantinedForMs: remainingMs.describe("Longest time left until the node counts as any other (ms)."),
         isEmptied: z.boolean().describe("It restarted empty. While a quorum did, each lock waits for its own TTL."),
       })

@@ -96,6 +96,8 @@ export class NodeWatch {
   /** Why and when the stored keys last became outdated. */
   #staleWhy = "";
   #staleAt = Number.NEGATIVE_INFINITY;
+  /** Whether the next recovery scan must read every value. */
+  #needsAll = false;
   #verifications = 0;
   #proofAt = Number.NEGATIVE_INFINITY;
   #wake: () => void = () => undefined;
@@ -321,6 +323,12 @@ export class NodeWatch {
     this.#noteStale(why, "now");
   }
 
+  /** Scans every key at full speed, even on a large server, as a CLI command does at its start. */
+  readAllAgain(): void {
+    this.#needsAll = true;
+    this.#noteStale("new locks may be missing", "again");
+  }
+
   /** Reads now instead of after the pause. */
   wake(): void {
     this.#wake();
@@ -478,7 +486,8 @@ export class NodeWatch {
     const { lockNames, isCliCommand, listsEverything } = this.#setup;
     const isVoid = (): boolean => this.#isStopped || (this.#isUrgent && !isRestart);
     const plan = { isVoid, notBefore: this.#staleAt };
-    const needsAll = this.column.asOf === null && (isCliCommand || listsEverything);
+    const needsAll = this.#needsAll || (this.column.asOf === null && (isCliCommand || listsEverything));
+    this.#needsAll = false;
     if (!this.#isLarge || needsAll) return this.#scanner.pass(plan);
     lockNames.update();
     return this.#sampleScanner.pass(plan);
