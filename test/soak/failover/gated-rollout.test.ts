@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+// biome-ignore lint/style/noRestrictedImports: an ungated rollout only pauses between its restarts
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { requireProgram } from "@/lib/setup/programs/find.mjs";

@@ -21,7 +21,7 @@ import type { Freshness } from "../freshness";
 import { findNeededKey, mayBeHeld, type RestartScope } from "./dependence";
 import { awaitsReplicaSync, divideNodes, judgeRestart, type RestartFacts } from "./judge-restart";
 
-const PROBE_MS_MAX = 2000;
+const PROBE_MS_MAX = 4000;
 /** How long a check waits for a scan, or for the replicas' offsets. A direct command scans at full speed. */
 const WAIT_MS_MAX = 5000;
 const DIRECT_SCAN_MS_MAX = 60_000;
@@ -87,7 +87,9 @@ export class RestartChecker {
     const { options, mirror, servers } = this.#setup;
     const { keepsData, reader } = question;
     const probed = new Set<string>();
-    const probes = options.masters.map((master) => master.probe().then(() => probed.add(master.id)));
+    const probes = options.masters
+      .filter((master) => master.status().state !== "down")
+      .map((master) => master.probe().then(() => probed.add(master.id)));
     const readings = Promise.all([...probes, servers.refresh(), keepsData || mirror.freshen()]);
     await waitAtMost(options.clock, PROBE_MS_MAX, readings);
     const cluster = question.readCluster();
