@@ -20,7 +20,7 @@ type Props = {
 };
 
 /**
- * The head of a node's column: its state, which opens its details, its latency, whether it can restart, the address of
+ * The head of a node's column: its state, which opens its details, whether it can restart, its latency, the address of
  * a node with a label, and Stop or Start.
  */
 export function NodeHeader({ node, cluster, isOpen, onToggle }: Props): ReactNode {
@@ -51,12 +51,12 @@ export function NodeHeader({ node, cluster, isOpen, onToggle }: Props): ReactNod
         <span className={`max-w-full truncate text-[12.5px] ${WORD_COLORS[tone] ?? "text-unk"}`}>{word}</span>
       </button>
       <div className="mb-1 w-full text-[11px] text-mute leading-4">
+        <p title={restart.title} className={`max-sm:min-h-8 ${check?.answer === "not_yet" ? "text-risk" : ""}`}>
+          {restart.text}
+        </p>
         <p title="Latency" className="tabular-nums">
           <span className="sr-only">Latency </span>
           {formatRoundTrip(isNodeDown(node) ? null : node.roundTripMs)}
-        </p>
-        <p title={restart.title} className={`max-sm:min-h-8 ${check?.answer === "not_yet" ? "text-risk" : ""}`}>
-          {restart.text}
         </p>
         <p title={node.address} className="wrap-anywhere line-clamp-3">
           {node.address !== node.id && <WrappingName text={address} />}

@@ -1,4 +1,4 @@
-import { screen, within } from "@testing-library/react";
+import { act, screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { NodesSection } from "@/components/nodes/nodes-section";
@@ -55,6 +55,25 @@ describe("the nodes", () => {
       false,
     ]);
     expect(meter.querySelector(".bg-bad")).toBeNull();
+  });
+
+  it.each([
+    ["a current answer", 0, "Restart: not yet"],
+    ["an old answer", 60_000, "Restart: …"],
+  ])("say whether each can restart, with %s", async (_, ageMs, text) => {
+    const cluster = clusterOf();
+    const summary = "Not yet. If e loses its data, 1 lock is lost.";
+    const check = { node: "e", answer: "not_yet", summary, notes: [], lockCount: 1, locks: [] };
+    const seen = stubApi({
+      "GET /cluster": () => [cluster],
+      "GET /locks": () => [lockList([])],
+      "GET /cluster/can-restart": () => [{ readAt: cluster.readAt - ageMs, n: 5, nodes: [check] }],
+    });
+    show(<NodesSection />);
+    const header = await screen.findByRole("columnheader", { name: /^Node e/ });
+    await expect.poll(() => seen.some(({ path }) => path === "/cluster/can-restart")).toBe(true);
+    await act(async () => {});
+    await expect.poll(() => header.textContent).toContain(text);
   });
 
   it("are red in the meter only if they have failed, also without a quorum", async () => {
