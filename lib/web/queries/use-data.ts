@@ -18,11 +18,11 @@ export function useData<Data>(
   return loadable(answer, useConnection().staleBecause);
 }
 
-const POLL_MS = 1500;
+export const POLL_MS = 1500;
 
 /** A failed refresh marks the data as stale, so that an old status does not pass for a current one. */
-export function usePolled<Data>(key: string | null, read: () => Promise<Data>): Loadable<Data> {
-  const response = useSWR(key, read, { refreshInterval: POLL_MS, dedupingInterval: POLL_MS / 2 });
+export function usePolled<Data>(key: string | null, read: () => Promise<Data>, everyMs = POLL_MS): Loadable<Data> {
+  const response = useSWR(key, read, { refreshInterval: everyMs, dedupingInterval: POLL_MS / 2 });
   const failure = response.error === undefined ? null : asApiError(response.error).message;
   return loadable(response, useConnection().staleBecause ?? failure);
 }

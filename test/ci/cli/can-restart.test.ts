@@ -5,9 +5,11 @@ import { makeCommandLine } from "../../support/console/command-line";
 import { apiTokenOf, makeRoutedCommandLine, type RoutedCommandLine } from "../../support/console/command-routes";
 import { runMaintenanceScript } from "../../support/console/rollout";
 import { lockOnce, MARKER, PATIENT, restartWithData } from "../../support/engine/default-guard";
-import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
+import type { TestServer } from "../../support/servers/redis-server";
 import { startBehindSentinels, startReplicated } from "../../support/servers/replicated";
 import { until } from "../../support/until";
+
+type Three = readonly [TestServer, TestServer, TestServer];
 
 /** As node-redlock and redis-py write it. */
 const newToken = () => randomBytes(16).toString("hex");
@@ -20,15 +22,17 @@ async function hold(servers: readonly TestServer[], name: string, token = newTok
 async function setUp() {
   const commands = await makeCommandLine();
   onTestFinished(commands.remove);
-  return commands;
+  return { ...commands, servers: commands.servers as Three };
 }
 
 describe.each(["directly", "through a console"] as const)("%s", (route) => {
   let commands: RoutedCommandLine;
-  let [a, b, c] = [] as TestServer[];
+  let a: TestServer;
+  let b: TestServer;
+  let c: TestServer;
   beforeAll(async () => {
     commands = await makeRoutedCommandLine(route);
-    [a, b, c] = commands.servers;
+    [a, b, c] = commands.servers as Three;
   });
   beforeEach(async () => {
     for (const { client } of commands.servers) for (const key of await client.keys("*")) await client.del(key);
@@ -170,19 +174,33 @@ test("it waits after another node's loss, but only once an engine client has fou
 });
 
 test("a single Redis needs no other node, but no held lock", async () => {
-  const { run } = await setUp();
-  const { servers, stop } = await startRedisServers(1);
-  onTestFinished(stop);
+  const { run, servers } = await setUp();
   const check = () => run(["can-restart", "main"], { REDLOCK_NODES: `${servers[0].url}#main` });
   expect(await check()).toMatchObject({ code: 0, out: "Yes. No held lock depends on main.\n" });
-  await hold(servers, "leader:lock");
+  await hold([servers[0]], "leader:lock");
   expect(await check()).toMatchObject({ code: 1 });
+  await servers[0].kill();
+  const env = { REDLOCK_NODES: `${servers[0].url}#main` };
+  expect(await run(["can-restart", "main", "--keeps-data"], env)).toMatchObject({ code: 3 });
+});
+
+test("a read lock counts while one reader stays, although others come and go", async () => {
+  const { servers, run } = await setUp();
+  const { client } = servers[2];
+  const reader = (thread: number) => `3f2b8c1e-5a47-4d09-9c36-7e1f0a2b4d68:${thread}`;
+  await client.multi().hset("lock:catalog", "mode", "read", reader(1), 1).pexpire("lock:catalog", 300_000).exec();
+  let thread = 2;
+  const swap = () =>
+    client.multi().hdel("lock:catalog", reader(thread)).hset("lock:catalog", reader(++thread), 1).exec();
+  const timer = setInterval(swap, 10);
+  const answer = await run(["can-restart", "c", "--wait", "2s"]).finally(() => clearInterval(timer));
+  expect(answer).toMatchObject({ code: 1, out: expect.stringContaining("lock:catalog") });
 });
 
 test("a primary's locks count despite its replicas, and with its data it needs one in sync", async () => {
   const { run } = await setUp();
   const { primary, replicas, unlink } = await startReplicated({ replicas: 1 });
-  const env = { REDLOCK_NODES: `${primary.url}#main,${replicas[0].url}#copy` };
+  const env = { REDLOCK_NODES: `${primary.url}#main,${replicas[0]?.url}#copy` };
   await hold([primary], "leader:lock");
   expect(await run(["can-restart", "main"], env)).toMatchObject({ code: 1 });
   expect(await run(["can-restart", "copy"], env)).toMatchObject({ code: 0 });
@@ -202,7 +220,7 @@ describe("the manual's scripts", () => {
     const code = await runMaintenanceScript(commands, "systemctl", {
       async restart(node) {
         events.push(node);
-        await servers["abc".indexOf(node)].restart();
+        await servers["abc".indexOf(node)]?.restart();
       },
       onLine(line) {
         if (!line.includes("Waiting for billing:lock:nightly") || events.includes("released")) return;
@@ -217,7 +235,7 @@ describe("the manual's scripts", () => {
     const commands = await setUp();
     const { servers } = commands;
     const token = await hold([servers[1]], "leader:lock");
-    const restart = (node: string) => restartWithData(servers["abc".indexOf(node)]);
+    const restart = (node: string) => restartWithData(servers["abc".indexOf(node)] as TestServer);
     expect(await runMaintenanceScript(commands, "systemctl", { words: ["--keeps-data"], restart })).toBe(0);
     expect(await servers[1].client.get("leader:lock")).toBe(token);
   });
@@ -226,7 +244,7 @@ describe("the manual's scripts", () => {
     const commands = await setUp();
     const { url, primary, sentinels, untilPromoted } = await startBehindSentinels();
     const token = await hold([primary], "leader:lock");
-    const env = { REDLOCK_NODES: `${url}#main`, SENTINEL_URL: `redis://127.0.0.1:${sentinels[0].port}` };
+    const env = { REDLOCK_NODES: `${url}#main`, SENTINEL_URL: `redis://127.0.0.1:${sentinels[0]?.port}` };
     const lines: string[] = [];
     const code = await runMaintenanceScript(commands, "FAILOVER", { env, onLine: (line) => lines.push(line) });
     expect(code, lines.join("\n")).toBe(0);

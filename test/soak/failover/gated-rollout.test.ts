@@ -38,7 +38,7 @@ async function startApplications({ servers }: CommandLine, applications: readonl
       library === "redis-py"
         ? spawn(requireProgram("python"), [
             "test/support/applications/rollout-worker.py",
-            `${servers[2].port}`,
+            `${servers[2]?.port}`,
             ...words,
           ])
         : spawn(process.execPath, [
@@ -103,7 +103,7 @@ test(
         },
         async restart(node) {
           restarts.push({ checkedAt, at: Date.now() });
-          await commands.servers["abc".indexOf(node)].restart();
+          await commands.servers["abc".indexOf(node)]?.restart();
         },
       });
       expect(code).toBe(0);

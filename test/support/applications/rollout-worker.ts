@@ -2,10 +2,11 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
+// @ts-expect-error its package.json does not export its types
 import NodeRedlock from "redlock-5";
 import { Redlock } from "@/lib/engine/package";
 
-const [library, portList, name, work, pause] = process.argv.slice(2);
+const [library, portList = "", name = "", work, pause] = process.argv.slice(2);
 const ports = portList.split(",").map(Number);
 const log = (event: string) => process.stdout.write(`${JSON.stringify({ event, at: Date.now() })}\n`);
 const TTL_MS = 10_000;

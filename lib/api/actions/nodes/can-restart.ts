@@ -15,9 +15,11 @@ export const canRestart = endpoint("GET /cluster/can-restart", {
   }),
   answer: restartChecksSchema,
   async run({ query }, context: ActionContext) {
-    const { inventory, status } = context.cluster;
+    const { inventory, rules, status } = context.cluster;
     const node = query.node === undefined ? undefined : masterNamed(context, query.node).id;
     const question = { node, keepsData: query.keepsData === "true", reader: context.caller.person };
-    return share(context, ["can restart", query], () => inventory.restarts.check({ ...question, readCluster: status }));
+    return share(context, ["can restart", query], () =>
+      inventory.restarts.check({ ...question, hasRules: rules.isLoaded, readCluster: status }),
+    );
   },
 });

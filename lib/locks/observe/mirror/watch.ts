@@ -487,8 +487,11 @@ export class NodeWatch {
     const isVoid = (): boolean => this.#isStopped || (this.#isUrgent && !isRestart);
     const plan = { isVoid, notBefore: this.#staleAt };
     const needsAll = this.#needsAll || (this.column.asOf === null && (isCliCommand || listsEverything));
-    this.#needsAll = false;
-    if (!this.#isLarge || needsAll) return this.#scanner.pass(plan);
+    if (!this.#isLarge || needsAll) {
+      const end = await this.#scanner.pass(plan);
+      if (end === "ended") this.#needsAll = false;
+      return end;
+    }
     lockNames.update();
     return this.#sampleScanner.pass(plan);
   }

@@ -15,8 +15,6 @@ export interface RestartScope {
   /** The independent masters that remain. */
   readonly others: readonly string[];
   readonly quorum: number;
-  /** Monotonic milliseconds. */
-  readonly now: number;
 }
 
 /** A key on the restarted server whose token has no quorum on the other nodes. */
@@ -28,8 +26,31 @@ export interface NeededKey {
   readonly keysLeft: number;
 }
 
-export function findNeededKey(states: readonly NodeKeyState[], scope: RestartScope): NeededKey | null {
-  const { restarted, others, quorum, now } = scope;
+/** Whether all nodes have one token with one expiry, as nearly every healthy Redlock has. */
+export function isEvenOnAllNodes(states: readonly NodeKeyState[]): boolean {
+  const first = states[0]?.key;
+  if (first?.fingerprint == null) return false;
+  return states.every(
+    ({ key, silent }) =>
+      silent === null &&
+      key?.fingerprint === first.fingerprint &&
+      Math.abs(earliestEnd(key) - earliestEnd(first)) <= EXPIRY_SPREAD_MS / 2,
+  );
+}
+
+/** The fingerprint of a read lock or a semaphore changes with each holder that comes or goes. */
+export function hasSameHolder(before: KeyState, after: KeyState): boolean {
+  const listHolders = ({ fingerprint, ownFingerprint, recognition }: KeyState): (string | null)[] => [
+    ownFingerprint ?? fingerprint,
+    ...(recognition?.sharers ?? []).map((sharer) => sharer.fingerprint),
+  ];
+  const earlier = listHolders(before);
+  return listHolders(after).some((holder) => earlier.includes(holder));
+}
+
+/** @param now monotonic milliseconds */
+export function findNeededKey(states: readonly NodeKeyState[], scope: RestartScope, now: number): NeededKey | null {
+  const { restarted, others, quorum } = scope;
   const key = states.find((state) => restarted.includes(state.node) && state.key !== null)?.key;
   if (!key) return null;
   const same = states.flatMap(({ node, key: other, silent }) => {

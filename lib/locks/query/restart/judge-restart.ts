@@ -6,9 +6,11 @@ import {
   type ClusterNode,
   countOf,
   formatDuration,
+  isKeepingUp,
   joinWithAnd,
   nameNode,
   type RestartCheck,
+  type Server,
   type ServerGroup,
   servesApplications,
 } from "@/lib/contract";
@@ -29,7 +31,7 @@ export interface RestartFacts extends Pick<RestartCheck, "lockCount" | "locks"> 
   readonly briefCount: number;
 }
 
-export function divideNodes(cluster: Cluster, node: ClusterNode): Omit<RestartScope, "now"> {
+export function divideNodes(cluster: Cluster, node: ClusterNode): RestartScope {
   const isSameServer = ({ id, runId }: ClusterNode): boolean => id === node.id || (runId ?? false) === node.runId;
   const others = cluster.nodes.filter((each) => !isSameServer(each) && !each.isCopy && each.replicaOf === undefined);
   const isSpareReplica = node.isCopy && node.replicaOf !== undefined && others.some((each) => canGrant(each, cluster));
@@ -49,7 +51,11 @@ export function judgeRestart(facts: RestartFacts): RestartCheck {
     ...replicas.flatMap(({ obstacle }) => obstacle ?? []),
     ...(lockCount === 0 ? [] : [describeLocks(name, lockCount)]),
   ];
-  const doubts = [...facts.unread, ...replicas.flatMap(({ doubt }) => doubt ?? [])];
+  const doubts = [
+    ...facts.unread,
+    ...(keepsData ? listUnknownServers(cluster, node) : []),
+    ...replicas.flatMap(({ doubt }) => doubt ?? []),
+  ];
   const check = { node: node.id, lockCount, locks, notes: [] };
   if (obstacles.length > 0) return { ...check, answer: "not_yet", summary: `Not yet. ${obstacles.join(" ")}` };
   if (doubts.length > 0) return { ...check, answer: "unknown", summary: `Unknown. ${doubts.join(" ")}` };
@@ -59,6 +65,15 @@ export function judgeRestart(facts: RestartFacts): RestartCheck {
 /** Whether only more time can tell if a replica of this node is in sync. */
 export function awaitsReplicaSync({ servers = [] }: ClusterNode): boolean {
   return servers.some((group) => judgeReplicas(group, true).doubt !== undefined);
+}
+
+/** One of several independent masters may be down, but a server that was not read may have replicas. */
+function listUnknownServers(cluster: Cluster, { id, state, role, sentinelName, servers = [] }: ClusterNode): string[] {
+  const isIndependent = assessAvailability(cluster).n > 1 && !sentinelName && servers.length === 0;
+  const isUnread = state === "down" || state === "loading";
+  if (isUnread) return isIndependent ? [] : [`${id} was not read.`];
+  const isUnknown = role === null || servers.some(({ servers: [primary] }) => primary?.problem !== undefined);
+  return isUnknown ? [`The replicas of ${id} could not be read.`] : [];
 }
 
 function canGrant(node: ClusterNode, cluster: Cluster): boolean {
@@ -96,11 +111,15 @@ function judgeReplicas(
 ): { readonly obstacle?: string; readonly doubt?: string } {
   const twoPrimaries = findings.find(({ kind }) => kind === "two_primaries");
   if (twoPrimaries !== undefined) return { obstacle: `${twoPrimaries.headline}.` };
-  const promotable = rest.filter(({ role, isNeverPromoted }) => role === "replica" && !isNeverPromoted);
+  const promotable = rest.filter(isPromotable);
   if (!keepsData || promotable.length === 0 || promotable.some(({ sync }) => sync === "in_sync")) return {};
   if (promotable.some(({ sync }) => sync === "linked" || sync === undefined))
     return { doubt: `No replica of ${primary?.address} is known to be in sync.` };
   return { obstacle: `No replica of ${primary?.address} is in sync, so a failover could lose locks.` };
+}
+
+function isPromotable({ role, isNeverPromoted }: Server): boolean {
+  return role === "replica" && !isNeverPromoted;
 }
 
 function describeLocks(name: string, count: number): string {
@@ -118,6 +137,9 @@ function listNotes({ node, keepsData, outOfScope, briefCount }: RestartFacts, na
   const notes = [...outOfScope];
   if (briefCount > 0)
     notes.push(`${countOf(briefCount, "lock")} on ${name} alone ended during the check. The next hold can be lost.`);
+  const replicas = keepsData ? (node.servers ?? []).flatMap(({ servers }) => servers.filter(isPromotable)) : [];
+  for (const { address } of replicas.filter((replica) => !isKeepingUp(replica)))
+    notes.push(`${address} is not in sync, and a failover may promote it.`);
   if (keepsData && node.persistence === "none")
     notes.push(`${name} has no persistence, so its data survives only SHUTDOWN SAVE or a failover.`);
   return notes;

@@ -13,12 +13,20 @@ import {
 import { sleep, waitAtMost } from "@/lib/engine/core";
 import type { Scheduler } from "../../common/scheduler";
 import type { LockStore } from "../../diagnose/lock-store";
-import { earliestEnd, type NodeKeyState } from "../../observe/mirror/key-state";
+import type { LockRow } from "../../diagnose/rows/row";
+import { earliestEnd } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
 import type { NodeWatch } from "../../observe/mirror/watch";
 import type { Sources } from "../../observe/sources";
 import type { Freshness } from "../freshness";
-import { findNeededKey, mayBeHeld, type RestartScope } from "./dependence";
+import {
+  findNeededKey,
+  hasSameHolder,
+  isEvenOnAllNodes,
+  mayBeHeld,
+  type NeededKey,
+  type RestartScope,
+} from "./dependence";
 import { awaitsReplicaSync, divideNodes, judgeRestart, type RestartFacts } from "./judge-restart";
 
 const PROBE_MS_MAX = 4000;
@@ -45,19 +53,17 @@ export interface RestartQuestion {
   readonly node?: string | undefined;
   readonly keepsData: boolean;
   readonly reader: Reader;
+  readonly hasRules: boolean;
   readCluster(): Cluster;
 }
 
 /** A lock that seemed to depend on the server at its first reading. */
 interface Suspect {
-  readonly resource: string;
-  readonly fingerprint: string | null;
-  readonly isAlone: boolean;
+  readonly row: LockRow;
+  readonly needed: NeededKey;
 }
 
 type Dependents = Pick<RestartFacts, "lockCount" | "locks" | "briefCount">;
-
-const NO_DEPENDENTS: Dependents = { lockCount: 0, locks: [], briefCount: 0 };
 
 /** Takes the readings for `judgeRestart`. A `yes` rests only on what was read after the check began. */
 export class RestartChecker {
@@ -93,25 +99,29 @@ export class RestartChecker {
     const readings = Promise.all([...probes, servers.refresh(), keepsData || mirror.freshen()]);
     await waitAtMost(options.clock, PROBE_MS_MAX, readings);
     const cluster = question.readCluster();
-    const checkNode = async (node: ClusterNode): Promise<RestartCheck> => {
-      const scope = divideNodes(cluster, node);
-      const readsKeys = !keepsData && scope.restarted.length > 0;
-      const late = cluster.nodes.filter(
-        ({ id, state }) => scope.others.includes(id) && state !== "down" && !probed.has(id),
-      );
-      // What was unread before the locks are listed may be missing from them, even if it is read a moment later.
-      const unread = readsKeys ? this.#listUnread(scope, since) : [];
-      const dependents = readsKeys ? await this.#findDependents(scope, reader) : NO_DEPENDENTS;
+    const asked = cluster.nodes
+      .filter(({ id }) => id === (question.node ?? id))
+      .map((node) => {
+        const scope = divideNodes(cluster, node);
+        const readsKeys = !keepsData && scope.restarted.length > 0;
+        // What was unread before the locks are listed may be missing from them, even if it is read a moment later.
+        return { node, scope, readsKeys, unread: readsKeys ? this.#listUnread(scope, since) : [] };
+      });
+    const suspects = await this.#listSuspects(asked.flatMap(({ scope, readsKeys }) => (readsKeys ? scope : [])));
+    const checks = asked.map(async ({ node, scope, readsKeys, unread }) => {
+      const dependents = await this.#findDependents(scope, suspects.get(scope) ?? [], reader);
       if (readsKeys && unread.length === 0) unread.push(...this.#listUnread(scope, since));
+      if (readsKeys && !question.hasRules) unread.push("The rules, which say what is a lock, were not loaded.");
+      const late = cluster.nodes.filter(({ id, state }) => state !== "down" && !probed.has(id));
       if (unread.length === 0) unread.push(...late.map(({ id }) => `${id} did not answer in time.`));
       const outOfScope = readsKeys ? this.#listOutOfScope(node) : [];
       return judgeRestart({ cluster, node, keepsData, unread, outOfScope, ...dependents });
-    };
-    return Promise.all(cluster.nodes.filter(({ id }) => id === (question.node ?? id)).map(checkNode));
+    });
+    return Promise.all(checks);
   }
 
   /** All keys of the restarted server must have been read. On the others, the known locks are enough. */
-  #listUnread({ restarted, others }: Omit<RestartScope, "now">, since: number): string[] {
+  #listUnread({ restarted, others }: RestartScope, since: number): string[] {
     return this.#setup.mirror.watches.flatMap((watch) => {
       const { node, state, reason, mode, discovery } = watch.scan;
       const isRestarted = restarted.includes(node);
@@ -119,7 +129,7 @@ export class RestartChecker {
       if (watch.column.isSilent) return `${node} was not read${reason === null ? "" : `: ${reason}`}.`;
       if (!isRestarted) return (watch.followedUntil ?? -1) >= since ? [] : `${node} was not read in time.`;
       if (state !== "complete") return `Not all keys of ${node} were read${reason === null ? "" : `: ${reason}`}.`;
-      if (watch.readUntil() >= since) return [];
+      if (isReadSince(watch, since)) return [];
       if (this.#setup.options.isCliCommand || (mode === "tracking" && discovery === undefined))
         return `Not all keys of ${node} were read in time.`;
       return `Only a slow scan finds new locks on ${node}. The command can-restart without --url reads every key.`;
@@ -134,39 +144,30 @@ export class RestartChecker {
     ];
   }
 
-  /** Finds the suspects in the mirror, and reads enough of them again to fill the list. The rest count unread. */
-  async #findDependents(nodes: Omit<RestartScope, "now">, reader: Reader): Promise<Dependents> {
-    const { options, mirror, freshness } = this.#setup;
-    const suspects = await this.#listSuspects(nodes);
+  /** Reads enough of the suspects again to fill the list. The rest count as they are. */
+  async #findDependents(scope: RestartScope, suspects: Suspect[], reader: Reader): Promise<Dependents> {
+    const { options, mirror, store, freshness } = this.#setup;
     const roundTripMs = Math.max(...options.masters.map((master) => master.status().roundTripMs ?? 0));
     if (suspects.length > 0) await sleep(options.clock, SECOND_READING_MS + 2 * roundTripMs);
     const locks: DependentLock[] = [];
     let lockCount = 0;
     let briefCount = 0;
-    while (suspects.length > 0 && lockCount < LISTED_MAX) {
-      const batch = suspects.splice(0, READ_KEYS_MAX);
-      const read = await mirror.readNow(batch.map(({ resource }) => resource));
+    for (let size = LISTED_MAX; suspects.length > 0 && lockCount < LISTED_MAX; size = READ_KEYS_MAX) {
+      const batch = suspects.splice(0, size);
+      const read = await mirror.readNow(batch.map(({ row }) => row.resource));
       const context = freshness.context();
-      const scope = { ...nodes, now: context.now };
-      for (const { resource, fingerprint, isAlone } of batch) {
-        const row = this.#setup.store.peek(resource, read.get(resource) ?? [], context);
-        const needed = row && findNeededKey(row.states, scope);
-        if (!row || !needed || needed.key.fingerprint !== fingerprint || !mayBeHeld(row, needed.key, scope.quorum)) {
-          const isGone = needed?.key.fingerprint !== fingerprint && (row?.votes ?? 0) <= 1;
-          briefCount += Number(isAlone && isGone);
-          continue;
+      for (const first of batch) {
+        const states = read.get(first.row.resource) ?? [];
+        const isUnread = states.some(({ node, silent }) => silent !== null && first.needed.nodes.includes(node));
+        const row = isUnread ? first.row : store.peek(first.row.resource, states, context);
+        const needed = isUnread ? first.needed : row && findNeededKey(row.states, scope, context.now);
+        if (!row || !needed || !hasSameHolder(first.needed.key, needed.key)) {
+          const wasAlone = first.row.verdict === "held" && first.needed.nodes.length === 1;
+          briefCount += Number(wasAlone && (row?.votes ?? 0) <= 1);
+        } else if (isUnread || mayBeHeld(row, needed.key, scope.quorum)) {
+          lockCount += 1;
+          if (maySeeLock(reader, row)) locks.push(describeDependent({ row, needed }, context.now));
         }
-        lockCount += 1;
-        if (!maySeeLock(reader, row)) continue;
-        const leftMs = Math.max(0, Math.round(earliestEnd(needed.key) - scope.now));
-        locks.push({
-          ...lockIdsOf(resource),
-          resource,
-          isPossible: row.certainty === "possible",
-          nodes: needed.nodes,
-          keysLeft: needed.keysLeft,
-          remainingMs: Number.isFinite(leftMs) ? leftMs : null,
-        });
       }
     }
     const measureMs = ({ remainingMs }: DependentLock): number => remainingMs ?? Number.MAX_SAFE_INTEGER;
@@ -175,24 +176,24 @@ export class RestartChecker {
   }
 
   /** It goes through the mirror and not the list, which lacks the locks that still wait for their assessment. */
-  async #listSuspects(nodes: Omit<RestartScope, "now">): Promise<Suspect[]> {
+  async #listSuspects(scopes: readonly RestartScope[]): Promise<ReadonlyMap<RestartScope, Suspect[]>> {
     const { mirror, store, scheduler, freshness } = this.#setup;
+    const suspects = new Map(scopes.map((scope): [RestartScope, Suspect[]] => [scope, []]));
+    if (scopes.length === 0) return suspects;
     const context = freshness.context();
-    const scope = { ...nodes, now: context.now };
-    const suspects: Suspect[] = [];
-    const skipped: string[] = [];
+    const hasSpareNode = scopes.every(({ others, quorum }) => others.length >= quorum);
     const visit = (resource: string): void => {
-      const states: NodeKeyState[] = mirror.columns.map((column) => column.stateOf(resource, null));
-      if (findNeededKey(states, scope) === null) return;
-      const row = store.peek(resource, states, context);
-      const needed = row && findNeededKey(row.states, scope);
-      if (!row || !needed) return;
+      const states = mirror.columns.map((column) => column.stateOf(resource, null));
+      const row = hasSpareNode && isEvenOnAllNodes(states) ? null : store.peek(resource, states, context);
+      if (row === null) return;
       // A key that has run out since it was read may have been renewed.
-      const isOutdated = states.some(({ key }) => key !== null && earliestEnd(key) <= scope.now);
-      if (!isOutdated && !mayBeHeld(row, needed.key, scope.quorum)) return;
-      const isAlone = row.verdict === "held" && needed.nodes.length === 1;
-      suspects.push({ resource, fingerprint: needed.key.fingerprint, isAlone });
+      const isOutdated = states.some(({ key }) => key !== null && earliestEnd(key) <= context.now);
+      for (const [scope, found] of suspects) {
+        const needed = findNeededKey(row.states, scope, context.now);
+        if (needed && (isOutdated || mayBeHeld(row, needed.key, scope.quorum))) found.push({ row, needed });
+      }
     };
+    const skipped: string[] = [];
     await scheduler.forEach("background", [...mirror.table.resources()], (resource) =>
       mirror.needsReading(resource) ? skipped.push(resource) : visit(resource),
     );
@@ -210,12 +211,13 @@ export class RestartChecker {
     if (nodes.length === 0) return false;
     const isChecked = ({ column }: NodeWatch): boolean => nodes.includes(column.master.id);
     const isBehind = (watch: NodeWatch): boolean =>
-      !watch.column.isSilent && (isChecked(watch) ? watch.readUntil() : (watch.followedUntil ?? -1)) < since;
+      !watch.column.isSilent && (isChecked(watch) ? !isReadSince(watch, since) : (watch.followedUntil ?? -1) < since);
     // A console keeps its scans within their budget, so it does not wait for one that is known to be slow.
     const awaited = mirror.watches.filter(
       (watch) => isBehind(watch) && (options.isCliCommand || !isChecked(watch) || !watch.scan.discovery),
     );
-    if (options.isCliCommand) for (const watch of awaited.filter(isChecked)) watch.readAllAgain();
+    for (const watch of awaited)
+      if (options.isCliCommand && isChecked(watch) && watch.column.scan.state === "complete") watch.readAllAgain();
     await this.#waitWhile(options.isCliCommand ? DIRECT_SCAN_MS_MAX : WAIT_MS_MAX, async () => {
       await mirror.freshen();
       return awaited.some(isBehind);
@@ -237,4 +239,21 @@ export class RestartChecker {
     const deadline = clock.now() + limitMs;
     while (clock.now() < deadline && (await isOpen())) await sleep(clock, WAIT_STEP_MS);
   }
+}
+
+function describeDependent({ row: { resource, certainty }, needed }: Suspect, now: number): DependentLock {
+  const leftMs = Math.max(0, Math.round(earliestEnd(needed.key) - now));
+  return {
+    ...lockIdsOf(resource),
+    resource,
+    isPossible: certainty === "possible",
+    nodes: needed.nodes,
+    keysLeft: needed.keysLeft,
+    remainingMs: Number.isFinite(leftMs) ? leftMs : null,
+  };
+}
+
+/** Whether every key of a node has been read since that time. A sample of a large server's values is not enough. */
+function isReadSince(watch: NodeWatch, since: number): boolean {
+  return watch.readUntil() >= since && !watch.column.isSampled;
 }
