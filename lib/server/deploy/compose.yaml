@@ -74,6 +74,7 @@ configs:
       rule_files: [/etc/prometheus/redlock-rules.yml]
       scrape_configs:
         - job_name: redlock-console
+          scrape_interval: 15s
           static_configs:
             - targets: ["console:3000"]
 

@@ -45,6 +45,23 @@ test("the dashboard keeps a console's clusters apart when the target has its own
   expect(stuck).toEqual({ shop: 2, mail: 0 });
 });
 
+test("each graph of a rate has data with one scrape a minute, also when the newest scrape has failed", () => {
+  const scrape = (count: number) =>
+    [
+      "redlock_quorum 1",
+      ...["holds", "holds_expired", "wait_seconds", "votes", "actions"].map((name) => `redlock_${name}_total ${count}`),
+      ...["1", "+Inf"].map((le) => `redlock_hold_seconds_bucket{le="${le}"} ${count}`),
+    ].join("\n");
+  const queries = DASHBOARD.panels.flatMap(({ targets }) => targets).filter(({ expr }) => expr.includes("$__rate"));
+  const phases = Array.from({ length: 10 }, (_, minute) => [1, scrape(minute)] as const);
+  const results = evaluate(
+    { a: [...phases, [1, "down"]] },
+    10,
+    queries.map(({ expr }) => interpolate(expr)),
+  );
+  expect(results.map(({ length }) => length)).toEqual(Array(7).fill(1));
+});
+
 test.each([
   ["alertname=RedlockNoQuorum severity=critical", "pagerduty"],
   ["alertname=RedlockStuckLock severity=warning", "opsgenie"],

@@ -7,14 +7,19 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { readSnippet } from "../../support/manual-snippet";
 
-/** The container's files are in `../container`. `backup` never overwrites a file, and `cp` keeps no mode. */
+/**
+ * The container's files are in `../container`. `backup` never overwrites a file, and `cp` keeps no mode.
+ * An evicted pod is listed first.
+ */
 const PROGRAMS = `
   umask 022
   date() { echo 20270104-120000; }
   kubectl() {
     for last; do :; done
     case "$*" in
-      get*) echo pod ;;
+      get*" --field-selector status.phase=Running "*) echo running-pod ;;
+      get*) echo evicted-pod ;;
+      *evicted-pod*) false ;;
       exec*" backup "*) [ "$FAILING" != backup ] && (set -C; echo new > "../container/\${last##*/}") ;;
       exec*" rm "*) rm "../container/\${last##*/}" ;;
       cp*) if [ "$FAILING" = cp ]; then echo cut > "$3"; false; else cat "../container/\${2##*/}" > "$3"; fi ;;

@@ -9,7 +9,12 @@ import { expect } from "vitest";
 export interface Panel {
   readonly title: string;
   readonly type: string;
-  readonly targets: readonly { readonly expr: string; readonly legendFormat: string; readonly instant?: boolean }[];
+  readonly targets: readonly {
+    readonly expr: string;
+    readonly legendFormat: string;
+    readonly instant?: boolean;
+    readonly interval?: string;
+  }[];
   readonly fieldConfig: {
     readonly defaults: {
       readonly thresholds?: { readonly steps: readonly { readonly color: string; readonly value: number | null }[] };
@@ -36,11 +41,22 @@ export const DASHBOARD: {
   };
 } = JSON.parse(readFileSync("lib/server/deploy/grafana-dashboard.json", "utf8"));
 
+/**
+ * Grafana's `$__rate_interval` in seconds, for six hours on 1,080 points. It takes the query's minimum step for the
+ * scrape interval, and otherwise assumes 15s.
+ */
+function findRateInterval(expr: string): number {
+  const { interval = "15s" } =
+    DASHBOARD.panels.flatMap(({ targets }) => targets).find((each) => each.expr === expr) ?? {};
+  const scrape = Number.parseInt(interval, 10) * (interval.endsWith("m") ? 60 : 1);
+  return Math.max(Math.max(20, scrape) + scrape, 4 * scrape);
+}
+
 /** A query with the values of Grafana's variables. */
 export function interpolate(expr: string, cluster: string = ".*"): string {
   return expr
     .replaceAll("$__range", "6h")
-    .replaceAll("$__rate_interval", "4m")
+    .replaceAll("$__rate_interval", () => `${findRateInterval(expr)}s`)
     .replace(/\$\{cluster:pipe\}/g, cluster);
 }
 
