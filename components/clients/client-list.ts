@@ -19,9 +19,12 @@ export function hasLeftNothing({ status, holds }: ClientSummary): boolean {
   return status === "disconnected" && holds === 0;
 }
 
-/** Silent or blocking holders first, other silent clients last. The rest keep their places while locks come and go. */
+/**
+ * Silent or blocking holders and clients with other nodes first, other silent clients last. The rest keep their
+ * places while locks come and go.
+ */
 function rankActivity(client: ClientSummary): number {
-  if (client.status === "responsive") return client.blocks?.length ? 0 : 1;
+  if (client.status === "responsive") return client.blocks?.length || client.hasOtherNodes ? 0 : 1;
   return countUnreleased(client) > 0 ? 0 : 2;
 }
 

@@ -22,7 +22,7 @@ import { TimeSince } from "../ui/time-left";
 import { Hint, Unknown } from "../ui/tooltip";
 import { IdentityNote, LockLink } from "./client-identity";
 import { countUnreleased } from "./client-list";
-import { BlockedClients, STATUS_LOOKS, StatusBadge, StatusSince } from "./client-status";
+import { BlockedClients, NodeCounts, STATUS_LOOKS, StatusBadge, StatusSince } from "./client-status";
 
 type Props = { readonly client: Timed<ClientDetail> };
 
@@ -96,6 +96,7 @@ function Summary({ client }: Props) {
     ) : (
       <Unknown reason="No response from the client" />
     ),
+    Nodes: <NodeCounts clients={[client]} />,
     Started: <ClockTime at={client.startedAt} />,
     "Protocol version": client.version,
     "Client ID": <code>{client.id}</code>,
@@ -110,7 +111,7 @@ function Summary({ client }: Props) {
       {client.notes.map((note) => (
         <IdentityNote key={note} text={note} />
       ))}
-      <dl className="mt-1 grid grid-cols-2 gap-3 border-line border-t pt-3 md:grid-cols-4 xl:grid-cols-8">
+      <dl className="mt-1 grid grid-cols-2 gap-3 border-line border-t pt-3 md:grid-cols-4 xl:grid-cols-9">
         {Object.entries(facts).map(([name, value]) => (
           <div key={name} className="first:col-span-2">
             <dt className="text-[13px] text-mute">{name}</dt>

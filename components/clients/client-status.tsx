@@ -1,7 +1,9 @@
 import { CircleCheck, CirclePause, CircleQuestionMark, type LucideIcon, Unplug } from "lucide-react";
-import type { ClientStatus } from "@/lib/contract";
+import type { ReactNode } from "react";
+import type { ClientStatus, ClientSummary } from "@/lib/contract";
 import { Badge, type Tone } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
+import { Unknown } from "../ui/tooltip";
 
 interface StatusLook {
   readonly icon: LucideIcon;
@@ -60,4 +62,16 @@ export function BlockedClients({ names = [] }: { readonly names: readonly string
   if (names.length === 0) return null;
   const more = names.length > 3 ? ` and ${names.length - 3} more` : "";
   return <bdi className="wrap-anywhere text-[13px] text-risk">blocks {names.slice(0, 3).join(", ") + more}</bdi>;
+}
+
+/** The numbers of nodes that these clients lock on, and whether any of their lists differs from other clients'. */
+export function NodeCounts({ clients }: { readonly clients: readonly ClientSummary[] }): ReactNode {
+  const counts = [...new Set(clients.flatMap(({ nodeCounts = [] }) => nodeCounts))].sort((a, b) => a - b);
+  if (counts.length === 0) return <Unknown reason="Not reported by the client" />;
+  return (
+    <>
+      {counts.join(", ")}{" "}
+      {clients.some(({ hasOtherNodes }) => hasOtherNodes) && <Badge tone="risk">list differs</Badge>}
+    </>
+  );
 }

@@ -12,7 +12,7 @@ import { inputLook } from "../ui/field";
 import { ButtonLink } from "../ui/link";
 import { Paged } from "../ui/paged";
 import { EmptyState, Loaded, Problem } from "../ui/states";
-import { SortableColumnHead, Table } from "../ui/table";
+import { ColumnHead, SortableColumnHead, Table } from "../ui/table";
 import { Hint } from "../ui/tooltip";
 import { IdentityNote } from "./client-identity";
 import { COLUMNS, type Column, hasLeftNothing, listServices, STATUSES, searchClients } from "./client-list";
@@ -127,6 +127,7 @@ function Clients({ list: { clients, notes } }: { readonly list: ClientList }) {
                   <tr>
                     {head("name", "Service")}
                     {head("status", "Status", "w-52 max-md:hidden lg:w-2/5")}
+                    <ColumnHead className="w-36 max-md:hidden">Nodes</ColumnHead>
                     {head("holds", "Held", "w-16 lg:w-24")}
                     {head("waits", "Waits for", "w-24")}
                   </tr>

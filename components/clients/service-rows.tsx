@@ -5,7 +5,7 @@ import { Cell } from "../ui/table";
 import { Hint, Unknown } from "../ui/tooltip";
 import { ClientIdentity, ProcessLink } from "./client-identity";
 import { countUnreleased, type Service, STATUSES, sumOf } from "./client-list";
-import { BlockedClients, StatusBadge, StatusSince } from "./client-status";
+import { BlockedClients, NodeCounts, StatusBadge, StatusSince } from "./client-status";
 
 /** Processes that a service shows at first, so that a large one does not push the others off the screen. */
 const FIRST_ROWS = 3;
@@ -87,10 +87,20 @@ function Row({ clients, status, isNested = false, children }: RowProps) {
     <tr className={isNested ? "text-[13px] *:py-1 hover:bg-hover" : "hover:bg-hover"}>
       <Cell isWrapping className={isNested ? "pl-7" : undefined}>
         {children}
-        <div className="mt-1 md:hidden">{badges}</div>
+        <div className="mt-1 md:hidden">
+          {badges}
+          {clients.some(({ hasOtherNodes }) => hasOtherNodes) && (
+            <>
+              Nodes: <NodeCounts clients={clients} />
+            </>
+          )}
+        </div>
       </Cell>
       <Cell isWrapping className="max-md:hidden">
         {badges}
+      </Cell>
+      <Cell isWrapping className="max-md:hidden">
+        <NodeCounts clients={clients} />
       </Cell>
       <Cell className={countLook(holds)}>{holds.toLocaleString("en-US")}</Cell>
       <Cell className={countLook(waits)}>

@@ -1,4 +1,4 @@
-import type { ClientDetail, ClientList } from "@/lib/contract";
+import type { ClientDetail, ClientList, ClientSummary } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
 import { formatClient, formatHolding } from "../output/client-text";
 import { reportGaps } from "../output/gaps";
@@ -24,18 +24,26 @@ export const clients: Command = {
 };
 
 function printClients({ clients }: ClientList, output: Output): void {
-  const rows = clients.map(({ id, name, host, pid, status, holds, waits }) =>
-    [id, name, host, pid, status, holds, status === "responsive" ? waits : "unknown"].map(String),
-  );
-  printTable(["ID", "NAME", "HOST", "PID", "STATUS", "HOLDS", "WAITS"], rows, output);
+  const rows = clients.map((client) => {
+    const { id, name, host, pid, status, holds, waits } = client;
+    return [id, name, host, pid, status, holds, status === "responsive" ? waits : "unknown", formatNodes(client)].map(
+      String,
+    );
+  });
+  printTable(["ID", "NAME", "HOST", "PID", "STATUS", "HOLDS", "WAITS", "NODES"], rows, output);
   output.note(
     `${rows.length} identified ${rows.length === 1 ? "client" : "clients"}. Other libraries are not listed: use trace.`,
   );
 }
 
+function formatNodes({ nodeCounts, hasOtherNodes }: ClientSummary): string {
+  return `${nodeCounts?.join(", ") ?? "unknown"}${hasOtherNodes ? " (list differs)" : ""}`;
+}
+
 function printClient(client: ClientDetail, output: Output): void {
   output.print(plain(formatClient(client)));
   if (client.statusReason !== null) output.print(plain(client.statusReason));
+  output.print(`Nodes: ${formatNodes(client)}`);
   const held = client.held.map((lock) => [
     formatName(lock.resource),
     lock.fingerprint,

@@ -10,6 +10,7 @@ import {
 import type { LockRow } from "../diagnose/rows/row";
 import type { Client } from "../observe/clients/client";
 import type { ClientRegistry } from "../observe/clients/registry";
+import { findOddClients } from "../observe/clients/server-lists";
 
 const HELD_MAX = 1000;
 const WORST_FIRST: readonly ClientStatus[] = ["disconnected", "unresponsive", "unknown", "responsive"];
@@ -21,9 +22,10 @@ export function listClients(registry: ClientRegistry, rows: Iterable<LockRow>, r
     const id = registry.findClient(row.fingerprint, row.states)?.id;
     if (id !== undefined) append(holds, id, row);
   }
+  const odd = findOddClients(registry.records.clients.values());
   const clients = [...registry.records.clients.values()]
     .filter((client) => !client.isClosed || holds.has(client.info.id))
-    .map((client) => summarize(client, holds.get(client.info.id) ?? [], registry))
+    .map((client) => summarize(client, holds.get(client.info.id) ?? [], registry, odd))
     .sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name) || a.id.localeCompare(b.id));
   return { readAt, clients, notes: registry.listNotes() };
 }
@@ -45,11 +47,17 @@ export function describeClient(
   const awaited = client.waits.flatMap(({ resources, label, waitingMs }) =>
     resources.map((resource) => ({ ...lockIdsOf(resource), resource, label, waitingMs })),
   );
-  return { ...summarize(client, own, registry), readAt, held, awaited, notes: registry.listNotes() };
+  const odd = findOddClients(registry.records.clients.values());
+  return { ...summarize(client, own, registry, odd), readAt, held, awaited, notes: registry.listNotes() };
 }
 
-function summarize(client: Client, held: readonly LockRow[], registry: ClientRegistry): ClientSummary {
-  const { view, info, statusReason, waits, omittedWaits } = client;
+function summarize(
+  client: Client,
+  held: readonly LockRow[],
+  registry: ClientRegistry,
+  odd: ReadonlySet<Client>,
+): ClientSummary {
+  const { view, info, statusReason, waits, omittedWaits, serverLists } = client;
   const blocked = held.flatMap(({ resource, severity }) => (severity === null ? [] : registry.listWaiters(resource)));
   const waitCount = waits.reduce((sum, { resources }) => sum + resources.length, omittedWaits);
   return {
@@ -61,6 +69,8 @@ function summarize(client: Client, held: readonly LockRow[], registry: ClientReg
     leftToExpire: held.filter(({ purpose, noExpiry }) => purpose === "expire" && !noExpiry).length,
     blocks: [...new Set(blocked.map(({ name }) => name))].sort(),
     waits: waitCount,
+    nodeCounts: serverLists.length === 0 ? undefined : serverLists.map(({ count }) => count),
+    hasOtherNodes: odd.has(client) || undefined,
   };
 }
 

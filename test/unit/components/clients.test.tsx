@@ -23,6 +23,7 @@ function clientOf(index: number, fields: Partial<ClientSummary>): ClientSummary 
     version: "1.0.0",
     holds: 1,
     waits: 0,
+    nodeCounts: [3],
     ...fields,
   };
 }
@@ -43,7 +44,7 @@ const thousand = (nameOf: (index: number) => string) =>
 it("sums up a service of 1,000 processes, and shows its disconnected holder first", async () => {
   open(thousand(() => "worker"));
   const totals = await screen.findByRole("row", { name: /1,000 processes/ });
-  expect(totals.textContent).toMatch(/1 disconnected999 responsive1,0000$/);
+  expect(totals.textContent).toMatch(/1 disconnected999 responsive3 1,0000$/);
   expect(screen.getAllByRole("link")).toHaveLength(3);
   expect(screen.getAllByRole("link")[0]?.textContent).toContain("host-900");
   fireEvent.click(screen.getByText("Show 50 more"));
@@ -99,4 +100,13 @@ it("without clients, leads to the holders of other libraries and offers no filte
   expect(screen.queryByRole("group", { name: "Status" })).toBeNull();
   await userEvent.click(screen.getByRole("button", { name: "Identify holders…" }));
   await screen.findByRole("dialog", { name: "Identify holders" });
+});
+
+it("shows each client's number of nodes, and one whose list differs among the first of its service", async () => {
+  const nodesOf = (index: number) =>
+    index === 9 ? { nodeCounts: [4], hasOtherNodes: true as const } : { nodeCounts: [3] };
+  open(Array.from({ length: 10 }, (_, index) => clientOf(index, nodesOf(index))));
+  expect((await screen.findByRole("row", { name: /10 processes/ })).textContent).toContain("3, 4 list differs");
+  expect(screen.getByRole("row", { name: /host-9/ }).textContent).toContain("4 list differs");
+  expect(screen.getByRole("row", { name: /host-0/ }).textContent).not.toContain("differs");
 });

@@ -68,6 +68,14 @@ const clientSchema = holderClientSchema
     leftToExpire: count.optional().describe("Number of held locks that are left to expire on purpose."),
     blocks: z.array(z.string()).optional().describe("Names of the clients that wait for its locks that have an issue."),
     waits: count.describe("Number of waiting calls, counted once for each resource."),
+    nodeCounts: z
+      .array(count)
+      .optional()
+      .describe("Number of nodes on each list that the client locks on; absent if it has reported none."),
+    hasOtherNodes: z
+      .literal(true)
+      .optional()
+      .describe("Its list of nodes differs from one that at least as many connected clients use."),
   })
   .meta({ title: "Client" });
 

@@ -1,8 +1,12 @@
 // Compares the lists of masters that two clients are configured with. `count` is the length of a list, and `ids` has
 // the `run_id` of only those servers that the client is connected to.
 
+import { groupedBy } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { ServerList } from "@/lib/engine/redis";
+import type { Client } from "./client";
+
+const COMPARED_MAX = 100;
 
 type Servers = Pick<ServerList, "count" | "ids">;
 
@@ -24,4 +28,22 @@ export function countSharedAtMost(one: Servers, other: Servers): number {
 export function allowsTwoQuorums(one: Servers, other: Servers): boolean {
   const countSpare = ({ count }: Servers): number => count - quorumOf(count);
   return countSharedAtMost(one, other) <= countSpare(one) + countSpare(other);
+}
+
+/**
+ * The clients whose list certainly differs from one that is at least as common. So of two clients that differ, both
+ * are returned.
+ */
+export function findOddClients(clients: Iterable<Client>): Set<Client> {
+  const uses = [...clients]
+    .filter(({ absentSince }) => absentSince === null)
+    .flatMap((client) => client.serverLists.map((list) => ({ client, list })));
+  const groups = [...groupedBy(uses, ({ list }) => `${list.count} ${list.ids}`).values()];
+  const common = groups.sort((a, b) => b.length - a.length).slice(0, COMPARED_MAX);
+  const differ = (one: Servers, other: Servers): boolean =>
+    countSharedAtMost(one, other) < Math.max(one.count, other.count);
+  const odd = groups.filter((own) =>
+    common.some((other) => other.length >= own.length && differ(own[0].list, other[0].list)),
+  );
+  return new Set(odd.flat().map(({ client }) => client));
 }
