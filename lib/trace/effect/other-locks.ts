@@ -22,8 +22,8 @@ export interface OtherLock {
 }
 
 export class OtherLocks {
-  /** The connections that sent WAIT for at least one replica, right after a write to the traced key. */
-  readonly replicaWaiters = new Set<string>();
+  /** The connections that sent WAIT right after a write to the traced key, each with its number of replicas. */
+  readonly replicaWaiters = new Map<string, number>();
   readonly #key: string;
   readonly #similar = new Map<string, OtherLock>();
   readonly #others = new Map<string, OtherLock>();
@@ -38,7 +38,7 @@ export class OtherLocks {
   add({ name, args, address }: Call, uses: readonly KeyUse[]): void {
     const followsAttempt = name !== "exec" && this.#attempting.delete(address);
     if (followsAttempt && name === "wait" && Number(args[0]) > 0 && this.replicaWaiters.size < CONNECTIONS_MAX)
-      this.replicaWaiters.add(copyText(address));
+      this.replicaWaiters.set(copyText(address), Number(args[0]));
     for (const use of uses) {
       const isAttempt =
         hasEffect(use, "create") ||

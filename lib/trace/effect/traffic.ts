@@ -151,7 +151,10 @@ export class Traffic {
   }
 
   /** For the trace of one key. */
-  describeOtherLocks(): { readonly otherLocks: readonly OtherLock[]; readonly replicaWaiters: ReadonlySet<string> } {
+  describeOtherLocks(): {
+    readonly otherLocks: readonly OtherLock[];
+    readonly replicaWaiters: ReadonlyMap<string, number>;
+  } {
     const otherLocks = this.#otherLocks.list().map((each) => ({ ...each, name: decode(each.name) }));
     return { otherLocks, replicaWaiters: this.#otherLocks.replicaWaiters };
   }

@@ -23,8 +23,8 @@ export interface TraceFacts {
   readonly totals: NodeTotals | null;
   readonly durationMs: number;
   readonly rising: Rising;
-  /** The nodes whose primary has replicas, of which none is in sync. */
-  readonly nodesWithoutReplica: readonly string[];
+  /** The nodes with a replica that does not keep up, each with the number of those that do. */
+  readonly laggingNodes: readonly { readonly node: string; readonly replicasInSync: number }[];
 }
 
 /** The facts of one finding. Each rule says in its sentence what they stand for. */

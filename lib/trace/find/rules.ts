@@ -161,8 +161,8 @@ export const RULES: readonly Rule[] = [
     level: "harm",
     test: otherLocks.waitsForReplica,
     sentence: ({ Who, where, pick }) =>
-      `${Who} ${pick("waits", "wait")} for a replica after each acquire, but none of ${where} is in sync. So ${pick("its", "their")} acquires stall or fail.`,
-    fix: "Bring a replica back in sync: Nodes shows the state of each.",
+      `${Who} ${pick("waits", "wait")} for more replicas after each acquire than ${where} has in sync. So ${pick("its", "their")} acquires stall or fail.`,
+    fix: "Bring the replicas back in sync: Nodes shows the state of each.",
   },
   {
     kind: "databases_as_nodes",

@@ -25,8 +25,8 @@ export interface TracedNode {
   /** The error of its clock's offset. */
   readonly errorMs: number;
   readonly otherLocks?: readonly OtherLock[];
-  /** The connections that waited for a replica after an attempt. */
-  readonly replicaWaiters?: ReadonlySet<string>;
+  /** The connections that waited for replicas after an attempt, each with their number. */
+  readonly replicaWaiters?: ReadonlyMap<string, number>;
   findName?(address: string): string | null;
 }
 

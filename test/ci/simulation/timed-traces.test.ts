@@ -40,7 +40,7 @@ function expectNoMistake(key: string, calls: readonly RecordedCall[], toAddress:
     isOneServer: () => false,
   });
   const totals = { ...summary, reading: null, commands: commands.map((row) => ({ ...row, name: null })) };
-  const found = listFindings({ join, node: "a", totals, durationMs, rising: [], nodesWithoutReplica: [] });
+  const found = listFindings({ join, node: "a", totals, durationMs, rising: [], laggingNodes: [] });
   expect(
     found.filter(({ kind, level }) => level !== "remark" && kind !== "separate_expire"),
     key,

@@ -98,7 +98,7 @@ test("a client that waits for a suspended replica is named", async () => {
   const out = await why(primary.url, () =>
     client.pipeline().set(KEY, randomUUID(), "PX", 5000, "NX").wait(1, 300).del(KEY).exec(),
   );
-  expect(out).toMatch(/^billing waits for a replica after each acquire/m);
+  expect(out).toMatch(/^billing waits for more replicas after each acquire/m);
 });
 
 test("a script that reads another shard's key may be failing", async () => {

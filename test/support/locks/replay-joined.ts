@@ -41,7 +41,7 @@ export function replayJoined(recording: RedlockRecording, clocks: readonly NodeC
 export function toFacts(join: Join): TraceFacts {
   const empty = new Traffic("k", { readBefore: () => undefined, showsScripts: () => true });
   const totals = { ...empty.list()[0]?.trace.summarize(null, false, 0), reading: null } as TraceFacts["totals"];
-  return { join, node: "a", totals, durationMs: join.until - join.from, rising: [], nodesWithoutReplica: [] };
+  return { join, node: "a", totals, durationMs: join.until - join.from, rising: [], laggingNodes: [] };
 }
 
 function replayNode(

@@ -17,7 +17,7 @@ export interface Setup {
   /** These nodes reject the writes inside scripts. */
   readonly full?: string;
   readonly rising?: Rising;
-  readonly nodesWithoutReplica?: readonly string[];
+  readonly laggingNodes?: TraceFacts["laggingNodes"];
   readonly lacksComparisons?: boolean;
 }
 
@@ -149,14 +149,14 @@ export function playTrace(setup: Setup, play: (stage: Stage) => void) {
     findEngineClient: () => null,
     isOneServer: () => false,
   });
-  const { rising = [], nodesWithoutReplica = [] } = setup;
+  const { rising = [], laggingNodes = [] } = setup;
   const facts: TraceFacts = {
     join,
     node: "a",
     totals: traced[0]?.totals ?? null,
     durationMs,
     rising,
-    nodesWithoutReplica,
+    laggingNodes,
   };
   const found = listFindings(facts);
   const answer = toAnswer(facts, found, []);

@@ -134,11 +134,11 @@ const CASES: Record<string, Case> = {
     },
   },
   no_replica: {
-    setup: { ...ONE, nodesWithoutReplica: ["a"] },
-    says: /^10.0.0.11 waits for a replica/,
+    setup: { ...ONE, laggingNodes: [{ node: "a", replicasInSync: 1 }] },
+    says: /^10.0.0.11 waits for more replicas/,
     play({ client }, isFault) {
       client(11).acquire(ALL, A);
-      client(11).send(ALL, ["WAIT", isFault ? 1 : 0, 1000]);
+      client(11).send(ALL, ["WAIT", isFault ? 2 : 1, 1000]);
       client(11).release(ALL, A);
     },
   },

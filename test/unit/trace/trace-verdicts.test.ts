@@ -52,7 +52,7 @@ function replay(lines: readonly string[], resource = "k", before: Partial<KeyRea
     findEngineClient: () => null,
     isOneServer: () => false,
   });
-  const facts = { join, node: "a", totals: key, durationMs, rising: [], nodesWithoutReplica: [] };
+  const facts = { join, node: "a", totals: key, durationMs, rising: [], laggingNodes: [] };
   const found = listFindings(facts);
   const conclusions = listConclusions(found).map(({ text }) => text);
   return {

@@ -1,6 +1,6 @@
 // Joins the nodes of a trace, and turns the result into the table of an answer.
 
-import { type JoinedTrace, listRising } from "@/lib/contract";
+import { isKeepingUp, type JoinedTrace, listRising } from "@/lib/contract";
 import { parseToken } from "@/lib/engine/redis";
 import { findShard, type Master, type NodeCommands } from "@/lib/masters";
 import {
@@ -28,7 +28,7 @@ export function joinNodes(
   cluster: ClusterServices,
   resource: string | null,
   traced: ReadonlyMap<Master, NodeCommands | null>,
-): Pick<TraceFacts, "join" | "rising" | "nodesWithoutReplica"> {
+): Pick<TraceFacts, "join" | "rising" | "laggingNodes"> {
   const { inventory, layouts, masters } = cluster;
   const independent = listIndependent(masters);
   // A copy of another node is traced only on request, or as the last resort.
@@ -48,13 +48,16 @@ export function joinNodes(
     },
   });
   const { nodes } = cluster.status();
-  const hasNoReplica = (master: Master): boolean => {
+  const laggingNodes = joined.flatMap((master) => {
     const shard = findShard(master.status(), key)?.address;
     const groups = nodes.find(({ id }) => id === master.id)?.servers ?? [];
     const group = groups.find(({ servers }) => shard === undefined || servers[0]?.address === shard);
-    return group?.findings.some(({ kind }) => kind === "no_replica") === true;
-  };
-  return { join, rising: listRising(nodes), nodesWithoutReplica: joined.filter(hasNoReplica).map(({ id }) => id) };
+    // WAIT also counts a replica that cannot be promoted.
+    const replicas = group?.servers.slice(1).filter(({ role }) => role === "replica") ?? [];
+    if (replicas.every(isKeepingUp) || replicas.some(({ sync }) => sync === undefined)) return [];
+    return { node: master.id, replicasInSync: replicas.filter(isKeepingUp).length };
+  });
+  return { join, rising: listRising(nodes), laggingNodes };
 }
 
 interface TableSetup {

@@ -12,7 +12,7 @@ import { interpretRows } from "./trace-conclusions";
 /** A join blocks the console, and a page asks for one several times a second. The final answer joins more. */
 const JOINED_COMMANDS_MAX = 750;
 
-type Joined = Pick<TraceFacts, "join" | "rising" | "nodesWithoutReplica">;
+type Joined = Pick<TraceFacts, "join" | "rising" | "laggingNodes">;
 
 export interface RunningTrace {
   readonly actor: string;

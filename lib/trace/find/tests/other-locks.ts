@@ -54,13 +54,12 @@ export function mayUseOtherName({ join }: TraceFacts): readonly Found[] {
   }));
 }
 
-export const waitsForReplica = eachClient(({ rounds }, { join, nodesWithoutReplica }) => {
-  const nodes = join.nodes.flatMap(({ node, replicaWaiters }) =>
-    nodesWithoutReplica.includes(node) &&
-    rounds.some(({ commands }) => replicaWaiters?.has(commands.get(node)?.address ?? ""))
-      ? node
-      : [],
-  );
+export const waitsForReplica = eachClient(({ rounds }, { join, laggingNodes }) => {
+  const nodes = laggingNodes.flatMap(({ node, replicasInSync }) => {
+    const waiters = join.nodes.find((each) => each.node === node)?.replicaWaiters;
+    const counts = rounds.map(({ commands }) => waiters?.get(commands.get(node)?.address ?? "") ?? 0);
+    return counts.some((count) => count > replicasInSync) ? node : [];
+  });
   return nodes.length === 0 ? null : { nodes };
 });
 
