@@ -1,6 +1,6 @@
 import { type ReactNode, useEffect } from "react";
 import { mutate, SWRConfig } from "swr";
-import type { AuditList, IncidentList, NamedEvent, StreamEventName, StreamEvents } from "@/lib/contract";
+import type { AuditList, Cluster, IncidentList, NamedEvent, StreamEventName, StreamEvents } from "@/lib/contract";
 import { STREAM_TOPICS } from "@/lib/contract";
 import { readLock } from "../actions/actions";
 import { type LockPage, mergeDifference, pageOfList, pageOfSnapshot, readShownPage } from "../queries/use-locks";
@@ -107,7 +107,16 @@ export function applyEvent<Name extends StreamEventName>(name: Name, payload: St
           void refetch(keys.lock(id));
       return;
     case "cluster":
-      put(keys.cluster, timed(event.data));
+      void mutate<Cluster>(
+        keys.cluster,
+        (before) => {
+          // A lock's answer says what the servers mean for it, and that changes without a change of its key.
+          if (encodeServers(before) !== encodeServers(event.data))
+            for (const id of askedBy(url).watched) void refetch(keys.lock(id));
+          return timed(event.data);
+        },
+        { revalidate: false },
+      );
       return;
     case "action":
       void mutate<AuditList>(
@@ -164,4 +173,10 @@ function isOther({ id }: { readonly id: string }): (each: { readonly id: string 
 
 function put(key: string, value: unknown): void {
   void mutate(key, value, { revalidate: false });
+}
+
+/** The state of the servers behind the nodes, without the figures that change all the time. */
+function encodeServers(cluster: Cluster | undefined): string {
+  const groups = cluster?.nodes.flatMap(({ servers = [] }) => servers) ?? [];
+  return JSON.stringify(groups, ["servers", "address", "role", "sync", "findings", "kind", "severity"]);
 }

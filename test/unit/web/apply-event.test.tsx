@@ -1,9 +1,12 @@
 import { act, screen, waitFor } from "@testing-library/react";
+import useSWR from "swr";
 import { afterEach, expect, it } from "vitest";
 import { useAudit, useCluster, useLock, useLocks } from "@/lib/web";
+import { keys } from "@/lib/web/requests/keys";
 import { applyEvent } from "@/lib/web/stream/live-provider";
 import { allowSkippingTime, clearBrowser, show, skipTime, stubApi } from "../../support/browser/browser-rig";
 import {
+  clusterNode,
   clusterOf,
   HELD_SPECS,
   lockDetail,
@@ -72,6 +75,29 @@ it("shows what the stream brings, and asks again only for what was done while th
   await screen.findByText("voting 3, 2 locks, 1 actions");
   // The request waits if another test file has just made the same one.
   await expect.poll(() => seen.slice(asked).map(({ path }) => path), { timeout: 5000 }).toEqual(["/audit"]);
+});
+
+/** Unlike `useLock`, this never polls. */
+function OpenLock({ read }: { readonly read: () => Promise<number> }) {
+  const { data } = useSWR(keys.lock("stock"), read);
+  return <p>{`${useCluster().kind}, reads: ${data}`}</p>;
+}
+
+it("reads an open lock again when the state of its servers changes, and not for their figures", async () => {
+  const finding = { kind: "no_replica", headline: "No replica is in sync", effect: "", nextStep: "" } as const;
+  const clusterAt = (uptimeMs: number, findings: (typeof finding)[] = []) => {
+    const servers = [{ servers: [{ address: "p:1", role: "primary" as const, uptimeMs }], findings }];
+    return clusterOf({ nodes: [clusterNode("a", { servers })] });
+  };
+  let reads = 0;
+  stubApi({ "GET /cluster": () => [clusterAt(0)] });
+  show(<OpenLock read={async () => ++reads} />, { cache: "shared" });
+  await screen.findByText("ready, reads: 1");
+  const url = URL.replace(/watch=.*/, "watch=stock");
+  await act(async () => applyEvent("cluster", clusterAt(1000), url));
+  expect(reads).toBe(1);
+  await act(async () => applyEvent("cluster", clusterAt(2000, [finding]), url));
+  await screen.findByText("ready, reads: 2");
 });
 
 function Renewals() {
