@@ -8,6 +8,8 @@ import {
   listServerNotes,
   SERVER_ROLES,
   type Server,
+  type ServerGroup,
+  summarizeSentinels,
 } from "@/lib/contract";
 import { Badge } from "../ui/badge";
 import { WrappingName } from "../ui/resource-name";
@@ -58,6 +60,7 @@ export function ServerTable({ node, readAt, takenAt }: Props): ReactNode {
                   </td>
                   <td className={CELL}>
                     <ReplicaState server={server} />
+                    {index === 0 && <SentinelCount group={group} />}
                   </td>
                   <td className={`${CELL} tabular-nums`}>
                     {server.uptimeMs !== undefined && <TimeSince ageMs={server.uptimeMs} takenAt={takenAt} />}
@@ -74,6 +77,11 @@ export function ServerTable({ node, readAt, takenAt }: Props): ReactNode {
       </table>
     </section>
   );
+}
+
+function SentinelCount({ group }: { readonly group: ServerGroup }): ReactNode {
+  const summary = summarizeSentinels(group);
+  return group.sentinels?.reached === group.sentinels?.known ? summary : <Badge tone="risk">{summary}</Badge>;
 }
 
 export function ServerRole({ server }: { readonly server: Server }): ReactNode {

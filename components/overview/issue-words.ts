@@ -7,6 +7,7 @@ import {
   LOCK_STATUS_LABELS,
   PURPOSES,
   readableKey,
+  type ServerFinding,
   VERDICTS,
 } from "@/lib/contract";
 import { formatProcess } from "../clients/client-identity";
@@ -20,6 +21,12 @@ interface KindLook {
   readonly word: string;
   readonly icon: LucideIcon;
 }
+
+const SERVER_FINDING_WORDS: Readonly<Partial<Record<ServerFinding["kind"], string>>> = {
+  two_primaries: "two primaries",
+  refused_writes: "refused writes",
+  few_sentinels: "Sentinels",
+};
 
 const KIND_LOOKS: Readonly<Record<Issue["kind"], KindLook>> = {
   ...LOCK_STATUS_LOOKS,
@@ -43,7 +50,7 @@ export function getIssueLook(issue: Issue): KindLook & { readonly color: string 
       : KIND_LOOKS[kind];
   const color = SEVERITY_COLORS[severity].text;
   if (issue.serverFinding !== undefined)
-    return { word: issue.serverFinding.kind === "two_primaries" ? "two primaries" : "replicas", icon, color };
+    return { word: SERVER_FINDING_WORDS[issue.serverFinding.kind] ?? "replicas", icon, color };
   if (kind === "client" && client !== undefined)
     return { word: `holder ${client.status}`, icon: STATUS_LOOKS[client.status].icon, color };
   if (kind === "leftover" && issue.forceExpireUnfinished) return { word: "unfinished", icon, color };

@@ -11,6 +11,7 @@ import {
   servesApplications,
 } from "@/lib/contract";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
+import { awaitRefusedWrites } from "../explanations/rising";
 import { describeNodeServers } from "../output/servers";
 import { plain, printTable } from "../output/text";
 import { probeTracking } from "../sessions/observation";
@@ -20,8 +21,8 @@ const reasonOption = { type: "string", takes: "TEXT", help: "reason, for the aud
 export const nodes: Command = {
   isRead: true,
   summary: "Show the nodes and whether they can grant locks.",
-  async run({ output }, session) {
-    await Promise.all([probeTracking(session), session.direct?.cluster.inventory.servers.refresh(true)]);
+  async run({ output, signal }, session) {
+    await Promise.all([probeTracking(session), awaitRefusedWrites(session, signal)]);
     const cluster = await session.readCluster();
     const { nodes: all, quorum } = cluster;
     const identifyHolders = session.direct?.cluster.config.identifyHolders === true;

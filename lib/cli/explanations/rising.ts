@@ -38,6 +38,14 @@ export async function readLockRising(
   }
 }
 
+/** Waits until a direct command can tell whether a client keeps writing to a replica. */
+export async function awaitRefusedWrites({ direct }: Session, signal: AbortSignal): Promise<void> {
+  await direct?.cluster.inventory.servers.refresh(true);
+  const isPending = () => direct?.cluster.masters.some((master) => master.needsSecondReading?.(["errorstat_READONLY"]));
+  for (let stepsLeft = WAIT_MS_MAX / WAIT_STEP_MS; stepsLeft > 0 && isPending() && !signal.aborted; stepsLeft -= 1)
+    await sleep(WAIT_STEP_MS);
+}
+
 /** A direct command learns of errors only with its second probe, so it reads the lock again for their advice. */
 export async function readWithRising(lock: LockDetail, session: Session, signal: AbortSignal): Promise<LockDetail> {
   if (session.direct === null || !mayMissWrites(lock)) return lock;

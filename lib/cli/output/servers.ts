@@ -12,6 +12,7 @@ import {
   SERVER_ROLES,
   type Server,
   type ServerFinding,
+  summarizeSentinels,
 } from "@/lib/contract";
 import { table, time } from "./text";
 
@@ -21,7 +22,8 @@ export function describeNodeServers({ servers: groups = [] }: ClusterNode, readA
   const hasSlots = groups.some(({ slots }) => slots !== undefined);
   const rows = groups.flatMap((group) =>
     group.servers.map((server, index) => {
-      const notes = [index === 0 && describeFailover(group, readAt), ...listServerNotes(server)].filter(Boolean);
+      const ofPrimary = index === 0 ? [describeFailover(group, readAt), summarizeSentinels(group)] : [];
+      const notes = [...ofPrimary, ...listServerNotes(server)].filter(Boolean);
       const uptime = server.uptimeMs === undefined ? "" : time(server.uptimeMs);
       const slots = hasSlots ? [(index === 0 && group.slots) || ""] : [];
       return [server.address, SERVER_ROLES[server.role], labelSync(server), uptime, ...slots, notes.join(". ")];

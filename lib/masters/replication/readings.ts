@@ -88,6 +88,8 @@ export interface SentinelView {
   readonly configEpoch: number;
   /** The number of Sentinels that must agree that the primary is down. */
   readonly quorum?: number | undefined;
+  /** How many Sentinels it knows, and how many of those it reaches. Both include itself. Absent if it does not tell. */
+  readonly peers?: { readonly known: number; readonly reached: number } | undefined;
   /** When it began to know this server as the primary: its `role-reported-time`. */
   readonly roleSince: number;
   readonly startedAt: number | null;

@@ -44,13 +44,14 @@ export class SentinelListReader {
     const { name, address: primary } = this.#sentinels;
     const answers = await Promise.all(
       this.#sentinels.listAgreeing().map(async (sentinel) => {
-        const [master, replicas, info] = await Promise.all([
+        const [master, replicas, peers, info] = await Promise.all([
           this.#ask(sentinel, "SENTINEL", "MASTER", name),
           this.#ask(sentinel, "SENTINEL", "REPLICAS", name),
+          this.#ask(sentinel, "SENTINEL", "SENTINELS", name),
           this.#ask(sentinel, "INFO", "server"),
         ]);
         const entries = Array.isArray(replicas) ? replicas.flatMap((entry) => toListedServer(entry, sentinel)) : [];
-        return { sentinel: sentinel.address, entries, views: toView(master, info, primary) };
+        return { sentinel: sentinel.address, entries, views: toView(master, peers, info, primary) };
       }),
     );
     const servers = new Map<string, Entry>();
@@ -106,12 +107,20 @@ function merge(one: Entry, other: Entry): Entry {
   };
 }
 
-function toView(master: unknown, info: unknown, primary: string): SentinelView[] {
+function toView(master: unknown, peers: unknown, info: unknown, primary: string): SentinelView[] {
   const field = (name: string): string => readSentinelField(master, name) ?? "";
   if (addressOf(field("ip"), Number(field("port"))) !== primary || field("role-reported-time") === "") return [];
   const now = systemClock.now();
   const { uptimeMs } = parseServerInfo(String(info), now, now);
   const roleSince = now - Number(field("role-reported-time"));
   const startedAt = uptimeMs === null ? null : now - uptimeMs;
-  return [{ configEpoch: Number(field("config-epoch")), quorum: Number(field("quorum")), roleSince, startedAt }];
+  const configEpoch = Number(field("config-epoch"));
+  return [{ configEpoch, quorum: Number(field("quorum")), peers: countPeers(peers), roleSince, startedAt }];
+}
+
+/** @param others the reply to SENTINEL SENTINELS, which leaves out the Sentinel that was asked */
+function countPeers(others: unknown): SentinelView["peers"] {
+  if (!Array.isArray(others)) return undefined;
+  const reached = others.filter((each) => !/s_down|disconnected/.test(readSentinelField(each, "flags") ?? ""));
+  return { known: others.length + 1, reached: reached.length + 1 };
 }

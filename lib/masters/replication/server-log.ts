@@ -48,7 +48,8 @@ export class ServerLog implements InfoWatch, PrimaryPast {
       if (this.offsets.length > OFFSETS_MAX) this.offsets.shift();
     }
     for (const replica of info.replicas ?? []) {
-      if (!replica.isOnline) continue;
+      // A replica that is called online has offset 0 until it has loaded its copy.
+      if (!replica.isOnline || (replica.offset === 0 && info.offset)) continue;
       this.onlineAt.delete(replica.address);
       this.onlineAt.set(replica.address, info.receivedAt);
     }

@@ -91,3 +91,21 @@ test("two primaries with a holder each are shown with both keys, send an alert, 
   expect(issues.filter(({ kind }) => kind === "lost")).toMatchObject([{ names: LOCK }]);
   expect(issues.find(({ kind }) => kind === "lost")?.past).toBeUndefined();
 });
+
+test("a former primary that restarts without its replication ID, and cannot be demoted, is a second primary", async () => {
+  const { url, primary, sentinels, untilPromoted } = await startBehindSentinels({ replicas: 1 });
+  const views = await open(url);
+  await primary.kill();
+  const promoted = await untilPromoted();
+  await expect
+    .poll(views.groups)
+    .toMatchObject([{ servers: [{ address: addressOf(promoted), uptimeMs: expect.any(Number) }, {}] }]);
+  for (const { client } of sentinels)
+    for (const command of ["SLAVEOF", "REPLICAOF"])
+      await client.call("SENTINEL", "SET", "main", "rename-command", command, "UNKNOWN");
+  await primary.restart();
+  expect(await primary.client.info("replication")).toMatch(/role:master.*master_replid2:0{40}/s);
+  await expect.poll(views.groups).toMatchObject([{ servers: [{}, { role: "second_primary" }] }]);
+  expect(await views.findings(LOCK)).toContain("two_primaries");
+  expect(await views.direct("nodes")).toMatch(/also accepts writes.*If it now belongs to another service/);
+});

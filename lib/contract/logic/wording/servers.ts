@@ -58,6 +58,15 @@ export function summarizeReplicas(servers: readonly Server[]): string | null {
   return `${share}${countOf(replicas.length, "replica")} ${state}`;
 }
 
+/** Such as "2 of 3 Sentinels"; null if their number is unknown. */
+export function summarizeSentinels({ sentinels }: ServerGroup): string | null {
+  if (sentinels === undefined) return null;
+  const { reached, known, needed } = sentinels;
+  return reached === known
+    ? countOf(known, "Sentinel")
+    : `${reached} of ${known} Sentinels; a failover needs ${needed}`;
+}
+
 /** Whether a lock's answer should list its servers, since a finding is about how they differ. */
 export function differsOnServers({ servers }: { readonly servers?: LockServers | undefined }): boolean {
   return servers?.findings.some(({ kind }) => kind !== "failover" && kind !== "empty_start") === true;

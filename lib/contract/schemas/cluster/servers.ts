@@ -1,7 +1,7 @@
 // The servers behind a node: a primary and its replicas, and in a Redis Cluster one such group for each shard.
 
 import * as z from "zod";
-import { epochMs, remainingMs } from "../numbers";
+import { count, epochMs, remainingMs } from "../numbers";
 
 const serverSchema = z
   .strictObject({
@@ -55,6 +55,7 @@ export const serverFindingSchema = z
         "no_failover",
         "writable_replica",
         "refused_writes",
+        "few_sentinels",
         "no_replica",
         "failover",
         "empty_start",
@@ -76,6 +77,14 @@ export const serverGroupSchema = z
   .strictObject({
     slots: z.string().optional().describe("Hash slots of a shard, such as `0–5460`; empty if it has none."),
     servers: z.array(serverSchema).describe("The primary, and then the others."),
+    sentinels: z
+      .strictObject({
+        reached: count.describe("Sentinels that the best connected one reaches, including itself."),
+        known: count.describe("Sentinels that it knows."),
+        needed: count.describe("Sentinels that a failover needs: the larger of their quorum and a majority."),
+      })
+      .optional()
+      .describe("Present if the Sentinels list each other."),
     failover: z
       .strictObject({
         at: epochMs.describe("When the console noticed it, or the Sentinels date it (Unix time in ms)."),

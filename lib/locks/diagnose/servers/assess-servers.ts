@@ -3,10 +3,11 @@
 //
 // | Read | Finding | An issue |
 // |---|---|---|
-// | Another server with the primary's data is a primary too | two_primaries | Critical after 30s |
+// | Another server with the primary's data, or one that its Sentinels list after a failover, is a primary too | two_primaries | Critical after 30s |
 // | There are replicas, and none that can be promoted keeps up | no_replica | A warning after 30s |
 // | The primary cannot be read, and the replicas that can have no link to it | no_failover | No, the node's own is |
-// | A replica's READONLY errors are rising | refused_writes | No |
+// | A replica's READONLY errors are rising | refused_writes | A warning after 30s |
+// | The Sentinels that reach each other are too few for a failover | few_sentinels | A warning after 30s |
 //
 // A failover is no finding here, since how long it matters depends on the lock.
 
@@ -19,7 +20,7 @@ import {
   type ServerGroup,
 } from "@/lib/contract";
 import type { GroupReading } from "@/lib/masters";
-import { listServers } from "./replica-states";
+import { isForeign, listServers } from "./replica-states";
 
 /** Each manual failover has two primaries for about ten seconds, and then replicas that catch up. */
 const ISSUE_AFTER_MS = 30_000;
@@ -27,6 +28,7 @@ const ISSUE_AFTER_MS = 30_000;
 const SENTINELS_APART_MS = 5000;
 
 export const DEMOTION_DISCARDS = "Making it a replica discards its writes since the failover.";
+const RESTORE_SENTINELS = "Check them with SENTINEL CKQUORUM, and restore those that are down.";
 
 export interface Moment {
   /** Monotonic milliseconds, as in the readings. */
@@ -34,6 +36,7 @@ export interface Moment {
   toEpoch(at: number): number;
 }
 
+type SentinelCount = NonNullable<ServerGroup["sentinels"]>;
 type Assessment = Pick<ServerGroup, "servers" | "findings">;
 
 /** @param before the previous assessment of this primary, which dates the findings that last */
@@ -44,7 +47,7 @@ export function assessServers(group: GroupReading, moment: Moment, before?: Asse
   const readAt = moment.toEpoch(moment.now);
   const date = (finding: ServerFinding, severity: ServerFinding["severity"], knownMs = 0): ServerFinding => {
     const earlier = before?.findings.find(
-      ({ kind, headline }) => kind === finding.kind && (kind === "two_primaries" || headline === finding.headline),
+      ({ kind, headline }) => kind === finding.kind && (kind !== "no_replica" || headline === finding.headline),
     );
     const since = earlier?.since ?? readAt - knownMs;
     return { ...finding, since, severity: readAt - since >= ISSUE_AFTER_MS ? severity : undefined };
@@ -52,9 +55,13 @@ export function assessServers(group: GroupReading, moment: Moment, before?: Asse
   const replicas = servers.slice(1).filter(({ role }) => role === "replica");
   const candidates = replicas.filter(({ isNeverPromoted }) => !isNeverPromoted);
   const findings: ServerFinding[] = [];
-  if (servers.some(isOtherPrimary)) findings.push(date(describeTwoPrimaries(servers), "critical"));
+  if (servers.some(isOtherPrimary)) findings.push(date(describeTwoPrimaries(servers, group), "critical"));
+  const sentinels = countSentinels(group);
   if (awaitsFailover(group)) findings.push(describeNoFailover(group, candidates));
-  findings.push(...replicas.flatMap((replica) => describeRefusedWrites(replica, group.primary.address)));
+  const refusing = replicas.filter(({ refusedWrites }) => refusedWrites !== undefined);
+  if (refusing.length > 0) findings.push(date(describeRefusedWrites(refusing, group.primary.address), "warning"));
+  if (group.primary.info !== null && sentinels && sentinels.reached < sentinels.needed)
+    findings.push(date(describeFewSentinels(group.primary.address, sentinels), "warning"));
   if (lacksReplica(group, replicas, candidates)) {
     const knownMs = candidates.length === 0 ? 0 : Math.min(...candidates.map(({ lagMs = 0 }) => lagMs));
     findings.push(date(describeNoReplica(group.primary.address, replicas), "warning", knownMs));
@@ -62,6 +69,7 @@ export function assessServers(group: GroupReading, moment: Moment, before?: Asse
   return {
     slots: group.shard?.slots,
     servers,
+    sentinels,
     failover: findFailover(group, servers, moment),
     hasFormerId:
       (group.primary.info?.role === "primary" && group.primary.info.formerReplicationId !== null) || undefined,
@@ -105,16 +113,34 @@ function describeNoFailover(group: GroupReading, candidates: readonly Server[]):
   };
 }
 
-function adviseOnFailover({ sentinels = [], shard }: GroupReading, candidates: readonly Server[]): string {
+function adviseOnFailover(group: GroupReading, candidates: readonly Server[]): string {
   if (candidates.length === 0)
-    return `Its replicas are excluded from failovers by ${shard ? "cluster-replica-no-failover" : "replica-priority 0"}. Change that on one of them; its promotion loses the writes that it lacks.`;
-  const quorum = Math.max(0, ...sentinels.map((each) => each.quorum ?? 0));
-  if (quorum > sentinels.length)
-    return `A failover needs ${quorum} Sentinels, and the console reaches ${sentinels.length}. Check them with SENTINEL CKQUORUM, and restore those that are down.`;
+    return `Its replicas are excluded from failovers by ${group.shard ? "cluster-replica-no-failover" : "replica-priority 0"}. Change that on one of them; its promotion loses the writes that it lacks.`;
+  const sentinels = countSentinels(group);
+  if (sentinels && sentinels.reached < sentinels.needed)
+    return `A failover needs ${sentinels.needed} Sentinels, but has only ${sentinels.reached}. ${RESTORE_SENTINELS}`;
   return "Unless a failover is under way, check the logs of the replicas, and of any Sentinels.";
 }
 
-function describeTwoPrimaries(servers: readonly Server[]): ServerFinding {
+/** Any Sentinel can lead a failover, so the one with the most to spare counts. The console need not reach the others. */
+function countSentinels({ sentinels = [] }: GroupReading): SentinelCount | undefined {
+  const counts = sentinels.flatMap(({ peers, quorum = 0 }) =>
+    peers ? { ...peers, needed: Math.max(quorum, Math.floor(peers.known / 2) + 1) } : [],
+  );
+  const countSpare = ({ reached, needed }: SentinelCount): number => reached - needed;
+  return counts.sort((a, b) => countSpare(b) - countSpare(a) || b.known - a.known)[0];
+}
+
+function describeFewSentinels(primary: string, { reached, known, needed }: SentinelCount): ServerFinding {
+  return {
+    kind: "few_sentinels",
+    headline: `${primary} has ${reached} of ${known} Sentinels, and a failover needs ${needed}`,
+    effect: "If the primary fails, no replica takes over, and clients cannot acquire.",
+    nextStep: RESTORE_SENTINELS,
+  };
+}
+
+function describeTwoPrimaries(servers: readonly Server[], group: GroupReading): ServerFinding {
   const all = servers.filter(isOtherPrimary);
   const read = all.filter(({ problem }) => problem === undefined);
   const others = joinWithAnd((read.length > 0 ? read : all).map(({ address }) => address));
@@ -125,24 +151,28 @@ function describeTwoPrimaries(servers: readonly Server[]): ServerFinding {
       effect: "Clients that still reach it can hold a lock at the same time as those of the primary.",
       nextStep: `Check ${others}, which the console can no longer read. If it is gone for good, remove it from the console's nodes, or from the Sentinels with SENTINEL RESET.`,
     };
+  const isUnproven = group.others.some(
+    ({ address, info }) => info && isForeign(info, group) && read.some((each) => each.address === address),
+  );
+  const check = isUnproven
+    ? `The Sentinels list ${others}, but no replication ID shows that it has this primary's data. If it now belongs to another service, run SENTINEL RESET. Otherwise`
+    : "Unless a failover is just finishing,";
   return {
     kind: "two_primaries",
     headline: `${servers[0]?.address} is the primary, but ${others} also accepts writes`,
     effect: "Clients of different servers can hold one lock at the same time.",
-    nextStep: `Unless a failover is just finishing, stop the clients of ${others}, and check what the holders on both did. ${DEMOTION_DISCARDS}`,
+    nextStep: `${check} stop the clients of ${others}, and check what the holders on both did. ${DEMOTION_DISCARDS}`,
   };
 }
 
-function describeRefusedWrites({ address, refusedWrites }: Server, primary: string): ServerFinding[] {
-  if (refusedWrites === undefined) return [];
-  return [
-    {
-      kind: "refused_writes",
-      headline: `A client writes to ${address}, which is a replica and answers READONLY`,
-      effect: "That client can neither acquire nor release a lock.",
-      nextStep: `Reconnect that client to the primary, ${primary}, or restart it. CLIENT LIST on ${address} shows who is connected.`,
-    },
-  ];
+function describeRefusedWrites(replicas: readonly Server[], primary: string): ServerFinding {
+  const addresses = joinWithAnd(replicas.map(({ address }) => address));
+  return {
+    kind: "refused_writes",
+    headline: `A client writes to ${addresses}, which ${replicas.length === 1 ? "is a replica and answers" : "are replicas and answer"} READONLY`,
+    effect: "That client can neither acquire nor release a lock there.",
+    nextStep: `Reconnect that client to the primary, ${primary}, or restart it. CLIENT LIST on ${addresses} shows who is connected.`,
+  };
 }
 
 function describeNoReplica(primary: string, replicas: readonly Server[]): ServerFinding {

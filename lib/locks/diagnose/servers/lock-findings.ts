@@ -41,6 +41,7 @@ export function listLockFindings(
     const own = group.findings.flatMap((finding) => {
       if (finding.kind === "two_primaries") return describeTwoPrimaries(finding, group);
       if (finding.kind === "no_failover") return finding;
+      if (finding.kind === "few_sentinels") return [];
       // A client of any other key can cause these errors.
       if (finding.kind === "refused_writes") return hasKey === false || failover.length > 0 ? finding : [];
       return isFirstCopy(servers) && finding.severity === undefined ? [] : describeNoReplica(finding, group);

@@ -79,8 +79,8 @@ function describeListed(
   };
 }
 
-/** Whether a listed server is known to have other data than the primary. */
-function isForeign(info: ServerInfo, { primary, failover }: GroupReading): boolean {
+/** Whether a listed server shares no known replication history with the primary. */
+export function isForeign(info: ServerInfo, { primary, failover }: GroupReading): boolean {
   if (primary.info === null) return false;
   return !isRelated(info, primary.info, primary.address) && !wasRelated(info, primary.info, failover);
 }
@@ -90,7 +90,10 @@ function findRole(info: ServerInfo | null, group: GroupReading): Server["role"] 
   // A Cluster's primary that is cut off stops accepting writes by itself, although it keeps its role.
   if (info === null || primary.info === null || shard !== undefined) return "replica";
   if (info.role !== "primary") return "replica";
-  if (isForeign(info, group)) return "unrelated";
+  // A restart from an append-only file, or before Redis 7, keeps no replication ID. Only the Sentinels' list is left.
+  const hasFailedOver =
+    group.sentinels && (failover !== null || group.sentinels.some(({ configEpoch }) => configEpoch > 0));
+  if (isForeign(info, group) && !hasFailedOver) return "unrelated";
   // Two addresses can lead to one server.
   if (info.runId !== null && info.runId === primary.info.runId) return "unrelated";
   if (primary.info.role !== "primary") return "primary";
@@ -103,10 +106,13 @@ function findRole(info: ServerInfo | null, group: GroupReading): Server["role"] 
 /** A replica that the primary's INFO lists. */
 function judgeAttached(replica: AttachedReplica, info: ServerInfo | null, group: GroupReading, now: number): Sync {
   const { address, isOnline, offset, lagMs } = replica;
-  if (!isOnline) return { sync: "copying", lagMs: measureUnlinkedMs({ address, info }, group, now) };
-  // While a replica loads its copy, the primary already calls it online, without an offset or a lag.
-  if (!offset && info?.link?.state === "copying") return { sync: "copying", lagMs: info.link.downMs ?? undefined };
-  const byOffset = compareOffsets(offset, group.primary.info?.sentAt ?? 0, group);
+  const at = group.primary.info?.sentAt ?? 0;
+  // While a replica loads its copy, the primary already calls it online, with offset 0. That offset is also right just
+  // after the primary's first write. Providers that always print 0 hide the primary's own.
+  const earlier = group.offsets.findLast((sample) => sample.at <= at - SYNC_MS) ?? group.offsets[0];
+  const isLoading = (!offset && info?.link?.state === "copying") || (offset === 0 && (earlier?.offset ?? 0) > 0);
+  if (!isOnline || isLoading) return { sync: "copying", lagMs: measureUnlinkedMs({ address, info }, group, now) };
+  const byOffset = compareOffsets(offset, at, group);
   if ((lagMs ?? 0) <= SYNC_MS) return byOffset;
   return { sync: "behind", lagMs: Math.max(lagMs ?? 0, byOffset.lagMs ?? 0) };
 }

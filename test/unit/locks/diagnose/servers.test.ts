@@ -55,6 +55,13 @@ const OFFSETS = Array.from({ length: 11 }, (_, second) => ({ at: NOW - 10_000 + 
 const DOWN = { master_link_status: "down", master_link_down_since_seconds: 12 };
 const LOADING = { master_link_status: "down", master_link_down_since_seconds: -1, master_sync_in_progress: 1 };
 
+const SENTINEL = { configEpoch: 0, quorum: 2, roleSince: 0, startedAt: 0 };
+const counting = (reached: number, known: number, quorum: number) => ({
+  ...SENTINEL,
+  quorum,
+  peers: { reached, known },
+});
+
 function assess(group: Partial<GroupReading>, now = NOW, before?: ReturnType<typeof assessServers>) {
   const whole = { primary: primary([]), others: [], offsets: OFFSETS, onlineAt: new Map(), failover: null, ...group };
   return assessServers(whole, { now, toEpoch: (at) => at }, before);
@@ -93,7 +100,27 @@ const STATES: Record<string, [Partial<GroupReading>, servers: string[], findings
     ["linked"],
     [],
   ],
-  "a provider fakes the offsets": [{ primary: primary([line(R1, "state=online,offset=0,lag=0")]) }, ["linked"], []],
+  "a provider fakes the offsets": [
+    { primary: primary([line(R1, "state=online,offset=0,lag=0")], { master_repl_offset: undefined }), offsets: [] },
+    ["linked"],
+    [],
+  ],
+  "the first write is not acknowledged yet": [
+    {
+      primary: primary([line(R1, "state=online,offset=0,lag=0")]),
+      offsets: [
+        { at: NOW - 3000, offset: 0 },
+        { at: NOW, offset: 1000 },
+      ],
+    },
+    ["linked"],
+    [],
+  ],
+  "a replica that only the primary names is loading its copy": [
+    { primary: primary([line(R1, "state=online,offset=0,lag=0")]) },
+    ["copying"],
+    ["no_replica"],
+  ],
   "a provider counts replicas without listing them": [
     { primary: primary([], { connected_slaves: 2 }), onlineAt: new Map([[R1, NOW - 5]]) },
     [],
@@ -225,6 +252,29 @@ const STATES: Record<string, [Partial<GroupReading>, servers: string[], findings
     ["two_primaries"],
   ],
   "another service has a listed address": [{ others: [otherPrimary({ master_replid: "foreign" })] }, ["unrelated"], []],
+  "the Sentinels list a primary without a known ID after a failover": [
+    { others: [otherPrimary({ master_replid: "foreign" })], sentinels: [{ ...SENTINEL, configEpoch: 1 }] },
+    ["second_primary"],
+    ["two_primaries"],
+  ],
+  "the Sentinels list another service, and there never was a failover": [
+    { others: [otherPrimary({ master_replid: "foreign" })], sentinels: [SENTINEL] },
+    ["unrelated"],
+    [],
+  ],
+  "two of three Sentinels are left": [{ sentinels: [counting(2, 3, 2)] }, [], []],
+  "two of three Sentinels are left, and their quorum is three": [
+    { sentinels: [counting(2, 3, 3)] },
+    [],
+    ["few_sentinels"],
+  ],
+  "two of five Sentinels are left, and their quorum is two": [
+    { sentinels: [counting(2, 5, 2)] },
+    [],
+    ["few_sentinels"],
+  ],
+  "one Sentinel is cut off from the others": [{ sentinels: [counting(1, 3, 2), counting(2, 3, 2)] }, [], []],
+  "the Sentinels do not list each other": [{ sentinels: [SENTINEL] }, [], []],
   "the primary is listed under a second address": [{ others: [otherPrimary({ run_id: "p" })] }, ["unrelated"], []],
 };
 
@@ -235,6 +285,8 @@ test.for(Object.entries(STATES))("if %s", ([, [group, servers, findings]]) => {
 test.for([
   ["two primaries", "the former primary accepts writes", "critical"],
   ["no replica in sync", "a replica is copying", "warning"],
+  ["a refused write", "a replica refuses writes", "warning"],
+  ["a lack of Sentinels", "two of five Sentinels are left, and their quorum is two", "warning"],
 ] as const)("%s is a fact at once, and an issue after 30 unbroken seconds", ([, state, severity]) => {
   const [group] = STATES[state] ?? [{}];
   const first = assess(group);
@@ -402,11 +454,11 @@ describe("for one lock", () => {
 
   test("a primary that its replicas have lost too is named, with what keeps them from taking over", () => {
     const dead = (more: Fields, rest = {}) => ({ primary: unread(P, true), others: [replica(R1, more)], ...rest });
-    const view = { configEpoch: 0, quorum: 3, roleSince: 0, startedAt: 0 };
+    const view = counting(2, 3, 3);
     expect(say(dead(DOWN, { sentinels: [view, view] }), { hasKey: null })).toMatchObject([
       {
         kind: "no_failover",
-        nextStep: expect.stringMatching(/^A failover needs 3 Sentinels, and the console reaches 2/),
+        nextStep: expect.stringMatching(/^A failover needs 3 Sentinels, but has only 2/),
       },
     ]);
     expect(say(dead({ ...DOWN, slave_priority: 0 }), { hasKey: null })[0]?.nextStep).toMatch(/excluded from failovers/);
