@@ -101,7 +101,10 @@ function Entry({ issue, readAt, isSelected, onOpen }: EntryProps): ReactNode {
           <span className={clsx("truncate", trouble === null && "font-mono")}>
             {trouble === null ? nameSubject(issue) : <NodeText>{nameSubject(issue)}</NodeText>}
           </span>{" "}
-          {trouble !== null && locks > 0 && <span className="text-mute">affects {countOf(locks, "lock")}</span>}
+          {/* Without a quorum, the state line counts the locks, including those that have expired since. */}
+          {trouble !== null && issue.kind !== "no_quorum" && locks > 0 && (
+            <span className="text-mute">affects {countOf(locks, "lock")}</span>
+          )}
           {describeImpact(issue) !== null && (
             <span className="text-mute">
               {issue.waiting?.count.toLocaleString("en-US")} waiting{locks > 1 && " in total"}

@@ -13,6 +13,7 @@ import { Loaded, LoadingState } from "../ui/states";
 import { countIssues, mayHideLocks } from "./all-clear";
 import { describeCandidates } from "./candidates";
 import { DemonstrationButton, DemonstrationInvitation } from "./demonstration";
+import { FailoverNote } from "./failover-note";
 import { FamilyTable } from "./family-table";
 import { FollowedList } from "./followed-list";
 import { IncidentsPanel } from "./incidents-panel";
@@ -104,6 +105,7 @@ function Overview({ cluster, list }: Props): ReactNode {
         ))}
       </div>
       <UnreadNotice cluster={cluster} />
+      <FailoverNote cluster={cluster} />
       {!isInOutage && <DiscoveryNote cluster={cluster} />}
       {awaitsIssue && (
         <p className="grid min-h-14 place-items-center rounded-xl border border-line bg-panel text-mute md:min-h-47">

@@ -10,6 +10,7 @@ export { fingerprintOf, fingerprintOfBytes } from "./fingerprint";
 export type { GivenClient, IoredisClient, NodeRedisClient } from "./given-clients";
 export { Guard, type GuardMode, type GuardOptions, isFullMode, membersOf, noGuard } from "./guard/guard";
 export { type Duplicate, duplicatesOf } from "./guard/server-ids";
+export { findLatestStart, UPTIME_ERROR_MS } from "./health/uptime";
 export { EngineIdentity } from "./identity/engine-identity";
 export * from "./identity/protocol";
 export type {

@@ -268,7 +268,7 @@ export class LockInspector {
       isRevoked,
       nodeCount: states.length,
       nodes,
-      findUptimeMs: context.findUptimeMs,
+      servers: context,
       wrongServer: context.wrongServer,
       isInOutage:
         verdict.kind === "possibly_held" ||

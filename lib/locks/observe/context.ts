@@ -49,6 +49,8 @@ export interface ViewContext {
   readonly findUptimeMs?: (node: string, resource: string) => number | null;
   /** Whether a node is known to have started without keys, so that its keys are no older than its uptime. */
   readonly hasStartedEmpty?: (node: string) => boolean;
+  /** The number of keys that a node has evicted since its start. */
+  readonly countEvictions?: (node: string) => number;
   /** Since when a node has had two primaries; undefined unless it has. */
   readonly findTwoPrimaries?: (node: string) => number | undefined;
   /** Whether a node is unreachable, or has not been read yet. */
@@ -199,6 +201,7 @@ export function contextOf(
         !status.shards
       );
     },
+    countEvictions: (node) => statuses.get(node)?.counters?.evictedKeys ?? 0,
     clockOffsetMs: (node) => statuses.get(node)?.clockOffsetMs ?? 0,
   };
 }

@@ -1,4 +1,4 @@
-import { systemClock } from "@/lib/engine/redis";
+import { findLatestStart, systemClock } from "@/lib/engine/redis";
 import type { InfoWatch } from "@/lib/engine/redis/node-api";
 import type { Failover, OffsetSample, PrimaryPast, ServerInfo } from "./readings";
 import { isPromotedFrom, parseServerInfo } from "./server-info";
@@ -6,8 +6,6 @@ import { isPromotedFrom, parseServerInfo } from "./server-info";
 /** With a probe each second, the samples date a replica that is up to ten minutes behind. */
 const OFFSETS_MAX = 600;
 const REPLICAS_MAX = 64;
-/** An uptime is the difference of two times in whole seconds. */
-const UPTIME_ERROR_MS = 1000;
 
 /** Keeps what the probes of one address show about replication. It sends nothing itself. */
 export class ServerLog implements InfoWatch, PrimaryPast {
@@ -58,7 +56,7 @@ export class ServerLog implements InfoWatch, PrimaryPast {
 
   /** A server that has restarted from its snapshot also has the earlier ID as its former one, but a shorter uptime. */
   #noteFailover(before: ServerInfo, info: ServerInfo, address: string): void {
-    const wasRunning = (info.uptimeMs ?? 0) - UPTIME_ERROR_MS > info.receivedAt - before.sentAt;
+    const wasRunning = findLatestStart(info.uptimeMs, info.receivedAt) < before.sentAt;
     const isOtherServer = info.runId !== before.runId && wasRunning && isPromotedFrom(info, before);
     const wasReplica = before.role === "replica" && info.runId === before.runId;
     // Sentinels can switch between a server's name and its IP address.

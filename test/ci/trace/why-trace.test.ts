@@ -117,3 +117,19 @@ test("a node that is short of memory gets no MONITOR until the risk is accepted"
   await cli.run(["trace", "lock:other", "--node", "a", "--accept-memory-risk", ...options]);
   expect(await countTraced()).toBe(1);
 });
+
+test("after an empty restart, the advice uses the traced renewals", async () => {
+  const [key, token] = ["lock:shard-3", randomUUID()];
+  const isOld = async () => Number(/uptime_in_seconds:(\d+)/.exec((await admins[1]?.info("server")) ?? "")?.[1]) > 4;
+  await until(isOld, "an uptime that differs from a restarted node's");
+  await cli.servers[0]?.restart();
+  const holder = await connectFrom("127.0.0.11", cli.servers, key);
+  await holder.acquire("bc", token);
+  const { out } = await why([key], async () => {
+    await holder.extend(ALL, token);
+    await holder.extend(ALL, token);
+  });
+  console.log(out);
+  expect(out).toMatch(/Restart no other node yet.*can-restart NODE/s);
+  expect(out).not.toContain("no recent renewal");
+});

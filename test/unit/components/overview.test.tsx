@@ -136,6 +136,24 @@ describe("the Overview", () => {
     expect(state).toContain("No quorum4 held before the outage, 2 ended since");
   });
 
+  it("gives one number for the locks in an outage", async () => {
+    const outage = { ...first, id: "outage", kind: "no_quorum" as const, trouble: "down" as const, locks: 9 };
+    await open({ now: [outage, first] }, { cluster: stopThreeNodes() });
+    expect(screen.getByRole("list", { name: "Issues" }).textContent).not.toContain("affects");
+  });
+
+  it.each([
+    [2, true],
+    [20, false],
+  ])("mentions a failover from %i minutes ago that the console did not see: %s", async (minutes, isShown) => {
+    const cluster = clusterOf();
+    const failover = { at: cluster.readAt - minutes * 60_000, isFromSentinels: true as const };
+    const servers = [{ servers: [{ address: "new:6379", role: "primary" as const }], failover, findings: [] }];
+    const nodes = cluster.nodes.map((node, at) => (at === 0 ? { ...node, servers } : node));
+    await open({ now: [] }, { cluster: { ...cluster, nodes } });
+    expect(screen.queryByText(/Failover .* ago.*may have lost its lock/) !== null).toBe(isShown);
+  });
+
   it("shows only the outage and the table, and folds notices and incidents", async () => {
     const oldest = lockView("possibly_held", [["8f3a91c2", 9000], "-", "?", "?", "?"], { holderValidityMs: 9000 });
     const families = { now: [familyOf("a:*", { held: 1, oldest })] };

@@ -2,6 +2,7 @@
 
 import { AppError } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
+import { UPTIME_ERROR_MS } from "@/lib/engine/redis";
 import {
   decideKey,
   isOneOf,
@@ -25,8 +26,6 @@ import type { RemovalRequest } from "./request";
 export const CLOCK_ERROR_MS = 3;
 /** A request counts as a repeat for this long. After that, a scheduled job may use the same reason again. */
 const REPEAT_WINDOW_MS = 10 * 60_000;
-/** An uptime is the difference of two times in whole seconds, so it can be a second too long. */
-const UPTIME_ERROR_MS = 1000;
 
 const NO_AUDIT_LOG =
   "Nothing was changed: the audit log could not be read to rule out a repeated request. Pass the expiry from a dry run (--expiry).";

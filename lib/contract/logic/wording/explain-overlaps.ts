@@ -10,6 +10,7 @@ import {
 import type { OverlapAnswer } from "../../schemas/history/overlap-answer";
 import { isRerun, TIMING_ERROR_MS } from "../locks/hold-record";
 import { describeHolder } from "../locks/validity";
+import { adviseOnGuard } from "./restoring";
 
 /** Of incidents, and of reruns. */
 const ANSWERS_MAX = 3;
@@ -42,7 +43,7 @@ const DELETED = {
 
 const CURES: Readonly<Record<LossCause, string>> = {
   restart:
-    "Turn on persistence with appendonly yes and appendfsync always. Apply them with CONFIG SET first, or the next restart loses the data. Or lock with this project's engine, which has a restart guard.",
+    "Turn on persistence with appendonly yes and appendfsync always. Apply them with CONFIG SET first, or the next restart loses the data.",
   failover: "Use independent masters, or fencing tokens.",
   flush: "Keep locks in another database than the cache. Move all their clients at once.",
   eviction: "Keep locks on a server with maxmemory-policy noeviction. Move all their clients at once.",
@@ -216,7 +217,8 @@ function findPossibleCause(first: Hold, second: Hold): OverlapAnswer["cause"] | 
     };
   if (mayBeLostBy === null || second.startedAt >= (renewals > 0 ? endedAt : startedAt) + ttlMs) return null;
   const text = `The first hold was released or ${LOSS_LABELS[mayBeLostBy]} ${when}. Both look the same.`;
-  return { kind: mayBeLostBy, text, nextStep: CURES[mayBeLostBy] };
+  const guard = mayBeLostBy === "restart" ? ` ${adviseOnGuard(first.client !== null)}` : "";
+  return { kind: mayBeLostBy, text, nextStep: CURES[mayBeLostBy] + guard };
 }
 
 function fromClaim(claim: DoubleHolder["second"]): OverlapAnswer["first"] {

@@ -3,6 +3,7 @@ import type { Admission, AutoGuard, Marker } from "@/lib/engine/core";
 import type { Reply, Send } from "../connection/connection";
 import { isCrossSlot, isDenied } from "../connection/denial";
 import { type Facts, NO_FACTS } from "../health/facts";
+import { findLatestStart } from "../health/uptime";
 import { ADMIT, ADMIT_NEW } from "../lua/scripts.generated";
 import { AUTO_MARKER_KEY, MARKER_KEY } from "../scripts/keys";
 import { runScript, type ScriptInput } from "../scripts/script";
@@ -13,9 +14,6 @@ const KEYS = [AUTO_MARKER_KEY, MARKER_KEY];
 
 /** How long a node that refused the marker votes without it, before it is asked again. */
 const REFUSAL_LASTS_MS = 10 * 60 * 1000;
-
-/** An uptime is the difference of two times in whole seconds, so it can be a second too long. */
-const UPTIME_ERROR_MS = 1000;
 
 /** The first element of a reply that contains the marker. */
 const MARKED = -2;
@@ -111,7 +109,7 @@ export class NodeAutoGuard implements AutoGuard {
     const { runId: before } = this.#facts;
     const now = performance.now();
     if (before !== null && facts.runId !== null && facts.runId !== before) {
-      const startedAt = now - Math.max(0, (facts.uptimeMs ?? 0) - UPTIME_ERROR_MS);
+      const startedAt = findLatestStart(facts.uptimeMs, now);
       // A client that gets its address only after it was created has seen a server that nobody locks on.
       const wasReaddressed = this.#marker === undefined && startedAt < this.#contactAt;
       // A promoted replica has a long uptime, but the old server was still there at the last contact.

@@ -34,6 +34,7 @@ import {
 import { findHolderState } from "./holder-state";
 import { listHolderSteps, toSearch } from "./holder-steps";
 import { listRivalNodes, measureAttemptsLeftMs } from "./minorities";
+import { adviseAfterRestart, listRestartedNodes } from "./node-losses";
 import { offerRules } from "./offer-rules";
 import { adviseOnEndedHolds, countExpiries, hasEndedHolds, listApplicationSteps } from "./past-advice";
 import {
@@ -343,7 +344,18 @@ const WITH_CONDITION: readonly AdviceRow[] = [
       ),
   },
   {
-    when: ({ facts }) => expiresSoon(facts) && !facts.hasReturned && !expectsRenewal(findHolderState(facts)),
+    when: ({ facts, issue }) =>
+      issue?.followsNodes === true &&
+      listRestartedNodes(facts).length > 0 &&
+      facts.nodes().every(({ reading }) => reading !== "unknown"),
+    advise: ({ facts }) => adviseAfterRestart(facts),
+  },
+  {
+    when: ({ facts }) =>
+      expiresSoon(facts) &&
+      !facts.hasReturned &&
+      facts.tracedRenewalAt === undefined &&
+      !expectsRenewal(findHolderState(facts)),
     advise: () => wait("Leave the lock alone: it is about to expire, and no recent renewal was seen."),
   },
   {

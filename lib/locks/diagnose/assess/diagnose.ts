@@ -8,7 +8,6 @@ import {
   escapeInvisible,
   formatDuration,
   joinWithAnd,
-  nameServer,
   nameServers,
   readableKey,
   summarizeHolder,
@@ -25,14 +24,10 @@ import {
 } from "./facts";
 import { findHolderState } from "./holder-state";
 import { findBaseline } from "./limits";
+import { describeNodeLosses } from "./node-losses";
 import { describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY_HOLDS } from "./owner-advice";
-import { describeImpact } from "./phrases";
+import { describeImpact, formatAge } from "./phrases";
 import { measureStatedAgeMs } from "./stated-age";
-
-/** The tolerance for comparing uptimes, which servers report in whole seconds and at different moments. */
-const UPTIME_ERROR_MS = 2000;
-/** How far back restarts are mentioned, at least, when the start of the hold is unknown. */
-const RECENT_RESTART_MS = 3_600_000;
 
 /** A sentence that can be a headline, without its full stop, and the sentences that support it. */
 type Statement = readonly [main: string, ...support: (string | null)[]];
@@ -117,7 +112,7 @@ export function diagnose(
   const sentences = conditions.flatMap((condition) => describeCondition(condition, facts, assessment));
   sentences.push(...describeReentry(facts), ...describeNeighbor(facts), ...describeTraffic(facts, conditions));
   const waiters = `${count.toLocaleString("en-US")} ${count === 1 ? "is" : "are"} waiting`;
-  const restarts = describeRestarts(facts);
+  const restarts = describeNodeLosses(facts);
   if (assessment.issue === null) return { headline: null, facts: [...sentences, ...restarts] };
   const [first = "", ...others] = sentences;
   const isAboutHolder = [...ABOUT_AGE, "queue_stalled", "clients_refused"].includes(conditions[0]?.kind ?? "");
@@ -226,26 +221,6 @@ function describeNeighbor({ neighbor, readAt, showsAddresses }: LockFacts): stri
   return [`The job${name} started${when}${holder === null ? "" : ` on ${holder}`}, according to its queue.`];
 }
 
-/**
- * A sentence for each node that lacks the key and may have restarted during the hold. It uses the uptimes, so it also
- * works for a CLI command, which has not watched the servers.
- */
-function describeRestarts(facts: LockFacts): string[] {
-  const { hold, heldMs, holder, verdict, findUptimeMs } = facts;
-  if (!isHeld(facts) || verdict.margin === null) return [];
-  const nodes = facts.nodes().map((node) => ({ ...node, uptimeMs: findUptimeMs?.(node.node, facts.resource) ?? null }));
-  const holding = nodes.filter(({ fingerprint }) => fingerprint === verdict.fingerprint);
-  const longestUptimeMs = Math.max(0, ...holding.map(({ uptimeMs }) => uptimeMs ?? 0));
-  const ageMs = holder?.heldMs ?? Math.max(heldMs ?? 0, hold.isStartExact ? 0 : RECENT_RESTART_MS);
-  // A node is mentioned if it started during the hold, and later than some node that has the key.
-  const limitMs = Math.min(ageMs + UPTIME_ERROR_MS, longestUptimeMs - UPTIME_ERROR_MS);
-  return nodes.flatMap(({ reading, uptimeMs, ...place }) =>
-    reading === "free" && uptimeMs !== null && uptimeMs <= limitMs
-      ? `Node ${nameServer(place)} restarted ${formatAge(uptimeMs)} ago, and has no key.`
-      : [],
-  );
-}
-
 /** The warning about tokens that may have lost their quorum in a restart; undefined if there are none. */
 export function warnOfRestarts(facts: LockFacts): string | undefined {
   const { restartDoubts: doubts = [] } = facts;
@@ -259,10 +234,4 @@ export function warnOfRestarts(facts: LockFacts): string | undefined {
     ? `another client, whose token is on ${others}, may also`
     : "the client that set it may still";
   return `${subject} ${joinWithAnd(nodes)} ${verb} ${bound}${age} ago, and may have lost a key of this lock. If so, ${client} be working as the holder.`;
-}
-
-/** Rounded down to seconds, and then to minutes, so that a text stays true for a while. */
-function formatAge(ms: number | null | undefined): string {
-  const ageMs = Math.max(0, ms ?? 0);
-  return formatDuration(ageMs < 1000 ? ageMs : ageMs - (ageMs % (ageMs < 60_000 ? 1000 : 60_000)));
 }

@@ -31,6 +31,7 @@ import type { RestartDoubt } from "../../holds/validity/restart-doubt";
 import type { LostHold } from "../../holds/validity/validity";
 import type { PlacementClaim } from "../../holds/verdict/claims";
 import type { HolderFacts } from "../../observe/clients/directory";
+import type { ViewContext } from "../../observe/context";
 import type { KeyState } from "../../observe/mirror/key-state";
 import type { NeighborFacts } from "../neighbors";
 import type { FairQueue } from "../waits/fair-queues";
@@ -51,7 +52,7 @@ export interface LockFacts extends MissedKeyFacts {
   readonly nodeCount: number;
   /** Costly, and only needed for texts and advice. */
   nodes(): readonly Reading[];
-  readonly findUptimeMs?: ((node: string, resource: string) => number | null) | undefined;
+  readonly servers: Pick<ViewContext, "findUptimeMs" | "hasStartedEmpty" | "countEvictions">;
   /** Too few nodes work for the holder to renew or release the lock. */
   readonly isInOutage: boolean;
   /** Set if no client can lock because an address leads to a Sentinel or a replica: the cause and the next step. */
@@ -158,6 +159,8 @@ export interface LockFacts extends MissedKeyFacts {
   readonly isSampled?: boolean;
   /** When its last trace ended, also if that saw nothing. */
   readonly tracedAt?: number | undefined;
+  /** A trace of this process saw the holder renew the lock at this time or later. Only set for one lock's detail. */
+  readonly tracedRenewalAt?: number | undefined;
   /** The latest trace of this hold. */
   readonly trace: TracedFinding | null;
   /** A trace found data under this name, and the key still holds no token. */

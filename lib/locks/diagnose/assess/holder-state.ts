@@ -16,6 +16,8 @@ import { RECHECK_MS_MIN } from "./limits";
 /** The longest pause that slower renewals can explain: this share of the TTL, up to `SLOW_RENEWAL_MS_MAX`. */
 const SLOW_RENEWAL_SHARE = 1 / 3;
 const SLOW_RENEWAL_MS_MAX = 10 * 60_000;
+/** Redisson's default. Its watchdog renews a lock when two thirds of this are left. */
+const WATCHDOG_TTL_MS = 30_000;
 
 const CONNECTIONS = {
   responsive: "connected",
@@ -84,6 +86,16 @@ export function detectLongPause(facts: LockFacts): boolean | number {
  */
 export function hasMissedRenewal({ unrenewed }: LockFacts["hold"]): boolean {
   return unrenewed !== null && unrenewed.forMs >= unrenewed.limitMs;
+}
+
+/**
+ * Whether a Redisson lock that was seen renewed has too little time left for its watchdog, whose interval is known in
+ * advance. This is only a guess: a thread that re-enters a lock with a fixed lease also resets its TTL.
+ */
+export function hasMissedWatchdog({ layout, hold, verdict, unreadMs }: LockFacts): boolean {
+  if (!layout?.id.startsWith("redisson-") || hold.renewals === 0 || verdict.freeFromMs === null) return false;
+  const hasDefaultTtl = Math.abs((hold.fullMs ?? 0) - WATCHDOG_TTL_MS) < WATCHDOG_TTL_MS / 3;
+  return hasDefaultTtl && verdict.freeFromMs + unreadMs < WATCHDOG_TTL_MS / 2;
 }
 
 /** A pause between renewals that is normal for the purpose. BullMQ's timer skips a renewal whenever it fires a moment early. */

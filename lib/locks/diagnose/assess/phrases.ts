@@ -162,3 +162,9 @@ export function explainFairQueue(queue: FairQueue): string {
   const end = queue.clearsInMs === null ? "at an unknown time" : `in ${formatDuration(queue.clearsInMs)}`;
   return `${describeFairQueue(queue)} Clients of the fair lock are refused until these entries time out, ${end}.`;
 }
+
+/** Rounded down to seconds, and then to minutes, so that a text stays true for a while. */
+export function formatAge(ms: number | null | undefined): string {
+  const ageMs = Math.max(0, ms ?? 0);
+  return formatDuration(ageMs < 1000 ? ageMs : ageMs - (ageMs % (ageMs < 60_000 ? 1000 : 60_000)));
+}

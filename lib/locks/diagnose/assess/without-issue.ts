@@ -4,7 +4,7 @@
 
 import { PURPOSES } from "@/lib/contract";
 import { isHolderUnreachable, type LockFacts, measureValueAgeMs } from "./facts";
-import { findHolderState, hasKnownRenewalInterval } from "./holder-state";
+import { findHolderState, hasKnownRenewalInterval, hasMissedWatchdog } from "./holder-state";
 import { listHolderSteps, toSearch } from "./holder-steps";
 import { findBaseline, hasBaseline } from "./limits";
 import { ONE_OR_MANY_HOLDS } from "./owner-advice";
@@ -30,6 +30,8 @@ function describeConcern(facts: LockFacts): string | null {
   if (holder?.client.status !== "responsive" && purpose !== "shared") {
     if ((renewal === "late" && hasKnownRenewalInterval(facts)) || renewal === "stopped")
       return "Its next renewal is overdue. The holder may have exited or hung, or only renew less often now.";
+    if (hasMissedWatchdog(facts))
+      return "Its renewals may have stopped: Redisson's watchdog normally renews a lock when 20s are left. A lock with a fixed lease looks the same.";
     if (purpose === "leader" && hold.renewals === 0 && !hold.isStartExact)
       return "No renewal by this leader was seen yet, which does not prove that it has stopped.";
   }

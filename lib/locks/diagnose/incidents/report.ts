@@ -7,7 +7,7 @@
 //   that was already published is then corrected to a length of 0.
 
 import { type DoubleHolder, formatDuration, type HoldRecord, resourceIdOf } from "@/lib/contract";
-import { describeLoss, isCause, LOSS_WORDS, nameFormerHolder } from "../../holds/ending/loss-words";
+import { advisePrevention, describeLoss, isCause, LOSS_WORDS, nameFormerHolder } from "../../holds/ending/loss-words";
 import type { Overlap } from "../../holds/overlaps/overlaps";
 import { describeAction } from "../../holds/removals/operator-actions";
 
@@ -106,14 +106,14 @@ function describeCause(overlap: Overlap): DoubleHolder["cause"] {
   const byOperator = kind === "forced" ? actions.map((action) => describeAction(action, THROUGH)).join(" ") : undefined;
   if (first.releasedAt !== null && first.releasedAt <= overlap.second.startedAt) {
     const text = `${describeLoss(loss, byOperator)} The first holder later reported that it had released before the second acquired.`;
-    return { kind, text, nextStep: LOSS_WORDS[kind].prevention };
+    return { kind, text, nextStep: advisePrevention(kind, first) };
   }
   const check =
     activeAt === null ? "If the first holder was still running, check what both clients did to the resource." : CHECK;
   const cure =
     kind === "forced" && activeAt !== null
       ? "The work must stop when its lock is lost. Until it does, remove a lock only after its holder's process has exited."
-      : LOSS_WORDS[kind].prevention;
+      : advisePrevention(kind, first);
   return { kind, text: [describeLoss(loss, byOperator), ...activity].join(" "), nextStep: `${check} ${cure}` };
 }
 

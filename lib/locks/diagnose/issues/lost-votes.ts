@@ -2,8 +2,9 @@
 // has one spare vote. After one of the four restarts without its data (an "empty restart"), it has none, and the next
 // such restart can end its quorum.
 
-import { compareNames, countOf, type Issue, lockIdsOf, readableKey } from "@/lib/contract";
+import { ASK_BEFORE_RESTART, compareNames, countOf, type Issue, lockIdsOf, readableKey } from "@/lib/contract";
 import { isHeld, type LockFacts } from "../assess/facts";
+import { listRestartedNodes } from "../assess/node-losses";
 import type { LockRow } from "../rows/row";
 import { joinRows, type RowGroup } from "../rows/row-groups";
 import { NAMED_MAX, selectFirst } from "../rows/traits";
@@ -18,11 +19,14 @@ export interface LostVotes {
 
 export function findLostVotes(facts: LockFacts): LostVotes | null {
   const hold = facts.holds.at(-1);
-  if (!hold?.departures.length || hold.record.end !== null || facts.confirmedBy === null || !isHeld(facts)) return null;
+  if (hold?.record.end !== null || facts.confirmedBy === null || !isHeld(facts)) return null;
   // A departure is a key of this hold that is gone (`at`), or whose TTL was shortened. Only keys that went before their
   // expiry (`endAt`) count.
-  const nodes = hold.departures.flatMap(({ node, at, endAt }) => (at < endAt ? node : []));
-  return { nodes: nodes.sort(), spare: Math.max(0, facts.verdict.votes - hold.quorum) };
+  const departed = hold.departures.flatMap(({ node, at, endAt }) => (at < endAt ? node : []));
+  // The console may not have seen the key go.
+  const nodes = [...departed, ...listRestartedNodes(facts).map(({ node }) => node)];
+  if (nodes.length === 0) return null;
+  return { nodes: [...new Set(nodes)].sort(), spare: Math.max(0, facts.verdict.votes - hold.quorum) };
 }
 
 /**
@@ -60,7 +64,7 @@ export function describeLostVotes(
     locks: found.length,
     withoutSpare: spare === 0 ? weakest : 0,
     summary: `${countOf(found.length, "lock")} lost a vote (${names.join(", ")}${more}); ${outlook}`,
-    nextStep: `Before you restart another node without its data, wait until ${found.length === 1 ? "this lock is" : "these locks are"} released or on all nodes again. Many libraries do not restore a missing key when they renew.`,
+    nextStep: `Before you restart another node without its data, wait until ${found.length === 1 ? "this lock is" : "these locks are"} released or on all nodes again. Many libraries do not restore a missing key when they renew. ${ASK_BEFORE_RESTART}`,
     items: named.slice(0, itemsMax).map((lock) => ({ ...lockIdsOf(lock.resource), ...lock })),
   };
 }

@@ -2,10 +2,9 @@
 
 import { isOtherPrimary, joinWithAnd, type Server, type ServerFinding, type ServerGroup } from "@/lib/contract";
 
+import { measureRecentMs } from "../../observe/servers/replacement";
 import { DEMOTION_DISCARDS } from "./assess-servers";
 
-/** A failover or a start is recent for the longest TTL that is known of the lock, and at least for this long. */
-const RECENT_MS_MIN = 10 * 60_000;
 /** Servers that are started together have uptimes within this of each other. */
 const STARTS_APART_MS = 3000;
 const ORDER: readonly ServerFinding["kind"][] = [
@@ -34,7 +33,7 @@ export function listLockFindings(
   readAt: number,
   longestTtlMs: number,
 ): ServerFinding[] {
-  const isRecent = (at: number): boolean => readAt - at < Math.max(RECENT_MS_MIN, longestTtlMs);
+  const isRecent = (at: number): boolean => readAt - at < measureRecentMs(longestTtlMs);
   const findings = groups.flatMap((group) => {
     const { hasKey, emptySince, servers } = group;
     const failover = group.failover && isRecent(group.failover.at) ? [describeFailover(group, group.failover)] : [];

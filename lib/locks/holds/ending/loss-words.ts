@@ -1,6 +1,7 @@
 // What the console says about each way of losing a lock, in an issue, an incident and the timeline.
 
 import {
+  adviseOnGuard,
   describeClient,
   formatDuration,
   type HoldRecord,
@@ -35,7 +36,7 @@ export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
     cause: (nodes) => `${nodes} restarted and lost the key.`,
     fate: "lost in a restart",
     prevention:
-      "A node that restarts empty must not grant locks for the longest TTL: persist locks (appendonly yes and appendfsync always; apply them with CONFIG SET first, or the next restart loses the data), or take them in every application with this project's engine, which has a restart guard.",
+      "A node that restarts empty must not grant locks for the longest TTL: persist locks (appendonly yes and appendfsync always; apply them with CONFIG SET first, or the next restart loses the data).",
   },
   failover: {
     cause: (nodes) => `${nodes} had a failover before the key was replicated.`,
@@ -91,6 +92,11 @@ export function describeLoss(
   const others = [...new Set(nodes.map(({ fate }) => fate))].filter(isCause).filter((fate) => fate !== cause);
   const first = leading || tell(cause).replace(/^./, (letter) => letter.toUpperCase());
   return [first, ...others.map((fate) => `Also: ${tell(fate)}`)].join(" ");
+}
+
+export function advisePrevention(cause: IncidentCause, { client }: Pick<HoldRecord, "client">): string {
+  const { prevention } = LOSS_WORDS[cause];
+  return cause === "restarted" ? `${prevention} ${adviseOnGuard(client !== null)}` : prevention;
 }
 
 export function isCause(fate: string): fate is IncidentCause {

@@ -6,13 +6,10 @@ import { quorumOf, type Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { ViewContext } from "../../observe/context";
 import type { NodeKeyState } from "../../observe/mirror/key-state";
+import { measureRecentMs, SAME_START_MS } from "../../observe/servers/replacement";
 
-/** A restart is recent for the longest TTL that is known of the lock, and at least for this long. */
-const RECENT_MS_MIN = 10 * 60_000;
-/** An uptime is in whole seconds, and as old as the last probe. */
-const UPTIME_ERROR_MS = 5000;
-/** Nodes whose uptimes differ by at most this have started together. */
-const SAME_START_MS = 2000;
+/** An uptime is as old as the last probe, so it can be this much too short. */
+const UPTIME_LAG_MS = 5000;
 
 export interface RestartDoubt {
   readonly fingerprint: string;
@@ -50,13 +47,13 @@ export function findRestartDoubts(subject: Subject, context: ViewContext): Resta
     return undefined;
   const findUptimeMs = (node: string): number =>
     context.findUptimeMs?.(node, subject.resource) ?? Number.POSITIVE_INFINITY;
-  const recentMs = Math.max(RECENT_MS_MIN, knownTtlMs, ...states.map(({ key }) => key?.remainingMs ?? 0));
+  const recentMs = measureRecentMs(Math.max(knownTtlMs, ...states.map(({ key }) => key?.remainingMs ?? 0)));
   if (!states.some(({ node, silent }) => silent === null && findUptimeMs(node) < recentMs)) return undefined;
 
   // A node that had its present key before its start did not have another token then.
   const hasKeptKey = (node: string): boolean => {
     const { key, since = context.now } = context.findKeyTimes?.(node, subject.resource) ?? {};
-    return Boolean(key) && context.now - since > findUptimeMs(node) + UPTIME_ERROR_MS;
+    return Boolean(key) && context.now - since > findUptimeMs(node) + UPTIME_LAG_MS;
   };
   const read = subject.readings().filter(({ reading, notCounted }) => reading !== "unknown" && !notCounted);
   const doubts = [...new Set(read.flatMap(({ fingerprint }) => fingerprint ?? []))].flatMap((fingerprint) => {
@@ -69,7 +66,7 @@ export function findRestartDoubts(subject: Subject, context: ViewContext): Resta
     const others = read.map(({ node }) => node).filter((node) => !nodes.includes(node) && !hasKeptKey(node));
     const uptimeMs = others.map(findUptimeMs).sort((a, b) => a - b)[missing - 1] ?? Number.POSITIVE_INFINITY;
     const ageMs = Math.max(...keys.map((state) => measureKeyAgeMs(subject, state, context)));
-    if (uptimeMs >= Math.min(recentMs, ageMs - UPTIME_ERROR_MS)) return [];
+    if (uptimeMs >= Math.min(recentMs, ageMs - UPTIME_LAG_MS)) return [];
     // Keys cannot be older than the start of nodes that loaded no data.
     const isYounger = (node: string): boolean =>
       context.hasStartedEmpty?.(node) === true && findUptimeMs(node) <= uptimeMs + SAME_START_MS;

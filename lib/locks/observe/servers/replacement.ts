@@ -1,11 +1,16 @@
 // Detects that a restart or failover has replaced a node's server, and whether the new server started without keys.
 // Times are monotonic milliseconds.
 
-import type { ServerEvent } from "@/lib/contract";
-import type { MasterStatus } from "@/lib/engine/redis";
+import { RECENT_LOSS_MS, type ServerEvent } from "@/lib/contract";
+import { findLatestStart, type MasterStatus, UPTIME_ERROR_MS } from "@/lib/engine/redis";
 
-/** An uptime is the difference of two times in whole seconds, so it can be a second too long. */
-const UPTIME_ERROR_MS = 1000;
+/** Servers whose uptimes differ by at most this may have started together. */
+export const SAME_START_MS = 2 * UPTIME_ERROR_MS;
+
+/** For how long a restart or failover concerns a lock, given the longest TTL that is known of it. */
+export function measureRecentMs(longestTtlMs: number): number {
+  return Math.max(RECENT_LOSS_MS, longestTtlMs);
+}
 
 /** A node's status, which was current at `checkedAt` or later. */
 export interface DatedStatus {
@@ -21,7 +26,7 @@ export function findReplacement(
 ): "restart" | "failover" | null {
   if (before.shards && status.shards) return findShardReplacement(before, status);
   if (before.shards || status.shards) return null;
-  const wasRunning = (status.uptimeMs ?? 0) - UPTIME_ERROR_MS > now - checkedAt;
+  const wasRunning = findLatestStart(status.uptimeMs, now) < checkedAt;
   if (before.runId !== null && status.runId !== null && before.runId !== status.runId)
     return wasRunning || address !== oldAddress ? "failover" : "restart";
   if (status.runId === null && !wasRunning && (status.uptimeMs ?? Number.POSITIVE_INFINITY) < (before.uptimeMs ?? 0))
@@ -53,7 +58,7 @@ export function listNewPrimaries(before: DatedStatus, after: DatedStatus): NonNu
 
 /** The time by which a server that restarted between `checkedAt` and `now` had started. */
 export function findStart({ uptimeMs }: MasterStatus, checkedAt: number, now: number): number {
-  const startedBy = now - Math.max(0, (uptimeMs ?? 0) - UPTIME_ERROR_MS);
+  const startedBy = findLatestStart(uptimeMs, now);
   // In a Redis Cluster, the uptime may be that of a shard that kept running.
   return startedBy < checkedAt ? now : startedBy;
 }

@@ -45,7 +45,8 @@ import { describeKeyFacts, HIDDEN_FACTS } from "./key-facts";
 import { readLockServers } from "./lock-servers";
 import type { OpenedKeys, SampledKeyFacts } from "./opened-keys";
 import { findSameValue, hasHolderValue, listOwnLocks, type SameValueKeys } from "./related-keys";
-import { addTracedWaiters, describeTrace, needsLongestTrace, suggestTraceMs } from "./trace";
+import { SecondHolders } from "./second-holders";
+import { addTracedWaiters, describeTrace, findTracedRenewal, needsLongestTrace, suggestTraceMs } from "./trace";
 import { describeUnknownHolder } from "./unknown-holder";
 import { addWaitingClients, type EarlyWaiters, waitersOf } from "./waiters";
 
@@ -84,6 +85,7 @@ interface FirstReading {
  */
 export class LockLookup {
   readonly #setup: LookupSetup;
+  readonly #secondHolders = new SecondHolders();
   /**
    * Set once a CLI command has polled the holders and waiters of all locks. The loop then keeps them current, so
    * `detail` need not poll.
@@ -165,7 +167,7 @@ export class LockLookup {
   readServers(lock: LockState, readsKeys: boolean): Promise<LockDetail["servers"]> {
     const { options, servers, store } = this.#setup;
     const hasHolds = store.holds.list(lock.resource).length > 0;
-    return readLockServers({ ...options, servers, hasHolds }, lock, readsKeys);
+    return readLockServers({ ...options, servers, hasHolds, secondHolders: this.#secondHolders }, lock, readsKeys);
   }
 
   async #readServersAfresh(lock: LockState): Promise<LockDetail["servers"]> {
@@ -229,6 +231,7 @@ export class LockLookup {
       hasExposedLocks: store.rows.groups.hasExposed(),
       tracedMistakes,
       traceWarning,
+      tracedRenewalAt: findTracedRenewal(resource, store.conclusions, context),
       showsAddresses,
       holderName: shownHolder?.isValue ? shownHolder.label : null,
     };

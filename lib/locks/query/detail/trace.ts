@@ -14,7 +14,7 @@ import {
 import type { LockFacts } from "../../diagnose/assess/facts";
 import { mayRenewSoon } from "../../diagnose/assess/holder-steps";
 import type { Conclusions } from "../../diagnose/waits/conclusions";
-import { toEpoch, type ViewContext } from "../../observe/context";
+import { epochOffsetOf, toEpoch, type ViewContext } from "../../observe/context";
 
 /** Added to a suggested trace duration. Also the tolerance within which two end times belong to the same trace. */
 const MARGIN_MS = 2000;
@@ -38,6 +38,16 @@ export function needsLongestTrace(facts: LockFacts): boolean {
   const { hold, holder, connection, isSampled = false } = facts;
   const isRhythmUnknown = isSampled || (hold.firstSeenAt !== null && !hold.isStartExact && hold.renewals === 0);
   return holder === null && connection === undefined && isRhythmUnknown && mayRenewSoon(facts);
+}
+
+/** The start of a trace that has just ended, if it saw the lock renewed, and no client acquire it. */
+export function findTracedRenewal(resource: string, found: Conclusions, context: ViewContext): number | undefined {
+  const run = found.runs.get(resource);
+  if (run === undefined || context.readAt - run.at > run.durationMs) return undefined;
+  const rows = run.commandList?.joined?.clients.flatMap((client) => client.rows) ?? [];
+  const succeeded = rows.flatMap(({ kind, quorums }) => (quorums > 0 ? kind : []));
+  const isRenewed = succeeded.includes("extension") && !succeeded.includes("attempt");
+  return isRenewed ? run.at - run.durationMs - epochOffsetOf(context) : undefined;
 }
 
 /**

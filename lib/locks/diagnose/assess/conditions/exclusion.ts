@@ -6,7 +6,7 @@
 
 import { describeClient, readableKey } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { describeLoss, LOSS_WORDS, nameFormerHolder } from "../../../holds/ending/loss-words";
+import { advisePrevention, describeLoss, nameFormerHolder } from "../../../holds/ending/loss-words";
 import { describeMasterListOverlap, USE_SAME_MASTERS } from "../../incidents/report";
 import { isHeld, type LockFacts } from "../facts";
 import { investigate } from "../plan";
@@ -71,7 +71,9 @@ export const LOST: ConditionRow = {
 /** The prevention of a deletion or a shortened TTL begins with a trace, so a trace's fix replaces it. */
 function describePrevention({ lost, traceWarning }: LockFacts): string {
   const cause = lost?.loss.cause ?? "deleted";
-  return traceWarning && ["deleted", "shortened"].includes(cause) ? traceWarning.fix : LOSS_WORDS[cause].prevention;
+  return traceWarning && ["deleted", "shortened"].includes(cause)
+    ? traceWarning.fix
+    : advisePrevention(cause, lost?.record ?? { client: null });
 }
 
 export const DIFFERENT_MASTERS: ConditionRow = {

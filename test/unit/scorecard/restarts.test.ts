@@ -1,0 +1,117 @@
+import { expect, onTestFinished, test } from "vitest";
+import type { ServerGroup } from "@/lib/contract";
+import { SecondHolders } from "@/lib/locks/query/detail/second-holders";
+import { describeEnd, readHolds, readIssues } from "@/test/support/scorecard/observe";
+import { Hash } from "@/test/support/scorecard/simulated-master";
+import { Simulation } from "@/test/support/scorecard/simulation";
+import type { Library } from "@/test/support/scorecard/worker";
+
+const LOCK = "lock:sync";
+const TOKEN = "5f0c9a7e31d84b62a9c07e15d3b8f246";
+const EMPTY = { isEmpty: true };
+
+function simulate(nodeCount: number, library: Library = "unidentified") {
+  const simulation = new Simulation({ nodeCount, library, rules: { "lock:*": 3600 } });
+  onTestFinished(() => simulation.stopConsole());
+  const startAt = async (time: number) => {
+    await simulation.advanceTo(time);
+    const inventory = await simulation.startConsole();
+    const readAt = async (later: number, name = LOCK) => {
+      await simulation.advanceTo(later);
+      return simulation.clock.until(inventory.lookup.detail(name));
+    };
+    return { inventory, readAt };
+  };
+  return { simulation, startAt };
+}
+
+test.each([
+  ["an empty restart", /^The server started without data \d+s ago.*an earlier holder may still be working/],
+  ["an eviction", /^The server has evicted 1 key.*an earlier holder may still be working/],
+  ["a restart with its data", /^$/],
+])("a held lock says what %s before the console's start means for it", async (event, expected) => {
+  const { simulation, startAt } = simulate(1);
+  simulation.at(1, () => simulation.worker("first").acquire(LOCK, { ttl: 60, releaseAfter: 3000 }));
+  simulation.at(5, () => {
+    if (event === "an eviction") simulation.masters[0]?.delete(LOCK, "eviction");
+    else simulation.restartNodes("a", { isEmpty: event === "an empty restart" });
+  });
+  simulation.at(8, () => simulation.worker("second").tryAcquire(LOCK, { ttl: 60, renewEvery: 20 }));
+  const { readAt } = await startAt(10);
+  const { status, severity, diagnosis } = await readAt(15);
+  expect({ status, severity }).toEqual({ status: "held", severity: null });
+  expect(diagnosis.facts.join(" ")).toMatch(expected);
+  expect((await readAt(640)).diagnosis.facts).toEqual([]);
+});
+
+test.each([0.3, 5])("a lock on one of three masters is lost when that one is down for %ss", async (downFor) => {
+  const { simulation, startAt } = simulate(3);
+  simulation.at(1, () => simulation.masters[0]?.set(LOCK, TOKEN, 120_000));
+  simulation.at(20, () => simulation.restartNodes("a", EMPTY, downFor));
+  const { inventory, readAt } = await startAt(0);
+  expect((await readAt(40)).status).toBe("lost");
+  expect((await readHolds(simulation, inventory, LOCK)).map(describeEnd)).toEqual(["lost by restart"]);
+});
+
+test.each([0, 30])("a node's issue lists the lock that lost its key there, if the console starts at %ss", async (at) => {
+  const { simulation, startAt } = simulate(5);
+  simulation.at(1, () => simulation.worker("sync").acquire(LOCK, { ttl: 30, renewEvery: 5 }));
+  simulation.at(20, () => simulation.restartNodes("a", EMPTY));
+  const { inventory, readAt } = await startAt(at);
+  await readAt(40);
+  simulation.refuseWrites("a");
+  await readAt(45);
+  const [issue] = await readIssues(simulation, inventory);
+  expect(issue?.lostVotes).toMatchObject({ items: [{ resource: LOCK, votes: 4, nodes: ["a"] }] });
+  expect(issue?.lostVotes?.nextStep).toContain("can-restart NODE");
+});
+
+test("a holder that renews without restoring its key is not called about to expire", async () => {
+  const { simulation, startAt } = simulate(3);
+  simulation.at(1, () => simulation.worker("sync").acquire(LOCK, { ttl: 8, renewEvery: 2 }));
+  simulation.at(20, () => simulation.restartNodes("a", EMPTY));
+  const { readAt } = await startAt(31);
+  expect((await readAt(31.5)).advice.reason).toMatch(/has not restored its key on a.*Restart no other node yet/);
+  expect((await readAt(40)).advice.reason).toMatch(/renews the lock, but does not restore its key on a.*can-restart/);
+});
+
+test.each([
+  [[1, 11], true],
+  [[1, 11, 21], false],
+  [[1], false],
+])("a Redisson lock that is written at %j may have stopped renewing: %s", async (times, hasStopped) => {
+  const { simulation, startAt } = simulate(1);
+  const value = new Hash([["6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:1", 1]]);
+  for (const time of times) simulation.at(time, () => simulation.masters[0]?.set("job", value, 30_000));
+  const { readAt } = await startAt(0);
+  expect((await readAt(20, "job")).advice.action).toBe("none");
+  const { advice, severity } = await readAt(29, "job");
+  expect(advice.reason.includes("Its renewals may have stopped")).toBe(hasStopped);
+  expect(severity).toBeNull();
+});
+
+test.each(["engine", "unidentified"] as const)("after a loss, the advice fits an %s holder", async (library) => {
+  const { simulation, startAt } = simulate(1, library);
+  simulation.at(1, () => simulation.worker("sync").acquire(LOCK, { ttl: 120 }));
+  simulation.at(20, () => simulation.restartNodes("a", EMPTY));
+  const { advice, status } = await (await startAt(0)).readAt(25);
+  expect(status).toBe("lost");
+  expect(advice.reason).toContain("can-restart NODE");
+  expect(advice.reason.includes("with this project's engine")).toBe(library !== "engine");
+});
+
+test("the holder on a second primary is remembered after its demotion, until its key would have expired", () => {
+  const toGroups = (other: object) => [{ servers: [{ role: "primary" }, { address: "old:6379", ...other }] }];
+  const holders = new SecondHolders();
+  const recall = (readAt: number, other: object) => holders.recall({ resource: LOCK, readAt }, toGroups(other) as ServerGroup[]);
+  const holding = { role: "former_primary", key: { value: "other", remainingMs: 300_000 } };
+  expect(recall(0, holding)).toEqual([]);
+  expect(recall(60_000, { role: "replica" })).toMatchObject([
+    { severity: "critical", effect: expect.stringContaining("another 4m") },
+  ]);
+  expect(recall(300_000, { role: "replica" })).toEqual([]);
+
+  recall(400_000, holding);
+  recall(401_000, { role: "former_primary", key: { value: "none", remainingMs: null } });
+  expect(recall(402_000, { role: "replica" })).toEqual([]);
+});
