@@ -36,7 +36,10 @@ describe("a direct command", () => {
     expect(answer).toMatch(new RegExp(`^Value: +${token}$`, "m"));
     expect(answer.match(/^.*Unknown/gm)).toHaveLength(1);
     expect(answer).toMatch(/^Advice: .*has ended.*\n {2}.* force-expire lock:acct:41c7e0 --holder \w+ --hold \S+ /m);
-    expect(answer.trim().split(/\s+/).length, answer).toBeLessThanOrEqual(75);
+    // The test's server is new, which an answer mentions for ten minutes.
+    const start = /^The server started without data .* an earlier holder may still be working\.\n/m;
+    expect(answer).toMatch(start);
+    expect(answer.replace(start, "").trim().split(/\s+/).length, answer).toBeLessThanOrEqual(75);
     expect(await why("lock:acct:41c7e0", "--verbose")).toMatch(/^ {2}3\. /m);
     for (const words of [["--no-value"], ["--json"]])
       expect(await why("lock:acct:41c7e0", ...words)).not.toContain(token);

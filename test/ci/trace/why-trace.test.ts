@@ -120,16 +120,22 @@ test("a node that is short of memory gets no MONITOR until the risk is accepted"
 
 test("after an empty restart, the advice uses the traced renewals", async () => {
   const [key, token] = ["lock:shard-3", randomUUID()];
-  const isOld = async () => Number(/uptime_in_seconds:(\d+)/.exec((await admins[1]?.info("server")) ?? "")?.[1]) > 4;
-  await until(isOld, "an uptime that differs from a restarted node's");
+  const untilOld = (node: number) =>
+    until(async () => {
+      const info = await admins[node]?.info("server").catch(() => "");
+      return Number(/uptime_in_seconds:(\d+)/.exec(info ?? "")?.[1]) > 4;
+    }, "an uptime that is beyond its error");
+  await untilOld(1);
   await cli.servers[0]?.restart();
+  await untilOld(0);
   const holder = await connectFrom("127.0.0.11", cli.servers, key);
   await holder.acquire("bc", token);
   const { out } = await why([key], async () => {
     await holder.extend(ALL, token);
     await holder.extend(ALL, token);
   });
-  console.log(out);
-  expect(out).toMatch(/Restart no other node yet.*can-restart NODE/s);
+  expect(out).toMatch(
+    /renews the lock, but does not restore its key on a.*Restart no other node yet.*can-restart NODE/s,
+  );
   expect(out).not.toContain("no recent renewal");
 });

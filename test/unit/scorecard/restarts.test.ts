@@ -53,18 +53,21 @@ test.each([0.3, 5])("a lock on one of three masters is lost when that one is dow
   expect((await readHolds(simulation, inventory, LOCK)).map(describeEnd)).toEqual(["lost by restart"]);
 });
 
-test.each([0, 30])("a node's issue lists the lock that lost its key there, if the console starts at %ss", async (at) => {
-  const { simulation, startAt } = simulate(5);
-  simulation.at(1, () => simulation.worker("sync").acquire(LOCK, { ttl: 30, renewEvery: 5 }));
-  simulation.at(20, () => simulation.restartNodes("a", EMPTY));
-  const { inventory, readAt } = await startAt(at);
-  await readAt(40);
-  simulation.refuseWrites("a");
-  await readAt(45);
-  const [issue] = await readIssues(simulation, inventory);
-  expect(issue?.lostVotes).toMatchObject({ items: [{ resource: LOCK, votes: 4, nodes: ["a"] }] });
-  expect(issue?.lostVotes?.nextStep).toContain("can-restart NODE");
-});
+test.each([0, 30])(
+  "a node's issue lists the lock that lost its key there, if the console starts at %ss",
+  async (at) => {
+    const { simulation, startAt } = simulate(5);
+    simulation.at(1, () => simulation.worker("sync").acquire(LOCK, { ttl: 30, renewEvery: 5 }));
+    simulation.at(20, () => simulation.restartNodes("a", EMPTY));
+    const { inventory, readAt } = await startAt(at);
+    await readAt(40);
+    simulation.refuseWrites("a");
+    await readAt(45);
+    const [issue] = await readIssues(simulation, inventory);
+    expect(issue?.lostVotes).toMatchObject({ items: [{ resource: LOCK, votes: 4, nodes: ["a"] }] });
+    expect(issue?.lostVotes?.nextStep).toContain("can-restart NODE");
+  },
+);
 
 test("a holder that renews without restoring its key is not called about to expire", async () => {
   const { simulation, startAt } = simulate(3);
@@ -103,7 +106,8 @@ test.each(["engine", "unidentified"] as const)("after a loss, the advice fits an
 test("the holder on a second primary is remembered after its demotion, until its key would have expired", () => {
   const toGroups = (other: object) => [{ servers: [{ role: "primary" }, { address: "old:6379", ...other }] }];
   const holders = new SecondHolders();
-  const recall = (readAt: number, other: object) => holders.recall({ resource: LOCK, readAt }, toGroups(other) as ServerGroup[]);
+  const recall = (readAt: number, other: object) =>
+    holders.recall({ resource: LOCK, readAt }, toGroups(other) as ServerGroup[]);
   const holding = { role: "former_primary", key: { value: "other", remainingMs: 300_000 } };
   expect(recall(0, holding)).toEqual([]);
   expect(recall(60_000, { role: "replica" })).toMatchObject([

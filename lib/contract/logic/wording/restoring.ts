@@ -8,7 +8,7 @@ export const BEFORE_EMPTY_START =
 export const ASK_BEFORE_RESTART = "The command can-restart NODE says when the next node can be restarted.";
 
 /** A restart or failover is recent for at least this long. */
-export const RECENT_LOSS_MS = 10 * 60_000;
+export const RECENT_RESTART_MS = 10 * 60_000;
 
 export const SEE_EXPOSED_LOCKS =
   "Before you restore a node, open its issue on the Overview. It lists locks that a second client can then acquire.";

@@ -1,7 +1,7 @@
 // Detects that a restart or failover has replaced a node's server, and whether the new server started without keys.
 // Times are monotonic milliseconds.
 
-import { RECENT_LOSS_MS, type ServerEvent } from "@/lib/contract";
+import { RECENT_RESTART_MS, type ServerEvent } from "@/lib/contract";
 import { findLatestStart, type MasterStatus, UPTIME_ERROR_MS } from "@/lib/engine/redis";
 
 /** Servers whose uptimes differ by at most this may have started together. */
@@ -9,7 +9,7 @@ export const SAME_START_MS = 2 * UPTIME_ERROR_MS;
 
 /** For how long a restart or failover concerns a lock, given the longest TTL that is known of it. */
 export function measureRecentMs(longestTtlMs: number): number {
-  return Math.max(RECENT_LOSS_MS, longestTtlMs);
+  return Math.max(RECENT_RESTART_MS, longestTtlMs);
 }
 
 /** A node's status, which was current at `checkedAt` or later. */
