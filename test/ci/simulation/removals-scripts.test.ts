@@ -62,6 +62,11 @@ const KNOWN_RACES: Record<string, Partial<Script> & Pick<Script, "events">> = {
       ["a confirmation expiry 2", "vacancy"],
     ],
   },
+  "a preview's last reading of the expiry falls between two holds of a value that looks unique": {
+    isPolled: true,
+    value: "token-like",
+    events: [["a preview expiry 2", "vacancy"]],
+  },
   "a restarted node has a contender's key, and its expiry cannot be read": {
     nodeCount: 3,
     ttl: "none",

@@ -295,7 +295,8 @@ function successor({ nodes, ages: { forceExpires, now }, fingerprint, isMarker }
     latest.nodes.some((each) => each.node === node && (each.result === "deleted" || each.result === "gone"));
   const ago = formatElapsed(now - latest.at);
   const common = { kind: "successor", tone: "warning", check: null } as const;
-  if (latest.fingerprint === fingerprint || !nodes.every(wasFree) || keys.some(({ age }) => age !== "newer"))
+  const areAllNewer = nodes.every(({ isChanged, age }) => !isChanged || age === "newer");
+  if (latest.fingerprint === fingerprint || !nodes.every(wasFree) || !areAllNewer)
     return {
       ...common,
       fact: `This may be a new holder: the lock was force-expired ${ago}.`,

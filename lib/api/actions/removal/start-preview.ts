@@ -44,17 +44,19 @@ export async function startPreview(context: ActionContext, request: RemovalReque
     const { master, sentAt, readAt } = node;
     const time = expiries.get(master);
     if (keys.findKnownFate(master.id, resource, readFrom) !== undefined) return false;
-    if (time === undefined) return true;
     const earlier = last?.expiries.get(master) ?? (await target.earlyExpiries.get(master));
+    // A node that has told an expiry, and now tells none, may have been between two holds.
+    if (time === undefined) return earlier == null;
     if (earlier == null || !isOneOf(time, [earlier])) return false;
     if (last?.expiries.has(master)) return true;
     // An early reading uses another connection, and so may have come after the key's.
     const end = findExpiry(node) + readClock(context, master, resource) - clock.now();
     return time === NO_TTL ? !Number.isFinite(end) : isOneOf(time, [end], readAt - sentAt + TTL_ERROR_MS);
   };
-  const unchanged = await Promise.all(nodes.map(isUnchanged));
   const preview = { target, watched, since, expiries };
-  if (scope === "engine" || unchanged.every(Boolean)) return preview;
+  if (scope === "engine") return preview;
+  const unchanged = await Promise.all(nodes.map(isUnchanged));
+  if (unchanged.every(Boolean)) return preview;
   if (last === undefined) return startPreview(context, request, preview);
   const certain = nodes.flatMap(({ master }, index) => (unchanged[index] ? master : []));
   return { ...preview, since: readFrom, expiries: new Map([...expiries].filter(([each]) => certain.includes(each))) };

@@ -39,6 +39,8 @@ export interface ReadKey {
   /** When the server started, and when it last reported a write of the key; negative infinity if unknown. */
   readonly startedAt: number;
   readonly writtenAt: number;
+  /** When it last reported a write that may have followed a deletion; negative infinity if unknown. */
+  readonly rewrittenAt: number;
   /** Since when the watch has seen the key with its value; negative infinity if it has no key, or found it after its last interruption. */
   readonly foundAt: number;
 }
@@ -158,11 +160,14 @@ function isNewerThan(key: ReadKey, removal: TokenRemoval): boolean {
  * | 10:00 b reports the deletion; 10:01 it restarts with the key   | no      | That report was the force-expire's.  |
  * | 10:01 b restarts with the key; 10:02 it reports a write        | yes     | The write followed the restart.      |
  * | 10:01 b has the value again; 10:02 it restarts with that key   | yes     | The key was back before the restart. |
+ * | 10:00 b reports the deletion and a write; 10:01 it restarts    | yes     | Only one report was the deletion's.  |
  */
-function isWrittenSince({ node, writtenAt, foundAt, startedAt }: ReadKey, removal: TokenRemoval): boolean {
-  const wasBackBeforeRestart = isCleared(findResult(removal, node)) && foundAt > removal.at && foundAt < startedAt;
+function isWrittenSince({ node, writtenAt, rewrittenAt, foundAt, startedAt }: ReadKey, removal: TokenRemoval): boolean {
+  // A waiter can acquire before the force-expire has ended.
+  const wasBack = (foundAt > removal.at && foundAt < startedAt) || rewrittenAt > removal.at - EXPIRY_READING_ERROR_MS;
+  if (wasBack && isCleared(findResult(removal, node))) return true;
   const undoneUntil = Math.min(startedAt, removal.at + EXPIRY_READING_ERROR_MS);
-  return wasBackBeforeRestart || writtenAt > Math.max(findRecord(removal, node)?.at ?? removal.at, undoneUntil);
+  return writtenAt > Math.max(findRecord(removal, node)?.at ?? removal.at, undoneUntil);
 }
 
 /** @returns null if the force-expire was not aimed at this node */
@@ -271,18 +276,19 @@ function findMissedKeys(keys: readonly ClassifiedKey[], age: "old" | "unknown"):
 
 /** Adds what the console knows of the node to a reading. */
 export function completeKey(
-  key: Omit<ReadKey, "startedAt" | "writtenAt" | "foundAt" | "clockOffsetMs">,
+  key: Omit<ReadKey, "startedAt" | "writtenAt" | "rewrittenAt" | "foundAt" | "clockOffsetMs">,
   resource: string,
   { now, readAt, findUptimeMs, findKeyTimes, findInterruptedAt, findNodeTime, clockOffsetMs }: ViewContext,
 ): ReadKey {
   const startedAt = now - (findUptimeMs?.(key.node, resource) ?? Number.POSITIVE_INFINITY);
   const times = findKeyTimes?.(key.node, resource);
   const writtenAt = times?.reportedAt ?? Number.NEGATIVE_INFINITY;
+  const rewrittenAt = times?.rewrittenAt ?? Number.NEGATIVE_INFINITY;
   // An uptime is too coarse to tell a key that was found just after a start from one that was found before it.
   const isOfPresentServer = times !== undefined && times.since > (findInterruptedAt?.(key.node) ?? now);
   const foundAt = times?.key && !isOfPresentServer ? times.since : Number.NEGATIVE_INFINITY;
   const nodeTime = findNodeTime?.(key.node, resource) ?? readAt + (clockOffsetMs?.(key.node) ?? 0);
-  return { ...key, startedAt, writtenAt, foundAt, clockOffsetMs: nodeTime - now };
+  return { ...key, startedAt, writtenAt, rewrittenAt, foundAt, clockOffsetMs: nodeTime - now };
 }
 
 /** What a lock's facts say of the keys that force-expires have missed. */
