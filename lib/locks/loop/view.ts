@@ -39,6 +39,11 @@ export class View {
         const time = watches.get(node)?.column.master.estimateTime?.(resource) ?? null;
         return time && time - (clock.now() - now);
       },
+      findFailoverAt: (node) => {
+        const events = this.#parts.serverEvents.list();
+        const failover = events.findLast(({ kind, nodes }) => kind === "failover" && nodes.includes(node));
+        return failover && failover.at - this.epochOffsetMs;
+      },
       findTwoPrimaries: (node) => {
         const since = this.#parts.servers.findTwoPrimaries(node);
         return since && since - this.epochOffsetMs;

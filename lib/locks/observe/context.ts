@@ -47,6 +47,8 @@ export interface ViewContext {
   readonly findServer?: (node: string, resource: string) => string | undefined;
   /** The uptime of the server that has a key. */
   readonly findUptimeMs?: (node: string, resource: string) => number | null;
+  /** When this process last saw a failover of a node begin; undefined if it saw none. */
+  readonly findFailoverAt?: (node: string) => number | undefined;
   /** Whether a node is known to have started without keys, so that its keys are no older than its uptime. */
   readonly hasStartedEmpty?: (node: string) => boolean;
   /** The number of keys that a node has evicted since its start. */

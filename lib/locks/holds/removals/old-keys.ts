@@ -36,7 +36,7 @@ export interface ReadKey {
   readonly clockOffsetMs: number;
   /** The value has the format of this engine's tokens. */
   readonly hasClientTag: boolean;
-  /** When the server started, and when it last reported a write of the key; negative infinity if unknown. */
+  /** When the server started or took over, and when it last reported a write of the key; negative infinity if unknown. */
   readonly startedAt: number;
   readonly writtenAt: number;
   /** When it last reported a write that may have followed a deletion; negative infinity if unknown. */
@@ -133,7 +133,7 @@ function isCleared(result: NodeResult | undefined): boolean {
 
 /**
  * Whether the key was written after the force-expire had found its node without it. Only a restart can bring a key
- * back, from a snapshot or a log that lacks the deletion.
+ * back, from a snapshot or a log that lacks the deletion. A failover counts as one, since a replica can lack it too.
  *
  * | History                                                       | Newer | Why                                |
  * |---------------------------------------------------------------|-------|------------------------------------|
@@ -278,9 +278,11 @@ function findMissedKeys(keys: readonly ClassifiedKey[], age: "old" | "unknown"):
 export function completeKey(
   key: Omit<ReadKey, "startedAt" | "writtenAt" | "rewrittenAt" | "foundAt" | "clockOffsetMs">,
   resource: string,
-  { now, readAt, findUptimeMs, findKeyTimes, findInterruptedAt, findNodeTime, clockOffsetMs }: ViewContext,
+  context: ViewContext,
 ): ReadKey {
-  const startedAt = now - (findUptimeMs?.(key.node, resource) ?? Number.POSITIVE_INFINITY);
+  const { now, readAt, findUptimeMs, findKeyTimes, findInterruptedAt, findNodeTime, clockOffsetMs } = context;
+  const upSince = now - (findUptimeMs?.(key.node, resource) ?? Number.POSITIVE_INFINITY);
+  const startedAt = Math.max(upSince, context.findFailoverAt?.(key.node) ?? upSince);
   const times = findKeyTimes?.(key.node, resource);
   const writtenAt = times?.reportedAt ?? Number.NEGATIVE_INFINITY;
   const rewrittenAt = times?.rewrittenAt ?? Number.NEGATIVE_INFINITY;
