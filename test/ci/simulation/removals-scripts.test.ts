@@ -88,6 +88,14 @@ const KNOWN_RACES: Record<string, Partial<Script> & Pick<Script, "events">> = {
       ["a preview after read 2", "handover"],
     ],
   },
+  "a value that looks unique changes hands during both readings of a polled node's preview": {
+    isPolled: true,
+    value: "token-like",
+    events: [
+      ["a preview after read 1", "handover"],
+      ["a preview after read 2", "handover"],
+    ],
+  },
   "a key is written during the preview, and its node then restarts": {
     nodeCount: 3,
     start: "leftover",

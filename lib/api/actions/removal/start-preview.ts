@@ -58,6 +58,13 @@ export async function startPreview(context: ActionContext, request: RemovalReque
   const unchanged = await Promise.all(nodes.map(isUnchanged));
   if (unchanged.every(Boolean)) return preview;
   if (last === undefined) return startPreview(context, request, preview);
-  const certain = nodes.flatMap(({ master }, index) => (unchanged[index] ? master : []));
-  return { ...preview, since: readFrom, expiries: new Map([...expiries].filter(([each]) => certain.includes(each))) };
+  const certain = new Map(expiries);
+  for (const { master } of nodes.filter((_, index) => !unchanged[index])) {
+    certain.delete(master);
+    if (scope !== "unique" || watched.includes(master)) continue;
+    // Without an expiry, such a key would go by its value alone. One from the first attempt is no later hold's.
+    const earlier = last.expiries.get(master) ?? (await last.target.earlyExpiries.get(master));
+    if (earlier != null) certain.set(master, earlier);
+  }
+  return { ...preview, since: readFrom, expiries: certain };
 }
