@@ -38,7 +38,8 @@ export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
   const { exposed } = issue;
   const isNamed = ({ id }: Issue["items"][number]): boolean => exposed?.items.some((each) => each.id === id) === true;
   const unnamed = losses.filter(({ items, locks }) => locks > items.length || !items.every(isNamed));
-  const affected = capitalize(describeAffected(issue));
+  // Without a quorum, the state line counts the locks, including those that have expired since.
+  const affected = issue.kind === "no_quorum" ? "View locks" : capitalize(describeAffected(issue));
   return (
     <article aria-label={issueTitle(issue)} className="wrap-anywhere grid grid-cols-1 gap-1.5 px-5 py-3.5">
       <h2 className="font-semibold text-[18px]">
@@ -73,6 +74,7 @@ export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
         {issue.locks > 0 ? (
           <PanelLink href={`/locks?q=${encodeURIComponent(issue.search)}`}>{affected}</PanelLink>
         ) : (
+          issue.kind !== "no_quorum" &&
           (issue.lostVotes === undefined || Boolean(issue.locksListedSeparately)) && (
             <span className="text-[13px] text-mute">{affected}</span>
           )

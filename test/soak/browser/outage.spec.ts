@@ -114,7 +114,7 @@ test("without a quorum, the counts are those from before the outage", async ({ p
   await expect(issue.getByRole("heading")).toHaveText("3 nodes are down, so no lock can be acquired or extended");
   await expect(issue).toContainText(`Restore at least 1 node. ${RESTART_WARNING}`);
   await expect(issue.getByRole("listitem")).toHaveText([new RegExp(`^${nameNodes(down)} down for .*refused$`)]);
-  await expect(issue.getByRole("link", { name: `${LOCKS.length} locks: unknown` })).toBeVisible();
+  await expect(issue.getByRole("link", { name: "View locks" })).toBeVisible();
   await page.getByRole("button", { name: "Notices and incidents" }).click();
   await expect(region(page, "Incidents")).toContainText(/Ongoing|in progress/);
 

@@ -173,7 +173,7 @@ test("all locks that follow from three stopped nodes are one card", async () => 
     await running.send("POST", `/api/v1/cluster/nodes/${node}/faults`, { fault: "stop" });
   }
   await openPage(page, running.url);
-  await expect(page.getByRole("article", { name: "3 nodes are down" })).toContainText("300 locks: unknown");
+  await expect(page.getByRole("article", { name: "3 nodes are down" })).toContainText("View locks");
   // The one that never expires is a problem of its own.
   await expect(cards()).toHaveCount(2);
 });

@@ -140,6 +140,8 @@ describe("the Overview", () => {
     const outage = { ...first, id: "outage", kind: "no_quorum" as const, trouble: "down" as const, locks: 9 };
     await open({ now: [outage, first] }, { cluster: stopThreeNodes() });
     expect(screen.getByRole("list", { name: "Issues" }).textContent).not.toContain("affects");
+    expect(await screen.findByRole("link", { name: "View locks" })).toBeTruthy();
+    expect(document.body.textContent).not.toContain("9 locks");
   });
 
   it.each([
