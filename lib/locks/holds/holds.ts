@@ -26,7 +26,7 @@ import { findAlarmingClose } from "./apply/apply-traces";
 import { hasSharerOf } from "./apply/sharers";
 import { Baselines, type ResourceFacts } from "./baselines/baselines";
 import { Series } from "./ending/series";
-import { createUnseenLoss } from "./ending/unseen-loss";
+import { createSecondPrimaryLoss, createUnseenLoss, type SecondPrimaryKey } from "./ending/unseen-loss";
 import { Vacancies } from "./ending/vacancies";
 import type { Assessed, NodeKeys, Observation, Reading, Waiter } from "./observation";
 import { listOverlaps, mayOverlap } from "./overlaps/overlaps";
@@ -392,10 +392,21 @@ export class Holds {
    * @param event the failover in whose gap the hold began
    */
   noteUnseenLoss(resource: string, fingerprint: string, report: HoldReport, event: string, now: number): void {
+    this.#addLoss(createUnseenLoss(resource, fingerprint, report, event), now);
+  }
+
+  /** Records the hold of a key that only a second primary has. */
+  noteSecondPrimary(resource: string, key: SecondPrimaryKey, now: number): void {
+    this.#addLoss(createSecondPrimaryLoss(resource, key, now), now);
+  }
+
+  /** Adds a lost hold to a lock that has other holds, unless its token is known. */
+  #addLoss(hold: HoldState, now: number): void {
+    const { record } = hold;
+    const { resource, fingerprint } = record;
     const others = this.list(resource, true);
     if (others.length === 0 || others.some((each) => each.fingerprint === fingerprint)) return;
-    const entry = { hold: createUnseenLoss(resource, fingerprint, report, event) };
-    const { record } = entry.hold;
+    const entry = { hold };
     this.table.close(entry);
     this.#offer(entry, now);
     this.#news.lost.push(record);

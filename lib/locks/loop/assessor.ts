@@ -4,6 +4,7 @@ import { Rotation } from "../diagnose/rows/rotation";
 import type { LockRow } from "../diagnose/rows/row";
 import { encodeNodeStates } from "../observe/context";
 import { TURN_MS } from "../observe/pace";
+import { SecondPrimaries } from "./second-primaries";
 import type { Parts } from "./wiring";
 
 /** This many locks are assessed at a time, in a few milliseconds. Requests are answered in between. */
@@ -18,6 +19,7 @@ const REREAD_EVERY_MS = 1000;
 /** Decides which locks are assessed when. `Publisher` passes each of them to `LockStore.judge`. */
 export class Assessor {
   readonly #parts: Parts;
+  readonly #secondPrimaries: SecondPrimaries;
   #minorities: Rotation | undefined;
   /** A text that changes when the nodes change in a way that affects every lock. */
   #nodesSignature = "";
@@ -28,6 +30,7 @@ export class Assessor {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#secondPrimaries = new SecondPrimaries(parts);
   }
 
   /** For how long the backlog has been longer than one batch. */
@@ -119,7 +122,9 @@ export class Assessor {
 
   /** Reads locks a second time where the nodes disagree. */
   async recheck(): Promise<void> {
-    const { publisher, progress } = this.#parts;
+    const { publisher, progress, failures } = this.#parts;
+    // A second primary may be slow, and must not delay the turn.
+    void failures.settle("servers", this.#secondPrimaries.read());
     await Promise.all([publisher.takeSecondReadings(), progress.lagMs > 0 && this.#rereadMinorities()]);
   }
 

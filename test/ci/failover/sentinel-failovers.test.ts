@@ -1,7 +1,7 @@
 // One primary, two replicas and three Sentinels, which fail over.
 
 import { expect, onTestFinished, test } from "vitest";
-import { alertListSchema } from "@/lib/contract";
+import { alertListSchema, incidentListSchema } from "@/lib/contract";
 import { getCluster } from "@/lib/server";
 import { callApi, dataOf } from "../../support/console/api";
 import { OTHER_TOKEN, replicaViews, TOKEN } from "../../support/console/replica-views";
@@ -90,6 +90,26 @@ test("two primaries with a holder each are shown with both keys, send an alert, 
   expect(issues[0]).toMatchObject({ severity: "critical", serverFinding: { kind: "two_primaries" } });
   expect(issues.filter(({ kind }) => kind === "lost")).toMatchObject([{ names: LOCK }]);
   expect(issues.find(({ kind }) => kind === "lost")?.past).toBeUndefined();
+});
+
+test("a lock that both primaries granted stays an incident and an issue after the demotion", async () => {
+  const { url, primary, unlink, untilPromoted } = await startBehindSentinels();
+  const views = await open(url, { REDLOCK_KEY_PATTERNS: "lock:*" });
+  await unlink();
+  await primary.client.call("ACL", "SETUSER", "sentinel", "-@all");
+  const promoted = await untilPromoted();
+  await promoted.client.set(LOCK, OTHER_TOKEN, "PX", 300_000, "NX");
+  await until(async () => (await getCluster()).inventory.findListed([LOCK]).length > 0, "the lock on the new primary");
+  await primary.client.set(LOCK, TOKEN, "PX", 300_000, "NX");
+  const listOverlaps = async () =>
+    (await dataOf(callApi("incidents"), incidentListSchema)).incidents.filter(({ kind }) => kind === "double_holder");
+  const overlaps = [{ lock: { resource: LOCK }, cause: { kind: "failover" } }];
+  await expect.poll(listOverlaps).toMatchObject(overlaps);
+
+  await primary.client.call("REPLICAOF", "127.0.0.1", promoted.port);
+  await expect.poll(() => views.findings(LOCK)).not.toContain("two_primaries");
+  expect(await listOverlaps()).toMatchObject(overlaps);
+  expect((await views.issues()).filter(({ kind }) => kind === "lost")).toMatchObject([{ names: LOCK }]);
 });
 
 test("a former primary that restarts without its replication ID, and cannot be demoted, is a second primary", async () => {

@@ -1,6 +1,4 @@
 import { expect, onTestFinished, test } from "vitest";
-import type { ServerGroup } from "@/lib/contract";
-import { SecondHolders } from "@/lib/locks/query/detail/second-holders";
 import { describeEnd, readHolds, readIssues } from "@/test/support/scorecard/observe";
 import { Hash } from "@/test/support/scorecard/simulated-master";
 import { Simulation } from "@/test/support/scorecard/simulation";
@@ -101,21 +99,4 @@ test.each(["engine", "unidentified"] as const)("after a loss, the advice fits an
   expect(status).toBe("lost");
   expect(advice.reason).toContain("can-restart NODE");
   expect(advice.reason.includes("with this project's engine")).toBe(library !== "engine");
-});
-
-test("the holder on a second primary is remembered after its demotion, until its key would have expired", () => {
-  const toGroups = (other: object) => [{ servers: [{ role: "primary" }, { address: "old:6379", ...other }] }];
-  const holders = new SecondHolders();
-  const recall = (readAt: number, other: object) =>
-    holders.recall({ resource: LOCK, readAt }, toGroups(other) as ServerGroup[]);
-  const holding = { role: "former_primary", key: { value: "other", remainingMs: 300_000 } };
-  expect(recall(0, holding)).toEqual([]);
-  expect(recall(60_000, { role: "replica" })).toMatchObject([
-    { severity: "critical", effect: expect.stringContaining("another 4m") },
-  ]);
-  expect(recall(300_000, { role: "replica" })).toEqual([]);
-
-  recall(400_000, holding);
-  recall(401_000, { role: "former_primary", key: { value: "none", remainingMs: null } });
-  expect(recall(402_000, { role: "replica" })).toEqual([]);
 });

@@ -23,3 +23,22 @@ export function createUnseenLoss(resource: string, fingerprint: string, report: 
 export function isUnseenLoss({ loss, startedAt, endedAt }: HoldRecord): boolean {
   return loss?.cause === "failover" && loss.nodes.length === 0 && endedAt === startedAt;
 }
+
+/** A key that was read on a node's second primary. */
+export interface SecondPrimaryKey {
+  readonly node: string;
+  readonly fingerprint: string;
+  readonly remainingMs: number | null;
+}
+
+/** The hold of such a key. It is lost from when it was read, because the primary never had it. */
+export function createSecondPrimaryLoss(resource: string, key: SecondPrimaryKey, now: number): HoldState {
+  const at = Math.round(now);
+  const record: HoldRecord = {
+    ...createHold(resource, key.fingerprint, at),
+    ...{ isStartExact: false, end: "lost", lostBy: "failover", endedAt: at },
+    expiresAt: key.remainingMs === null ? null : at + Math.round(key.remainingMs),
+    loss: { cause: "failover", event: null, nodes: [{ node: key.node, fate: "failover", at }], earlyMs: null },
+  };
+  return { ...createState(record), isConfirmed: true, isCounted: true };
+}

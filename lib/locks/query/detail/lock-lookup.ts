@@ -45,7 +45,6 @@ import { describeKeyFacts, HIDDEN_FACTS } from "./key-facts";
 import { readLockServers } from "./lock-servers";
 import type { OpenedKeys, SampledKeyFacts } from "./opened-keys";
 import { findSameValue, hasHolderValue, listOwnLocks, type SameValueKeys } from "./related-keys";
-import { SecondHolders } from "./second-holders";
 import { addTracedWaiters, describeTrace, findTracedRenewal, needsLongestTrace, suggestTraceMs } from "./trace";
 import { describeUnknownHolder } from "./unknown-holder";
 import { addWaitingClients, type EarlyWaiters, waitersOf } from "./waiters";
@@ -85,7 +84,6 @@ interface FirstReading {
  */
 export class LockLookup {
   readonly #setup: LookupSetup;
-  readonly #secondHolders = new SecondHolders();
   /**
    * Set once a CLI command has polled the holders and waiters of all locks. The loop then keeps them current, so
    * `detail` need not poll.
@@ -167,7 +165,7 @@ export class LockLookup {
   readServers(lock: LockState, readsKeys: boolean): Promise<LockDetail["servers"]> {
     const { options, servers, store } = this.#setup;
     const hasHolds = store.holds.list(lock.resource).length > 0;
-    return readLockServers({ ...options, servers, hasHolds, secondHolders: this.#secondHolders }, lock, readsKeys);
+    return readLockServers({ ...options, servers, hasHolds }, lock, readsKeys);
   }
 
   async #readServersAfresh(lock: LockState): Promise<LockDetail["servers"]> {

@@ -7,7 +7,6 @@ import { hasOlderReplicas, type LockOnGroup, listLockFindings } from "../../diag
 import type { AssessedGroup, NodeServers } from "../../diagnose/servers/node-servers";
 import { hasStartedEmpty } from "../../observe/servers/replacement";
 import type { Sources } from "../../observe/sources";
-import type { SecondHolders } from "./second-holders";
 
 /** A replica that keeps up has the primary's writes after this time. */
 const SECOND_READING_MS = 100;
@@ -16,7 +15,6 @@ interface Setup extends Pick<Sources, "masters" | "layouts" | "clock"> {
   readonly servers: NodeServers;
   /** Whether a hold of the lock is known. It then says more than the start of a server. */
   readonly hasHolds: boolean;
-  readonly secondHolders: SecondHolders;
 }
 
 /**
@@ -53,10 +51,7 @@ export async function readLockServers(
   });
   const groups = await Promise.all(reading);
   const longestTtlMs = Math.max(lock.fullMs ?? 0, ...lock.nodes.map(({ remainingMs }) => remainingMs ?? 0));
-  const findings = [
-    ...setup.secondHolders.recall(lock, groups),
-    ...listLockFindings(groups, lock.readAt, longestTtlMs),
-  ];
+  const findings = listLockFindings(groups, lock.readAt, longestTtlMs);
   const shown = groups.flatMap(({ node, servers }) => (servers.length > 1 ? { node, servers } : []));
   return shown.length + findings.length === 0 ? undefined : { groups: shown, findings };
 }
