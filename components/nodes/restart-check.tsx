@@ -10,9 +10,10 @@ type Props = { readonly check: RestartCheck | undefined };
 
 /** The answer in a few words, for a node's column or disc. */
 export function labelRestartCheck(check: RestartCheck | undefined): { readonly text: string; readonly title: string } {
+  const names = check?.locks.slice(0, NAMES_MAX).map(({ resource }) => readableKey(resource)) ?? [];
   return {
     text: `Restart: ${check === undefined ? "…" : ANSWERS[check.answer]}`,
-    title: `Can it restart without its data? ${check?.summary ?? "Checking…"}`,
+    title: `Can it restart without its data? ${check?.summary ?? "Checking…"} ${names.join(", ")}`.trim(),
   };
 }
 
