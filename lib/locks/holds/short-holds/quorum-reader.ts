@@ -11,6 +11,8 @@ export interface QuorumReaderSetup {
   readonly resource: string;
   readonly nodeCount: number;
   readonly attempts: Attempts;
+  /** Each node's key before the first message, where that is known. */
+  readonly earlierKeys: readonly (KeyState | null | undefined)[];
   /** @returns null if no reading is allowed now. The promise gives undefined after a failure. */
   read(node: number): Promise<KeyState | null | undefined> | null;
   /** Called when the nodes show that clients contend for the lock. */
@@ -20,6 +22,8 @@ export interface QuorumReaderSetup {
 interface OpenHold {
   readonly token: string;
   readonly startedAt: number;
+  /** It began before the first message, so `startedAt` is the time of a renewal, and it is no short hold. */
+  readonly isRenewed: boolean;
   /** The nodes from which its key has gone, and when it last left one. */
   readonly left: Set<NodeKey>;
   leftAt: number;
@@ -28,6 +32,8 @@ interface OpenHold {
 
 interface NodeKey {
   key: KeyState | null;
+  /** The key from before the first message, as long as it has only been renewed. */
+  earlierKey: KeyState | null;
   /** The last other token that was read here. */
   formerToken: string | null;
   /** The hold to which the key belongs, which may have ended. */
@@ -62,8 +68,9 @@ export class QuorumReader {
     this.#from = now;
     this.#quorum = quorumOf(setup.nodeCount);
     const never = Number.NEGATIVE_INFINITY;
-    const createNode = (): NodeKey => ({
+    const createNode = (_: unknown, index: number): NodeKey => ({
       key: null,
+      earlierKey: setup.earlierKeys[index] ?? null,
       formerToken: null,
       hold: null,
       unread: 0,
@@ -145,6 +152,7 @@ export class QuorumReader {
       node.hold.leftAt = Math.max(node.hold.leftAt, changedAt);
       node.hold = null;
     }
+    if (!keyContinuesHold(node.earlierKey, key, messages)) node.earlierKey = null;
     if (key === null && (node.key === null || messages > 1))
       this.#missed.push({ node, startedAt: changedAt, endedAt: node.lastAt });
     if (node.key !== null && node.key.fingerprint !== key?.fingerprint) node.formerToken = findToken(node);
@@ -175,7 +183,7 @@ export class QuorumReader {
     if (findToken(read) === hold.token && !hold.left.has(read)) read.hold = hold;
     const mayHaveKey = (node: NodeKey): boolean => node.hold === hold || (isPending(node) && !hold.left.has(node));
     if (this.#nodes.filter(mayHaveKey).length >= this.#quorum && hold.left.size < this.#quorum) return;
-    this.#spans.push({ startedAt: hold.startedAt, endedAt: hold.leftAt });
+    if (!hold.isRenewed) this.#spans.push({ startedAt: hold.startedAt, endedAt: hold.leftAt });
     this.#hold = null;
   }
 
@@ -192,7 +200,8 @@ export class QuorumReader {
     if (isRefused) return;
     const times = granted.map(({ lastAt }) => lastAt).sort((a, b) => a - b);
     const startedAt = times[this.#quorum - 1] as number;
-    this.#hold = { token, startedAt, left: new Set(), leftAt: startedAt };
+    const isRenewed = own.filter(({ earlierKey }) => earlierKey !== null).length >= this.#quorum;
+    this.#hold = { token, startedAt, isRenewed, left: new Set(), leftAt: startedAt };
     for (const node of own) node.hold = this.#hold;
   }
 }

@@ -153,8 +153,10 @@ export class ShortHolds {
       const onContention = (): void => {
         activity.estimates.contendedAt = clock.now();
       };
+      // After the first message, the mirror's keys may be out of date.
+      const earlierKeys = activity.lastNode === -1 ? [...(mirror.table.find(resource)?.seen ?? [])] : [];
       activity.reader = new QuorumReader(
-        { resource, nodeCount: columns.length, attempts: holds.attempts, read, onContention },
+        { resource, nodeCount: columns.length, attempts: holds.attempts, earlierKeys, read, onContention },
         now,
       );
     }

@@ -16,7 +16,14 @@ function start() {
     readings += 1;
     return answers[node];
   };
-  const setup = { resource: "lock:job", nodeCount: 3, attempts: new Attempts(), read, onContention: () => undefined };
+  const setup = {
+    resource: "lock:job",
+    nodeCount: 3,
+    earlierKeys: [],
+    attempts: new Attempts(),
+    read,
+    onContention: () => undefined,
+  };
   const reader = new QuorumReader(setup, 0);
   /** The first nodes report a change, and their readings give these answers. */
   const change = async (at: number, ...next: typeof answers): Promise<void> => {

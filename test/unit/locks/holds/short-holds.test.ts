@@ -154,3 +154,17 @@ test.each(["expiry", "release"])("the pause between two recorded holds is no hol
   await world.clock.advance(5000);
   expect(world.takeCounted()).toHaveLength(40);
 });
+
+test("the time from a long hold's last renewal to its release is no hold of its own", async () => {
+  const world = await new ShortHoldWorld(3).start();
+  for (const token of ["5644ad2f", "c6b74dd6", "071eddb1"]) {
+    for (const untilNextMs of [4500, 4500, 4350, 650]) {
+      for (const master of world.masters) master.set("lock:nightly", token.repeat(4), 5000);
+      await world.clock.advance(untilNextMs);
+    }
+    for (const master of world.masters) master.delete("lock:nightly");
+    await world.clock.advance(300);
+  }
+  await world.clock.advance(5000);
+  expect(world.takeCounted().map(({ heldMs }) => Math.round((heldMs ?? 0) / 1000))).toEqual([14, 14, 14]);
+});
