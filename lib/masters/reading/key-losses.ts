@@ -10,6 +10,8 @@ const KEYS_PER_ANSWER_MAX = 16;
 const NEAR_END_MS = 1000;
 /** A key counts as written again if its expiry has moved later by more than this. */
 const REWRITTEN_MS = 50;
+/** A database counts as in use for this long after a key was found in it. */
+const IN_USE_MS = 10 * 60_000;
 
 interface KnownKey {
   /** A fingerprint, since the content of a lock's key is secret. */
@@ -52,6 +54,7 @@ export class KeyLosses extends Losses {
   /** When the last two complete scans of the database ended, newest first; monotonic. */
   #scansEndedAt = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY] as const;
   #flushReportedAt = Number.NEGATIVE_INFINITY;
+  #keyFoundAt = Number.NEGATIVE_INFINITY;
   #suspectedLoss: SuspectedLoss | null = null;
 
   /**
@@ -111,6 +114,7 @@ export class KeyLosses extends Losses {
     const { resource, type, value, elements, remainingMs } = reading;
     // A marker is no lock, and the restart guard rewrites it after a restart that lost nothing.
     if (type === "none" || type === "unknown" || isGuardMarker(resource)) return;
+    this.#keyFoundAt = now;
     const content = fingerprintOf(JSON.stringify([type, value, elements]));
     const before = this.#keys.get(resource);
     // Deleted first, so that the map stays in the order of the last reading.
@@ -183,7 +187,11 @@ export class KeyLosses extends Losses {
     // A *durable* server synced every write and restarted from its append-only file. If it kept one key, it is assumed
     // to have kept all, as the restart guard also assumes. So its missing keys were released.
     const isWhole = suspectedLoss.cause === "restarted" && this.isRestartDurable && kept.length > 0;
-    if (!isWhole && hasLost(suspectedLoss.cause, kept, gone)) this.lost(suspectedLoss.cause);
+    // After an empty start, no key needs to prove the loss: a lock may have been renewed or taken since it was read.
+    const isEmptied = suspectedLoss.cause === "restarted" && this.isRestartEmpty;
+    const wasInUse = now - this.#keyFoundAt < IN_USE_MS;
+    if ((isEmptied && wasInUse) || (!isWhole && hasLost(suspectedLoss.cause, kept, gone)))
+      this.lost(suspectedLoss.cause);
     // No key tells which database was flushed. It may still have been this one: an ordinary read may have found its
     // keys missing, and so removed them from `#keys`, before the probe showed the flush.
     else if (suspectedLoss.cause === "perhaps" && kept.length === 0) this.possibleFlushes += 1;

@@ -106,3 +106,17 @@ test("a lock that is released around the restart of a durable server was not los
   await until(async () => (await node.read(["held"])).kind === "readings", "its keys to be read");
   expect(await lossesOf(node)).toEqual([]);
 });
+
+test.each(["is about to expire", "was just released"])(
+  "an empty restart is reported if the only lock %s",
+  async (state) => {
+    const { server, node } = await withLock(false);
+    await (state === "was just released" ? server.client.del("held") : server.client.pexpire("held", 900));
+    await node.read(["held"]);
+    const before = node.status().runId;
+    await server.restart();
+    await until(async () => (await node.probe()).runId !== before, "the new server to be known");
+    await until(async () => (await node.read(["held"])).kind === "readings", "its keys to be read");
+    expect(await lossesOf(node)).toEqual(["Restarted"]);
+  },
+);

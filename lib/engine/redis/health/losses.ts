@@ -20,6 +20,8 @@ export class Losses {
   onFlush: () => void = () => {};
   /** The server synced every write before its last restart, and started from an append-only file. */
   protected isRestartDurable = false;
+  /** The last restart was no failover, and the server says that it loaded no key. Redis says so from version 7. */
+  protected isRestartEmpty = false;
   #last: { readonly facts: Facts; readonly at: number } | null = null;
   /** Where the present server was found, if Sentinels name it. */
   #address: string | undefined;
@@ -47,6 +49,8 @@ export class Losses {
     }
     if (last === null || cause === "restarted") this.#address = address;
     if (cause === "restarted") this.isRestartDurable = wasDurable && (facts.isLoading || facts.isAppendOnly === true);
+    const hasLoadedNothing = facts.loadedKeys === 0 && !facts.isLoading && facts.isAppendOnly !== true;
+    if (cause === "restarted") this.isRestartEmpty = !this.#isFailover && hasLoadedNothing;
     if (cause !== null && cause !== "perhaps" && this.isBlind && keysBefore !== 0) this.lost(cause);
     if (cause === "emptied" || cause === "perhaps") this.onFlush();
     this.verify?.(cause, sentAt, last?.at ?? 0);
