@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import { countOf, formatDuration, type HoldList } from "@/lib/contract";
+import { countOf, formatDuration, type HoldList, hasEvidence } from "@/lib/contract";
 import { useHolds } from "@/lib/web";
 import type { TimeRange } from "../../history/range";
 import { useRange, useRangeRequest } from "../../history/use-range";
@@ -14,7 +14,7 @@ import { Fold } from "../detail/fold";
 import { findHoldsAt, getDrawnRange } from "./hold-lanes";
 import { HoldRows } from "./hold-list";
 import { HoldsChart } from "./holds-chart";
-import { hasEvidence, OverlapAnswers } from "./overlap-answers";
+import { OverlapAnswers } from "./overlap-answers";
 
 const ZOOM_MS_MIN = 2000;
 const LAST_HOLDS = 5;

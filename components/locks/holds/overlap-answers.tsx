@@ -1,12 +1,7 @@
 import type { ReactNode } from "react";
-import { labelCause, OVERLAP_TITLES, type OverlapAnswer } from "@/lib/contract";
+import { hasEvidence, labelCause, OVERLAP_TITLES, type OverlapAnswer } from "@/lib/contract";
 import { ClockRange, ClockTime, TimeAgo } from "../../ui/clock-time";
 import { Facts } from "../detail/facts";
-
-/** Healthy locks also have mere possibilities, and so does every force-expire. */
-export function hasEvidence({ certainty, cause }: OverlapAnswer): boolean {
-  return certainty === "fact" || certainty === "rerun" || (certainty === "possible" && cause.kind !== "forced");
-}
 
 /** Why a job may have run twice. Without evidence, it is folded. */
 export function OverlapAnswers({ overlaps }: { readonly overlaps: readonly OverlapAnswer[] }): ReactNode {

@@ -1,6 +1,14 @@
 // The answer of `why` about one lock, for scripts and for people.
 
-import { countOf, groupedBy, type HoldList, isAssumedHeld, type KeyValue, type LockDetail } from "@/lib/contract";
+import {
+  countOf,
+  groupedBy,
+  type HoldList,
+  hasEvidence,
+  isAssumedHeld,
+  type KeyValue,
+  type LockDetail,
+} from "@/lib/contract";
 import type { Arguments } from "../command";
 import { describeClients, describeConnections, describeHolderProcess } from "../output/client-text";
 import { describeFacts } from "../output/fact-rows";
@@ -48,6 +56,7 @@ export interface Explanation {
 }
 
 const CHECK_MATCHES = "Advice: No key has this exact name. Run why with the full name of a lock above.";
+const TAKE_NEXT_STEP = "Advice: If a job ran twice, take the next step above. The lock needs no other action now.";
 
 export function findOwnHolds(lock: LockDetail, { locks }: Past): Past["locks"][number] | undefined {
   return locks.find(({ resource }) => resource === lock.resource);
@@ -95,12 +104,10 @@ export async function explainLock(
   const traceHint =
     isUnobserved && !isFree && traceFirst.length === 0 && !values.trace ? "To see who uses it, add --trace. " : "";
   // The ID of a job that has ended asks about the past, as a range does.
-  const asksAboutPast =
-    isVerbose ||
-    own === undefined ||
-    (isFree && (isMatch || endsUnfinished(own))) ||
-    "from" in values ||
-    "to" in values;
+  const hasRange = "from" in values || "to" in values;
+  const asksAboutPast = isVerbose || own === undefined || (isFree && (isMatch || endsUnfinished(own))) || hasRange;
+  const advisesOnPast =
+    (hasRange || isFree) && !hasIssue && lock.advice.action === "none" && overlaps.some(hasEvidence);
   const print = (lines: readonly string[]): void => lines.map(plain).forEach(output.print);
   return {
     fields,
@@ -136,6 +143,7 @@ export async function explainLock(
       else if (isFree && own.holds.length > 0) print(["For its recorded holds, add --verbose."]);
       const describe = isVerbose ? describeAdvice : describeNextStep;
       if (hasMatches && lock.advice.action === "none") print([CHECK_MATCHES]);
+      else if (advisesOnPast) print([TAKE_NEXT_STEP]);
       else if (traceFirst.length > 0) print(traceFirst);
       else if (isVerbose || numberLock.length === 0) print(describe(lock, scope));
       print(numberLock.length > 0 ? numberLock : [...next, ...finish, ...ruleOffer]);

@@ -82,11 +82,12 @@ describe("the holds on a lock's page", () => {
   }
 
   it.each([
-    ["fact", true],
-    ["unobserved", false],
-  ] as const)("explain a second run unasked only with evidence: %s", async (certainty, isShown) => {
+    ["fact", "expired", true],
+    ["unobserved", "lost", true],
+    ["unobserved", "expired", false],
+  ] as const)("explain a second run unasked only with evidence: %s, %s", async (certainty, kind, isShown) => {
     const hold = { fingerprint: null, holder: "billing", from: NOW, until: NOW, releasedAt: null };
-    const cause = { kind: "expired", text: "", nextStep: "" };
+    const cause = { kind, text: "", nextStep: "" };
     open(
       holdListOf([holdOf(20, 10)], {
         overlaps: [{ certainty, summary: "", first: hold, second: hold, overlapMs: null, cause }],

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { explainOverlaps, type Hold } from "@/lib/contract";
+import { explainOverlaps, explainSuccession, type Hold, hasEvidence } from "@/lib/contract";
 import { holdOf } from "../../support/fakes/hold-fixtures";
 import { incidentOf } from "../../support/fakes/view-fixtures";
 
@@ -36,3 +36,33 @@ test.each<[string, Hold, string[]]>([
   const answers = explainOverlaps([], [holdOf(10, 9), first], ({ label }) => label === "slot");
   expect(answers).toMatchObject(kinds.map((kind) => ({ certainty: "unobserved", cause: { kind } })));
 });
+
+const LOST = holdOf(60, 58, { end: "lost", lostBy: "restart" });
+
+test("a hold that was lost in a restart leads, with the next hold that was read, even after its validity", () => {
+  const estimated = holdOf(56, 55, { isEstimated: true });
+  const holds = [holdOf(10, 9), holdOf(14, 11, { end: "expired" }), holdOf(54, 40), estimated, LOST];
+  const answers = explainOverlaps([], holds, () => false);
+  expect(answers[0]).toMatchObject({
+    certainty: "unobserved",
+    first: { fingerprint: "f60" },
+    second: { fingerprint: "f54" },
+    cause: { text: expect.stringContaining("lost in a restart 4s"), nextStep: expect.stringContaining("can-restart") },
+  });
+  expect(answers.map(hasEvidence)).toEqual([true, false]);
+});
+
+test("a lost hold that has an incident is explained once", () => {
+  const incident = incidentOf();
+  const lost = { ...LOST, fingerprint: incident.first.fingerprint, startedAt: incident.at - 1000 };
+  expect(explainOverlaps([incident], [holdOf(54, 40), lost], () => false)).toMatchObject([{ certainty: "possible" }]);
+});
+
+test.each([LOST, holdOf(14, 11, { end: "expired" }), holdOf(14, 11)])(
+  "an estimated hold is in no explanation, after one that is $end",
+  (first) => {
+    const holds = [holdOf(10, 9, { isEstimated: true }), first];
+    expect(explainOverlaps([], holds, () => false)).toEqual([]);
+    expect(explainSuccession({ holds, gaps: [] })).toBeUndefined();
+  },
+);

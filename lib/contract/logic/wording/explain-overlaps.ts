@@ -7,12 +7,12 @@ import {
   isPossibleOverlap,
   isReportedOverlap,
 } from "../../schemas/history/incidents";
-import type { OverlapAnswer } from "../../schemas/history/overlap-answer";
+import { hasEvidence, type OverlapAnswer } from "../../schemas/history/overlap-answer";
 import { isRerun, TIMING_ERROR_MS } from "../locks/hold-record";
 import { describeHolder } from "../locks/validity";
 import { adviseOnGuard } from "./restoring";
 
-/** Of incidents, and of reruns. */
+/** Of incidents, of reruns, and of lost holds. */
 const ANSWERS_MAX = 3;
 
 export const STALLED_JOB_CURE =
@@ -51,8 +51,8 @@ const CURES: Readonly<Record<LossCause, string>> = {
 };
 
 /**
- * Why a job under one lock may have run twice, the best-supported answer first: proven overlaps, reruns, possible overlaps, and the latest
- * possibility that came after all incidents.
+ * Why a job under one lock may have run twice, the best-supported answer first: proven overlaps, reruns, possible
+ * overlaps, lost holds, overlaps after a force-expire, and the latest possibility that came after all incidents.
  *
  * @param incidents newest first, like `holds`
  * @param isLeftToExpire whether the expiry of a hold is intended
@@ -62,12 +62,12 @@ export function explainOverlaps(
   holds: readonly Hold[],
   isLeftToExpire: (hold: Hold) => boolean,
 ): OverlapAnswer[] {
-  const pairs = listPairs(holds);
-  const reruns = pairs.filter(([first, second]) => isRerun(first, second.startedAt));
-  const possibilities = pairs.flatMap((pair) => {
-    const [first, second] = pair;
-    if (reruns.includes(pair) || first.startedAt < (incidents[0]?.at ?? 0)) return [];
-    return first.end === "expired" && isLeftToExpire(first) ? [] : (explainPossibility(first, second) ?? []);
+  // A queue that locks a stalled job only to fail it holds the lock too briefly to be read.
+  const reruns = listPairs(holds).filter(([first, second]) => isRerun(first, second.startedAt));
+  const possibilities = listReadPairs(holds).flatMap(([first, second]) => {
+    if (reruns.some(([stalled]) => stalled === first) || first.startedAt < (incidents[0]?.at ?? 0)) return [];
+    const cause = first.end === "expired" && isLeftToExpire(first) ? null : findPossibleCause(first, second);
+    return cause === null ? [] : toPossibility(first, second, cause);
   });
   const rank = (incident: DoubleHolder): number =>
     Number(isPossibleOverlap(incident)) + Number(isExpectedOverlap(incident));
@@ -79,9 +79,28 @@ export function explainOverlaps(
   return [
     ...overlaps.filter(({ certainty }) => certainty === "fact"),
     ...reruns.slice(0, ANSWERS_MAX).map((pair) => explainRerun(...pair)),
-    ...overlaps.filter(({ certainty }) => certainty !== "fact"),
+    ...overlaps.filter((answer) => answer.certainty !== "fact" && hasEvidence(answer)),
+    ...explainLosses(holds, incidents).slice(0, ANSWERS_MAX),
+    ...overlaps.filter((answer) => !hasEvidence(answer)),
     ...possibilities.slice(0, 1),
   ];
+}
+
+/**
+ * The lost holds that another hold followed, newest first. The end of a lost hold's validity rules no overlap out, since
+ * its holder may never have noticed the loss.
+ *
+ * @param incidents a hold that has one is left out
+ */
+export function explainLosses(holds: readonly Hold[], incidents: readonly DoubleHolder[] = []): OverlapAnswer[] {
+  return listReadPairs(holds).flatMap(([first, second]) => {
+    const { lostBy, endedAt, releasedAt, fingerprint, startedAt } = first;
+    const hasIncident = incidents.some((each) => each.first.fingerprint === fingerprint && each.at >= startedAt);
+    if (lostBy === null || endedAt === null || releasedAt !== null || hasIncident) return [];
+    const gap = formatDuration(Math.max(0, second.startedAt - endedAt));
+    const text = `The first hold was ${LOSS_LABELS[lostBy]} ${gap} before the second began. Its holder may have kept working.`;
+    return toPossibility(first, second, { kind: "lost", text, nextStep: adviseOnLoss(lostBy, first) });
+  });
 }
 
 /** The two holds that followed each other most closely after a release. Without proof of their order, the answer says so. */
@@ -90,7 +109,7 @@ export function explainSuccession(
   from: number = holds.at(-1)?.startedAt ?? 0,
 ): OverlapAnswer | undefined {
   const measureGap = ([first, second]: Pair): number => Math.max(0, second.startedAt - (first.endedAt ?? 0));
-  const [pair] = listPairs(holds)
+  const [pair] = listReadPairs(holds)
     .filter(([{ end, mayBeLostBy, purpose }]) => end === "released" && mayBeLostBy === null && purpose !== "leader")
     .filter(([{ overwrite }]) => overwrite !== "rewritten")
     .sort((a, b) => measureGap(a) - measureGap(b));
@@ -132,6 +151,11 @@ type Pair = readonly [first: Hold, second: Hold];
 
 function listPairs(holds: readonly Hold[]): Pair[] {
   return holds.slice(1).map((first, index) => [first, holds[index] as Hold]);
+}
+
+/** An estimated hold may never have happened, so it is no evidence of an overlap. */
+function listReadPairs(holds: readonly Hold[]): Pair[] {
+  return listPairs(holds.filter(({ isEstimated }) => !isEstimated));
 }
 
 function explainRerun(first: Hold, second: Hold): OverlapAnswer {
@@ -187,9 +211,7 @@ export function describeSuccessors({ successors = 1, overlapMs }: DoubleHolder):
     : null;
 }
 
-function explainPossibility(first: Hold, second: Hold): OverlapAnswer | null {
-  const cause = findPossibleCause(first, second);
-  if (cause === null) return null;
+function toPossibility(first: Hold, second: Hold, cause: OverlapAnswer["cause"]): OverlapAnswer {
   const summary =
     "The keys alone do not show whether these holds overlapped. They did only if the first holder was still working.";
   return { certainty: "unobserved", summary, first: fromHold(first), second: fromHold(second), overlapMs: null, cause };
@@ -217,8 +239,11 @@ function findPossibleCause(first: Hold, second: Hold): OverlapAnswer["cause"] | 
     };
   if (mayBeLostBy === null || second.startedAt >= (renewals > 0 ? endedAt : startedAt) + ttlMs) return null;
   const text = `The first hold was released or ${LOSS_LABELS[mayBeLostBy]} ${when}. Both look the same.`;
-  const guard = mayBeLostBy === "restart" ? ` ${adviseOnGuard(first.client !== null)}` : "";
-  return { kind: mayBeLostBy, text, nextStep: CURES[mayBeLostBy] + guard };
+  return { kind: mayBeLostBy, text, nextStep: adviseOnLoss(mayBeLostBy, first) };
+}
+
+function adviseOnLoss(cause: LossCause, { client }: Hold): string {
+  return cause === "restart" ? `${CURES.restart} ${adviseOnGuard(client !== null)}` : CURES[cause];
 }
 
 function fromClaim(claim: DoubleHolder["second"]): OverlapAnswer["first"] {

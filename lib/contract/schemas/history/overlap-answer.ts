@@ -51,3 +51,9 @@ export const OVERLAP_TITLES: Readonly<Record<OverlapAnswer["certainty"], string>
 export function labelCause({ certainty }: OverlapAnswer): string {
   return certainty === "unobserved" || certainty === "successive" ? "Possible cause" : "Cause";
 }
+
+/** Whether something went wrong. Healthy locks also have mere possibilities, and so does every force-expire. */
+export function hasEvidence({ certainty, cause }: OverlapAnswer): boolean {
+  if (certainty === "possible") return cause.kind !== "forced";
+  return certainty === "fact" || certainty === "rerun" || cause.kind === "lost";
+}

@@ -1,6 +1,6 @@
 // Advice that follows from a lock's recorded holds, and from what else is known of its name.
 
-import { explainSuccession, type HoldRecord, toApiHold } from "@/lib/contract";
+import { explainLosses, explainSuccession, type HoldRecord, toApiHold } from "@/lib/contract";
 import { suggestsData } from "@/lib/masters/layouts";
 import type { LockFacts } from "./facts";
 import { none, type Plan, type Step } from "./plan";
@@ -8,7 +8,7 @@ import { none, type Plan, type Step } from "./plan";
 export const COMPARE_TTL =
   "Check in the logs whether the work was still running at the expiry: if so, the TTL is too short; if not, the holder crashed or its release failed.";
 
-/** An expiry is recent if it came at most this long before the latest hold began. */
+/** An expiry or a loss is recent if it came at most this long before the latest hold began. */
 const RECENT_EXPIRY_MS = 60 * 60_000;
 
 /** The holds that have ended, oldest first. Empty for a name that suggests data, whose expiry means nothing. */
@@ -58,10 +58,18 @@ function findRecentExpiry(facts: LockFacts): HoldRecord | undefined {
 
 /**
  * Advice for a free lock with recorded holds. Those show that the name is right, so the advice does not question it.
- * An expiry was observed, so it comes before the causes that a deletion only leaves room for.
+ * A loss or an expiry was observed, so it comes before the causes that a deletion only leaves room for.
  */
 export function adviseOnEndedHolds(facts: LockFacts): Plan {
   const free = "No client holds the lock now.";
+  const newestFirst = listEndedHolds(facts)
+    .map((hold) => toApiHold(hold, false))
+    .toReversed();
+  const [loss] = explainLosses(newestFirst);
+  if (loss !== undefined && loss.second.from >= (newestFirst[0]?.startedAt ?? 0) - RECENT_EXPIRY_MS)
+    return none(
+      `${free} If a job ran twice, two recent holds may have overlapped. ${loss.cause.text} ${loss.cause.nextStep}`,
+    );
   const expired = findRecentExpiry(facts);
   if (expired !== undefined) {
     const cause =
@@ -72,9 +80,6 @@ export function adviseOnEndedHolds(facts: LockFacts): Plan {
       buttons: ["trace"],
     };
   }
-  const newestFirst = listEndedHolds(facts)
-    .map((hold) => toApiHold(hold, false))
-    .toReversed();
   const succession = explainSuccession({ holds: newestFirst, gaps: [] });
   if (succession?.certainty !== "successive") return none(free);
   const { text, nextStep } = succession.cause;
